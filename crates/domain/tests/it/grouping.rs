@@ -134,7 +134,10 @@ fn indexes_agree_with_records(view: &MemoryView) {
         );
         if let Some(cmnd) = version.data.cmnd {
             let holder = cmnds.entry(cmnd).or_insert(None);
-            if merged.is_none() && newest.data.cmnd == Some(cmnd) {
+            // A closed record keeps its card, unless the one that stays has taken it over (ADR 0053).
+            let kept = merged.map(|kept| view.version(kept).unwrap().unwrap());
+            let taken_over = kept.is_some_and(|kept| kept.data.cmnd == Some(cmnd));
+            if newest.data.cmnd == Some(cmnd) && !taken_over {
                 assert!(
                     holder.is_none_or(|person| person == version.person),
                     "a card number has two holders"
