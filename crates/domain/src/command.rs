@@ -31,7 +31,8 @@ pub use residence::{
 /// 2: a death says which version recorded it, and can be taken back. 3: persons are linked, by births too, and a death ends a marriage. 4: households are
 /// registered, and a death ends a residence. 5: administrative units are reformed, and areas are what has become of them. 6: persons are registered without a number,
 /// and get it later, and versions say since when they are true. 7: two records of one person are merged. 8: officers
-/// are persons on record. 9: births abroad have numbers, records the items of the law of 2023, and offices are told of short stays.
+/// are persons on record. 9: births abroad have numbers, records the items of the law of 2023, offices are told of short stays, and nobody
+/// decides on what the same officer has recorded.
 pub const COMMAND_VERSION: u32 = 9;
 
 /// What every command says about itself.

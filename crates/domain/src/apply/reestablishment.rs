@@ -25,33 +25,27 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &ReestablishPin) -> D
     if !current.is_to_be_renumbered() && !is_of_another_country {
         return Ok(Err(Rejection::PinNotDue));
     }
-    let overtaken = overtaken_by(work, &current)?;
-    if overtaken.is_some_and(|by| by.provenance.actor.principal == work.envelope.actor.principal) {
+    if actor_made_it_due(work, &current)? {
         let denial = Denial::OwnRecord;
         return Ok(Err(Rejection::NotAllowed { denial }));
     }
     allotment::give(work, &current, EventKind::PinReestablished)
 }
 
-/// The newest version that has changed what a number says, if that was not the one which got the number.
-fn overtaken_by<V: View>(
+/// Whether the actor has made any of the changes for which a new number is due. What others have corrected since excuses nobody.
+fn actor_made_it_due<V: View>(
     work: &Work<'_, V>,
     current: &PersonVersion,
-) -> Result<Option<PersonVersion>, ViewFault> {
+) -> Result<bool, ViewFault> {
     let mut later = current.clone();
-    while let Some(before) = later.version.get().checked_sub(1).filter(|one| *one > 0) {
-        let before = work.version_at(current.person, VersionNumber(before))?;
-        if before.pin != current.pin {
-            break;
-        }
-        let (one, other) = (&before.data, &later.data);
-        let same = one.birth_date.year() == other.birth_date.year()
-            && one.sex == other.sex
-            && one.birth_registration_place == other.birth_registration_place;
-        if !same {
-            return Ok(Some(later));
+    while later.version.get() > 1 && later.is_to_be_renumbered() {
+        let before = work.version_at(current.person, VersionNumber(later.version.get() - 1))?;
+        if later.provenance.actor.principal == work.envelope.actor.principal
+            && !findings::due(work.units, &before, &later.data).is_empty()
+        {
+            return Ok(true);
         }
         later = before;
     }
-    Ok(None)
+    Ok(false)
 }
