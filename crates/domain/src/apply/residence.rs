@@ -299,7 +299,12 @@ fn against_ground(command: &EndResidence, data: &PersonData, today: CalendarDate
     let says_where = [&data.temporary_absence, &data.temporary_residence]
         .into_iter()
         .flatten()
-        .any(|stay| !stay.is_over(command.date));
+        .any(|stay| {
+            // It must lie in the twelve months before that day, if only in part.
+            let silent_for_a_year = stay.until().map(|until| until.months_later(12));
+            stay.from().is_none_or(|from| from <= command.date)
+                && silent_for_a_year.is_none_or(|day| day > command.date)
+        });
     held.to(
         Rule::AwayUnsaid,
         command.how != ResidenceEnding::LongAbsence || !says_where,
