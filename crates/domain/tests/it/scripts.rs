@@ -125,6 +125,28 @@ fn stories_of_household() {
     stories_of("household");
 }
 
+/// Too long for a file that somebody would read.
+#[test]
+fn a_household_takes_no_fifty_first_member() {
+    let persons = "command: RegisterPerson\nname: Trần Thị Lan\nborn: 1980\n\n".repeat(51);
+    let found = |size: u32| {
+        let members: Vec<_> = (2..=size)
+            .map(|one| format!("of person {one} CHILD"))
+            .collect();
+        let members = members.join(", ");
+        format!(
+            "command: RegisterHousehold\npin: of person 1\nplace: 40/412/16663\nmembers: {members}\n\n"
+        )
+    };
+    let join = "command: JoinHousehold\npin: of person 51\nwith: of person 1\nrelation: CHILD";
+    let story = told(&format!("{persons}{}{}{join}", found(51), found(50)));
+    let outcomes = story.lines().filter(|line| line.starts_with("outcome"));
+    let too_many = outcomes
+        .skip(51)
+        .map(|line| line.contains("at most 50 members"));
+    assert!(too_many.eq([true, false, true]), "{story}");
+}
+
 #[test]
 fn stories_of_stay() {
     stories_of("stay");
