@@ -16,7 +16,7 @@
 //!           /damaged.txt         only where stored content was found damaged: the directory is refused
 //!           /loading.txt         only while a population is loaded before the first start: likewise
 //!           /loaded.txt          what was loaded last
-//!           /verification.json   only where `banyand verify` was interrupted: where it goes on
+//!           /verification.notes  only where `banyand verify` was interrupted: where it goes on
 //!           /taken-out.txt       only where a voter said that the node was taken out of the cluster: likewise
 //! ```
 //!

@@ -30,7 +30,7 @@ pub enum ExamineError {
 }
 
 /// What an interrupted examination leaves in the data directory.
-const NOTES: &str = "verification.json";
+const NOTES: &str = "verification.notes";
 
 /// Drops what an interrupted examination has left: the node is about to run, and its state to change.
 ///

@@ -176,6 +176,36 @@ fn an_interrupted_examination_goes_on_where_it_was() {
 }
 
 #[test]
+fn notes_that_are_damaged_old_or_of_a_copy_vouch_for_nobody() {
+    let [folder, copy] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let (notes, copied) = (folder.path().join("notes"), copy.path().join("notes"));
+    let view = StateView::over(Memory::filled());
+    let interrupted = view.examine_noting(2, Some(&notes), |found| found.persons == 0);
+    assert!(!interrupted.unwrap().finished);
+    let sound = std::fs::read(&notes).unwrap();
+    let seen_before = |path: &std::path::Path, bytes: &[u8], hours: u64| {
+        std::fs::write(path, bytes).unwrap();
+        let file = std::fs::File::open(path).unwrap();
+        let written = file.metadata().unwrap().modified().unwrap();
+        let age = std::time::Duration::from_hours(hours);
+        file.set_modified(written - age).unwrap();
+        let examined = view.examine_noting(2, Some(path), |_| true).unwrap();
+        assert_eq!(examined.breaches_total, 0);
+        examined.seen_before
+    };
+    assert!(seen_before(&notes, &sound, 23) > 0);
+    assert_eq!(seen_before(&notes, &sound, 25), 0);
+    assert_eq!(seen_before(&copied, &sound, 0), 0);
+    // The last digit counts the breaches.
+    let mut damaged = sound;
+    *damaged
+        .iter_mut()
+        .rfind(|one| one.is_ascii_digit())
+        .unwrap() ^= 1;
+    assert_eq!(seen_before(&notes, &damaged, 0), 0);
+}
+
+#[test]
 fn each_breach_is_found_and_told_with_its_promise() {
     let whole = Memory::filled();
     // Where others break the same promise on the way, the words tell which one is meant.

@@ -1,8 +1,12 @@
 //! Notes of an examination: what it has found of the persons up to one of them, from time to time. After an interruption the next one goes on behind that.
+//!
+//! The file holds BLAKE3 of the rest, in 32 bytes, and then JSON. Notes vouch for records that are not read again, so that they count only where they were
+//! made, and not for long.
 
 use std::env;
 use std::fs;
 use std::io;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -16,6 +20,8 @@ use crate::state::view::Applied;
 
 /// How often they are written.
 const EACH: Duration = Duration::from_secs(5);
+/// Older ones say too little of what the disk holds now.
+const AGE_MAX: Duration = Duration::from_hours(24);
 
 /// The file of one examination.
 pub(super) struct Notes<'a> {
@@ -34,6 +40,8 @@ struct State {
     part: u64,
     /// Size of the program, and when it was made: another one may look at other things.
     program: Option<(u64, u64)>,
+    /// Device and inode of the folder: of a copy or a restored backup nothing was read yet.
+    folder: Option<(u64, u64)>,
 }
 
 /// Where an examination begins.
@@ -69,6 +77,7 @@ struct Read {
 
 impl<'a> Notes<'a> {
     pub(super) fn of(file: &'a Path, applied: Applied) -> Self {
+        let folder = file.parent().and_then(|folder| folder.metadata().ok());
         let state = State {
             format: FORMAT_VERSION,
             term: applied.position.term,
@@ -76,6 +85,7 @@ impl<'a> Notes<'a> {
             time_ms: applied.time.get(),
             part: PART,
             program: program(),
+            folder: folder.map(|folder| (folder.dev(), folder.ino())),
         };
         Self {
             file,
@@ -86,8 +96,13 @@ impl<'a> Notes<'a> {
 
     /// What an earlier examination of this state has left.
     pub(super) fn read(&self) -> Option<Begun> {
-        let text = fs::read(self.file).ok()?;
-        let read: Read = serde_json::from_slice(&text).ok()?;
+        let age = self.file.metadata().ok()?.modified().ok()?.elapsed().ok()?;
+        let bytes = fs::read(self.file).ok()?;
+        let (hash, text) = bytes.split_first_chunk::<{ blake3::OUT_LEN }>()?;
+        if age > AGE_MAX || blake3::hash(text) != *hash {
+            return None;
+        }
+        let read: Read = serde_json::from_slice(text).ok()?;
         if read.state != self.state {
             return None;
         }
@@ -133,7 +148,9 @@ impl<'a> Notes<'a> {
                 .collect(),
             breaches_total: found.breaches_total,
         });
-        let written = written.map_err(io::Error::from);
+        let written = written
+            .map(|text| [blake3::hash(&text).as_bytes(), &text[..]].concat())
+            .map_err(io::Error::from);
         if let Err(error) = written.and_then(|text| files::write_atomically(self.file, &text)) {
             tracing::warn!(%error, "an interrupted verification could not go on where it was");
         }
