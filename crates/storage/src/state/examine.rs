@@ -4,6 +4,7 @@
 //! One pass through the versions, and one through the indexes, each in parts that several threads do. What must stand in an index is not looked up: both sides are hashed entry by entry and the
 //! hashes added up, which takes no memory and no order. Where the sums differ, a slower pass finds out whose entries they are.
 
+mod events;
 mod expected;
 mod households;
 mod indexes;
@@ -19,8 +20,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banyan_domain::{
-    CommandName, Counters, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence,
-    Units, VersionNumber, View as _, ViewFault,
+    CommandName, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence, Units,
+    VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use serde::{Deserialize, Serialize};
@@ -188,17 +189,22 @@ impl<S: Records + Sync> StateView<S> {
             run.found.breach(Promise::UnitsFollowReforms, None, wrong);
         }
         self.examine_persons((parts, threads), &mut notes, &mut tally, &mut run)?;
-        if !run.stopped {
-            self.examine_households(&mut tally, &counters, &mut run)?;
-        }
-        if !run.stopped {
-            self.examine_stays(&counters, &mut run)?;
-        }
-        if !run.stopped {
-            self.examine_indexes(threads, &mut tally, &counters, &mut run)?;
-        }
-        if !run.stopped {
-            self.examine_events(&tally, &counters, &mut run)?;
+        let versions = tally.events;
+        let the_rest = || {
+            if !run.stopped {
+                self.examine_households(&mut tally, &counters, &mut run)?;
+            }
+            if !run.stopped {
+                self.examine_stays(&counters, &mut run)?;
+            }
+            if !run.stopped {
+                self.examine_indexes(threads, &mut tally, &counters, &mut run)?;
+            }
+            Ok(!run.stopped)
+        };
+        let events = |stopped: &AtomicBool| self.examine_events(versions, &counters, stopped);
+        if let Some(found) = parts::beside(threads, events, the_rest)? {
+            run.found.join(None, found);
         }
         if !run.stopped && tally.links != tally.links_from_there {
             self.find_one_sided(&mut run)?;
@@ -307,38 +313,6 @@ impl<S: Records> StateView<S> {
             Some(last) if goes_on => visit(&last).map(drop),
             _ => Ok(()),
         }
-    }
-
-    fn examine_events(
-        &self,
-        tally: &Tally,
-        counters: &Counters,
-        run: &mut Run<'_>,
-    ) -> Result<(), ViewFault> {
-        let (mut events, mut next) = (Sum::default(), 1);
-        let (from, until) = ([schema::EVENT], [schema::EVENT + 1]);
-        self.records
-            .scan(Family::Events, &from, &until, |key, plain| {
-                let sequence = schema::parse_event_key(key)
-                    .ok_or_else(|| fault("an EVENT key has a wrong length"))?;
-                let event = record::decode_event(sequence, plain).map_err(fault)?;
-                if sequence.get() != next {
-                    let what = format!("event {next} is missing");
-                    run.found.breach(Promise::EventsAreWhole, None, what);
-                }
-                next = sequence.get() + 1;
-                events.add(&schema::version_key(event.person, event.version), &[]);
-                Ok(run.step())
-            })?;
-        if !run.stopped && (next != counters.next_event || events != tally.events) {
-            let (events, versions) = (events.entries, tally.events.entries);
-            let what = format!(
-                "{events} events up to {} for {versions} versions of listed persons",
-                counters.next_event - 1
-            );
-            run.found.breach(Promise::EventsAreWhole, None, what);
-        }
-        Ok(())
     }
 
     fn find_one_sided(&self, run: &mut Run<'_>) -> Result<(), ViewFault> {

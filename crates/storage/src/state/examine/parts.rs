@@ -37,8 +37,7 @@ pub(super) fn in_order<T: Send>(
         for _ in 0..threads {
             let (sender, next, part, stopped) = (sender.clone(), &next, &part, &stopped);
             scope.spawn(move || {
-                // Without it they work all the same.
-                let _ = rustix::process::setpriority_process(None, NICE);
+                give_way();
                 loop {
                     let at = next.fetch_add(1, Ordering::Relaxed);
                     if at >= parts.end || sender.send((at, part(at, stopped))).is_err() {
@@ -75,9 +74,58 @@ pub(super) fn in_order<T: Send>(
     })
 }
 
+/// Does a part beside the caller's own work, or after it where there is one thread. Where that work fails or answers false, the part's flag is set and it gives nothing.
+pub(super) fn beside<T: Send>(
+    threads: usize,
+    part: impl Fn(&AtomicBool) -> Result<T, ViewFault> + Sync,
+    own: impl FnOnce() -> Result<bool, ViewFault>,
+) -> Result<Option<T>, ViewFault> {
+    let stopped = AtomicBool::new(false);
+    if threads <= 1 {
+        return own()?.then(|| part(&stopped)).transpose();
+    }
+    thread::scope(|scope| {
+        let other = scope.spawn(|| {
+            give_way();
+            part(&stopped)
+        });
+        let finished = own();
+        stopped.store(finished != Ok(true), Ordering::Relaxed);
+        let done = other
+            .join()
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        finished?.then_some(done).transpose()
+    })
+}
+
+fn give_way() {
+    // Without it the thread works all the same.
+    let _ = rustix::process::setpriority_process(None, NICE);
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_part_beside_other_work_ends_with_it() {
+        let fault = || ViewFault::Unreadable(String::from("x"));
+        let endless = |stopped: &AtomicBool| {
+            while !stopped.load(Ordering::Relaxed) {
+                thread::yield_now();
+            }
+            Ok(())
+        };
+        for threads in [1, 2] {
+            assert_eq!(beside(threads, |_| Ok(7), || Ok(true)), Ok(Some(7)));
+            assert_eq!(
+                beside::<()>(threads, |_| Err(fault()), || Ok(true)),
+                Err(fault())
+            );
+            assert_eq!(beside(threads, endless, || Ok(false)), Ok(None));
+            assert_eq!(beside(threads, endless, || Err(fault())), Err(fault()));
+        }
+    }
 
     #[test]
     fn parts_come_in_their_order_and_end_when_told() {
