@@ -15,6 +15,7 @@ use crate::pin::{Cmnd, Pin, PinBucket};
 use crate::places::Place;
 use crate::provenance::{FormKey, Principal};
 use crate::units::Units;
+use crate::version::PersonVersion;
 use crate::whose::Whose;
 
 /// A look-up in an index, by the method of [`View`](crate::View) that makes it.
@@ -37,8 +38,8 @@ pub enum LookUp {
 }
 
 /// Calls `each` with what [`apply`](crate::apply) looks up as a rule: of a registration that nothing stands in the way of, everything; of what changes a record,
-/// what leads to it.
-pub fn foresee(envelope: &Envelope, mut each: impl FnMut(LookUp)) {
+/// what leads to it. `record` is the newest version of the command's subject, where the store has read that ahead: it tells which number an allotment tries.
+pub fn foresee(envelope: &Envelope, record: Option<&PersonVersion>, mut each: impl FnMut(LookUp)) {
     let principal = envelope.actor.principal.clone();
     each(LookUp::Outcome(principal, envelope.key));
     if let Some(Whose::Pin(pin)) = envelope.command.subject() {
@@ -71,6 +72,12 @@ pub fn foresee(envelope: &Envelope, mut each: impl FnMut(LookUp)) {
             each(LookUp::Residents(Locality::of(place, place)));
             let born = BirthDate::Full(register.birth_date);
             allotment(envelope, place, born, register.sex, true, &mut each);
+        }
+        Command::AllotPin(_) => {
+            if let Some(PersonVersion { data, .. }) = record {
+                let place = &data.birth_registration_place;
+                allotment(envelope, place, data.birth_date, data.sex, false, &mut each);
+            }
         }
         _ => {}
     }

@@ -1,19 +1,19 @@
 //! What is foreseen of a command is what it looks up.
 
 use banyan_domain::{
-    AreaCode, BirthDate, Cmnd, Command, Envelope, LookUp, MemoryView, Numbering, Pin, PinBucket,
-    ProvinceCode, RegisterBirth, Role, Sex, apply, foresee,
+    AllotPin, AreaCode, BirthDate, Cmnd, Command, Envelope, LookUp, MemoryView, Numbering,
+    PersonId, Pin, PinBucket, ProvinceCode, RegisterBirth, Role, Sex, View as _, apply, foresee,
 };
 
 use crate::fixtures::{actor, context, envelope, person, province, registration, today};
 use crate::watched::Watched;
 
 /// Both in the order of the look-ups, each named once.
-fn foreseen_and_made(envelope: &Envelope) -> [Vec<LookUp>; 2] {
+fn foreseen_and_made(view: &MemoryView, envelope: &Envelope) -> [Vec<LookUp>; 2] {
     let mut foreseen = Vec::new();
-    foresee(envelope, |look_up| foreseen.push(look_up));
-    let view = MemoryView::new();
-    let watched = Watched::over(&view);
+    let record = view.version(PersonId(1)).unwrap();
+    foresee(envelope, record.as_ref(), |look_up| foreseen.push(look_up));
+    let watched = Watched::over(view);
     let outcome = apply(&watched, &context(1, 0), envelope).unwrap().outcome;
     assert!(outcome.result.is_ok(), "{:?}", outcome.result);
     [foreseen, watched.look_ups()].map(|mut look_ups| {
@@ -58,7 +58,23 @@ fn a_first_registration_looks_up_what_was_foreseen_and_nothing_else() {
     birth.actor = actor("registrar@nghe-an", Role::Registrar { area });
 
     for envelope in [without_number, with_number, birth] {
-        let [foreseen, made] = foreseen_and_made(&envelope);
+        let [foreseen, made] = foreseen_and_made(&MemoryView::new(), &envelope);
         assert_eq!(foreseen, made, "{:?}", envelope.command.name());
     }
+}
+
+#[test]
+fn an_allotment_looks_up_what_was_foreseen_from_its_record() {
+    let data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
+    let mut waits = registration(1, 7, data);
+    let Command::RegisterPerson(register) = &mut waits.command else {
+        unreachable!("it is a registration");
+    };
+    register.number = Numbering::Later;
+    let mut view = MemoryView::new();
+    view.absorb(apply(&view, &context(1, 0), &waits).unwrap().mutations);
+    let person = PersonId(1);
+    let allot = envelope(2, 7, Command::AllotPin(AllotPin { person }));
+    let [foreseen, made] = foreseen_and_made(&view, &allot);
+    assert_eq!(foreseen, made);
 }

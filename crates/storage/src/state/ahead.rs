@@ -1,25 +1,42 @@
-//! Look-ups in the indexes that are made together, before the first command of a group is applied.
+//! Look-ups that are made together, before the first command of a group is applied.
 //!
 //! Nearly every look-up of a registration is for a key that is not there, and has to be refused by the filter of each table that could hold it.
 //! One by one that was half of what applying costs. Sorted and asked for together, neighbours share the way to their filter.
+//! A campaign for numbers names records by their keys, mostly neighbours: one iterator reads them all.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use banyan_domain::{LookUp, foresee};
+use banyan_domain::{Envelope, LookUp, PersonId, PersonVersion, Whose, foresee};
 
 use super::apply::{EntryKind, StateEntry};
 use super::batch::head;
 use super::generation::Reader;
 use super::schema;
+use super::view::Newest;
 
-/// Stored values by key, none where nothing is stored: what the snapshot holds that they were read from.
+/// What the snapshot holds that it was read from.
 #[derive(Default)]
-pub(super) struct Ahead(HashMap<Vec<u8>, Option<Vec<u8>>>);
+pub(super) struct Ahead {
+    /// Values of the indexes by key; none where nothing is stored.
+    indexes: HashMap<Vec<u8>, Option<Vec<u8>>>,
+    /// Newest versions.
+    records: BTreeMap<PersonId, PersonVersion>,
+}
 
 impl Ahead {
     /// Looks up what the first commands of `entries` are expected to ask for, until `commands_max` are reached.
     pub(super) fn of(reader: &Reader<'_>, entries: &[StateEntry], commands_max: usize) -> Self {
-        let mut keys = keys(entries, commands_max);
+        let envelopes = envelopes(entries, commands_max);
+        let records = records(reader, &envelopes);
+        // Each with its head, by which most are sorted.
+        let mut keys = Vec::new();
+        for envelope in envelopes {
+            let record = named_by_key(envelope).and_then(|person| records.get(&person));
+            foresee(envelope, record, |look_up| {
+                let key = key(&look_up);
+                keys.push((head(&key), key));
+            });
+        }
         keys.sort_unstable();
         keys.dedup();
         let (db, indexes) = (reader.db, reader.indexes);
@@ -33,38 +50,56 @@ impl Ahead {
                 let value = value.ok()?;
                 Some((key, value.map(|value| value.to_vec())))
             });
-        Self(found.collect())
+        Self {
+            indexes: found.collect(),
+            records,
+        }
     }
 
     /// The stored value under a key, none inside if there is none; none outside if it was not looked up.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
-        self.0.get(key).map(Option::as_deref)
+        self.indexes.get(key).map(Option::as_deref)
+    }
+
+    /// The newest version of a record, if it was read.
+    pub(super) fn record(&self, person: PersonId) -> Option<&PersonVersion> {
+        self.records.get(&person)
     }
 }
 
-/// Each with its head, by which most are sorted.
-fn keys(entries: &[StateEntry], commands_max: usize) -> Vec<(u128, Vec<u8>)> {
-    let (mut keys, mut commands) = (Vec::new(), 0);
+/// The commands of the first group.
+fn envelopes(entries: &[StateEntry], commands_max: usize) -> Vec<&Envelope> {
+    let mut all = Vec::new();
     for entry in entries {
-        if commands >= commands_max {
+        if all.len() >= commands_max {
             break;
         }
         match &entry.kind {
-            EntryKind::Commands { envelopes, .. } => {
-                commands += envelopes.len();
-                for envelope in envelopes {
-                    foresee(envelope, |look_up| {
-                        let key = key(&look_up);
-                        keys.push((head(&key), key));
-                    });
-                }
-            }
+            EntryKind::Commands { envelopes, .. } => all.extend(envelopes.iter()),
             // It ends the group.
             EntryKind::DigestMark => break,
             _ => {}
         }
     }
-    keys
+    all
+}
+
+fn named_by_key(envelope: &Envelope) -> Option<PersonId> {
+    match envelope.command.subject()? {
+        Whose::Record(person) => Some(person),
+        Whose::Pin(_) => None,
+    }
+}
+
+/// Without those that are not there or cannot be read: whoever asks for one of them finds that out.
+fn records(reader: &Reader<'_>, envelopes: &[&Envelope]) -> BTreeMap<PersonId, PersonVersion> {
+    let named: BTreeSet<_> = envelopes.iter().copied().filter_map(named_by_key).collect();
+    if named.is_empty() {
+        return BTreeMap::new();
+    }
+    let mut newest = Newest::of(reader, true);
+    let read = |person| Some((person, newest.version(person).ok()?));
+    named.into_iter().filter_map(read).collect()
 }
 
 fn key(look_up: &LookUp) -> Vec<u8> {

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use banyan_domain::ViewFault;
+use banyan_domain::{PersonId, PersonVersion, ViewFault};
 use rocksdb::{DBPinnableSlice, ReadOptions};
 
 use super::ahead::Ahead;
@@ -38,6 +38,11 @@ pub trait Records {
         until: &[u8],
         visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault>;
+
+    /// The newest version of a person where it has been read already: what a scan would find. None says nothing.
+    fn read_ahead(&self, _person: PersonId) -> Option<&PersonVersion> {
+        None
+    }
 }
 
 /// A snapshot of RocksDB.
@@ -122,6 +127,10 @@ impl Records for Snapshot {
             iterator.next();
         }
         iterator.status().map_err(|error| unread(&error))
+    }
+
+    fn read_ahead(&self, person: PersonId) -> Option<&PersonVersion> {
+        self.ahead.record(person)
     }
 }
 

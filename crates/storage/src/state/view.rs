@@ -9,6 +9,7 @@ mod tasks;
 mod units;
 
 pub(super) use households::decode as decode_household;
+pub(super) use pages::Newest;
 pub(super) use stays::decode as decode_stay;
 pub(super) use units::{encode_marker as encode_units_marker, keep as keep_units};
 
@@ -325,6 +326,9 @@ impl<S: Records> View for StateView<S> {
     }
 
     fn version(&self, person: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
+        if let Some(version) = self.records.read_ahead(person) {
+            return Ok(Some(version.clone()));
+        }
         let mut newest = None;
         self.scan_versions(person, |version| {
             newest = Some(version);

@@ -259,10 +259,10 @@ impl ReadView {
 }
 
 /// Newest versions, one after another. An iterator that is moved costs less than one for each person.
-pub(super) struct Newest<'a>(DBRawIterator<'a>);
+pub(in crate::state) struct Newest<'a>(DBRawIterator<'a>);
 
 impl<'a> Newest<'a> {
-    pub(super) fn of(reader: &'a Reader<'a>, fill_cache: bool) -> Self {
+    pub(in crate::state) fn of(reader: &'a Reader<'a>, fill_cache: bool) -> Self {
         let mut options = ReadOptions::default();
         options.fill_cache(fill_cache);
         options.set_iterate_upper_bound([schema::VERSION + 1]);
@@ -273,9 +273,21 @@ impl<'a> Newest<'a> {
     }
 
     /// The newest version of a person to whom an index leads.
-    pub(super) fn version(&mut self, person: PersonId) -> Result<PersonVersion, ViewFault> {
+    pub(in crate::state) fn version(
+        &mut self,
+        person: PersonId,
+    ) -> Result<PersonVersion, ViewFault> {
         let iterator = &mut self.0;
-        iterator.seek(schema::version_key(person, VersionNumber(u32::MAX)));
+        // Behind the first version of a person stands the newest of the next one, and a step costs a fraction of a seek.
+        let before = person
+            .get()
+            .checked_sub(1)
+            .map(|before| (PersonId(before), VersionNumber(1)));
+        if before.is_some() && iterator.key().and_then(schema::parse_version_key) == before {
+            iterator.next();
+        } else {
+            iterator.seek(schema::version_key(person, VersionNumber(u32::MAX)));
+        }
         let found = match iterator.item() {
             None => None,
             Some((key, value)) => schema::parse_version_key(key)
