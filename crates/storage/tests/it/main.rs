@@ -19,4 +19,5 @@ mod residents;
 mod state;
 mod tail;
 mod taken_over;
+mod transitions;
 mod workload;

@@ -2,6 +2,7 @@
 
 use banyan_storage::Stores;
 use bytes::Bytes;
+use proptest::prelude::{ProptestConfig, any, proptest};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -9,9 +10,11 @@ use crate::fixture::{done, open, run};
 use crate::install::{install, transfer};
 use crate::workload::Workload;
 
-#[test]
-fn a_snapshot_and_the_tail_of_the_log_are_the_whole_log() {
-    for seed in 0..6 {
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_snapshot_and_the_tail_of_the_log_are_the_whole_log(seed in any::<u64>()) {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut workload = Workload::new(seed);
         let entries: Vec<_> = (0..60)
