@@ -106,9 +106,9 @@ impl ServiceParts {
         };
         self.record_access(context, access, reading.as_of()).await?;
         Ok(GetPersonResponse {
+            replaced: replaced && shown.is_some(),
             person: shown.map(|(person, fields)| with_fields(&person, fields)),
             as_of: Some(self.close_reading(reading)?),
-            replaced,
         })
     }
 
