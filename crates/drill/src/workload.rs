@@ -16,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinSet};
 
-use crate::access;
+use crate::access::{self, AccessError};
 use crate::cluster::{ClusterError, LocalCluster};
 use crate::commands::{self, Known};
 use crate::history::{ClientIndex, Discarded, History, Key, Read, Write, WriteKind, WriteOutcome};
@@ -144,23 +144,32 @@ impl Workload {
 /// Two officers of the centre: who records something does not decide on it.
 pub(crate) struct Writers {
     centre: Client,
-    reviewer: Client,
+    /// None where the operator holds one key of the centre only, as it should be outside of trials: then no death is taken back.
+    reviewer: Option<Client>,
 }
 
 impl Writers {
     /// # Errors
     /// As [`LocalCluster::client`].
     pub(crate) fn of(cluster: &LocalCluster) -> Result<Writers, ClusterError> {
+        let reviewer = match cluster.client(&cluster.reviewer_name()) {
+            Err(ClusterError::Access(AccessError::Read { source, .. }))
+                if source.kind() == std::io::ErrorKind::NotFound =>
+            {
+                None
+            }
+            other => Some(other?),
+        };
         Ok(Writers {
             centre: cluster.client(&cluster.centre_name())?,
-            reviewer: cluster.client(&cluster.reviewer_name())?,
+            reviewer,
         })
     }
 
     fn who(&self, kind: WriteKind) -> &Client {
-        match kind {
-            WriteKind::Annulment => &self.reviewer,
-            WriteKind::Birth | WriteKind::Death | WriteKind::Correction => &self.centre,
+        match (kind, &self.reviewer) {
+            (WriteKind::Annulment, Some(reviewer)) => reviewer,
+            _ => &self.centre,
         }
     }
 }
@@ -276,7 +285,7 @@ impl Worker {
         let WriteOutcome::Acknowledged(answer) = outcome else {
             return;
         };
-        if self.rng.random_bool(MISTAKEN_DEATHS) {
+        if self.rng.random_bool(MISTAKEN_DEATHS) && self.writers.reviewer.is_some() {
             let index = self.next_index();
             let command = commands::annulment(&person, self.options.seed, index, answer.version);
             let outcome = self.write(WriteKind::Annulment, command).await;

@@ -48,6 +48,7 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
         let digest = desk.types("banyan digest --wait 30 --json").ends_with(0);
         assert_eq!(digest.answer("digest")["equal"], true);
     }
+    a_stopped_node_is_verified_off_line(&desk).await;
     a_node_that_died_is_started_again(&desk).await;
     nodes_on_other_machines_are_reached_by_commands(&desk);
     drop(up);
@@ -115,6 +116,21 @@ fn a_recovery_is_rehearsed_on_a_copy(desk: &Desk) {
     desk.types("banyan recover").ends_with(2);
 }
 
+async fn a_stopped_node_is_verified_off_line(desk: &Desk) {
+    let verify = format!("banyand verify --config cluster/nodes/{LOST}/node.toml --json");
+    assert_eq!(desk.types(&verify).out, "", "not while it runs");
+    let mut cluster = LocalCluster::attach(&desk.folder.join("cluster")).unwrap();
+    cluster
+        .stop_nodes(&[LOST.to_owned()], WITHIN)
+        .await
+        .unwrap();
+    let verified = desk.types(&verify).ends_with(0).out;
+    let verified: serde_json::Value = serde_json::from_str(&verified).unwrap();
+    assert!(verified["persons"].as_u64() > Some(0), "{verified}");
+    assert_eq!(verified["breaches_total"], 0, "{verified}");
+    desk.types("banyan cluster up --dir cluster").ends_with(0);
+}
+
 async fn a_node_that_died_is_started_again(desk: &Desk) {
     let mut cluster = LocalCluster::attach(&desk.folder.join("cluster")).unwrap();
     cluster.kill_node(LOST).await.unwrap();
@@ -144,7 +160,9 @@ esac
 fn nodes_on_other_machines_are_reached_by_commands(desk: &Desk) {
     let (here, there) = (desk.folder.join("cluster"), desk.folder.join("sites"));
     std::fs::create_dir(&there).unwrap();
-    std::os::unix::fs::symlink(here.join("pki"), there.join("pki")).unwrap();
+    // Nobody holds the keys of two officers of the centre.
+    desk.types("cp -a cluster/pki sites && rm sites/pki/clients/reviewer@*")
+        .ends_with(0);
     let program = there.join("site");
     std::fs::write(&program, SITE).unwrap();
     std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
