@@ -26,6 +26,7 @@ use crate::digest;
 use crate::observer::Observer;
 use crate::report::rounded;
 use crate::wait_for::{self, Elapsed};
+use held::Households;
 use offices::{Offices, UNITED, linearizable};
 use village::Village;
 
@@ -33,8 +34,10 @@ use village::Village;
 const VILLAGE: usize = 400;
 /// Villages whose offices write at a time.
 const AT_ONCE: usize = 64;
-/// Reads of earlier years, over all persons.
-const PAST_READS: usize = 20_000;
+/// Reads of earlier years that are made one by one, and timed.
+const TIMED_READS: usize = 10_000;
+/// The other reads of earlier years: so many are under way, and share a sync of the node's journal.
+const READS_AT_ONCE: usize = 128;
 const STEP_WITHIN: Duration = Duration::from_secs(300);
 /// Longer than replicated time needs to go on by a millisecond, in which it counts.
 const NEXT_YEAR: Duration = Duration::from_millis(5);
@@ -70,8 +73,9 @@ pub struct Report {
     pub mismatches: Vec<String>,
     /// The site that was lost for a year.
     pub site_lost: String,
-    /// Reads of a record as it was known at the end of a year.
+    /// Reads of a record as it was known at the end of a year: of every person, for the founding and for each year.
     pub as_of_reads: u64,
+    /// Of up to about 10,000 of them, which were made one by one.
     pub as_of_read_p99_us: u64,
     /// What the nodes found when each held its whole state against itself.
     pub verify_findings: u64,
@@ -188,8 +192,8 @@ pub async fn run(
     }
     let lived = started.elapsed();
 
-    observer.phase("every year is asked for again");
-    let latency = ask_for_years(&offices, &villages, &ends).await?;
+    observer.phase("everybody is asked for again, as known at the end of each year");
+    let (as_of_reads, latency) = ask_for_years(&offices, &villages, &ends).await?;
     observer.phase("every node holds its state against itself");
     let (verify_findings, verify_persons_per_s) = verify(cluster, &nodes, &offices).await?;
     let operator = cluster.operator()?;
@@ -212,7 +216,7 @@ pub async fn run(
         live_mismatches: tally.mismatches.load(Ordering::Relaxed),
         mismatches: tally.told(),
         site_lost: site,
-        as_of_reads: latency.len(),
+        as_of_reads,
         as_of_read_p99_us: latency.value_at_quantile(0.99),
         verify_findings,
         verify_persons_per_s,
@@ -270,22 +274,31 @@ async fn end_of_year(
     Ok(counted.answer.as_of.unwrap_or_default().commit_time_ms)
 }
 
-/// Reads persons as they were known at the end of each year, as many as there is time for.
+/// Reads everybody as known at the end of each year: how many reads of records that were, and the microseconds of those that were timed.
+///
+/// Some persons come first and one by one, as at a counter. The latency of the others would be that of the queue which they make.
 async fn ask_for_years(
     offices: &Offices,
     villages: &[Village],
     ends: &[i64],
-) -> Result<Histogram<u64>, LiveError> {
-    let persons: usize = villages.iter().map(|village| village.people.len()).sum();
-    let each = (persons * ends.len()).div_ceil(PAST_READS);
+) -> Result<(u64, Histogram<u64>), LiveError> {
+    let everybody: Vec<_> = villages.iter().flat_map(|one| &one.people).collect();
+    let each = (everybody.len() * ends.len()).div_ceil(TIMED_READS).max(1);
     let mut latency = crate::local_reads::new_histogram();
-    let all = villages
-        .iter()
-        .flat_map(|village| (0..village.people.len()).map(move |at| (village, at)));
-    for whose in all.step_by(each.max(1)) {
-        Box::pin(held::then(offices, whose, ends, &mut latency)).await?;
+    for person in everybody.iter().step_by(each) {
+        for took in Box::pin(held::then(offices, person, ends, Households::EveryYear)).await? {
+            latency.saturating_record(u64::try_from(took.as_micros()).unwrap_or(u64::MAX));
+        }
     }
-    Ok(latency)
+    let others = everybody.chunks(each).flat_map(|some| &some[1..]);
+    let mut asked = stream::iter(others)
+        .map(|person| Box::pin(held::then(offices, person, ends, Households::WhenChanged)))
+        .buffer_unordered(READS_AT_ONCE);
+    let mut reads = latency.len();
+    while let Some(years) = asked.try_next().await? {
+        reads += years.len() as u64;
+    }
+    Ok((reads, latency))
 }
 
 /// Has every node verify its whole state, one after the other: findings, and persons a second at the slowest.

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use banyan_wire::v1;
-use hdrhistogram::Histogram;
 
 use super::LiveError;
 use super::facts::Facts;
 use super::offices::Offices;
-use super::village::{Past, Village};
+use super::village::{Past, Person, Village};
 use crate::access::until_answered;
 
 /// Numbers that one call may ask for.
@@ -25,7 +24,7 @@ pub(super) async fn now(offices: &Offices, village: &Village, node: &str) -> Res
         token: village.token.clone().into(),
     };
     let mut asked: Vec<&str> = Vec::new();
-    let by_pin: BTreeMap<&str, &super::village::Person> = village
+    let by_pin: BTreeMap<&str, &Person> = village
         .people
         .iter()
         .map(|person| (person.facts.pin.as_str(), person))
@@ -66,16 +65,24 @@ pub(super) async fn now(offices: &Offices, village: &Village, node: &str) -> Res
     Ok(())
 }
 
-/// Asks for somebody as known at the end of each year, household included, and measures the first of the two reads.
+/// For which years somebody's household is asked for. Each answer reads the records of all who live there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Households {
+    EveryYear,
+    /// The person's first year, and each in which something has happened to the person or the household.
+    WhenChanged,
+}
+
+/// Asks for somebody as known at the end of each year, and tells how long each read of the record took.
 pub(super) async fn then(
     offices: &Offices,
-    (village, at): (&Village, usize),
+    person: &Person,
     years: &[i64],
-    latency: &mut Histogram<u64>,
-) -> Result<(), LiveError> {
-    let person = &village.people[at];
+    households: Households,
+) -> Result<Vec<Duration>, LiveError> {
     // An old number leads to the same record.
     let pin = person.former.as_ref().unwrap_or(&person.facts.pin);
+    let mut latencies = Vec::with_capacity(years.len());
     for (year, &known_at_ms) in years.iter().enumerate() {
         let past = person.past.iter().rev().find(|past| past.year <= year);
         let request = v1::GetPersonRequest {
@@ -92,13 +99,15 @@ pub(super) async fn then(
             read
         });
         let found = read.await?.answer.person;
-        let _ = latency.record(u64::try_from(took.as_micros()).unwrap_or(u64::MAX));
+        latencies.push(took);
         let when = format!("at the end of year {year}");
         let whose = (person.record, when.as_str());
         compare(offices, whose, past.map(|past| &past.facts), found.as_ref());
-        household(offices, whose, (pin, known_at_ms), past).await?;
+        if households == Households::EveryYear || past.is_some_and(|past| past.year == year) {
+            household(offices, whose, (pin, known_at_ms), past).await?;
+        }
     }
-    Ok(())
+    Ok(latencies)
 }
 
 async fn household(

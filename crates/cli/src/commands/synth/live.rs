@@ -119,7 +119,7 @@ fn live_failure(error: LiveError) -> Failure {
 fn words(report: &Report) -> String {
     let mut text = format!(
         "{} persons on record after {} years: {} commands, {:.0} a second, of them {} unlawful ones refused.\n\
-         {} records were read as they were known at the end of a year, 99 of 100 within {} µs.\n\
+         {} records were read as they were known at the end of a year; of those asked for one by one, 99 of 100 within {} µs.\n\
          All nodes hold the same state: {}. They verified at least {:.0} persons a second.",
         report.persons,
         report.years,
