@@ -257,6 +257,7 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
         "office",
         "document",
         "name then",
+        "why",
     ]);
     for version in versions {
         let provenance = version.provenance.clone().unwrap_or_default();
@@ -264,6 +265,11 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
             .document
             .as_ref()
             .map(|document| document.number.clone());
+        let basis = word(provenance.legal_basis().as_str_name(), "LEGAL_BASIS_").replace('_', " ");
+        let why = match provenance.reason.as_str() {
+            "" => basis,
+            reason => format!("{basis}: {reason}"),
+        };
         table.add_row([
             version.version.to_string(),
             moment::local(provenance.time_ms),
@@ -277,6 +283,7 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
                 .and_then(|data| data.name.as_ref())
                 .map(full_name)
                 .unwrap_or_default(),
+            why,
         ]);
     }
     text_of(&table)

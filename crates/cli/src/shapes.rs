@@ -125,6 +125,8 @@ struct Provenance {
     #[serde(skip_serializing_if = "Option::is_none")]
     document: Option<Document>,
     command: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    reason: String,
     position: u64,
 }
 
@@ -214,6 +216,7 @@ impl Provenance {
                 issued: document.issued.as_ref().map(date),
             }),
             command: provenance.command.clone(),
+            reason: provenance.reason.clone(),
             position: provenance.position,
         }
     }

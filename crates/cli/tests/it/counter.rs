@@ -32,6 +32,8 @@ pub(crate) fn a_day_at_the_counter(desk: &Desk) {
     somebody_is_away(&registrar, &officer("registrar@da-nang"));
     numbers_are_given(&registrar, &centre);
     a_number_is_replaced(&centre, &reviewer);
+    the_history_says_what_changed_and_why(&centre);
+    a_name_changes_and_its_bearer_goes_missing(&registrar);
     two_records_become_one_and_two_again(&registrar, &centre, &reviewer);
     an_officer_has_a_record(&registrar, &centre);
 }
@@ -168,6 +170,10 @@ fn a_number_is_replaced(centre: &Officer<'_>, reviewer: &Officer<'_>) {
     let due = &corrected["findings"][0]["code"];
     assert_eq!(due, "PIN_REESTABLISHMENT_DUE", "{corrected}");
 
+    let listed = centre.types("person scan --due --consistency linearizable", &[]);
+    let listed = listed.ends_with(0).out;
+    assert!(listed.contains(SON) && !listed.contains(TAM), "{listed}");
+
     let replace = "pin reestablish - --expected-version 2 --reason 'another year of birth'";
     let next = centre.is_refused(7, NOT_ALLOWED, replace, &[SON]);
     assert_eq!(next, "banyan --as reviewer@central ...");
@@ -179,6 +185,43 @@ fn a_number_is_replaced(centre: &Officer<'_>, reviewer: &Officer<'_>) {
     let card = centre.types("person get - --consistency linearizable", &[SON]);
     let card = card.ends_with(0).out;
     assert!(card.contains("former one"), "{card}");
+}
+
+/// Of him who was born in another year, by his former number.
+fn the_history_says_what_changed_and_why(centre: &Officer<'_>) {
+    let history = |more: &str| {
+        let history = format!("person history - --consistency linearizable {more}");
+        centre.types(&history, &[SON])
+    };
+    let table = history("").ends_with(0).out;
+    assert!(table.contains("correction: misread"), "{table}");
+    let told = history("--json").ends_with(0).answer("person history");
+    let why = &told["versions"][2]["provenance"]["reason"];
+    assert_eq!(why, "another year of birth", "{told}");
+
+    let differ = history("--compare 1 3").ends_with(0).out;
+    let side_by_side = |line: &str| line.contains("1971-03-04") && line.contains("1979-03-04");
+    assert!(differ.lines().any(side_by_side), "{differ}");
+    assert!(differ.contains(SON) && !differ.contains("Sơn"), "{differ}");
+    history("--compare 1 4").ends_with(4);
+}
+
+/// Both are entered today, and each is true from its own day on.
+fn a_name_changes_and_its_bearer_goes_missing(registrar: &Officer<'_>) {
+    let rename = "person correct - --expected-version 3 --name 'Vi Văn Lộc' --since 2024-01-02";
+    registrar.enters(&format!("{rename} --reason 'his wish'"), &[PHUC]);
+    registrar.enters("death register - --kind missing --date 2025-03-04", &[PHUC]);
+    for (day, name, status) in [
+        ("2024-01-01", "Phúc", "alive"),
+        ("2024-01-02", "Lộc", "alive"),
+        ("2025-03-04", "Lộc", "missing"),
+    ] {
+        let get = format!("person get - --true-on {day} --consistency linearizable --json");
+        let told = registrar.types(&get, &[PHUC]).ends_with(0);
+        let person = &told.answer("person get")["person"];
+        assert_eq!(person["data"]["name"]["given"], name, "{day}: {person}");
+        assert_eq!(person["life_status"], status, "{day}: {person}");
+    }
 }
 
 /// Reported, merged, parted by somebody else, reported again and dismissed.
