@@ -22,9 +22,9 @@ CITIZENS ?= 100000
 BIRTHS ?= 1000
 # With faults and load, of make chaos.
 MINUTES ?= 10
-# Of make sim-long: how many simulated nations, and the first of them.
+# Of make sim-long: how many simulated nations, and the first of them. A seed that is in the ledger would count twice.
 SEEDS ?= 1000
-FROM ?= 100000
+FROM ?= $(shell awk -F, 'NR > 1 && $$2 + $$3 > free { free = $$2 + $$3 } END { print free }' docs/proof/ledger.csv)
 # Sizes of make bench-scale.
 PERSONS ?= 1000000,3000000,10000000
 
@@ -53,7 +53,7 @@ help: ## List the targets
 	echo "  CITIZENS=n   population of make demo (default 100000); BIRTHS=n (default 1000)"
 	echo "  INSTALL=0    never install anything; name what is missing and stop"
 	echo "  MINUTES=n    make chaos and make chaos-long inject faults for so long (default 10); SEED=n draws those of another run"
-	echo "  SEEDS=n      make sim-long runs so many seeds (default 1000); FROM=n is the first of them (default 100000)"
+	echo "  SEEDS=n      make sim-long runs so many seeds (default 1000); FROM=n is the first of them (default: after the ledger's last)"
 	echo "  WITHIN=n     make verify gives the faults fewer minutes, but at least 3, where it would take longer than n seconds"
 	echo "  QUICK=1      make bench tries everything for a second each, and writes no document"
 	echo "  FORCE=1      go on although disk or memory look too small"
