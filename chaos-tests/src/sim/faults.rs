@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeSet,
-    sync::{Arc, Weak},
+    sync::{Arc, Weak, atomic::AtomicBool},
     time::Duration,
 };
 
@@ -39,6 +39,8 @@ pub struct Faults {
     successor: Option<(u64, u64)>,
     /// Machines that are to be let in, each as long as its request runs.
     adding: Vec<(u64, Weak<()>)>,
+    /// Machines that somebody has asked to take out, and whether somebody has asked to let them in since.
+    removing: Vec<(u64, Arc<AtomicBool>)>,
     /// Nodes whose disks may hold flipped bits.
     suspects: BTreeSet<u64>,
     /// No fault is made after this moment.
@@ -56,6 +58,7 @@ impl Faults {
             lost: None,
             successor: None,
             adding: Vec::new(),
+            removing: Vec::new(),
             suspects: BTreeSet::new(),
             until: Duration::ZERO,
         }

@@ -1,6 +1,13 @@
 //! Changes of the membership: learners come, voters change, lost machines are replaced under new numbers.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use banyan_consensus::{MemberChange, MemberChangeError, Status};
 use banyan_domain::NodeId;
@@ -91,6 +98,16 @@ fn switch_off(nation: &Nation, id: u64) {
     nation.lose(id);
 }
 
+/// "It is no member" says nothing of a request to add it that was made while the answer was awaited.
+fn switch_off_unless_wanted(nation: &Nation, id: u64, wanted: &AtomicBool) {
+    let observer = nation.observer();
+    if wanted.load(Ordering::Relaxed) && !observer.was_taken_out(id) {
+        observer.line(&format!("node {id} was no member, is wanted, and stays on"));
+    } else {
+        switch_off(nation, id);
+    }
+}
+
 impl Faults {
     /// Changes the membership at the leader, in its own process, and waits for it, at most for a few seconds.
     async fn change(&mut self, change: MemberChange) -> bool {
@@ -120,12 +137,16 @@ impl Faults {
         let nation = self.nation.clone();
         let silent_after = nation.plan().settings.timing.election_max;
         let under_way = self.under_way(&change);
+        let gone = gone.map(|id| (id, Arc::new(AtomicBool::new(false))));
+        self.removing.extend(gone.clone());
         leader.spawn(async move {
             let changed = change_at(&registry, nation.observer(), change, silent_after).await;
             drop(under_way);
-            if changed && let Some(gone) = gone {
+            if changed && let Some((id, wanted)) = gone {
                 // The machine is switched off from outside: it may be the one that this runs on.
-                drop(outside(async move { switch_off(&nation, gone) }));
+                drop(outside(async move {
+                    switch_off_unless_wanted(&nation, id, &wanted);
+                }));
             }
         });
     }
@@ -136,6 +157,11 @@ impl Faults {
         if let MemberChange::Add(member) = change {
             let waits = (member.node.get(), Arc::downgrade(&under_way));
             self.adding.push(waits);
+            for (id, wanted) in &self.removing {
+                if *id == member.node.get() {
+                    wanted.store(true, Ordering::Relaxed);
+                }
+            }
         }
         under_way
     }
