@@ -23,7 +23,7 @@ use crate::{
     member::Member,
     status::Role,
     types::TypeConfig,
-    voter_clocks::{Heard, VoterClocks},
+    voter_clocks::{Heard, VoterClocks, Voters},
 };
 
 /// How often a voter is pinged.
@@ -66,8 +66,11 @@ where
         .upgrade()
         .is_some_and(|consensus| consensus.status().role != Role::Stopped)
     {
-        let others = others(&metrics.borrow_watched());
-        pings.clocks.among(others.as_ref().map(BTreeMap::len));
+        let (others, voters) = {
+            let metrics = metrics.borrow_watched();
+            (others(&metrics), voters(&metrics))
+        };
+        pings.clocks.among(others.is_some().then_some(voters));
         let others = others.unwrap_or_default();
         asked.retain(|node, member| others.get(node) == Some(&**member));
         pings.clocks.keep(|node| others.contains_key(&node));
@@ -83,6 +86,17 @@ where
         if let Ok(Err(_closed)) = R::timeout(EVERY, Box::pin(metrics.changed())).await {
             return;
         }
+    }
+}
+
+fn voters<R: AsyncRuntime>(metrics: &RaftServerMetrics<TypeConfig<R>>) -> Voters {
+    let sets = metrics.membership_config.membership().get_joint_config();
+    let sets = sets
+        .iter()
+        .map(|set| set.iter().copied().map(NodeId).collect());
+    Voters {
+        own: NodeId(metrics.id),
+        sets: sets.collect(),
     }
 }
 

@@ -8,11 +8,8 @@
 //! passed since.
 
 use std::{
-    collections::BTreeMap,
-    sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicUsize, Ordering},
-    },
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -59,9 +56,31 @@ pub enum ClockVerdict {
     Doubtful,
     /// Most are far from it.
     Outvoted,
-    /// Too few agree to show anything: fewer than half of the voters, this node's own clock included, or none besides it. The others were not
-    /// heard, or lie elsewhere.
+    /// Too few agree to show anything: fewer than half of a set of voters, or none besides this node. The others were not heard, or lie elsewhere.
     Unheard,
+}
+
+/// Whose clocks have a say about this node's.
+#[derive(Clone, Debug)]
+pub(crate) struct Voters {
+    /// This node. A leader that is being replaced is not in every set, and at last in none.
+    pub(crate) own: NodeId,
+    /// One set, or two while the membership is joint.
+    pub(crate) sets: Vec<BTreeSet<NodeId>>,
+}
+
+impl Voters {
+    /// Whether half of each set agree with this node's clock, and one other at least if there is any. To have heard as many is not enough: two
+    /// machines of one site may follow one wrong source of time. Nor is half of both sets together: a machine and its successor would both
+    /// count for their site.
+    fn confirm(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
+        let half_of_each = self.sets.iter().all(|set| {
+            let agreeing = set.iter().filter(|id| **id == self.own || agrees(**id));
+            2 * agreeing.count() >= set.len()
+        });
+        let others = || self.sets.iter().flatten().filter(|id| **id != self.own);
+        half_of_each && (others().next().is_none() || others().any(|id| agrees(*id)))
+    }
 }
 
 /// The other voters' clocks, as far as they were heard. Clones share them.
@@ -69,11 +88,9 @@ pub enum ClockVerdict {
 pub(crate) struct VoterClocks {
     readings: Arc<Mutex<BTreeMap<NodeId, Heard>>>,
     offset_max: Duration,
-    /// How many voters there are besides this one; [`UNKNOWN`] while this node is none.
-    others: Arc<AtomicUsize>,
+    /// None while this node neither votes nor leads.
+    voters: Arc<Mutex<Option<Voters>>>,
 }
-
-const UNKNOWN: usize = usize::MAX;
 
 impl VoterClocks {
     /// None heard yet. Two clocks may be `offset_max` apart.
@@ -81,12 +98,16 @@ impl VoterClocks {
         Self {
             readings: Arc::default(),
             offset_max,
-            others: Arc::new(AtomicUsize::new(UNKNOWN)),
+            voters: Arc::default(),
         }
     }
 
     fn readings(&self) -> MutexGuard<'_, BTreeMap<NodeId, Heard>> {
         self.readings.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn voters(&self) -> MutexGuard<'_, Option<Voters>> {
+        self.voters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Only what is certain: a slow answer leaves the other clock that much room.
@@ -99,20 +120,9 @@ impl VoterClocks {
         self.readings().insert(node, reading);
     }
 
-    /// There are so many voters besides this node; none if it does not vote, or does not know yet.
-    pub(crate) fn among(&self, others: Option<usize>) {
-        self.others
-            .store(others.unwrap_or(UNKNOWN), Ordering::Release);
-    }
-
-    /// So many others must agree before this node's own clock is believed: with it they are half of the voters. To have heard as many is not
-    /// enough: two machines of one site may follow one wrong source of time.
-    fn needed(&self) -> usize {
-        match self.others.load(Ordering::Acquire) {
-            UNKNOWN => UNKNOWN,
-            0 => 0,
-            others => ((others + 1).div_ceil(2) - 1).max(1),
-        }
+    /// These vote from now on; none if this node neither votes nor leads, or does not know yet.
+    pub(crate) fn among(&self, voters: Option<Voters>) {
+        *self.voters() = voters;
     }
 
     /// Forgets all but these.
@@ -149,13 +159,16 @@ impl VoterClocks {
                 agree += 1;
             }
         }
-        let sure_of = if planted(SeededBug::ClocksNotCounted) {
-            agree + differ
-        } else {
-            agree
+        let agrees = |node| {
+            let reading = readings.get(&node).filter(|reading| fresh(reading, now));
+            reading.is_some_and(|reading| {
+                !self.far(reading, wall, now) || planted(SeededBug::ClocksNotCounted)
+            })
         };
+        let voters = self.voters();
+        let confirmed = voters.as_ref().is_some_and(|voters| voters.confirm(agrees));
         match differ.cmp(&agree) {
-            std::cmp::Ordering::Less if sure_of - 1 < self.needed() => ClockVerdict::Unheard,
+            std::cmp::Ordering::Less if !confirmed => ClockVerdict::Unheard,
             std::cmp::Ordering::Less => ClockVerdict::Agreed,
             std::cmp::Ordering::Equal => ClockVerdict::Doubtful,
             std::cmp::Ordering::Greater => ClockVerdict::Outvoted,
@@ -207,10 +220,26 @@ mod tests {
     const NOW: Duration = Duration::from_secs(1_000);
     const WALL: Timestamp = Timestamp(1_700_000_000_000);
 
+    /// This node is node 1.
+    fn voting(sets: &[&[u64]]) -> Voters {
+        let sets = sets
+            .iter()
+            .map(|set| set.iter().copied().map(NodeId).collect());
+        Voters {
+            own: NodeId(1),
+            sets: sets.collect(),
+        }
+    }
+
+    /// Nodes 1 to `count` vote.
+    fn first(count: usize) -> Voters {
+        voting(&[&(1..).take(count).collect::<Vec<_>>()])
+    }
+
     /// Clocks of other voters, so many milliseconds ahead of ours, heard a second ago within 10 ms.
     fn clocks(ahead: &[i64]) -> VoterClocks {
         let clocks = VoterClocks::new(OFFSET_MAX);
-        clocks.among(Some(ahead.len()));
+        clocks.among(Some(first(1 + ahead.len())));
         for (node, ahead) in (2..).zip(ahead) {
             clocks.note(NodeId(node), heard(*ahead, 10));
         }
@@ -272,11 +301,11 @@ mod tests {
         let clocks = VoterClocks::new(OFFSET_MAX);
         let verdict = || clocks.verdict(WALL, NOW);
         assert_eq!(verdict(), ClockVerdict::Unheard, "not known to vote");
-        clocks.among(Some(0));
+        clocks.among(Some(first(1)));
         assert_eq!(verdict(), ClockVerdict::Agreed, "the only voter");
         // Of so many voters so many others must have been heard.
         for (voters, needed) in [(2, 1), (3, 1), (4, 1), (5, 2), (7, 3)] {
-            clocks.among(Some(voters - 1));
+            clocks.among(Some(first(voters)));
             clocks.keep(|_| false);
             for heard_so_far in 0..voters {
                 let enough = heard_so_far >= needed;
@@ -301,10 +330,35 @@ mod tests {
     fn two_clocks_of_one_site_that_are_wrong_alike_are_not_half_of_five() {
         // Ours and that of node 2 are an hour ahead; of the three others one is heard.
         let clocks = clocks(&[0, -3_600_000]);
-        clocks.among(Some(4));
+        clocks.among(Some(first(5)));
         assert_eq!(clocks.verdict(WALL, NOW), ClockVerdict::Unheard);
         clocks.note(NodeId(4), heard(0, 10));
         assert_eq!(clocks.verdict(WALL, NOW), ClockVerdict::Agreed);
+    }
+
+    /// The simulation's seed 243423.
+    #[test]
+    fn a_machine_and_its_successor_do_not_both_count_for_their_sites_wrong_clock() {
+        // Nodes 1, 2 and the new node 3 stand at a site that is an hour ahead. Of the three others only node 4 is heard.
+        let before = &[1, 2, 4, 5, 6][..];
+        let table = [
+            (
+                &[before, &[1, 3, 4, 5, 6]][..],
+                "its neighbour is being replaced",
+            ),
+            (&[before, &[2, 3, 4, 5, 6]], "the leader is being replaced"),
+            (&[&[2, 3, 4, 5, 6]], "the leader votes no more"),
+            (&[before, &[1, 2, 3, 4, 5]], "half of the new set only"),
+            (&[&[1, 2, 3, 4, 5], before], "half of the old set only"),
+        ];
+        for (sets, when) in table {
+            let clocks = clocks(&[0, 0, -3_600_000]);
+            clocks.among(Some(voting(sets)));
+            assert_eq!(clocks.verdict(WALL, NOW), ClockVerdict::Unheard, "{when}");
+            // Where clocks are true, the quorum that commits is enough to stamp.
+            clocks.note(NodeId(4), heard(0, 10));
+            assert_eq!(clocks.verdict(WALL, NOW), ClockVerdict::Agreed, "{when}");
+        }
     }
 
     #[test]

@@ -11,6 +11,7 @@ use std::{
 
 use banyan_consensus::{Clock, ClockVerdict, LogPolicy, ProposeError, SystemClock, Timing};
 use banyan_domain::Timestamp;
+use futures::FutureExt as _;
 
 use crate::{
     cluster::{Cluster, PATIENCE},
@@ -41,9 +42,9 @@ impl Clock for SetClock {
 
 type Clocks = BTreeMap<u64, Arc<SetClock>>;
 
-/// Three voters whose clocks are heard by each other.
-async fn started() -> (Cluster, Clocks) {
-    let mut cluster = Cluster::new(3, 0, LogPolicy::default());
+/// Three voters whose clocks are heard by each other, and so many learners.
+async fn started(learners: u64) -> (Cluster, Clocks) {
+    let mut cluster = Cluster::new(3, learners, LogPolicy::default());
     // On a busy machine shorter times bring elections of their own.
     cluster.timing = Timing::millis(100, 1_500, 3_000);
     let mut clocks = Clocks::new();
@@ -52,7 +53,7 @@ async fn started() -> (Cluster, Clocks) {
         node.clock = clock.clone();
         clocks.insert(*id, clock);
     }
-    for id in 1..=3 {
+    for id in 1..=3 + learners {
         cluster.start(id).await;
     }
     cluster.bootstrap().await;
@@ -91,7 +92,7 @@ fn replicated_time(cluster: &Cluster, node: u64) -> i64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_clock_is_set_ahead_proposes_nothing_and_gives_leadership_away() {
-    let (cluster, clocks) = started().await;
+    let (cluster, clocks) = started(0).await;
     let leader = cluster.leader().await;
     clocks[&leader].set(HOUR_MS);
     // At once: nobody has asked anybody since.
@@ -125,7 +126,7 @@ async fn a_leader_whose_clock_is_set_ahead_proposes_nothing_and_gives_leadership
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn of_two_clocks_that_differ_none_is_believed() {
-    let (mut cluster, clocks) = started().await;
+    let (mut cluster, clocks) = started(0).await;
     let leader = cluster.leader().await;
     let mut followers = (1..=3).filter(|id| *id != leader);
     let (away, other) = (
@@ -153,4 +154,44 @@ async fn of_two_clocks_that_differ_none_is_believed() {
     })
     .await;
     cluster.propose(5..10).await;
+}
+
+/// The simulation's seed 243423, with three voters.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_and_its_successor_with_one_wrong_source_of_time_do_not_move_the_registrys() {
+    let (mut cluster, clocks) = started(1).await;
+    let (leader, successor) = (cluster.leader().await, 4);
+    let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
+    cluster.kill(others[0]).await;
+    let leads = cluster.consensus(leader);
+    until("the dead one's clock is forgotten", || {
+        leads.clock_offsets().len() == 1
+    })
+    .await;
+    clocks[&leader].set(HOUR_MS);
+    clocks[&successor].set(HOUR_MS);
+
+    // Two of three clocks are true before and after. Only the first step is taken, so that the membership is joint until the steward ends that.
+    let after = [successor, others[0], others[1]];
+    assert!(
+        leads
+            .raft()
+            .change_membership(after, true)
+            .now_or_never()
+            .is_none()
+    );
+    until("the successor's clock is heard", || {
+        leads
+            .clock_offsets()
+            .contains_key(&banyan_domain::NodeId(successor))
+            || !leads.leads()
+    })
+    .await;
+    refusal(&cluster, leader, 5).await;
+
+    clocks[&leader].set(0);
+    clocks[&successor].set(0);
+    cluster.propose(5..10).await;
+    let time = replicated_time(&cluster, cluster.leader().await);
+    assert!(time <= SystemClock.now().get(), "time was moved");
 }
