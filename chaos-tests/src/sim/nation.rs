@@ -231,16 +231,16 @@ impl Nation {
     pub fn watch(&self) {
         let nation = self.clone();
         drop(outside(async move {
-            let mut voters = VOTERS.to_vec();
+            let mut voter_sets = vec![VOTERS.iter().copied().map(NodeId).collect()];
             loop {
-                nation.look(&mut voters);
+                nation.look(&mut voter_sets);
                 Simulated::sleep(LOOK_EVERY).await;
             }
         }));
     }
 
-    /// `voters`: of the last leader that was seen.
-    fn look(&self, voters: &mut Vec<u64>) {
+    /// `voter_sets`: of the last leader that was seen.
+    fn look(&self, voter_sets: &mut Vec<BTreeSet<NodeId>>) {
         let leaders: Vec<(Arc<Node>, Status)> = self
             .living()
             .into_iter()
@@ -254,10 +254,11 @@ impl Nation {
             .iter()
             .max_by_key(|(node, status)| (status.term, node.id()));
         if let Some((_, status)) = last {
-            let votes = status.members.iter().filter(|(_, member)| member.votes);
-            *voters = votes.map(|(id, _)| id.get()).collect();
+            voter_sets.clone_from(&status.voter_sets);
         }
-        self.0.observer.clocks(self.most_clocks_true(voters));
+        // Set by set: taken together, a machine and its successor would excuse a wrong stamp that most of either set contradict.
+        let most_true = voter_sets.iter().all(|set| self.most_clocks_true(set));
+        self.0.observer.clocks(most_true);
         for (node, status) in &leaders {
             if status.role != Role::Leader {
                 continue;
@@ -287,9 +288,9 @@ impl Nation {
     }
 
     /// Whether most of those who vote have true clocks.
-    fn most_clocks_true(&self, voters: &[u64]) -> bool {
-        let wrong = |id: &&u64| {
-            self.node(**id)
+    fn most_clocks_true(&self, voters: &BTreeSet<NodeId>) -> bool {
+        let wrong = |id: &&NodeId| {
+            self.node(id.get())
                 .is_none_or(|node| node.clock.error().abs() > CLOCK_TRUE_MS)
         };
         2 * voters.iter().filter(wrong).count() < voters.len()
