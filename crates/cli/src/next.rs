@@ -77,7 +77,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
             "banyan person find --name 'Family Middle Given' --birth-date yyyy-mm-dd"
         }
         Code::PinContradictsRecord => "banyan pin explain -",
-        Code::IdentityMissing => "openssl x509 -in CERTIFICATE -noout -ext subjectAltName",
+        Code::IdentityMissing => "openssl x509 -in CERTIFICATE -noout -dates -ext subjectAltName",
         Code::AuthorityMismatch => {
             "openssl x509 -in CERTIFICATE -noout -issuer -ext subjectAltName"
         }

@@ -13,8 +13,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::Member;
 use banyan_consensus::network::ForwardHandler;
+use banyan_consensus::{ClockVerdict, Member};
 use banyan_domain::{Actor, AreaCode, NodeId, UnitsOn};
 use banyan_topology::{SiteRole, Topology};
 use banyan_wire::errors::Code;
@@ -31,7 +31,7 @@ use super::calls::row_of;
 use super::context::{CallContext, ServiceParts};
 use super::outcomes;
 use crate::edge::authorisation::Effect;
-use crate::edge::authority::Authorities;
+use crate::edge::authority::{Authorities, IdentityFault};
 use crate::edge::gate::{Gate, identity_detail, timed_out};
 
 /// A try that failed is not repeated sooner, unless leadership has moved.
@@ -295,6 +295,18 @@ impl ForwardHandler for Forwarded {
     }
 }
 
+/// What is said of a forwarded certificate that was not accepted. A node whose clock the other voters contradict cannot tell whether it is valid now.
+/// The call is refused all the same, but so that it is tried again: leadership is about to go elsewhere.
+fn not_accepted(fault: IdentityFault, clock: ClockVerdict) -> ErrorDetail {
+    match (fault, clock) {
+        (IdentityFault::NotValid, ClockVerdict::Doubtful | ClockVerdict::Outvoted) => {
+            let text = "the clock of this leader is far from other voters' clocks: it cannot tell whether the certificate is valid now";
+            ErrorDetail::new(Code::ClockSkewed, text)
+        }
+        _ => identity_detail(fault),
+    }
+}
+
 async fn serve_forwarded(
     parts: &ServiceParts,
     gate: &Gate,
@@ -311,7 +323,7 @@ async fn serve_forwarded(
     let now = gate.clock.now_ms() / 1000;
     let caller = authorities
         .authenticate_forwarded(certificate, from, now)
-        .map_err(identity_detail)?;
+        .map_err(|fault| not_accepted(fault, parts.consensus.clock_verdict()))?;
     let topology = &parts.facts.topology;
     if !may_speak_for(topology, parts.units()?.list(), from, &caller.actor) {
         tracing::warn!(

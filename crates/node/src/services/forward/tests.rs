@@ -79,3 +79,18 @@ fn a_call_that_may_have_been_proposed_ends_in_unknown_and_nothing_else() {
     let refused = ErrorDetail::new(Code::NotAuthorised, "no");
     assert!(!is_passing(&refused));
 }
+
+#[test]
+fn a_leader_with_a_wrong_clock_does_not_blame_the_callers_certificate() {
+    for clock in [ClockVerdict::Doubtful, ClockVerdict::Outvoted] {
+        let said = not_accepted(IdentityFault::NotValid, clock);
+        assert_eq!(said.known_code(), Some(Code::ClockSkewed));
+        assert!(is_passing(&said) && !said.outcome_unknown);
+        let stranger = not_accepted(IdentityFault::UnknownAuthority, clock);
+        assert!(!is_passing(&stranger), "no clock makes that one good");
+    }
+    for clock in [ClockVerdict::Agreed, ClockVerdict::Unheard] {
+        let said = not_accepted(IdentityFault::NotValid, clock);
+        assert_eq!(said.known_code(), Some(Code::IdentityMissing));
+    }
+}
