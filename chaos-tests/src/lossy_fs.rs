@@ -8,6 +8,7 @@ mod answers;
 pub mod disk;
 mod listings;
 mod mount_error;
+mod session;
 mod stall;
 
 use std::collections::BTreeMap;
@@ -17,10 +18,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use fuser::{
-    BackgroundSession, BsdFileFlags, Config, Errno, FileHandle, Filesystem, FopenFlags, Generation,
-    INodeNo, LockOwner, MountOption, OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData,
-    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow,
-    WriteFlags,
+    BackgroundSession, BsdFileFlags, Errno, FileHandle, Filesystem, FopenFlags, Generation,
+    INodeNo, LockOwner, OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory,
+    ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow, WriteFlags,
 };
 use nix::mount::{MntFlags, umount2};
 
@@ -29,6 +29,7 @@ use answers::{
 };
 use disk::{Disk, Losses, PowerCut};
 use listings::Listings;
+use session::{close_session, open_session};
 use stall::Stall;
 
 pub use mount_error::MountError;
@@ -116,7 +117,7 @@ impl LossyFs {
             source,
         };
         if let Some(session) = self.session.take() {
-            session.umount_and_join().map_err(refused)?;
+            close_session(session).map_err(refused)?;
         }
         let losses = lock(&self.disk).lose_power(cut);
         self.stall.set(false);
@@ -129,7 +130,7 @@ impl Drop for LossyFs {
     fn drop(&mut self) {
         self.stall.set(false);
         let unmounted = match self.session.take() {
-            Some(session) => session.umount_and_join().is_ok(),
+            Some(session) => close_session(session).is_ok(),
             // A loss of power took it, and could not unmount or not mount again.
             None => false,
         };
@@ -138,33 +139,6 @@ impl Drop for LossyFs {
             let _ = umount2(&self.mountpoint, MntFlags::MNT_DETACH);
         }
     }
-}
-
-fn open_session(
-    disk: &Arc<Mutex<Disk>>,
-    stall: &Arc<Stall>,
-    path: &Path,
-) -> Result<BackgroundSession, MountError> {
-    let mut config = Config::default();
-    config.mount_options = vec![
-        MountOption::FSName(SOURCE.to_owned()),
-        MountOption::NoDev,
-        MountOption::NoSuid,
-    ];
-    config.n_threads = Some(2);
-    fuser::spawn_mount(
-        Adapter {
-            disk: Arc::clone(disk),
-            stall: Arc::clone(stall),
-            listings: Listings::default(),
-        },
-        path,
-        &config,
-    )
-    .map_err(|source| MountError::Refused {
-        path: path.to_owned(),
-        source,
-    })
 }
 
 fn lock(disk: &Mutex<Disk>) -> MutexGuard<'_, Disk> {

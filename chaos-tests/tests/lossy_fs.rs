@@ -134,3 +134,21 @@ fn sync_that_hung_when_the_power_went_was_not_done() {
     append(&wal, b" again").sync_all().unwrap();
     assert_eq!(fs.unsynced_bytes(), 0);
 }
+
+/// The kernel tells of a close after `close` has returned, and after the process has ended. Unmounting races with that, so there are many rounds.
+#[test]
+fn power_may_go_while_the_kernel_still_tells_of_closed_files() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut fs = LossyFs::mount(folder.path()).unwrap();
+    let path = folder.path().join("not-synced");
+    for round in 0..500 {
+        // A directory is closed without waiting for a flush, so that its closes pile up.
+        fs::create_dir(&path).unwrap();
+        let open: Vec<File> = (0..150).map(|_| File::open(&path).unwrap()).collect();
+        drop(open);
+        if let Err(error) = fs.lose_power(PowerCut::DropUnsynced) {
+            panic!("round {round}: {error:?}");
+        }
+        assert!(!path.exists(), "round {round}");
+    }
+}
