@@ -22,7 +22,7 @@ use crate::{
     consensus::WeakConsensus,
     member::Member,
     status::Role,
-    types::TypeConfig,
+    types::{TypeConfig, voter_sets},
     voter_clocks::{Heard, VoterClocks, Voters},
 };
 
@@ -90,13 +90,9 @@ where
 }
 
 fn voters<R: AsyncRuntime>(metrics: &RaftServerMetrics<TypeConfig<R>>) -> Voters {
-    let sets = metrics.membership_config.membership().get_joint_config();
-    let sets = sets
-        .iter()
-        .map(|set| set.iter().copied().map(NodeId).collect());
     Voters {
         own: NodeId(metrics.id),
-        sets: sets.collect(),
+        sets: voter_sets(metrics.membership_config.membership()),
     }
 }
 

@@ -12,7 +12,7 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use crate::{
     member::Member,
     transfer::LAG_MAX,
-    types::{LogId, TypeConfig, position},
+    types::{LogId, TypeConfig, position, voter_sets},
 };
 
 /// What a node is at the moment.
@@ -126,8 +126,6 @@ impl Status {
                 (NodeId(*id), status)
             })
             .collect();
-        let sets = membership.get_joint_config().iter();
-        let sets = sets.map(|voters| voters.iter().copied().map(NodeId).collect());
         let place = |log_id: &Option<LogId>| log_id.as_ref().map(position);
         let role = match (&metrics.running_state, metrics.state) {
             (Err(_), _) | (_, ServerState::Shutdown) => Role::Stopped,
@@ -147,7 +145,7 @@ impl Status {
             snapshot: place(&metrics.snapshot),
             purged: place(&metrics.purged),
             initialized: metrics.membership_config.log_id().is_some(),
-            voter_sets: sets.collect(),
+            voter_sets: voter_sets(membership),
             quorum_acked: metrics.last_quorum_acked.as_ref().map(|at| at.elapsed()),
             members,
             peer_calls_refused,

@@ -5,9 +5,9 @@
 //! round in rare ties, and costs the rule "one leader per term" that every invariant check, every operator and our
 //! `Position { term, index }` rely on. The choice cannot be changed once data exists.
 
-use std::{cmp::Ordering, fmt, marker::PhantomData};
+use std::{cmp::Ordering, collections::BTreeSet, fmt, marker::PhantomData};
 
-use banyan_domain::{Outcome, Position};
+use banyan_domain::{NodeId, Outcome, Position};
 use bytes::Bytes;
 use openraft::{
     EntryPayload, RaftTypeConfig,
@@ -187,4 +187,11 @@ pub(crate) fn position(log_id: &LogId) -> Position {
 /// The log id at a position.
 pub(crate) fn log_id(position: Position) -> LogId {
     LogId::new_term_index(position.term, position.index)
+}
+
+/// Who votes: one set, or two while the membership is joint.
+pub(crate) fn voter_sets(membership: &Membership) -> Vec<BTreeSet<NodeId>> {
+    let sets = membership.get_joint_config().iter();
+    sets.map(|set| set.iter().copied().map(NodeId).collect())
+        .collect()
 }
