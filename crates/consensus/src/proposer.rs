@@ -26,7 +26,7 @@ use crate::{
     payload::{self, BatchKind, EncodedBatch},
     propose_error::{ProposeError, RETRY_AFTER, refusal},
     queue::{Answer, Ask, Caller, Job, Jobs, Ticket},
-    types::{Payload, Response, TypeConfig},
+    types::{CommittedLeader, Payload, Response, TypeConfig},
     voter_clocks::{ClockVerdict, VoterClocks},
 };
 
@@ -40,6 +40,8 @@ pub const ENTRY_BYTES_MAX: usize = 4 << 20;
 pub(crate) const ENTRIES_IN_FLIGHT_MAX: usize = 8;
 /// Callers that may wait.
 pub(crate) const QUEUE_CALLERS_MAX: usize = 4_096;
+/// A term in which nobody leads.
+const NO_TERM: u64 = u64::MAX;
 
 /// The callers' end of the queue.
 pub(crate) struct Proposer<R> {
@@ -265,7 +267,7 @@ async fn run<R, SM>(
             since: stamps.clock.boot_time(),
             saturated,
         };
-        propose(&raft, batch, entry, election_max).await;
+        propose(&raft, batch, verdict, entry, election_max).await;
     }
 }
 
@@ -387,6 +389,7 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
 async fn propose<R, SM>(
     raft: &Raft<TypeConfig<R>, SM>,
     batch: Batch,
+    verdict: ClockVerdict,
     entry: UnderWay,
     election_max: Duration,
 ) where
@@ -395,7 +398,12 @@ async fn propose<R, SM>(
 {
     let (responder, written) =
         OneshotResponder::<TypeConfig<R>, ClientWriteResult<TypeConfig<R>>>::new_pair();
-    if let Err(fatal) = raft.client_write_ff(batch.payload, Some(responder)).await {
+    let mut write = raft.write(batch.payload).responder(responder);
+    if verdict != ClockVerdict::Agreed {
+        // It goes there only to be refused with a hint, and must be even if this node has been elected since it looked.
+        write = write.with_leader(CommittedLeader::new(NO_TERM));
+    }
+    if let Err(fatal) = write.await {
         // The core was gone before it took the message: definitely not proposed.
         let error = match fatal {
             Fatal::Stopped => ProposeError::ShuttingDown,

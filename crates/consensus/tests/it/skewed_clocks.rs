@@ -1,10 +1,11 @@
 //! One wrong clock among the voters never becomes the registry's time.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     sync::{
-        Arc,
+        Arc, Mutex, MutexGuard,
         atomic::{AtomicI64, Ordering},
+        mpsc,
     },
     time::{Duration, Instant},
 };
@@ -12,6 +13,7 @@ use std::{
 use banyan_consensus::{Clock, ClockVerdict, LogPolicy, ProposeError, SystemClock, Timing};
 use banyan_domain::Timestamp;
 use futures::FutureExt as _;
+use tokio::task;
 
 use crate::{
     cluster::{Cluster, PATIENCE},
@@ -22,20 +24,43 @@ const HOUR_MS: i64 = 3_600_000;
 
 /// The machine's clock, set so many milliseconds ahead.
 #[derive(Default)]
-struct SetClock(AtomicI64);
+struct SetClock {
+    ahead_ms: AtomicI64,
+    readers: Mutex<HashMap<Option<task::Id>, Reader>>,
+}
+
+/// A task that reads the boot time, which is where a test can hold its thread as a busy machine would.
+#[derive(Default)]
+struct Reader {
+    readings: u32,
+    /// At which readings it is yet to be held, each time until the sender is dropped.
+    holds: BTreeMap<u32, mpsc::Receiver<()>>,
+}
 
 impl SetClock {
     fn set(&self, ahead_ms: i64) {
-        self.0.store(ahead_ms, Ordering::SeqCst);
+        self.ahead_ms.store(ahead_ms, Ordering::SeqCst);
+    }
+
+    fn readers(&self) -> MutexGuard<'_, HashMap<Option<task::Id>, Reader>> {
+        self.readers.lock().expect("no reader panics")
     }
 }
 
 impl Clock for SetClock {
     fn now(&self) -> Timestamp {
-        Timestamp(SystemClock.now().get() + self.0.load(Ordering::SeqCst))
+        Timestamp(SystemClock.now().get() + self.ahead_ms.load(Ordering::SeqCst))
     }
 
     fn boot_time(&self) -> Duration {
+        let mut readers = self.readers();
+        let reader = readers.entry(task::try_id()).or_default();
+        reader.readings += 1;
+        let hold = reader.holds.remove(&reader.readings);
+        drop(readers);
+        if let Some(released) = hold {
+            let _ = task::block_in_place(|| released.recv());
+        }
         SystemClock.boot_time()
     }
 }
@@ -194,4 +219,69 @@ async fn a_leader_and_its_successor_with_one_wrong_source_of_time_do_not_move_th
     cluster.propose(5..10).await;
     let time = replicated_time(&cluster, cluster.leader().await);
     assert!(time <= SystemClock.now().get(), "time was moved");
+}
+
+/// Holds the leader's proposer when it first and when it last reads the clock for its next proposal, each time until a sender is dropped.
+async fn hold_proposer(cluster: &Cluster, clock: &SetClock) -> [mpsc::Sender<()>; 2] {
+    const PROPOSALS: u32 = 100;
+    // Its task gives itself away by reading the clock for each of them.
+    clock.readers().clear();
+    for _ in 0..PROPOSALS {
+        cluster.propose(0..1).await;
+    }
+    let mut readers = clock.readers();
+    let proposer = readers
+        .values_mut()
+        .filter(|reader| reader.readings.is_multiple_of(PROPOSALS))
+        .max_by_key(|reader| reader.readings)
+        .expect("proposals are stamped");
+    [1, proposer.readings / PROPOSALS].map(|nth| {
+        let (release, released) = mpsc::channel();
+        proposer.holds.insert(proposer.readings + nth, released);
+        release
+    })
+}
+
+/// Moves leadership as an election does, behind the proposer's back, and waits until the new leader may write.
+async fn elect(cluster: &Cluster, next: u64) {
+    cluster.caught_up(next).await;
+    let (old, new) = (
+        cluster.consensus(cluster.leader().await),
+        cluster.consensus(next),
+    );
+    let transfer = old.raft().trigger().transfer_leader(next).await;
+    transfer.expect("the leader runs");
+    let wait = new.raft().wait(Some(PATIENCE));
+    wait.metrics(|metrics| metrics.last_quorum_acked.is_some(), "a lease")
+        .await
+        .expect("it is elected");
+    until("the old leader follows", || !old.leads()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_is_elected_again_with_a_wrong_stamp_in_hand_does_not_write_it() {
+    let (cluster, clocks) = started(0).await;
+    let id = cluster.leader().await;
+    let (node, clock) = (cluster.consensus(id), &clocks[&id]);
+    let [before_stamp, after_stamp] = hold_proposer(&cluster, clock).await;
+    let holds_left = || -> usize { clock.readers().values().map(|task| task.holds.len()).sum() };
+
+    let proposed = node.propose(fixtures::envelopes(5..6), PATIENCE);
+    let elections = async {
+        until("the proposal is taken", || holds_left() == 1).await;
+        elect(&cluster, id % 3 + 1).await;
+        clock.set(HOUR_MS);
+        drop(before_stamp);
+        until("it is stamped", || holds_left() == 0).await;
+        // Or it would give leadership away before the test lets go.
+        clock.set(0);
+        elect(&cluster, id).await;
+        drop(after_stamp);
+    };
+    let (answer, ()) = tokio::join!(proposed, elections);
+
+    cluster.propose(6..10).await;
+    let ahead = replicated_time(&cluster, id) - SystemClock.now().get();
+    assert!(ahead <= 0, "time was moved by {ahead} ms");
+    assert!(matches!(answer, Err(ProposeError::NotLeader { .. })));
 }
