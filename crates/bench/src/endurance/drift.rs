@@ -1,8 +1,9 @@
 //! Whether something grew that should not: medians of the second quarter of the windows and of the last, side by side.
 //!
 //! The first quarter does not count: caches fill. Medians, because a snapshot or a compaction in one window is no drift. What grows by nature is
-//! divided by what it grows with: the state by the entries applied, the journal by the reads recorded. Of the state the least counts: a
-//! compaction doubles it until the next checkpoint lets the old tables go, and which part of a quarter that takes is chance.
+//! divided by what it grows with: the state by the entries applied, the journal by the reads recorded. Of the live state the least counts: a
+//! compaction doubles what it works on. With its checkpoints the most counts, which is what the disk must hold: they keep replaced tables for
+//! minutes, and whether a quarter has a window without any is chance.
 
 use std::fmt;
 
@@ -23,7 +24,7 @@ const DISK_RATIO_MAX: f64 = 1.15;
 pub(super) struct Drift {
     pub(super) what: String,
     pub(super) unit: &'static str,
-    /// Of the second quarter: the median, or the least.
+    /// Of the second quarter: the median, the least or the most.
     pub(super) before: f64,
     /// The same of the last quarter.
     pub(super) after: f64,
@@ -59,6 +60,10 @@ impl Drift {
 
 fn least(values: &[f64]) -> Option<f64> {
     values.iter().copied().reduce(f64::min)
+}
+
+fn most(values: &[f64]) -> Option<f64> {
+    values.iter().copied().reduce(f64::max)
 }
 
 impl fmt::Display for Drift {
@@ -111,9 +116,17 @@ pub(super) fn of(windows: &[Row]) -> Vec<Drift> {
         add("log", "bytes", DISK_RATIO_MAX, median, |node| {
             node.log_bytes as f64
         });
-        add("state", "bytes an entry", DISK_RATIO_MAX, least, |node| {
-            node.state_bytes as f64 / node.applied_index.max(1) as f64
+        let unit = "bytes an entry";
+        add("state", unit, DISK_RATIO_MAX, least, |node| {
+            node.live_bytes as f64 / node.applied_index.max(1) as f64
         });
+        add(
+            "state with checkpoints",
+            unit,
+            DISK_RATIO_MAX,
+            most,
+            |node| node.state_bytes as f64 / node.applied_index.max(1) as f64,
+        );
     }
     // Reads come at an even rate, so that the journal grows by the window.
     for (place, node) in first.nodes.iter().enumerate() {
@@ -163,6 +176,7 @@ mod tests {
                         resident_bytes: 1_000 * window.min(10),
                         log_bytes: 5_000 + 900 * (window % 5),
                         state_bytes: 300 * window,
+                        live_bytes: 300 * window,
                         journal_bytes: 200 * window,
                         applied_index: window,
                         ..NodeSample::default()
@@ -173,7 +187,7 @@ mod tests {
             })
             .collect();
         let drifts = of(&windows);
-        assert_eq!(drifts.len(), 8);
+        assert_eq!(drifts.len(), 9);
         drifts
             .into_iter()
             .filter(|drift| !drift.kept)
@@ -194,13 +208,22 @@ mod tests {
     }
 
     #[test]
+    fn checkpoints_that_hold_old_tables_in_every_window_of_a_quarter_are_no_drift() {
+        let held = |window: u64| window.is_multiple_of(3) || window > 30;
+        let told = run(|window, row| row.nodes[0].state_bytes *= 1 + u64::from(held(window)));
+        assert_eq!(told, Vec::<String>::new());
+    }
+
+    #[test]
     fn each_figure_that_grows_is_told() {
         let memory = run(|window, row| row.nodes[0].resident_bytes += 20 * window * window);
         assert_eq!(memory, ["memory of a"]);
         let log = run(|window, row| row.nodes[0].log_bytes += 300 * window);
         assert_eq!(log, ["log of a"]);
-        let state = run(|window, row| row.nodes[0].state_bytes = 10 * window * window);
+        let state = run(|window, row| row.nodes[0].live_bytes = 5 * window * window);
         assert_eq!(state, ["state of a"]);
+        let held = run(|window, row| row.nodes[0].state_bytes += 10 * window * window);
+        assert_eq!(held, ["state with checkpoints of a"]);
         let journal = run(|window, row| row.nodes[0].journal_bytes = 5 * window * window);
         assert_eq!(journal, ["journal of a"]);
         let slower = run(|window, row| row.local_reads.p99_us += 25 * window);

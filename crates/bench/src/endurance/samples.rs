@@ -21,6 +21,8 @@ pub(super) struct NodeSample {
     pub(super) log_bytes: u64,
     /// The state with its checkpoints; a file that several of them share counts once.
     pub(super) state_bytes: u64,
+    /// The state without the replaced tables that only checkpoints still hold.
+    pub(super) live_bytes: u64,
     pub(super) journal_bytes: u64,
     pub(super) applied_index: u64,
     /// Since the start.
@@ -192,15 +194,19 @@ fn measure(folder: &Path, sample: &mut NodeSample) -> anyhow::Result<BTreeSet<Pa
                 continue;
             }
             let store = path.strip_prefix(folder).unwrap_or(&path);
+            let linked = store.starts_with("checkpoints");
             let bytes = match store.components().next() {
                 Some(first) if first.as_os_str() == "log" => &mut sample.log_bytes,
                 Some(first) if first.as_os_str() == "journal" => &mut sample.journal_bytes,
-                _ => &mut sample.state_bytes,
+                _ if linked => &mut sample.state_bytes,
+                _ => {
+                    sample.live_bytes += metadata.len();
+                    &mut sample.state_bytes
+                }
             };
             if counted.insert((metadata.dev(), metadata.ino())) {
                 *bytes += metadata.len();
             }
-            let linked = store.starts_with("checkpoints");
             if path.extension().is_some_and(|kind| kind == "sst") && !linked {
                 tables.insert(path);
             }
@@ -222,11 +228,14 @@ mod tests {
         let table = folder.path().join("state/1/000007.sst");
         fs::write(&table, vec![7; 64 << 10]).unwrap();
         fs::hard_link(&table, folder.path().join("checkpoints/7/000007.sst")).unwrap();
+        let replaced = folder.path().join("checkpoints/7/000005.sst");
+        fs::write(replaced, vec![7; 16 << 10]).unwrap();
         fs::write(folder.path().join("log/000008.log"), vec![7; 32 << 10]).unwrap();
         let mut sample = NodeSample::default();
         let tables = measure(folder.path(), &mut sample).unwrap();
         assert_eq!(sample.log_bytes, 32 << 10);
-        assert_eq!(sample.state_bytes, 64 << 10);
+        assert_eq!(sample.state_bytes, 80 << 10);
+        assert_eq!(sample.live_bytes, 64 << 10);
         assert_eq!(sample.journal_bytes, 0);
         assert_eq!(tables, BTreeSet::from([table]));
     }
