@@ -156,12 +156,14 @@ async fn one_window(mixed: &Mixed, arguments: &Endurance) -> (Figures, Figures, 
         counted: Duration::from_secs(arguments.window.max(1)),
     };
     let rate = arguments.rate;
-    let slots = mixed::CLIENTS;
+    let writers = mixed::WRITERS;
+    // A slot reads at one node: with fewer slots the provinces, which come last, are never asked.
+    let readers = mixed.local_reads.nodes.len();
     tokio::join!(
-        load::open(&mixed.births, slots, rate, window),
-        load::open(&mixed.corrections, slots, rate, window),
-        load::open(&mixed.local_reads, slots, 2.0 * rate, window),
-        load::open(&mixed.linearizable_reads, slots, rate / 2.0, window),
+        load::open(&mixed.births, writers, rate, window),
+        load::open(&mixed.corrections, writers, rate, window),
+        load::open(&mixed.local_reads, readers, 2.0 * rate, window),
+        load::open(&mixed.linearizable_reads, readers, rate / 2.0, window),
     )
 }
 

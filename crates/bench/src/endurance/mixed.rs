@@ -15,8 +15,8 @@ use crate::load::{Failure, Target};
 use crate::systems::Pins;
 use crate::systems::banyan::{BATCH, Reads, accepted, submit};
 
-/// Clients of each kind of call.
-pub(super) const CLIENTS: usize = 4;
+/// Clients of each kind of write. Reads have one for each node.
+pub(super) const WRITERS: usize = 4;
 /// Persons whom reads and corrections are drawn from.
 const PERSONS: usize = 20_000;
 const SEED: u64 = 1;
@@ -37,10 +37,11 @@ impl Mixed {
     pub(super) async fn prepare(cluster: &LocalCluster) -> anyhow::Result<Mixed> {
         let centre = cluster.centre_name();
         let writers = || -> anyhow::Result<Vec<Client>> {
-            (0..CLIENTS).map(|_| Ok(cluster.client(&centre)?)).collect()
+            (0..WRITERS).map(|_| Ok(cluster.client(&centre)?)).collect()
         };
+        let nodes = cluster.node_names();
         let readers = || -> anyhow::Result<Vec<Client>> {
-            (0..CLIENTS)
+            (0..nodes.len())
                 .map(|_| Ok(cluster.centre_everywhere()?))
                 .collect()
         };
@@ -54,7 +55,7 @@ impl Mixed {
         let reads = |linearizable| -> anyhow::Result<Arc<Reads>> {
             Ok(Arc::new(Reads {
                 clients: readers()?,
-                nodes: cluster.node_names(),
+                nodes: nodes.clone(),
                 pins: pins.clone(),
                 linearizable,
             }))
