@@ -36,7 +36,7 @@ const DIGEST_WITHIN: Duration = Duration::from_secs(300);
 /// How long, and how much.
 #[derive(Args)]
 pub(crate) struct Endurance {
-    /// Folder of the cluster's data, deleted at the end, and of the report
+    /// Folder of the cluster's data, which are deleted if the run passes
     #[arg(long, value_name = "FOLDER", default_value = "target/endurance")]
     out: PathBuf,
     /// Where the report goes
@@ -55,7 +55,7 @@ pub(crate) struct Endurance {
     /// Births a second; as many corrections, twice as many local reads, half as many linearizable ones
     #[arg(long, value_name = "COUNT", default_value_t = 60.0)]
     rate: f64,
-    /// The data stay
+    /// The data stay, also if the run passes
     #[arg(long)]
     keep: bool,
 }
@@ -98,9 +98,18 @@ struct Report {
 /// # Errors
 /// That the cluster cannot be started, or that something drifts, fails, or never came about.
 pub(crate) async fn run(arguments: &Endurance) -> anyhow::Result<()> {
-    let (out, data) = folder::of_run(&arguments.out, arguments.keep)?;
-    let machine = Machine::look(&out)?;
-    let mut cluster = start(data.path()).await?;
+    // What took two hours to go wrong is not to be had again by trying.
+    let (out, data) = folder::of_run(&arguments.out, true)?;
+    let measured = measure(arguments, &out, data.path()).await;
+    measured
+        .with_context(|| format!("the nodes' data and logs stay in {}", data.path().display()))?;
+    drop(data.keep(arguments.keep));
+    Ok(())
+}
+
+async fn measure(arguments: &Endurance, out: &Path, data: &Path) -> anyhow::Result<()> {
+    let machine = Machine::look(out)?;
+    let mut cluster = start(data).await?;
     let mixed = Mixed::prepare(&cluster).await?;
     let names = cluster.node_names();
     cluster.wait_caught_up(&names, READY_WITHIN).await?;
