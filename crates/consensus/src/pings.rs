@@ -62,6 +62,7 @@ where
     let pings = Arc::new(pings);
     // A task ends once its voter is not in here any more.
     let mut asked: BTreeMap<NodeId, Arc<Member>> = BTreeMap::new();
+    let mut heard_among = Vec::new();
     while consensus
         .upgrade()
         .is_some_and(|consensus| consensus.status().role != Role::Stopped)
@@ -70,6 +71,12 @@ where
             let metrics = metrics.borrow_watched();
             (others(&metrics), voters(&metrics))
         };
+        // Two wrong clocks of five are most of three, and one of them may have been set right since: all are asked again, at once.
+        if voters.sets != heard_among {
+            asked.clear();
+            pings.clocks.keep(|_| false);
+            heard_among.clone_from(&voters.sets);
+        }
         pings.clocks.among(others.is_some().then_some(voters));
         let others = others.unwrap_or_default();
         asked.retain(|node, member| others.get(node) == Some(&**member));

@@ -11,7 +11,7 @@ use std::{
 };
 
 use banyan_consensus::{Clock, ClockVerdict, LogPolicy, ProposeError, SystemClock, Timing};
-use banyan_domain::Timestamp;
+use banyan_domain::{NodeId, Timestamp};
 use futures::FutureExt as _;
 use tokio::task;
 
@@ -67,9 +67,9 @@ impl Clock for SetClock {
 
 type Clocks = BTreeMap<u64, Arc<SetClock>>;
 
-/// Three voters whose clocks are heard by each other, and so many learners.
-async fn started(learners: u64) -> (Cluster, Clocks) {
-    let mut cluster = Cluster::new(3, learners, LogPolicy::default());
+/// So many voters, whose clocks are heard by each other, and so many learners.
+async fn started(voters: u64, learners: u64) -> (Cluster, Clocks) {
+    let mut cluster = Cluster::new(voters, learners, LogPolicy::default());
     // On a busy machine shorter times bring elections of their own.
     cluster.timing = Timing::millis(100, 1_500, 3_000);
     let mut clocks = Clocks::new();
@@ -78,14 +78,14 @@ async fn started(learners: u64) -> (Cluster, Clocks) {
         node.clock = clock.clone();
         clocks.insert(*id, clock);
     }
-    for id in 1..=3 + learners {
+    for id in 1..=voters + learners {
         cluster.start(id).await;
     }
     cluster.bootstrap().await;
     cluster.propose(0..5).await;
-    for id in 1..=3 {
+    for id in 1..=voters {
         until("all clocks are heard", || {
-            cluster.consensus(id).clock_offsets().len() == 2
+            cluster.consensus(id).clock_offsets().len() as u64 == voters - 1
         })
         .await;
     }
@@ -117,7 +117,7 @@ fn replicated_time(cluster: &Cluster, node: u64) -> i64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_clock_is_set_ahead_proposes_nothing_and_gives_leadership_away() {
-    let (cluster, clocks) = started(0).await;
+    let (cluster, clocks) = started(3, 0).await;
     let leader = cluster.leader().await;
     clocks[&leader].set(HOUR_MS);
     // At once: nobody has asked anybody since.
@@ -144,14 +144,14 @@ async fn a_leader_whose_clock_is_set_ahead_proposes_nothing_and_gives_leadership
     assert!(replicated_time(&cluster, next) <= now, "time was moved");
     // It shows who is wrong, to the operator.
     until("the offset shows", || {
-        cluster.consensus(next).clock_offsets()[&banyan_domain::NodeId(leader)] > HOUR_MS - 5_000
+        cluster.consensus(next).clock_offsets()[&NodeId(leader)] > HOUR_MS - 5_000
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn of_two_clocks_that_differ_none_is_believed() {
-    let (mut cluster, clocks) = started(0).await;
+    let (mut cluster, clocks) = started(3, 0).await;
     let leader = cluster.leader().await;
     let mut followers = (1..=3).filter(|id| *id != leader);
     let (away, other) = (
@@ -184,7 +184,7 @@ async fn of_two_clocks_that_differ_none_is_believed() {
 /// The simulation's seed 243423, with three voters.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_and_its_successor_with_one_wrong_source_of_time_do_not_move_the_registrys() {
-    let (mut cluster, clocks) = started(1).await;
+    let (mut cluster, clocks) = started(3, 1).await;
     let (leader, successor) = (cluster.leader().await, 4);
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
     cluster.kill(others[0]).await;
@@ -206,16 +206,62 @@ async fn a_leader_and_its_successor_with_one_wrong_source_of_time_do_not_move_th
             .is_none()
     );
     until("the successor's clock is heard", || {
-        leads
-            .clock_offsets()
-            .contains_key(&banyan_domain::NodeId(successor))
-            || !leads.leads()
+        leads.clock_offsets().contains_key(&NodeId(successor)) || !leads.leads()
     })
     .await;
     refusal(&cluster, leader, 5).await;
 
     clocks[&leader].set(0);
     clocks[&successor].set(0);
+    cluster.propose(5..10).await;
+    let time = replicated_time(&cluster, cluster.leader().await);
+    assert!(time <= SystemClock.now().get(), "time was moved");
+}
+
+/// The simulation's seed 251892.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_wrong_clock_that_was_heard_among_five_voters_does_not_count_among_three() {
+    let (mut cluster, clocks) = started(5, 0).await;
+    let leader = cluster.leader().await;
+    let others: Vec<u64> = (1..=5).filter(|id| *id != leader).collect();
+    let (wrong, mended) = (others[0], others[1]);
+    clocks[&wrong].set(HOUR_MS);
+    clocks[&mended].set(HOUR_MS);
+    let offset = |by, of| {
+        let offsets = cluster.consensus(by).clock_offsets();
+        offsets.get(&NodeId(of)).copied()
+    };
+    until("both wrong clocks are heard", || {
+        offset(wrong, mended).is_some_and(|ahead| ahead > -HOUR_MS / 2)
+            && offset(leader, mended).is_some_and(|ahead| ahead > HOUR_MS / 2)
+    })
+    .await;
+    cluster.kill(mended).await;
+    clocks[&mended].set(0);
+
+    // Three of five clocks were true, and two of these three are.
+    let leads = cluster.consensus(leader);
+    let changed = leads
+        .raft()
+        .change_membership([leader, wrong, mended], true);
+    changed.await.expect("most of both sets run");
+    let ahead = cluster.consensus(wrong);
+    until("the others' clocks are forgotten", || {
+        let offsets = ahead.clock_offsets();
+        others[2..]
+            .iter()
+            .all(|id| !offsets.contains_key(&NodeId(*id)))
+    })
+    .await;
+    elect(&cluster, wrong).await;
+    let refused = refusal(&cluster, wrong, 5).await;
+    assert!(
+        matches!(refused, ProposeError::ClockSkewed { .. }),
+        "{refused:?}"
+    );
+
+    cluster.start(mended).await;
+    until("leadership leaves the wrong clock", || !ahead.leads()).await;
     cluster.propose(5..10).await;
     let time = replicated_time(&cluster, cluster.leader().await);
     assert!(time <= SystemClock.now().get(), "time was moved");
@@ -260,7 +306,7 @@ async fn elect(cluster: &Cluster, next: u64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_is_elected_again_with_a_wrong_stamp_in_hand_does_not_write_it() {
-    let (cluster, clocks) = started(0).await;
+    let (cluster, clocks) = started(3, 0).await;
     let id = cluster.leader().await;
     let (node, clock) = (cluster.consensus(id), &clocks[&id]);
     let [before_stamp, after_stamp] = hold_proposer(&cluster, clock).await;
