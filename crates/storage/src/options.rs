@@ -18,6 +18,9 @@ const MIB: usize = 1 << 20;
 
 /// 16 shards: more than the threads of a node that look something up at the same time.
 const CACHE_SHARD_BITS: i32 = 4;
+/// By so much compaction is nicer than the rest of the node: where cores are short, it gets a ninth of the time of a thread that serves requests
+/// (`sched(7)`). Until a family has several levels all of it is written again every few minutes, which takes the longer the more it holds.
+const COMPACTION_NICE: i32 = 10;
 
 /// Settings of the three stores of a node. Sizes are in bytes.
 ///
@@ -27,7 +30,8 @@ const CACHE_SHARD_BITS: i32 = 4;
 pub struct StoreOptions {
     /// Cache of uncompressed blocks, shared by the three stores. Default 64 MiB.
     pub block_cache_bytes: usize,
-    /// Threads for compaction, in this process (all stores, and all nodes that run in it). Default 1; flushes have one more.
+    /// Threads for compaction, in this process (all stores, and all nodes that run in it). They give way to the threads that serve requests.
+    /// Default 1; flushes have one more, which does not.
     pub background_threads: u32,
     /// Memtable of the indexes of the state. Default 32 MiB. Those of the other families take fixed shares of it, 1 3/8 of it in all.
     /// All are flushed together as soon as one is full; up to four of each may exist while a flush lags.
@@ -147,9 +151,7 @@ impl StoreOptions {
     /// Makes the cache, and sizes the thread pools of the process.
     pub(crate) fn share(&self, hold: Hold) -> Result<Shared, rocksdb::Error> {
         let mut env = Env::new()?;
-        env.set_low_priority_background_threads(
-            i32::try_from(self.background_threads.max(1)).unwrap_or(1),
-        );
+        self.start_compaction_threads(&mut env);
         // Flushes have their own pool, so that a long compaction cannot stall writes.
         env.set_high_priority_background_threads(1);
         let mut cache = LruCacheOptions::default();
@@ -162,6 +164,23 @@ impl StoreOptions {
             hold,
             disk: DiskTrouble::default(),
         })
+    }
+
+    /// On Linux a thread has the priority of the one that started it, so they are started by one that has given way. RocksDB's own switch knows
+    /// only the least priority of all, at which a busy node would hardly compact.
+    fn start_compaction_threads(&self, env: &mut Env) {
+        let count = i32::try_from(self.background_threads.max(1)).unwrap_or(1);
+        // While a population is loaded there are no requests to give way to.
+        if !self.loading {
+            std::thread::scope(|scope| {
+                // Without the thread or the priority, compaction works all the same.
+                let _ = std::thread::Builder::new().spawn_scoped(scope, || {
+                    let _ = rustix::process::nice(COMPACTION_NICE);
+                    env.set_low_priority_background_threads(count);
+                });
+            });
+        }
+        env.set_low_priority_background_threads(count);
     }
 
     fn common(&self, shared: &Shared) -> Options {

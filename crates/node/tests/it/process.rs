@@ -79,6 +79,24 @@ impl Process {
         kib.parse::<u64>().unwrap() << 10
     }
 
+    /// The nice value of one of its threads, once there is one of that name (`proc_pid_stat(5)`, field 19).
+    fn nice_of(&self, thread: &str) -> i32 {
+        let name = format!("({thread}) ");
+        let nice = |task: fs::DirEntry| {
+            let stat = fs::read_to_string(task.path().join("stat")).ok()?;
+            stat.split_once(&name)?.1.split(' ').nth(16)?.parse().ok()
+        };
+        let begun = Instant::now();
+        loop {
+            let tasks = fs::read_dir(format!("/proc/{}/task", self.child.id())).unwrap();
+            if let Some(nice) = tasks.flatten().find_map(nice) {
+                return nice;
+            }
+            assert!(begun.elapsed() < PATIENCE, "it has no thread {thread}");
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    }
+
     fn signal(&self, signal: Signal) {
         kill(
             Pid::from_raw(i32::try_from(self.child.id()).unwrap()),
@@ -150,6 +168,15 @@ fn a_node_takes_the_open_files_that_it_may_need_or_does_not_start() {
         said.contains("1000 open files") && said.contains("connections_max"),
         "{said}"
     );
+}
+
+#[test]
+fn compaction_gives_way_to_requests_and_what_a_write_waits_for_does_not() {
+    let process = Process::start("");
+    let usual = process.nice_of("banyand");
+    assert_eq!(process.nice_of("rocksdb:low"), (usual + 10).min(19));
+    assert_eq!(process.nice_of("rocksdb:high"), usual);
+    assert_eq!(process.nice_of("log-flusher"), usual);
 }
 
 #[test]
