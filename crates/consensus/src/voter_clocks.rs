@@ -209,8 +209,9 @@ impl VoterClocks {
     }
 }
 
+/// Counted from the question: an answer may have lain here for as long as this node was paused, and half of that time is held in its favour.
 fn fresh(reading: &Heard, now: Duration) -> bool {
-    now.saturating_sub(reading.answered) <= HEARD_WITHIN
+    now.saturating_sub(reading.asked) <= HEARD_WITHIN
 }
 
 #[cfg(test)]
@@ -380,6 +381,21 @@ mod tests {
         clocks.note(NodeId(2), heard(5_400, 900));
         assert!(!clocks.differs(NodeId(2), WALL, NOW));
         assert!(!clocks.differs(NodeId(3), WALL, NOW), "never heard");
+    }
+
+    #[test]
+    fn an_answer_that_lay_here_through_a_long_pause_confirms_nothing() {
+        let clocks = clocks(&[0]);
+        // It was answered at once. This machine then stood still for two hours, and its wall clock has made up for only one of them.
+        let woken = NOW + Duration::from_hours(2);
+        let late = Heard {
+            wall: WALL,
+            asked: NOW,
+            answered: woken,
+        };
+        clocks.note(NodeId(2), late);
+        let behind = Timestamp(WALL.get() + 3_600_000);
+        assert_eq!(clocks.verdict(behind, woken), ClockVerdict::Unheard);
     }
 
     #[test]
