@@ -19,8 +19,12 @@ const MIB: usize = 1 << 20;
 /// 16 shards: more than the threads of a node that look something up at the same time.
 const CACHE_SHARD_BITS: i32 = 4;
 /// By so much compaction is nicer than the rest of the node: where cores are short, it gets a ninth of the time of a thread that serves requests
-/// (`sched(7)`). Until a family has several levels all of it is written again every few minutes, which takes the longer the more it holds.
+/// (`sched(7)`). Until a family has several levels all of it is written again each time, which takes the longer the more it holds.
 const COMPACTION_NICE: i32 = 10;
+/// At so many tables level 0 of a family of the state is compacted.
+pub(crate) const LEVEL_ZERO_TABLES: i32 = 8;
+/// ... and at so many while the node is quiet: a quarter of an hour's flushes. Well below the number at which writes are slowed down.
+pub(crate) const LEVEL_ZERO_TABLES_QUIET: i32 = 32;
 
 /// Settings of the three stores of a node. Sizes are in bytes.
 ///
@@ -64,6 +68,10 @@ pub struct StoreOptions {
     pub checkpoints_kept_for: Duration,
     /// So many small tables side by side of a family that grows are merged into one, when little is applied. Default 8.
     pub tables_merged: usize,
+    /// Little is applied, and the node is quiet, at up to so many commands a second. Default 1,000.
+    pub quiet_commands_per_second: u32,
+    /// A node that has been quiet for this long lets four times as many tables gather before it compacts them. Default 1 min.
+    pub quiet_for: Duration,
     /// Budget of the access records in the journal, in their own bytes before compression: beyond it the journal refuses further ones.
     /// Default 8 GiB.
     pub journal_budget_bytes: u64,
@@ -97,6 +105,8 @@ impl Default for StoreOptions {
             checkpoints_kept: 2,
             checkpoints_kept_for: Duration::from_secs(600),
             tables_merged: 8,
+            quiet_commands_per_second: 1_000,
+            quiet_for: Duration::from_secs(60),
             journal_budget_bytes: 8 << 30,
             open_files_max: 256,
             conformance: false,
@@ -252,7 +262,7 @@ impl StoreOptions {
         options.set_write_buffer_size(self.state_write_buffer_bytes);
         options.set_max_write_buffer_number(4);
         // The apply thread must not be slowed down for a compaction that two cores will do later.
-        options.set_level_zero_file_num_compaction_trigger(8);
+        options.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_TABLES);
         options.set_level_zero_slowdown_writes_trigger(48);
         options.set_level_zero_stop_writes_trigger(96);
         options

@@ -12,6 +12,7 @@ use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile};
 
 use super::core::Core;
 use super::generation::Generation;
+use super::level_zero::LevelZero;
 use super::schema::GROWING;
 use crate::fault::Fault;
 
@@ -21,18 +22,22 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const TABLE_BYTES_MAX: usize = 32 << 20;
 /// What is merged is at least so many times as large as its largest part, so that no byte is written more than a few times.
 const GROWTH_MIN: usize = 4;
-/// More commands a second than this, and tables are left alone.
-const COMMANDS_PER_SECOND_MAX: f64 = 1_000.0;
 
-/// Runs until the other end of `stop` is dropped, on a thread of its own: a merge waits for whatever compaction is running.
+/// Runs until the other end of `stop` is dropped, on a thread of its own: a merge waits for whatever compaction is running. Knowing
+/// whether it is quiet, it also tells [`LevelZero`].
 pub(super) fn run(core: &Core, stop: &Receiver<()>) {
     let mut futile = None;
+    let mut level_zero = LevelZero::new(core.options.quiet_for);
+    let quiet_rate = f64::from(core.options.quiet_commands_per_second);
     let (mut looked, mut commands) = (Instant::now(), 0);
     while stop.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {
         let now = core.counters.commands.load(Ordering::Relaxed);
         let applied = now.saturating_sub(commands) as f64;
-        let quiet = applied <= COMMANDS_PER_SECOND_MAX * looked.elapsed().as_secs_f64();
+        let quiet = applied <= quiet_rate * looked.elapsed().as_secs_f64();
         (looked, commands) = (Instant::now(), now);
+        if let Err(error) = level_zero.follow(&core.current(), quiet) {
+            tracing::warn!(%error, "compaction of the state could not be fitted to the load");
+        }
         if quiet && let Err(error) = merge(&core.current(), core.options.tables_merged, &mut futile)
         {
             tracing::warn!(%error, "small tables of the state could not be merged");

@@ -19,6 +19,7 @@ mod generation;
 mod hexadecimal;
 mod inbox;
 mod install;
+mod level_zero;
 mod markers;
 mod merge;
 mod readers;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
-use banyan_storage::{Checkpoint, StoreOptions};
+use banyan_storage::{Checkpoint, StoreOptions, Stores};
 use rocksdb::{DB, LiveFile, Options};
 
 use crate::fixture::{open, open_with, options, run};
@@ -81,6 +82,64 @@ fn small_files_are_merged_once_it_is_quiet() {
     assert_eq!(stores.state.digest_now().unwrap(), before);
     run(&stores, &[workload.entry(20).0]);
     stores.state.checkpoint().wait().unwrap().verify().unwrap();
+}
+
+#[test]
+fn a_quiet_node_lets_tables_gather_and_a_busy_one_compacts_them() {
+    let directory = tempfile::tempdir().unwrap();
+    let state = directory.path().join("state/1");
+    let options = StoreOptions {
+        // More than all that is applied before it gets busy.
+        quiet_commands_per_second: 100,
+        quiet_for: Duration::ZERO,
+        // Only checkpoints flush.
+        state_flush_every: Duration::MAX,
+        state_flush_commands: u64::MAX,
+        ..StoreOptions::default()
+    };
+    let stores = open_with(directory.path(), &options).unwrap();
+    let mut workload = Workload::import(1);
+    let deadline = Instant::now() + Duration::from_secs(120);
+    while families_that_gather(&state) < 4 {
+        assert!(Instant::now() < deadline, "it never was quiet");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+
+    let mut gathered = Vec::new();
+    for count in 1..32 {
+        gathered = flush_one_person(&stores, &mut workload);
+        assert_eq!(gathered.len(), count, "compacted early");
+    }
+
+    let oldest = state.join(gathered[0].name.trim_start_matches('/'));
+    assert!(oldest.exists());
+    // Half a minute of it fills no memtable, which would make the 32nd table.
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while oldest.exists() {
+        assert!(Instant::now() < deadline, "not compacted when it got busy");
+        run(&stores, &[workload.entry(100).0]);
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// The tables on level 0 of `indexes` afterwards.
+fn flush_one_person(stores: &Stores, workload: &mut Workload) -> Vec<LiveFile> {
+    run(stores, &[workload.entry(1).0]);
+    let mut tables = files(&stores.state.checkpoint().wait().unwrap(), "indexes");
+    tables.retain(|table| table.level == 0);
+    tables
+}
+
+/// By the files in which RocksDB writes down its options.
+fn families_that_gather(state: &Path) -> usize {
+    let files = fs::read_dir(state).unwrap().map(|file| file.unwrap());
+    files
+        .filter(|file| file.file_name().to_string_lossy().starts_with("OPTIONS-"))
+        // An older one may be gone by now.
+        .filter_map(|file| fs::read_to_string(file.path()).ok())
+        .map(|text| text.matches("file_num_compaction_trigger=32").count())
+        .max()
+        .unwrap_or(0)
 }
 
 fn files(checkpoint: &Checkpoint, family: &str) -> Vec<LiveFile> {
