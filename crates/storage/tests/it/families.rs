@@ -111,11 +111,11 @@ fn a_quiet_node_lets_tables_gather_and_a_busy_one_compacts_them() {
         assert_eq!(gathered.len(), count, "compacted early");
     }
 
-    let oldest = state.join(gathered[0].name.trim_start_matches('/'));
-    assert!(oldest.exists());
+    let table = state.join(gathered[0].name.trim_start_matches('/'));
+    assert!(table.exists());
     // Half a minute of it fills no memtable, which would make the 32nd table.
     let deadline = Instant::now() + Duration::from_secs(30);
-    while oldest.exists() {
+    while table.exists() {
         assert!(Instant::now() < deadline, "not compacted when it got busy");
         run(&stores, &[workload.entry(100).0]);
         std::thread::sleep(Duration::from_millis(100));
