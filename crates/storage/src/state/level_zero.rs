@@ -116,6 +116,18 @@ mod tests {
     }
 
     #[test]
+    fn the_quiet_is_counted_anew_after_a_busy_moment() {
+        let root = tempfile::tempdir().unwrap();
+        let generation = open(root.path(), 1);
+        let mut level_zero = LevelZero::new(HOUR);
+        level_zero.busy_at -= HOUR;
+        for (quiet, gather) in [(true, OVERLAPPING.len()), (false, 0), (true, 0)] {
+            level_zero.follow(&generation, quiet).unwrap();
+            assert_eq!(families_that_gather(&generation), gather);
+        }
+    }
+
+    #[test]
     fn an_installed_generation_is_told_anew() {
         let root = tempfile::tempdir().unwrap();
         let mut level_zero = LevelZero::new(Duration::ZERO);
