@@ -237,12 +237,14 @@ fn judge(report: &Report) -> anyhow::Result<()> {
         .filter(|drift| !drift.kept)
         .map(|drift| format!("{} drifts", drift.what))
         .collect();
+    if let Some(first) = first_error(&report.windows) {
+        faults.push(format!("{} calls failed, first {first}", report.errors));
+    }
     let mut need = |holds: bool, what: &str| {
         if !holds {
             faults.push(what.to_owned());
         }
     };
-    need(report.errors == 0, "calls failed");
     need(report.terms == 0, "the leader changed without a cause");
     need(report.snapshots >= 2, "fewer than two snapshots on a node");
     need(report.purges >= 2, "fewer than two purges on a node");
@@ -253,6 +255,16 @@ fn judge(report: &Report) -> anyhow::Result<()> {
     need(report.digests_equal, "states differ");
     ensure!(faults.is_empty(), "{}", faults.join("; "));
     Ok(())
+}
+
+/// When and why calls began to fail: after two hours that line has long scrolled away.
+fn first_error(windows: &[Row]) -> Option<String> {
+    windows.iter().find_map(|row| {
+        let mut all = row.figures().into_iter();
+        let (name, figures) = all.find(|(_, figures)| figures.errors > 0)?;
+        let reason = figures.error.as_deref().unwrap_or("no reason was kept");
+        Some(format!("{name} before minute {:.1} ({reason})", row.minute))
+    })
 }
 
 fn write(path: &Path, report: &Report) -> anyhow::Result<()> {
@@ -295,4 +307,33 @@ fn line(row: &Row) -> String {
 #[expect(clippy::print_stdout, reason = "the result of the command")]
 fn print(text: &str) {
     println!("{text}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn row(minute: f64, errors: u64) -> Row {
+        Row {
+            minute,
+            births: Figures::default(),
+            corrections: Figures::default(),
+            local_reads: Figures::default(),
+            linearizable_reads: Figures {
+                errors,
+                error: (errors > 0).then(|| format!("reason {errors}")),
+                ..Figures::default()
+            },
+            cpu: CpuShares::default(),
+            nodes: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn the_first_window_with_a_failed_call_is_named() {
+        assert_eq!(first_error(&[row(1.0, 0)]), None);
+        let first = first_error(&[row(1.0, 0), row(2.0, 3), row(3.0, 9)]);
+        let named = "linearizable reads before minute 2.0 (reason 3)";
+        assert_eq!(first.as_deref(), Some(named));
+    }
 }

@@ -311,9 +311,10 @@ impl Target for Reads {
         let client = &self.clients[slot % self.clients.len()];
         let node = &self.nodes[slot % self.nodes.len()];
         let read = client.get_person_from(node, request).await;
-        match read.map_err(|error| error.to_string())?.answer.person {
+        let read = read.map_err(|error| format!("at {node}: {error}"))?;
+        match read.answer.person {
             Some(_) => Ok(1),
-            None => Err("the node does not know the person".to_owned().into()),
+            None => Err(format!("{node} does not know the person").into()),
         }
     }
 }
