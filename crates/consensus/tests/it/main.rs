@@ -3,6 +3,7 @@
 
 mod admission;
 mod append_streams;
+mod catching_up;
 mod clocks;
 mod cluster;
 mod elections;

@@ -98,10 +98,10 @@ impl Peer {
     }
 }
 
-#[derive(Clone)]
-struct Script(BTreeMap<u64, Arc<Peer>>);
+#[derive(Clone, Default)]
+pub(crate) struct Script(BTreeMap<u64, Arc<Peer>>);
 
-struct Wire {
+pub(crate) struct Wire {
     peer: Arc<Peer>,
     heartbeats: bool,
 }
