@@ -304,7 +304,7 @@ chaos-long: build chaos-tools ## The same for as long as MINUTES says; writes ta
 chaos chaos-long:
 	@"$(BIN)/banyan-chaos" --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) --report target/proof/$@.json --dir target/chaos
 
-endurance: build ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift
+endurance: build ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
 	@"$(BIN)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
 
 verify: deps ## The gate: format, clippy, tidy, tests, docs, topologies, alert rules, simulation, seeded bugs, faults. Changes no tracked file
