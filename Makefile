@@ -42,7 +42,7 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1
 endef
 
-.PHONY: help deps rocksdb build demo clean-demo drills prometheus alerts test sim sim-long mutations chaos chaos-long chaos-tools endurance verify fix audit env bench bench-tools bench-scale bench-registry
+.PHONY: help deps openraft rocksdb build demo clean-demo drills prometheus alerts test sim sim-long mutations chaos chaos-long chaos-tools endurance verify fix audit env bench bench-tools bench-scale bench-registry
 
 help: ## List the targets
 	@echo "Banyan. Two commands do everything from a fresh clone: make demo, make test"
@@ -90,6 +90,7 @@ deps: ## Check disk, memory and tools; install what is missing
 	missing=()
 	command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(g++)
 	command -v clang >/dev/null || missing+=(clang)
+	command -v patch >/dev/null || missing+=(patch)
 	libclang || missing+=(libclang-dev)
 	if [ -n "$(MOUNTS)" ]; then
 	  # CAP_SYS_ADMIN is bit 21. Whoever lacks it mounts through fusermount3, which has it unless the container may not.
@@ -130,8 +131,11 @@ deps: ## Check disk, memory and tools; install what is missing
 	  run "$${install[@]}" || give_up "apt-get install failed"
 	fi
 
+openraft: deps
+	@crates/consensus/vendor/unpack.sh
+
 # Once for all profiles: crates/storage/rocksdb.sh says how, and why cargo does not do it.
-rocksdb: deps
+rocksdb: openraft
 	@if $(ROCKSDB_BUILT); then exit 0; fi
 	cores=$$(nproc)
 	# Measured on two slow cores of 2 GHz: 7.5 minutes for RocksDB, 30 for the programs.
@@ -307,7 +311,7 @@ chaos chaos-long:
 endurance: build ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
 	@"$(BIN)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
 
-verify: deps ## The gate: format, clippy, tidy, tests, docs, topologies, alert rules, simulation, seeded bugs, faults. Changes no tracked file
+verify: openraft ## The gate: format, clippy, tidy, tests, docs, topologies, alert rules, simulation, seeded bugs, faults. Changes no tracked file
 	@$(build_env)
 	names=() begun=() budgets=()
 	# A step and the seconds that it should take on two cores once RocksDB is built. They are shown beside those that it took; a busy machine fails nothing.
@@ -378,7 +382,7 @@ fix: rocksdb ## Rewrite what can be: format, clippy's suggestions, golden script
 	cargo fmt --all
 	git status --short
 
-audit: ## Licences, bans and sources of dependencies; advisories where their database can be fetched
+audit: openraft ## Licences, bans and sources of dependencies; advisories where their database can be fetched
 	@if ! cargo deny --version >/dev/null 2>&1; then
 	  if [ "$(INSTALL)" = 0 ]; then
 	    echo "make: missing: cargo-deny. This installs it: cargo install --locked cargo-deny" >&2

@@ -15,7 +15,7 @@ pub(crate) struct File {
     pub(crate) text: Option<String>,
 }
 
-/// Published sources that are kept here with patches. They follow their authors' rules.
+/// Third-party sources that the build unpacks. They are not part of the repository.
 const VENDORED: &str = "crates/consensus/vendor/openraft";
 
 /// All files below the root by their path with `/`, without the target directory, git's own and what is vendored.
