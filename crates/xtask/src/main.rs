@@ -13,8 +13,7 @@ use anyhow::{Context, Result};
 
 const USAGE: &str = "usage: xtask <command>
 
-  tidy      check the house rules that no compiler knows; every fault at once
-  ratchet   write the present lengths of long files as their ceilings";
+  tidy      check the repository rules that the compiler cannot";
 
 fn main() -> Result<ExitCode> {
     // Two levels above this package; cargo always runs it from a checkout.
@@ -25,7 +24,6 @@ fn main() -> Result<ExitCode> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["tidy"] => tidy(root),
-        ["ratchet"] => ratchet(root),
         _ => {
             println!("{USAGE}");
             Ok(ExitCode::from(2))
@@ -35,6 +33,9 @@ fn main() -> Result<ExitCode> {
 
 fn tidy(root: &Path) -> Result<ExitCode> {
     let tree = tidy::Tree::read(root)?;
+    for warning in tidy::warnings(&tree) {
+        println!("warning: {warning}");
+    }
     let faults = tidy::check(&tree);
     for fault in &faults {
         println!("{fault}");
@@ -49,13 +50,4 @@ fn tidy(root: &Path) -> Result<ExitCode> {
     } else {
         ExitCode::FAILURE
     })
-}
-
-fn ratchet(root: &Path) -> Result<ExitCode> {
-    let tree = tidy::Tree::read(root)?;
-    let path = root.join(tidy::ratchet::PATH);
-    std::fs::write(&path, tidy::ratchet::render(&tree))
-        .with_context(|| path.display().to_string())?;
-    println!("wrote {}", path.display());
-    Ok(ExitCode::SUCCESS)
 }

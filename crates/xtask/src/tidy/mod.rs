@@ -3,14 +3,15 @@
 mod arrows;
 mod documents;
 mod fault;
+mod length;
 mod manifests;
 mod names;
-pub(crate) mod ratchet;
 mod source;
 mod text;
 mod tree;
 
 pub(crate) use fault::Fault;
+pub(crate) use length::warnings;
 pub(crate) use tree::Tree;
 
 /// A rule: from the whole tree to the places where it does not hold.
@@ -22,7 +23,6 @@ const CHECKS: &[Check] = &[
     names::check,
     text::check,
     documents::check,
-    ratchet::check,
 ];
 
 /// Every fault of the tree, ordered by place.
