@@ -18,13 +18,16 @@ SHIPPED := $(TARGET)/release
 ROCKSDB := $(if $(filter /%,$(TARGET)),,$(CURDIR)/)$(TARGET)/rocksdb-$(shell sed -n '/^name = "librocksdb-sys"/{n;s/.*"\(.*\)"/\1/p}' Cargo.lock)
 ROCKSDB_BUILT := [ -f "$(ROCKSDB)/librocksdb.a" ]
 
+PREFIX ?= /usr/local
+PROFILE ?= release
+
 CITIZENS ?= 100000
 BIRTHS ?= 1000
 # With faults and load, of make chaos.
 MINUTES ?= 10
-# Of make sim-long: how many simulated nations, and the first of them. A seed that is in the ledger would count twice.
+# The number of seeds that make sim-long runs, and the first one.
 SEEDS ?= 1000
-FROM ?= $(shell awk -F, 'NR > 1 && $$2 + $$3 > free { free = $$2 + $$3 } END { print free }' docs/proof/ledger.csv)
+FROM ?= 301
 # Sizes of make bench-scale.
 PERSONS ?= 1000000,3000000,10000000
 
@@ -33,8 +36,8 @@ DISK_GIB_COLD := 12
 DISK_GIB_WARM := 4
 MEMORY_GIB := 6
 
-# Tests put nodes on a file system of their own, which loses what was not synced.
-MOUNTS := $(filter test verify,$(MAKECMDGOALS))
+# The power-loss tests mount a FUSE file system that drops unsynced writes.
+MOUNTS := $(filter test-full verify-full,$(MAKECMDGOALS))
 
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 
@@ -42,7 +45,7 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1
 endef
 
-.PHONY: help deps openraft rocksdb build demo clean-demo drills prometheus alerts test sim sim-long mutations chaos chaos-long chaos-tools endurance verify fix audit env bench bench-tools bench-scale bench-registry
+.PHONY: help deps openraft rocksdb programs build install demo clean-demo drills prometheus alerts test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry
 
 help: ## List the targets
 	@echo "Banyan. Two commands do everything from a fresh clone: make demo, make test"
@@ -53,8 +56,8 @@ help: ## List the targets
 	echo "  CITIZENS=n   population of make demo (default 100000); BIRTHS=n (default 1000)"
 	echo "  INSTALL=0    never install anything; name what is missing and stop"
 	echo "  MINUTES=n    make chaos and make chaos-long inject faults for so long (default 10); SEED=n draws those of another run"
-	echo "  SEEDS=n      make sim-long runs so many seeds (default 1000); FROM=n is the first of them (default: after the ledger's last)"
-	echo "  WITHIN=n     make verify gives the faults fewer minutes, but at least 3, where it would take longer than n seconds"
+	echo "  SEEDS=n      make sim-long runs so many seeds (default 1000); FROM=n is the first of them (default: 301)"
+	echo "  PREFIX=dir   make install puts the programs in dir/bin (default /usr/local); PROFILE=dev installs the faster build"
 	echo "  QUICK=1      make bench tries everything for a second each, and writes no document"
 	echo "  FORCE=1      go on although disk or memory look too small"
 
@@ -96,7 +99,7 @@ deps: ## Check disk, memory and tools; install what is missing
 	  # CAP_SYS_ADMIN is bit 21. Whoever lacks it mounts through fusermount3, which has it unless the container may not.
 	  may_mount() { (( 0x$$(awk -v set="$$1:" '$$1 == set { print $$2 }' /proc/self/status) >> 21 & 1 )); }
 	  if ! [ -w /dev/fuse ] || ! may_mount CapBnd; then
-	    echo "make: the tests mount FUSE file systems, and cannot here: /dev/fuse must be there and writable (sudo modprobe fuse)." >&2
+	    echo "make: test-full mounts FUSE file systems, and cannot here: /dev/fuse must be there and writable (sudo modprobe fuse)." >&2
 	    echo "A container also needs the right to mount: docker run --device /dev/fuse --cap-add SYS_ADMIN --security-opt apparmor=unconfined" >&2
 	    exit 1
 	  fi
@@ -137,16 +140,24 @@ openraft: deps
 # Once for all profiles: crates/storage/rocksdb.sh says how, and why cargo does not do it.
 rocksdb: openraft
 	@if $(ROCKSDB_BUILT); then exit 0; fi
-	cores=$$(nproc)
-	# Measured on two slow cores of 2 GHz: 7.5 minutes for RocksDB, 30 for the programs.
-	echo "First build: on $$cores core(s) RocksDB takes up to $$(( 15 / cores + 1 )) minutes, and about 450 crates $$(( 60 / cores + 1 )). Later builds take seconds."
+	echo "First build: compiling RocksDB, then the Rust crates. README.md says how long this takes."
 	crates/storage/rocksdb.sh "$(ROCKSDB)"
 
-build: rocksdb ## Build banyand and banyan
+# --workspace selects the same dependency features as the tests, so nothing is compiled twice.
+programs: rocksdb ## Build banyan and banyand
+	@$(build_env)
+	cargo build --locked --workspace --bin banyan --bin banyand
+
+build: rocksdb ## Build all programs, including the simulator and the benchmarks
 	@$(build_env)
 	cargo build --locked --workspace --bins
 
-demo: build ## Seven nodes, 100,000 citizens, births, the loss of the central site, a report
+install: rocksdb ## Build banyan and banyand for release and install them under PREFIX
+	@$(build_env)
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand
+	install -D -m 755 -t "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)/bin" "$(TARGET)/$(PROFILE:dev=debug)"/{banyan,banyand}
+
+demo: programs ## Seven nodes, 100,000 citizens, births, the loss of the central site, a report
 	@"$(BIN)/banyan" demo --citizens $(CITIZENS) --births $(BIRTHS) --report target/demo/report.json --dir target/demo $(if $(KEEP),--keep)
 
 # Debian's package is unpacked and not installed: nothing of it is started, and nobody has to be root.
@@ -166,7 +177,7 @@ alerts: prometheus ## Test the alert rules: what makes each fire, and what does 
 	  echo "alerts: the rules were not tested: promtool is missing, which comes with Prometheus (sudo apt-get install prometheus)."
 	fi
 
-drills: build prometheus ## Every drill on a cluster of its own; writes target/drills/summary.json
+drills: programs prometheus ## Every drill on a cluster of its own; writes target/drills/summary.json
 	@folder=target/drills/cluster
 	down() { "$(BIN)/banyan" cluster down --dir "$$folder"; }
 	# What an earlier run left may be no cluster yet.
@@ -247,28 +258,30 @@ clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	fi
 	rm -rf target/demo target/demo-test
 
-test: build ## All tests, and the demo at 5,000 citizens
+test: rocksdb ## Run the tests, a short simulation, a kill test and a small demo
 	@$(build_env)
 	if cargo nextest --version >/dev/null 2>&1; then
-	  cargo nextest run --locked --workspace
-	  cargo test --locked --workspace --doc --quiet
+	  cargo nextest run --locked --workspace --tests
 	else
-	  # One program after the other, and in each one cluster at a time: `harness::Folder` sees to that.
-	  cargo test --locked --workspace --no-fail-fast
+	  cargo test --locked --workspace --tests --no-fail-fast
 	fi
+	cargo test --locked --workspace --doc --quiet
 	"$(BIN)/banyan" demo --citizens 5000 --births 200 --report target/demo-test/report.json --dir target/demo-test
+
+test-domain: openraft ## Run only the tests of the registry's rules; needs no RocksDB
+	@cargo test --locked --quiet -p banyan-domain --tests
+
+test-full: rocksdb ## Run the tests that make test leaves out: slow ones and those that need FUSE
+	@$(build_env)
+	cargo test --locked --workspace --tests --no-fail-fast -- --ignored --test-threads 1
 
 sim: build ## 300 simulated nations with faults drawn from their seeds; writes target/proof/sim.json
 	@"$(BIN)/banyan-sim" gate --seeds 300 --out target/proof/sim.json
 
-# The ledger names the code and not the commit: a line in it must not change what it speaks of.
-sim-long: rocksdb ## As many as SEEDS says, from FROM on; adds a line to docs/proof/ledger.csv
-	@code=$$(git ls-tree HEAD Cargo.toml Cargo.lock crates chaos-tests/src proto | git hash-object --stdin | cut -c1-12)
-	if [ -n "$$(git status --porcelain -- Cargo.toml Cargo.lock crates chaos-tests/src proto)" ]; then code="$$code+changes"; fi
-	$(build_env)
+sim-long: rocksdb ## Run SEEDS simulation seeds, starting at FROM, on a release build
+	@$(build_env)
 	cargo build --locked --workspace --profile simulation --bin banyan-sim
-	mkdir -p docs/proof
-	"$(TARGET)/simulation/banyan-sim" long --seeds $(SEEDS) --from $(FROM) --ledger docs/proof/ledger.csv --code "$$code"
+	"$(TARGET)/simulation/banyan-sim" long --seeds $(SEEDS) --from $(FROM)
 
 # A build of its own beside the other one: seeded bugs are not in any program that is shipped, tested or demonstrated.
 mutations: build ## Puts the seeded bugs in, one at a time, each to be caught within 50 seeds; writes target/proof/mutations.json
@@ -308,78 +321,52 @@ chaos-long: build chaos-tools ## The same for as long as MINUTES says; writes ta
 chaos chaos-long:
 	@"$(BIN)/banyan-chaos" --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) --report target/proof/$@.json --dir target/chaos
 
-endurance: build ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
-	@"$(BIN)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
-
-verify: openraft ## The gate: format, clippy, tidy, tests, docs, topologies, alert rules, simulation, seeded bugs, faults. Changes no tracked file
+endurance: rocksdb ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
 	@$(build_env)
-	names=() begun=() budgets=()
-	# A step and the seconds that it should take on two cores once RocksDB is built. They are shown beside those that it took; a busy machine fails nothing.
-	step() {
-	  printf '\n== %s (%d s)\n' "$$1" "$$SECONDS"
-	  names+=("$$1") begun+=("$$SECONDS") budgets+=("$${2:-}")
-	}
-	before=$$(git status --porcelain)
-	step "format" 10
-	cargo fmt --all --check
-	step "tidy" 60
+	cargo build --locked --release --workspace --bins
+	"$(SHIPPED)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
+
+lint: rocksdb ## Check format, repository rules and clippy
+	@$(build_env)
+	cargo fmt --check
 	cargo run --locked --quiet -p banyan-xtask -- tidy
-	step "build and clippy" 600
-	$(AGAIN) build
 	cargo clippy --locked --workspace --all-targets -- -D warnings
-	step "topologies" 10
-	for file in cluster/*.toml; do "$(BIN)/banyand" config check "$$file"; done
-	step "alert rules" 10
-	$(AGAIN) alerts
-	step "documentation" 300
+
+check-docs: rocksdb
+	@$(build_env)
 	RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --quiet
-	step "tests and demo" 900
-	$(AGAIN) test
-	step "scale" 240
-	"$(BIN)/banyan-bench" scale --persons 200000 --window 2 --alone --strict --report target/bench/scale-200000.json
-	step "a country" 60
+
+check-topologies: programs
+	@for file in cluster/*.toml; do "$(BIN)/banyand" config check "$$file"; done
+
+check-scale: build
+	@"$(BIN)/banyan-bench" scale --persons 200000 --window 2 --alone --strict --report target/bench/scale-200000.json
 	"$(BIN)/banyan" synth live --citizens 1000 --report target/proof/live.json
-	step "simulation" 600
-	$(AGAIN) sim
-	step "seeded bugs" 900
-	$(AGAIN) mutations
-	step "faults" 900
-	# They come last and fill whatever time they get. Two minutes are for their start and for the account afterwards.
-	minutes=$(MINUTES)
-	if [ -n "$(WITHIN)" ]; then
-	  left=$$(( ($(WITHIN) - SECONDS) / 60 - 2 ))
-	  if [ "$$left" -lt "$$minutes" ]; then
-	    minutes=$$(( left < 3 ? 3 : left ))
-	    echo "verify: $$SECONDS of $(WITHIN) s are over, so that faults get $$minutes minutes and not $(MINUTES). make chaos runs them in full."
-	  fi
-	fi
-	$(AGAIN) chaos MINUTES=$$minutes
-	step "done"
-	printf '%-18s%9s%9s\n' step seconds budget
-	for (( i = 0; i < $${#names[@]} - 1; i++ )); do
-	  took=$$(( begun[i + 1] - begun[i] )) over=""
-	  if [ "$$took" -gt "$${budgets[i]}" ]; then over="  over its budget"; fi
-	  printf '%-18s%9d%9d%s\n' "$${names[i]}" "$$took" "$${budgets[i]}" "$$over"
+
+verify: STEPS := lint test
+verify: deps ## The gate for every change: make lint and make test
+verify-full: STEPS := lint test check-topologies alerts check-docs test-full check-scale sim mutations chaos
+verify-full: deps ## The gate for consensus and storage changes: adds power loss, scale, 300 seeds, seeded bugs and chaos
+verify verify-full:
+	@before=$$(git status --porcelain)
+	for step in $(STEPS); do
+	  begun=$$SECONDS
+	  $(AGAIN) "$$step"
+	  echo "== $$step passed in $$(( SECONDS - begun )) s"
 	done
 	if [ "$$(git status --porcelain)" != "$$before" ]; then
-	  echo "verify: the gate changed the work tree, which it must not:" >&2
+	  echo "$@: the gate must not change the work tree:" >&2
 	  git status --short >&2
 	  exit 1
 	fi
-	mkdir -p target
-	if [ -z "$$before" ]; then
-	  git rev-parse 'HEAD^{tree}' > target/.verified
-	  echo "verify: passed; target/.verified names the tree."
-	else
-	  echo "verify: passed, but the work tree has changes that are not committed, so target/.verified was not written."
-	fi
+	echo "$@: passed in $$SECONDS s"
 
 fix: rocksdb ## Rewrite what can be: format, clippy's suggestions, golden scripts
 	@$(build_env)
-	cargo fmt --all
+	cargo fmt
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	UPDATE=1 cargo test --workspace -- scripts
-	cargo fmt --all
+	cargo fmt
 	git status --short
 
 audit: openraft ## Licences, bans and sources of dependencies; advisories where their database can be fetched

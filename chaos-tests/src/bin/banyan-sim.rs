@@ -74,16 +74,10 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
     },
-    /// Runs many seeds, and adds them to a ledger.
+    /// Runs many seeds; fails if one violates an invariant.
     Long {
         #[command(flatten)]
         seeds: Seeds,
-        /// The ledger.
-        #[arg(long, value_name = "FILE")]
-        ledger: PathBuf,
-        /// Names the code that is run.
-        #[arg(long, value_name = "HASH")]
-        code: String,
     },
     /// Puts the seeded bugs in, one at a time; fails if one is not caught.
     Bugs {
@@ -99,7 +93,7 @@ enum Command {
 }
 
 fn say(line: &str) {
-    // Whoever reads it may have stopped (`| head`): the run goes on, for its ledger.
+    // A closed pipe (`| head`) must not end the run before it writes its report.
     let _ = writeln!(std::io::stdout(), "{line}");
 }
 
@@ -121,15 +115,7 @@ fn main() -> Result<ExitCode> {
             }
             report.violations == 0 && report.never.is_empty()
         }
-        Command::Long {
-            seeds,
-            ledger,
-            code,
-        } => {
-            let totals = run_all(&seeds.sweep());
-            proof::add_to_ledger(&ledger, &code, seeds.from, &totals)?;
-            totals.broken.is_empty()
-        }
+        Command::Long { seeds } => run_all(&seeds.sweep()).broken.is_empty(),
         Command::Bugs { seeds, out, only } => bugs::hunt(&seeds, out, only.as_deref())?,
     };
     Ok(if kept {

@@ -1,11 +1,6 @@
-//! What the simulation proves, in files: the report of the gate, the ledger of long runs, and the table of seeded bugs.
+//! Report files of the simulation: the result of a sweep and the table of seeded bugs.
 
-use std::{
-    collections::BTreeMap,
-    fs::{self, OpenOptions},
-    io::Write as _,
-    path::Path,
-};
+use std::{collections::BTreeMap, fs, path::Path};
 
 use anyhow::{Context, Result};
 use serde::Serialize;
@@ -102,24 +97,4 @@ pub fn write_json(path: &Path, value: &impl Serialize) -> Result<()> {
     }
     let text = serde_json::to_string_pretty(value)?;
     fs::write(path, text + "\n").with_context(|| format!("cannot write {}", path.display()))
-}
-
-/// Adds a line to the ledger: the code's hash, the seeds, and how many of them broke a promise.
-///
-/// # Errors
-/// The system's.
-pub fn add_to_ledger(path: &Path, code: &str, from: u64, totals: &Totals) -> Result<()> {
-    let begun = !path.exists();
-    let mut ledger = OpenOptions::new()
-        .create(true)
-        .append(true)
-        .open(path)
-        .with_context(|| format!("cannot open {}", path.display()))?;
-    if begun {
-        writeln!(ledger, "code,first_seed,seeds,violations,simulated_hours")?;
-    }
-    let hours = totals.simulated.as_secs_f64() / 3_600.0;
-    let (seeds, broken) = (totals.seeds, totals.broken.len());
-    writeln!(ledger, "{code},{from},{seeds},{broken},{hours:.1}")?;
-    Ok(())
 }

@@ -37,6 +37,7 @@ mod parts;
 mod payload;
 mod peers;
 mod pings;
+pub mod production;
 mod propose_error;
 mod proposer;
 mod queue;

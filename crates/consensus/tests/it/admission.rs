@@ -379,7 +379,7 @@ async fn a_node_does_not_start_under_anothers_certificate() {
             clock_offset_max: banyan_consensus::OFFSET_MAX,
             raw_values: banyan_consensus::RawValues::Refused,
         };
-        let refused = <Consensus>::start(options).await;
+        let refused = banyan_consensus::production::start(options).await;
         assert!(
             matches!(refused, Err(StartError::Tls(_))),
             "{what}: {refused:?}"

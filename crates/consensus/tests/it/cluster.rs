@@ -202,14 +202,16 @@ impl Cluster {
         let address = node.address;
         let consensus = runtime
             .spawn(async move {
-                let consensus = Consensus::start(options).await.expect("consensus starts");
+                let consensus = banyan_consensus::production::start(options)
+                    .await
+                    .expect("consensus starts");
                 let listener = tokio::net::TcpListener::bind(address)
                     .await
                     .expect("the port");
                 let serving = consensus.clone();
                 tokio::spawn(async move {
-                    serving
-                        .serve_peers(listener, None, std::future::pending())
+                    let never = Box::pin(std::future::pending());
+                    banyan_consensus::production::serve_peers(serving, listener, None, never)
                         .await
                         .expect("peers are served");
                 });

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use banyan_consensus::loading;
 use banyan_consensus::network::Links;
 use banyan_consensus::{Consensus, Preference, RawValues, StartOptions};
+use banyan_consensus::{loading, production};
 use banyan_domain::{NodeId, Timestamp};
 use banyan_storage::{FirstStart, LONG_READS_MAX, Stores};
 use rand::SeedableRng as _;
@@ -119,7 +119,7 @@ impl Node {
         let id = NodeId(node.id().get());
         loading::not_from_the_future(&stores, &stores.state, id, Timestamp(clock.now_ms()))?;
         let raft = runtime("raft", config.runtime().raft_threads())?;
-        let consensus = raft.block_on(Consensus::start(StartOptions {
+        let consensus = raft.block_on(production::start(StartOptions {
             cluster: topology.cluster().to_owned(),
             node: member(node),
             stores: stores.clone(),
@@ -264,10 +264,9 @@ impl Node {
         let stop = self.peer_stop.clone();
         self.peer_tasks.spawn_on(
             async move {
-                if let Err(error) = consensus
-                    .serve_peers(listener, Some(forwarded), stop.cancelled_owned())
-                    .await
-                {
+                let stop = Box::pin(stop.cancelled_owned());
+                let serving = production::serve_peers(consensus, listener, Some(forwarded), stop);
+                if let Err(error) = serving.await {
                     tracing::error!(
                         error = crate::logging::chain(&error),
                         "the peer server ended"

@@ -7,7 +7,7 @@ use banyan_storage::{EntryKind, StateEntry};
 use rand::{Rng, SeedableRng, seq::IndexedRandom as _};
 use rand_chacha::ChaCha8Rng;
 
-use crate::workload::Workload;
+use super::workload::Workload;
 
 /// An index, said relative to something else.
 #[derive(Clone, Copy, Debug)]

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use banyan_storage::LogBounds;
 
-use crate::drive::Answer;
-use crate::script::{Op, Script};
+use super::drive::Answer;
+use super::script::{Op, Script};
 
 /// How often each thing worth reaching was reached.
 #[derive(Default)]

@@ -2,7 +2,6 @@
 //!
 //! What the real side may do and the simulation does not is out of reach here: a process killed while it writes, and a disk that fails. The
 //! first is the crash tests' of the storage crate, both are the process suite's.
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod drive;
 mod faults;

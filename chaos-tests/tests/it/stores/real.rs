@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use banyan_storage::{FirstStart, Identity, StateStore, StoreOptions, Stores};
 
-use crate::shown::shown;
-use crate::side::Side;
+use super::shown::shown;
+use super::side::Side;
 
 /// How long a directory may take to close.
 const PATIENCE: Duration = Duration::from_secs(30);

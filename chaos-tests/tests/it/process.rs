@@ -5,14 +5,25 @@ use std::time::Duration;
 use banyan_chaos_tests::harness::{self, Folder, Importing};
 use banyan_drill::cluster::LocalCluster;
 use banyan_drill::history::History;
+use banyan_drill::wait_for;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-const MOMENTS: usize = 20;
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn kill_any_node_or_site_at_3_random_moments() {
+    kill_at_random_moments(3).await;
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: run by make test-full"]
 async fn kill_any_node_or_site_at_20_random_moments() {
-    let seed = harness::seed("kill_any_node_or_site_at_20_random_moments");
+    kill_at_random_moments(20).await;
+}
+
+async fn kill_at_random_moments(moments: usize) {
+    let seed = harness::seed(&format!(
+        "kill_any_node_or_site_at_{moments}_random_moments"
+    ));
     let folder = Folder::new("kill").unwrap();
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut cluster = LocalCluster::start(harness::cluster_options(folder.path()))
@@ -22,12 +33,12 @@ async fn kill_any_node_or_site_at_20_random_moments() {
     let history = History::new();
     let load = harness::start_load(&cluster, &history, seed, 6, Duration::from_millis(10)).unwrap();
 
-    for moment in 1..=MOMENTS {
+    for moment in 1..=moments {
         tokio::time::sleep(Duration::from_millis(rng.random_range(20..1200))).await;
         let nodes = victims(&cluster, &mut rng);
         let away = Duration::from_millis(rng.random_range(0..2000));
         harness::say(&format!(
-            "{moment}/{MOMENTS} at {} ms, {} acknowledged: SIGKILL to {}, away for {} ms",
+            "{moment}/{moments} at {} ms, {} acknowledged: SIGKILL to {}, away for {} ms",
             history.now().as_millis(),
             history.acknowledged(),
             nodes.join(" and "),
@@ -48,6 +59,14 @@ async fn kill_any_node_or_site_at_20_random_moments() {
         }
     }
 
+    // A short run may have spent most of its time without a leader.
+    let enough = wait_for::condition("100 writes", harness::CAUGHT_UP_WITHIN, async || {
+        let writes = history.acknowledged();
+        (writes > 100)
+            .then_some(())
+            .ok_or(format!("{writes} so far"))
+    });
+    enough.await.unwrap();
     load.stop().await.unwrap();
     let all = cluster.node_names();
     cluster

@@ -11,8 +11,8 @@ use bytes::Bytes;
 use futures::future::join_all;
 use tokio::sync::oneshot;
 
-use crate::script::{Near, Op, Script, Step};
-use crate::side::Side;
+use super::script::{Near, Op, Script, Step};
+use super::side::Side;
 
 /// Virtual time in which a simulated disk has done whatever it can do.
 const LONG: Duration = Duration::from_secs(2);

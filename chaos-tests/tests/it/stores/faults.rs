@@ -5,8 +5,8 @@ use banyan_domain::Position;
 use banyan_storage::{EntryKind, StateEntry};
 use bytes::Bytes;
 
-use crate::drive::{Answer, Callbacks, records, refused};
-use crate::side::Side;
+use super::drive::{Answer, Callbacks, records, refused};
+use super::side::Side;
 
 /// What brings it about.
 #[derive(Clone, Copy, Debug)]

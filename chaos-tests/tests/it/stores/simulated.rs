@@ -9,8 +9,8 @@ use banyan_chaos_tests::sim::runtime::{self, Host, Simulated};
 use banyan_storage::GroupBounds;
 use openraft_rt::AsyncRuntime as _;
 
-use crate::shown::shown;
-use crate::side::Side;
+use super::shown::shown;
+use super::side::Side;
 
 /// A process on a simulated machine.
 pub(crate) struct Simulation {

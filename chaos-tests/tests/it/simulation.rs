@@ -7,6 +7,28 @@ use banyan_chaos_tests::sim::{
     sweep::{Sweep, sweep},
 };
 
+/// Seeds that once exposed a defect in the registry or in the simulator. A seed fixes the plan of
+/// its run; the exact schedule also depends on the code under test.
+const REGRESSION_SEEDS: [u64; 15] = [
+    61, 74, 159, 170, 2_172, 121_131, 121_154, 200_286, 212_345, 212_716, 219_813, 220_399,
+    241_034, 243_423, 251_892,
+];
+
+#[test]
+fn thirty_seeds_and_the_regression_seeds_keep_every_invariant() {
+    let seeds: Vec<u64> = (1..=30).chain(REGRESSION_SEEDS).collect();
+    std::thread::scope(|scope| {
+        for half in seeds.chunks(seeds.len().div_ceil(2)) {
+            scope.spawn(move || {
+                for seed in half {
+                    let report = run::run(*seed, Options::default());
+                    assert!(report.kept(), "{report}\nreplay: banyan-sim one {seed}");
+                }
+            });
+        }
+    });
+}
+
 fn options(trace: bool) -> Options {
     Options {
         length: Duration::from_secs(8),
