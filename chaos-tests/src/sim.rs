@@ -26,3 +26,4 @@ pub mod runtime;
 mod snapshots;
 pub mod sometimes;
 pub mod sweep;
+mod upgrade;

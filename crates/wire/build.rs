@@ -4,10 +4,11 @@ use std::error::Error;
 use std::path::PathBuf;
 
 /// Every file that this crate compiles, relative to the proto folder.
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
     "banyan/v1/person.proto",
     "banyan/v1/registry.proto",
     "banyan/v1/cluster.proto",
+    "banyan/v1/upgrade.proto",
     "banyan/internal/v1/command.proto",
     "banyan/internal/v1/record.proto",
     "banyan/internal/v1/peer.proto",

@@ -123,6 +123,7 @@ impl Client {
         let province = if rehearses { "99" } else { "40" };
         let births: Vec<v1::Command> = (0..count)
             .map(|_| commands::birth(self.seed, self.next_index(), day, Some(province)))
+            .map(with_eth)
             .collect();
         let outcomes = self.write(&births).await.unwrap_or_default();
         let registered = outcomes.first().is_some_and(|first| first.result.is_ok());
@@ -469,4 +470,14 @@ fn rename_and_move(command: &mut v1::Command, index: u64) {
             ..v1::Place::default()
         });
     }
+}
+
+/// Gives some children a name with an eth, which feature levels 1 and 2 index differently.
+fn with_eth(mut birth: v1::Command) -> v1::Command {
+    if let Some(v1::command::Kind::RegisterBirth(birth)) = &mut birth.kind
+        && let Some(name) = &mut birth.name
+    {
+        name.given = name.given.replace(['Đ', 'D', 'T'], "\u{d0}");
+    }
+    birth
 }

@@ -14,6 +14,7 @@ use super::{
     observer::{Observer, Seen, Violation},
     plan::Plan,
     runtime::{self, Simulated, now},
+    upgrade,
 };
 
 /// For how long a run has clients and faults, if nothing else is asked for.
@@ -172,6 +173,7 @@ async fn script(seed: u64, nation: Nation, book: Book) {
     nation.watch();
     let until = now() + nation.plan().length;
     let clients = clients::start(&nation, seed, until, &book);
+    drop(runtime::outside(upgrade::run(nation.clone(), seed, until)));
     let mut faults = Faults::new(nation.clone(), seed);
     faults.run(until).await;
     if observer.broken() {

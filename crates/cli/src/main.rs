@@ -27,7 +27,8 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
     birth, cluster, completions, death, demo, digest, drill, duplicate, household, import, leader,
-    link, member, officer, person, pin, pki, recover, residence, stay, synth, unit, verify,
+    link, member, officer, person, pin, pki, recover, residence, stay, synth, unit, upgrade,
+    verify,
 };
 use exit::Exit;
 use failure::Failure;
@@ -104,6 +105,9 @@ enum Noun {
     /// Members: add, promote, demote, replace, remove
     #[command(subcommand)]
     Member(member::Command),
+    /// Upgrades: status, finalize
+    #[command(subcommand)]
+    Upgrade(upgrade::Command),
     /// Begin a cluster anew that has lost most of its voters for good: the last resort
     Recover(recover::Recover),
     /// Compare the state of all nodes at one position
@@ -197,6 +201,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Cluster(command) => cluster::run(global, command).await,
         Noun::Leader(command) => leader::run(global, &command).await,
         Noun::Member(command) => member::run(global, &command).await,
+        Noun::Upgrade(command) => upgrade::run(global, command).await,
         Noun::Recover(command) => recover::run(global, &command).await,
         Noun::Digest(command) => digest::run(global, &command).await,
         Noun::Verify(command) => verify::run(global, &command).await,
@@ -325,6 +330,7 @@ mod tests {
             "cluster up",
             "cluster down",
             "leader transfer",
+            "upgrade finalize",
             "member add",
             "member promote",
             "member demote",

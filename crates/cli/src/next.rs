@@ -111,6 +111,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::StorageFault
         | Code::DataCorrupt
         | Code::CommandVersionUnknown => "banyan cluster status",
+        Code::UpgradeBlocked | Code::FeatureNotEnabled => "banyan upgrade status",
         Code::LinksFull => "banyan person history -",
         Code::ReformOutOfOrder => "banyan unit reforms",
         Code::ReformRefused => "banyan unit get UNIT",

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use banyan_wire::v1;
 use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
+use banyan_wire::v1::cluster_upgrade_client::ClusterUpgradeClient;
 use tonic::Status;
 use tonic::transport::Channel;
 
@@ -284,6 +285,40 @@ impl Client {
                 .start_digest(request)
                 .await?
                 .into_inner())
+        })
+        .await
+    }
+
+    /// Returns the cluster's feature level and what each member supports. Follows leader hints.
+    ///
+    /// # Errors
+    /// [`CallError`].
+    pub async fn upgrade_status(
+        &self,
+        endpoint: &str,
+    ) -> Result<Read<v1::UpgradeStatusResponse>, CallError> {
+        read(self.to_the_leader(endpoint)?, |link, time| async move {
+            let request = timed(v1::UpgradeStatusRequest {}, time);
+            let mut client = ClusterUpgradeClient::new(link.channel);
+            Ok(client.upgrade_status(request).await?.into_inner())
+        })
+        .await
+    }
+
+    /// Starts or continues the migration to the latest feature level. Repeat the call until the
+    /// returned level is the latest. Follows leader hints.
+    ///
+    /// # Errors
+    /// [`CallError`]; `UPGRADE_BLOCKED` names the members that are not ready. Safe to retry.
+    pub async fn finalize_upgrade(
+        &self,
+        endpoint: &str,
+        request: &v1::FinalizeUpgradeRequest,
+    ) -> Result<Read<v1::UpgradeProgress>, CallError> {
+        change(self.to_the_leader(endpoint)?, |link, time| async move {
+            let request = timed(request.clone(), time);
+            let mut client = ClusterUpgradeClient::new(link.channel);
+            Ok(client.finalize_upgrade(request).await?.into_inner())
         })
         .await
     }

@@ -6,10 +6,12 @@
 //! digest mark  0x12 length { 0x08 nonce }
 //! membership   0x1a length JSON
 //! values       0x22 length { 0x0a length value, 0x0a length value, ... }
+//! upgrade      0x2a length { 0x08 level, 0x10 records }
 //! ```
 //! The layout is protobuf's own (`proto/banyan/internal/v1/command.proto`); a test decodes it with the generated code.
 
-use banyan_domain::{COMMAND_VERSION, Envelope, Timestamp};
+use banyan_domain::{COMMAND_VERSION, Envelope, FeatureLevel, Timestamp};
+use banyan_storage::UpgradeStep;
 use banyan_wire::internal_v1::{self, RawValue, log_payload};
 use banyan_wire::record::{self, EncodedData};
 use bytes::{BufMut, Bytes, BytesMut};
@@ -91,6 +93,7 @@ pub(crate) fn kind(bytes: &[u8]) -> &'static str {
         Some(0x12) => "digest mark",
         Some(0x1a) => "membership",
         Some(0x22) => "values",
+        Some(0x2a) => "upgrade",
         Some(_) => "unknown",
     }
 }
@@ -176,7 +179,18 @@ pub(crate) fn join<'a>(
 
 /// The payload of a digest mark.
 pub(crate) fn digest_mark(nonce: u64) -> Payload {
-    let kind = log_payload::Kind::Digest(internal_v1::DigestMark { nonce });
+    encode(log_payload::Kind::Digest(internal_v1::DigestMark { nonce }))
+}
+
+/// The payload of an upgrade step.
+pub(crate) fn upgrade(step: UpgradeStep) -> Payload {
+    encode(log_payload::Kind::Upgrade(internal_v1::UpgradeStep {
+        target_level: step.target.0,
+        records: step.records,
+    }))
+}
+
+fn encode(kind: log_payload::Kind) -> Payload {
     Payload::new(
         internal_v1::LogPayload { kind: Some(kind) }
             .encode_to_vec()
@@ -200,6 +214,8 @@ pub(crate) enum Content {
     Values(Vec<RawValue>),
     /// Take a digest exactly here.
     DigestMark,
+    /// Migrate records towards a feature level.
+    Upgrade(UpgradeStep),
 }
 
 /// Decodes the payload of a committed entry. Raw values are an unknown kind to a node that carries none.
@@ -232,6 +248,10 @@ pub(crate) fn decode(
             })
         }
         Some(log_payload::Kind::Digest(_)) => Ok(Content::DigestMark),
+        Some(log_payload::Kind::Upgrade(step)) => Ok(Content::Upgrade(UpgradeStep {
+            target: FeatureLevel(step.target_level),
+            records: step.records,
+        })),
         Some(log_payload::Kind::Values(batch)) if raw_values == RawValues::Carried => {
             Ok(Content::Values(batch.values))
         }

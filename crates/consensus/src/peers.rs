@@ -13,7 +13,7 @@ use crate::{
     member::Member,
     network::{
         Admission, ForwardError, ForwardHandler, Links, PeerNetwork, PeerService, PeerTls,
-        ServeError,
+        PeerVersion, ServeError,
     },
     state::{SnapshotHandle, SnapshotInbox},
     types::TypeConfig,
@@ -143,6 +143,15 @@ where
                 _ => return false,
             }
         }
+    }
+
+    /// Asks another member for its release and supported feature level. Only voters may ask.
+    ///
+    /// # Errors
+    /// The reason why the member did not respond within an election timeout.
+    pub async fn peer_version(&self, member: &Member) -> Result<PeerVersion, String> {
+        let peers = self.peers().ok_or("the network is simulated")?;
+        peers.network.version(member).await
     }
 
     /// Bytes of snapshots that this node has sent since its start, for a leader or as one; zero under a simulated wire.

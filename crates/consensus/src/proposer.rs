@@ -11,6 +11,7 @@ use std::{marker::PhantomData, sync::Arc, time::Duration};
 
 use banyan_domain::seeded_bugs::{SeededBug, planted};
 use banyan_domain::{Envelope, Outcome, Position, Timestamp};
+use banyan_storage::UpgradeStep;
 use banyan_wire::internal_v1::RawValue;
 use openraft::{
     Raft, ServerState, async_runtime::watch::WatchReceiver as _, errors::Fatal,
@@ -182,8 +183,19 @@ impl<R: AsyncRuntime> Proposer<R> {
             .await?
         {
             Answer::DigestMark(position) => Ok(position),
-            Answer::Outcomes(_) | Answer::Values(_) => Err(ProposeError::OutcomeUnknown),
+            _ => Err(ProposeError::OutcomeUnknown),
         }
+    }
+
+    /// Proposes an upgrade step and waits until it is applied on this node.
+    pub(crate) async fn upgrade(
+        &self,
+        step: UpgradeStep,
+        within: Duration,
+    ) -> Result<(), ProposeError> {
+        self.submit(&self.single, Ask::Upgrade(step), None, within)
+            .await
+            .map(drop)
     }
 
     async fn submit(
@@ -355,6 +367,14 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
                     });
                 }
             }
+            Ask::Upgrade(step) if callers.is_empty() => {
+                if job.ticket.take() {
+                    return Some(Batch {
+                        payload: payload::upgrade(*step),
+                        callers: vec![(0, job.caller)],
+                    });
+                }
+            }
             Ask::Batch(encoded)
                 if callers.is_empty()
                     || (encoded.kind == kind
@@ -369,7 +389,7 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
                     callers.push((encoded.count, job.caller));
                 }
             }
-            Ask::DigestMark | Ask::Batch(_) => {
+            Ask::DigestMark | Ask::Upgrade(_) | Ask::Batch(_) => {
                 jobs.put_back(job);
                 break;
             }
@@ -453,7 +473,11 @@ fn deliver(callers: Callers, response: Response) {
                 caller.answer(Ok(Answer::DigestMark(position)));
             }
         }
-        Response::Nothing => answer(callers, &ProposeError::OutcomeUnknown),
+        Response::Nothing => {
+            for (_, caller) in callers {
+                caller.answer(Ok(Answer::Applied));
+            }
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::{
 };
 
 use banyan_domain::{Outcome, Position};
+use banyan_storage::UpgradeStep;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::{
@@ -20,6 +21,8 @@ pub(crate) enum Ask {
     Batch(EncodedBatch),
     /// A digest mark goes alone into its entry.
     DigestMark,
+    /// So does an upgrade step.
+    Upgrade(UpgradeStep),
 }
 
 pub(crate) enum Answer {
@@ -27,6 +30,8 @@ pub(crate) enum Answer {
     /// The position of the entry that holds the caller's values.
     Values(Position),
     DigestMark(Position),
+    /// The entry was applied and has no result.
+    Applied,
 }
 
 /// Where a caller's commands are: waiting, taken by the task, or given up by the caller before they were taken.
@@ -139,7 +144,7 @@ impl Jobs {
     pub(crate) fn put_back(&mut self, job: Job) {
         let bulk = match &job.ask {
             Ask::Batch(encoded) => Class::of(encoded.count) == Class::Bulk,
-            Ask::DigestMark => false,
+            Ask::DigestMark | Ask::Upgrade(_) => false,
         };
         if bulk {
             self.next_bulk = Some(job);

@@ -150,7 +150,7 @@ impl<'de> Deserialize<'de> for Payload {
 /// What applying one entry answers to its proposer. It never leaves the node that proposed.
 #[derive(Clone, Debug)]
 pub enum Response {
-    /// The entry carried no command: a leader's blank entry or a membership.
+    /// The entry carried no command: a leader's blank entry, a membership or an upgrade step.
     Nothing,
     /// One outcome for each command of the entry, in order.
     Outcomes(Vec<Outcome>),

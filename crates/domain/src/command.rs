@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::codes::Sex;
 use crate::date::CalendarDate;
 use crate::duplicate::{Duplicate, DuplicateStep};
+use crate::features::FeatureLevel;
 use crate::household::ResidenceEnding;
 use crate::idempotency::IdempotencyKey;
 use crate::ids::{Fingerprint, PersonId, VersionNumber};
@@ -26,13 +27,8 @@ pub use residence::{
     RegisterStay,
 };
 
-/// Version of the meaning of commands that this program applies. A log entry of another version stops the node.
-///
-/// 2: a death says which version recorded it, and can be taken back. 3: persons are linked, by births too, and a death ends a marriage. 4: households are
-/// registered, and a death ends a residence. 5: administrative units are reformed, and areas are what has become of them. 6: persons are registered without a number,
-/// and get it later, and versions say since when they are true. 7: two records of one person are merged. 8: officers
-/// are persons on record. 9: births abroad have numbers, records the items of the law of 2023, offices are told of short stays, and nobody
-/// decides on what the same officer has recorded.
+/// Version of the encoding of commands in the log. It is frozen: new commands and changed rules
+/// are enabled by a [`FeatureLevel`], so every logged command stays readable.
 pub const COMMAND_VERSION: u32 = 9;
 
 /// What every command says about itself.
@@ -392,6 +388,33 @@ impl Command {
         };
         let members = members.iter().map(|member| &member.pin);
         one.into_iter().chain(two).chain(members)
+    }
+
+    /// The level that a cluster must have before this command may enter its log. A new command,
+    /// or a new field of an old one, needs the level of the release that adds it.
+    #[must_use]
+    pub const fn feature_level(&self) -> FeatureLevel {
+        match self {
+            Self::RegisterPerson(_)
+            | Self::RegisterBirth(_)
+            | Self::CorrectPerson(_)
+            | Self::RecordDeath(_)
+            | Self::AnnulDeath(_)
+            | Self::LinkPersons(_)
+            | Self::EndLink(_)
+            | Self::AllotPin(_)
+            | Self::ReestablishPin(_)
+            | Self::RegisterHousehold(_)
+            | Self::JoinHousehold(_)
+            | Self::EndResidence(_)
+            | Self::RegisterStay(_)
+            | Self::EndStay(_)
+            | Self::NotifyStay(_)
+            | Self::AmendStay(_)
+            | Self::ReformUnits(_)
+            | Self::Duplicate(_)
+            | Self::NameOfficer(_) => FeatureLevel::FIRST,
+        }
     }
 
     /// Why, where it says so.

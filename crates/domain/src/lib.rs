@@ -19,6 +19,7 @@ mod domicile;
 mod duplicate;
 mod event;
 mod faults;
+mod features;
 mod household;
 mod idempotency;
 mod ids;
@@ -63,6 +64,7 @@ pub use domicile::{Domicile, HouseholdKey, Locality};
 pub use duplicate::{Duplicate, DuplicateStep, MergeObstacle};
 pub use event::{Event, EventKind};
 pub use faults::{FieldFault, ValueFault};
+pub use features::{FeatureLevel, Features, Migration};
 pub use household::{
     AbsenceCase, HouseholdVersion, Member, Residence, ResidenceEnding, Task, TaskKind, ToHead,
 };

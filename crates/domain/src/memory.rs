@@ -6,6 +6,7 @@ use std::ops::Range;
 use crate::audit::AuditRecord;
 use crate::domicile::{Domicile, Locality};
 use crate::event::Event;
+use crate::features::{FeatureLevel, Features};
 use crate::household::{HouseholdVersion, Task};
 use crate::idempotency::IdempotencyKey;
 use crate::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
@@ -25,6 +26,7 @@ use crate::view::{Counters, View, ViewFault};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MemoryView {
     changes: Changes,
+    features: Features,
     names: BTreeSet<(NameKey, PersonId)>,
     domiciles: BTreeSet<(Domicile, PersonId)>,
     due: BTreeSet<PersonId>,
@@ -39,6 +41,14 @@ impl MemoryView {
     #[must_use]
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// An empty registry at a feature level.
+    #[must_use]
+    pub fn at_level(level: FeatureLevel) -> Self {
+        let mut view = Self::new();
+        view.features.level = level;
+        view
     }
 
     /// Carries out mutations.
@@ -166,6 +176,10 @@ impl MemoryView {
 }
 
 impl View for MemoryView {
+    fn features(&self) -> Result<Features, ViewFault> {
+        Ok(self.features)
+    }
+
     fn units(&self) -> Result<&Units, ViewFault> {
         Ok(self.changes.units.as_ref().unwrap_or(Units::first()))
     }

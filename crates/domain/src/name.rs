@@ -5,10 +5,13 @@ use std::fmt;
 
 use crate::date::BirthDate;
 use crate::faults::{FieldFault, ValueFault};
+use crate::features::FeatureLevel;
 use crate::letters::{is_letter, lower};
 use crate::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
 use crate::spelling::{common, spellings};
 use crate::text::normalise;
+
+const ETH: [char; 2] = ['\u{d0}', '\u{f0}'];
 
 /// Family, middle and given name, NFC. Family and middle may be empty (some ethnic groups use a single name); the given
 /// name is never empty. At most [`NAME_CHARS_MAX`] characters with the spaces between.
@@ -119,7 +122,22 @@ impl PersonName {
     /// Whether this is the same name, perhaps with its tone marks placed by the other habit (Hòa, Hoà) or another apostrophe.
     #[must_use]
     pub fn is_spelling_of(&self, other: &Self) -> bool {
-        common(&self.search_key()) == common(&other.search_key())
+        self.matches(other, FeatureLevel::FIRST)
+    }
+
+    /// Whether two names are spellings of each other under the rules of `level`.
+    #[must_use]
+    pub fn matches(&self, other: &Self, level: FeatureLevel) -> bool {
+        common(&self.search_key_at(level)) == common(&other.search_key_at(level))
+    }
+
+    /// The capital Icelandic eth looks like the Vietnamese Đ, and some keyboards type it instead.
+    fn search_key_at(&self, level: FeatureLevel) -> String {
+        let key = self.search_key();
+        if level >= FeatureLevel::RELEASE_0_2 && key.contains(ETH) {
+            return key.replace(ETH, "đ");
+        }
+        key
     }
 }
 
@@ -171,7 +189,31 @@ impl NameKey {
     /// The keys under which the same name may stand if somebody else has written it, each once. [`PersonName::is_spelling_of`] tells whether it does.
     #[must_use]
     pub fn of_spellings(name: &PersonName, birth_date: BirthDate) -> BTreeSet<Self> {
-        let spellings = spellings(&name.search_key());
+        Self::to_look_up(name, birth_date, FeatureLevel::FIRST)
+    }
+
+    /// The keys under which a name is indexed at `level`: as written, and with Đ for each eth.
+    #[must_use]
+    pub fn to_index(name: &PersonName, birth_date: BirthDate, level: FeatureLevel) -> Vec<Self> {
+        let mut keys = vec![Self::of(name, birth_date)];
+        if [&name.family, &name.middle, &name.given]
+            .iter()
+            .any(|part| part.contains(ETH))
+        {
+            keys.push(Self::of_search_key(&name.search_key_at(level), birth_date));
+            keys.dedup();
+        }
+        keys
+    }
+
+    /// The keys that lead to the names that [match](PersonName::matches) this one at `level`.
+    #[must_use]
+    pub fn to_look_up(
+        name: &PersonName,
+        birth_date: BirthDate,
+        level: FeatureLevel,
+    ) -> BTreeSet<Self> {
+        let spellings = spellings(&name.search_key_at(level));
         let keys = spellings.iter();
         keys.map(|key| Self::of_search_key(key, birth_date))
             .collect()

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::domicile::Locality;
+use crate::features::Features;
 use crate::household::HouseholdVersion;
 use crate::idempotency::IdempotencyKey;
 use crate::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
@@ -190,6 +191,10 @@ impl<'a, V: View> OverlayView<'a, V> {
 }
 
 impl<V: View> View for OverlayView<'_, V> {
+    fn features(&self) -> Result<Features, ViewFault> {
+        self.base.features()
+    }
+
     fn units(&self) -> Result<&Units, ViewFault> {
         match &self.changes.units {
             Some(units) if !planted(SeededBug::ReformNotSeen) => Ok(units),

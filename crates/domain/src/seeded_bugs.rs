@@ -127,6 +127,8 @@ pub enum SeededBug {
     OlderDonor,
     /// A voter that lost its disk comes back empty under its old id.
     WipedVoterReturns,
+    /// Each migration step skips its first record.
+    MigrationSkipsRecord,
 }
 
 #[cfg(feature = "seeded-bugs")]

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use crate::domicile::Locality;
+use crate::features::Features;
 use crate::household::HouseholdVersion;
 use crate::idempotency::IdempotencyKey;
 use crate::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
@@ -187,6 +188,14 @@ pub trait View {
     /// # Errors
     /// The state could not be read.
     fn residents(&self, locality: &Locality) -> Result<u32, ViewFault>;
+
+    /// The feature level. A view that stores none is at the first level.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn features(&self) -> Result<Features, ViewFault> {
+        Ok(Features::default())
+    }
 
     /// The counters.
     ///

@@ -120,6 +120,7 @@ pub struct Metrics {
     uptime: Gauge<f64, AtomicU64>,
     started: Instant,
     persons: Unsigned,
+    feature_level: Unsigned,
     store: Family<StoreLabels, Unsigned>,
 }
 
@@ -153,6 +154,7 @@ impl Metrics {
             uptime: Gauge::default(),
             started: Instant::now(),
             persons: Unsigned::default(),
+            feature_level: Unsigned::default(),
             store: Family::default(),
         };
         metrics.registered(cluster, node, site)
@@ -284,6 +286,11 @@ impl Metrics {
             self.uptime.clone(),
         );
         r.register(
+            "feature_level",
+            "Feature level of this node's state",
+            self.feature_level.clone(),
+        );
+        r.register(
             "persons",
             "Persons in this node's state",
             self.persons.clone(),
@@ -381,6 +388,11 @@ impl Metrics {
     pub fn set_state(&self, commit_time_ms: i64, persons: u64) {
         self.commit_time.set(commit_time_ms);
         self.persons.set(persons);
+    }
+
+    /// Records the feature level of the state.
+    pub fn set_feature_level(&self, level: u32) {
+        self.feature_level.set(level.into());
     }
 
     /// Takes over a reading of a store.

@@ -1,22 +1,36 @@
-//! Whose data directory this is: cluster, node and format, written once when the directory is made.
+//! Whose data directory this is: cluster, node and format.
 
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banyan_domain::FeatureLevel;
 use serde::{Deserialize, Serialize};
 
 use crate::files;
 
-/// The format of data directories and checkpoints that this program reads and writes. Any other is refused.
-///
-/// 1: versions, events, audit records and markers shared a column family. 2: each has its own (ADR 0029). 3: persons are listed and counted by domicile
-/// (ADR 0046). 4: a version says which one recorded its death. 5: persons are
-/// linked (ADR 0048). 6: households have records of their own, and what is to be done is listed (ADR 0049).
-/// 7: administrative units are reformed (ADR 0050). 8: persons without a number, and versions that say since when they are true (ADR 0051, ADR 0052). 9: records are
-/// merged (ADR 0053). 10: officers are persons on record (ADR 0054).
-/// 11: countries have digits for numbers, records the items of the law of 2023, and short stays.
-pub const FORMAT_VERSION: u32 = 11;
+/// The newest format of data directories and checkpoints that this program reads. A directory has
+/// the format of its state's feature level, so the previous release can open it until the cluster
+/// is upgraded (ADR 0059).
+pub const FORMAT_VERSION: u32 = FeatureLevel::LATEST.storage_format();
+/// The oldest format that this program reads: that of the first release.
+pub const FORMAT_VERSION_MIN: u32 = FeatureLevel::FIRST.storage_format();
+
+pub(crate) fn is_supported(format: u32) -> bool {
+    (FORMAT_VERSION_MIN..=FORMAT_VERSION).contains(&format)
+}
+
+/// The part of an error message that explains an unsupported format.
+pub(crate) fn unsupported(format: u32) -> String {
+    let cause = if format > FORMAT_VERSION {
+        "a newer release wrote it, so run that release or a later one"
+    } else {
+        "it predates the first release and cannot be migrated"
+    };
+    format!(
+        "has format {format}, this program reads formats {FORMAT_VERSION_MIN} to {FORMAT_VERSION}: {cause}"
+    )
+}
 
 /// Written for earlier releases, which read it. A cluster's incarnation is counted from its memberships (ADR 0038).
 const FIRST_INCARNATION: u64 = 1;
@@ -54,6 +68,12 @@ struct StoredIdentity {
     identity: Identity,
 }
 
+/// Read first: a newer format may change every other field of an identity or a manifest.
+#[derive(Deserialize)]
+pub(crate) struct FormatField {
+    pub(crate) format: u32,
+}
+
 /// Why a directory's identity was refused.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
@@ -78,7 +98,7 @@ pub enum IdentityError {
         configured: u64,
     },
     /// The directory has an older, newer or unknown format.
-    #[error("data directory {} has format {found}, this program reads format {FORMAT_VERSION}", path.display())]
+    #[error("data directory {} {}", path.display(), unsupported(*found))]
     Format {
         /// The data directory.
         path: PathBuf,
@@ -209,7 +229,7 @@ pub(crate) fn complete(directory: &Path, identity: &Identity) -> Result<(), Iden
         source,
     };
     let stored = StoredIdentity {
-        format: FORMAT_VERSION,
+        format: FORMAT_VERSION_MIN,
         incarnation: FIRST_INCARNATION,
         identity: identity.clone(),
     };
@@ -223,6 +243,25 @@ pub(crate) fn complete(directory: &Path, identity: &Identity) -> Result<(), Iden
     remove_forming(directory).map_err(io_error)
 }
 
+/// Raises the directory's format, durably. Called before any data of that format is written, so
+/// that an older release never opens it.
+pub(crate) fn raise_format(directory: &Path, format: u32) -> io::Result<()> {
+    let file = directory.join(FILE);
+    let mut stored: StoredIdentity = serde_json::from_slice(&fs::read(&file)?)?;
+    if stored.format >= format {
+        // A process that was killed after the rename may not have synced it.
+        return files::sync_directory(directory);
+    }
+    tracing::info!(
+        from = stored.format,
+        to = format,
+        "raising the storage format"
+    );
+    stored.format = format;
+    let content = serde_json::to_string_pretty(&stored)? + "\n";
+    files::write_atomically(&file, content.as_bytes())
+}
+
 /// Removes the marker of an unfinished first start. It must not outlive the first start: should the identity be lost one day, the marker
 /// would say that nothing in the directory matters.
 fn remove_forming(directory: &Path) -> io::Result<()> {
@@ -231,17 +270,15 @@ fn remove_forming(directory: &Path) -> io::Result<()> {
 
 fn check(directory: &Path, identity: &Identity, content: &[u8]) -> Result<(), IdentityError> {
     let path = directory.to_owned();
-    let stored: StoredIdentity =
-        serde_json::from_slice(content).map_err(|source| IdentityError::Unreadable {
-            path: directory.join(FILE),
-            source,
-        })?;
-    if stored.format != FORMAT_VERSION {
-        return Err(IdentityError::Format {
-            path,
-            found: stored.format,
-        });
+    let unreadable = |source| IdentityError::Unreadable {
+        path: directory.join(FILE),
+        source,
+    };
+    let FormatField { format: found } = serde_json::from_slice(content).map_err(unreadable)?;
+    if !is_supported(found) {
+        return Err(IdentityError::Format { path, found });
     }
+    let stored: StoredIdentity = serde_json::from_slice(content).map_err(unreadable)?;
     if stored.identity.cluster != identity.cluster {
         return Err(IdentityError::Cluster {
             path,

@@ -48,7 +48,7 @@ mod taken_out;
 
 pub use disk_trouble::DiskTrouble;
 pub use fault::{DatabaseError, Fault, FaultCell};
-pub use identity::{FORMAT_VERSION, FirstStart, Identity, IdentityError};
+pub use identity::{FORMAT_VERSION, FORMAT_VERSION_MIN, FirstStart, Identity, IdentityError};
 pub use journal::{AccessRecord, AppendError, Journal};
 pub use lock::Closed;
 pub use log::{LogBounds, LogDone, LogRecord, LogStore, Watermark};
@@ -59,7 +59,7 @@ pub use state::{
     Applied, BREACHES_TOLD_MAX, Breach, Changes, Checkpoint, CheckpointFile, CheckpointManifest,
     Decided, DigestState, EntryKind, EntryResult, Examined, Found, GroupBounds, Incoming,
     InstallError, InstallStep, LONG_READS_MAX, ManifestDigest, ManifestError, Promise, RawValue,
-    ReadView, ReadersBusy, Records, Snapshot, StateEntry, StateStore, StateView,
+    ReadView, ReadersBusy, Records, Snapshot, StateEntry, StateStore, StateView, UpgradeStep,
     VerifiedCheckpoint, VerifyError, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};

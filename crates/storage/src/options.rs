@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use banyan_domain::FeatureLevel;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env,
     LogLevel, LruCacheOptions, Options,
@@ -82,6 +83,8 @@ pub struct StoreOptions {
     pub conformance: bool,
     /// A population is loaded into a node that never ran: the state waits for no log, since there is none. Default false.
     pub loading: bool,
+    /// The highest feature level that this node accepts. Default: the latest.
+    pub feature_level_max: FeatureLevel,
     /// For crash tests: called at each step of an installation, on the apply thread. Default none.
     pub install_observer: Option<fn(InstallStep)>,
 }
@@ -111,6 +114,7 @@ impl Default for StoreOptions {
             open_files_max: 256,
             conformance: false,
             loading: false,
+            feature_level_max: FeatureLevel::LATEST,
             install_observer: None,
         }
     }

@@ -26,5 +26,6 @@ pub(crate) mod residence;
 pub(crate) mod stay;
 pub(crate) mod synth;
 pub(crate) mod unit;
+pub(crate) mod upgrade;
 pub(crate) mod verify;
 pub(crate) mod write;

@@ -22,12 +22,18 @@ pub(crate) struct Desk {
 
 /// Three voters and a province, and a desk beside them. The folder is kept where a test fails: the nodes' logs are in it.
 pub(crate) async fn cluster() -> (LocalCluster, Desk) {
+    cluster_with(|_| {}).await
+}
+
+/// The same, with a chance to edit the prepared files before the first start.
+pub(crate) async fn cluster_with(edit: impl FnOnce(&LocalCluster)) -> (LocalCluster, Desk) {
     let folder = tempfile::tempdir().unwrap().keep();
     let topology = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/live.toml");
     let options = Options {
         ports: PortPolicy::Free,
         ..Options::new(topology, folder.join("cluster"))
     };
+    edit(&LocalCluster::prepare(&options).unwrap());
     let cluster = LocalCluster::start(options).await.unwrap();
     let contexts = cluster.layout().contexts();
     (cluster, Desk { folder, contexts })

@@ -20,6 +20,8 @@ const CITIZENS: u64 = 1_000;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_day_at_the_command_line() {
     let (mut cluster, desk) = desk::cluster().await;
+    let new = crate::upgrade::status(&desk, 0);
+    assert_eq!(new["level"], new["latest_level"]);
 
     let citizen = forms_are_entered(&desk).await;
     citizens_are_found(&desk, &citizen);

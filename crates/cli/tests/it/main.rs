@@ -8,6 +8,7 @@ mod live;
 mod lost_majority;
 mod offline;
 mod units;
+mod upgrade;
 
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt as _;

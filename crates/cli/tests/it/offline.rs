@@ -73,6 +73,8 @@ async fn a_cluster_begins_with_a_population() {
 
     desk.types(up).ends_with(0);
     assert_eq!(desk.persons(), CITIZENS);
+    let new = crate::upgrade::status(&desk, 0);
+    assert_eq!(new["level"], new["latest_level"]);
     desk.types("banyan digest").ends_with(0);
     desk.types("banyan cluster down --dir cluster").ends_with(0);
     refused("central-1", "banyan-typed", "has run before");

@@ -3,6 +3,7 @@
 use std::{sync::atomic::Ordering, time::Duration};
 
 use banyan_domain::{Envelope, Outcome, Position};
+use banyan_storage::UpgradeStep;
 use banyan_wire::internal_v1::RawValue;
 use openraft::{async_runtime::watch::WatchReceiver as _, storage::RaftStateMachine};
 use openraft_rt::AsyncRuntime;
@@ -65,6 +66,16 @@ where
     pub async fn start_digest(&self, within: Duration) -> Result<Position, ProposeError> {
         self.check_leads()?;
         self.inner.proposer.digest_mark(within).await
+    }
+
+    /// Proposes one migration step and waits until it is applied on this node. A member that does
+    /// not support the level stops at the entry, so check [`Consensus::peer_version`] first.
+    ///
+    /// # Errors
+    /// See [`ProposeError`]. A step is safe to repeat.
+    pub async fn upgrade(&self, step: UpgradeStep, within: Duration) -> Result<(), ProposeError> {
+        self.check_leads()?;
+        self.inner.proposer.upgrade(step, within).await
     }
 
     /// Refuses early, before anything is encoded or queued.

@@ -40,6 +40,7 @@ pub use client::PeerNetwork;
 pub use forwards::{ForwardError, ForwardHandler};
 pub use incoming::connections_max;
 pub use links::Links;
+pub use pings::PeerVersion;
 pub use server::{PeerService, ServeError};
 pub use tls::{PeerTls, TlsError, identity_of_certificate};
 

@@ -1,8 +1,8 @@
-//! Pings between voters: the asking side. The answering side is in `server`.
+//! The client side of pings, which return a peer's clock and version.
 
 use std::time::Duration;
 
-use banyan_domain::Timestamp;
+use banyan_domain::{FeatureLevel, Timestamp};
 use banyan_wire::internal_v1 as wire;
 use futures::{FutureExt as _, future::BoxFuture, join};
 use openraft_rt::AsyncRuntime;
@@ -13,6 +13,31 @@ use crate::{
     pings::PingWire,
 };
 
+/// The release that a member runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerVersion {
+    /// Its version number.
+    pub version: String,
+    /// The highest feature level that the member accepts.
+    pub feature_level_max: FeatureLevel,
+}
+
+impl<R: AsyncRuntime> PeerNetwork<R> {
+    pub(crate) async fn version(&self, member: &Member) -> Result<PeerVersion, String> {
+        let [_, heartbeats] = self.election_clients(member.node.get(), member)?;
+        let reply = ask::<R>(heartbeats, self.ping_time()).await?;
+        let (version, feature_level_max) = match reply.feature_level_max {
+            // The first release sends neither field.
+            0 => ("0.0.0".to_owned(), FeatureLevel::FIRST),
+            level => (reply.version, FeatureLevel(level)),
+        };
+        Ok(PeerVersion {
+            version,
+            feature_level_max,
+        })
+    }
+}
+
 impl<R: AsyncRuntime> PingWire for PeerNetwork<R> {
     fn ping(&self, node: u64, member: &Member) -> BoxFuture<'static, Result<Timestamp, String>> {
         let clients = self.election_clients(node, member);
@@ -22,15 +47,18 @@ impl<R: AsyncRuntime> PingWire for PeerNetwork<R> {
             // At once: one that stays silent costs the other one no time.
             let (_, answer) = join!(ask::<R>(votes, within), ask::<R>(heartbeats, within));
             // The connection of heartbeats waits behind no bulk data: its clock is the more exact one.
-            answer
+            answer.map(|reply| Timestamp(reply.unix_time_ms))
         }
         .boxed()
     }
 }
 
-async fn ask<R: AsyncRuntime>(mut client: Client, within: Duration) -> Result<Timestamp, String> {
+async fn ask<R: AsyncRuntime>(
+    mut client: Client,
+    within: Duration,
+) -> Result<wire::PingReply, String> {
     match R::timeout(within, Box::pin(client.ping(wire::PingRequest {}))).await {
-        Ok(Ok(reply)) => Ok(Timestamp(reply.into_inner().unix_time_ms)),
+        Ok(Ok(reply)) => Ok(reply.into_inner()),
         Ok(Err(status)) => Err(format!("{}: {}", status.code(), status.message())),
         Err(_elapsed) => Err(format!("no answer within {within:?}")),
     }

@@ -325,7 +325,11 @@ where
             .links()
             .check_from(caller(&call)?.node)?;
         let unix_time_ms = self.inner.clock.now().get();
-        Ok(Response::new(wire::PingReply { unix_time_ms }))
+        Ok(Response::new(wire::PingReply {
+            unix_time_ms,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            feature_level_max: self.inner.inbox.state.feature_level_max().0,
+        }))
     }
 
     async fn append(

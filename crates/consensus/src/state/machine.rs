@@ -202,6 +202,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
                     let stored = |RawValue { key, value }| banyan_storage::RawValue { key, value };
                     EntryKind::Values(values.into_iter().map(stored).collect())
                 }
+                Content::Upgrade(step) => EntryKind::Upgrade(step),
                 Content::DigestMark => EntryKind::DigestMark,
             },
         };
@@ -243,7 +244,7 @@ impl<R: AsyncRuntime> UnderWay<R> {
 
 fn shape(kind: &EntryKind) -> Shape {
     match kind {
-        EntryKind::Blank | EntryKind::Membership(_) => Shape::Nothing,
+        EntryKind::Blank | EntryKind::Membership(_) | EntryKind::Upgrade(_) => Shape::Nothing,
         EntryKind::Commands { .. } => Shape::Outcomes,
         EntryKind::Values(_) => Shape::Values,
         EntryKind::DigestMark => Shape::DigestMark,

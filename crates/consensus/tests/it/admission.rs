@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_consensus::{Consensus, LogPolicy, PeerTls, StartError};
+use banyan_consensus::{LogPolicy, PeerTls, StartError};
 use banyan_domain::NodeId;
 use banyan_wire::internal_v1::{
     AppendRequest, Ballot, LogEntry, LogPosition, SnapshotFrame, SnapshotOffer, TransferRequest,

@@ -8,6 +8,7 @@ use super::work::Work;
 use crate::codes::LifeStatus;
 use crate::domicile::{Domicile, Locality};
 use crate::event::{Event, EventKind};
+use crate::features::Features;
 use crate::household::Task;
 use crate::ids::{EventSequence, PersonId, Position, Timestamp, VersionNumber};
 use crate::name::NameKey;
@@ -66,7 +67,7 @@ impl Change {
             closed: 0,
             stays: 0,
         };
-        change.put(before, version, event);
+        change.put(work.features, before, version, event);
         change
     }
 
@@ -124,7 +125,7 @@ impl Change {
         event: EventKind,
     ) {
         version.findings = findings::of(work.units, Some(before), &version);
-        self.put(Some(before), version, event);
+        self.put(work.features, Some(before), version, event);
     }
 
     /// The households that change with it.
@@ -141,13 +142,19 @@ impl Change {
         }
     }
 
-    fn put(&mut self, before: Option<&PersonVersion>, version: PersonVersion, event: EventKind) {
+    fn put(
+        &mut self,
+        features: Features,
+        before: Option<&PersonVersion>,
+        version: PersonVersion,
+        event: EventKind,
+    ) {
         let is_listed = is_listed(&version);
         self.follow_officer(before, &version);
         if is_listed {
             self.closed += i64::from(version.is_closed());
             self.closed -= i64::from(before.is_some_and(PersonVersion::is_closed));
-            self.follow_names(before, &version);
+            self.follow_names(features, before, &version);
             if !(planted(SeededBug::ReturnedNotListed) && event == EventKind::DeathAnnulled) {
                 self.follow_domicile(before, &version);
             }
@@ -186,7 +193,12 @@ impl Change {
     }
 
     /// Keeps the indexes of card numbers and names in step with a record. Nobody is found by the name of a closed one; its card number leads there still.
-    fn follow_names(&mut self, before: Option<&PersonVersion>, after: &PersonVersion) {
+    fn follow_names(
+        &mut self,
+        features: Features,
+        before: Option<&PersonVersion>,
+        after: &PersonVersion,
+    ) {
         let person = after.person;
         let (old, new) = (before.and_then(|before| before.data.cmnd), after.data.cmnd);
         if old != new {
@@ -197,12 +209,13 @@ impl Change {
         }
         let open = |version: &&PersonVersion| !version.is_closed();
         let (before, after) = (before.filter(open), Some(after).filter(open));
-        let key_of = |version: &PersonVersion| {
+        let keys_of = |version: &PersonVersion| {
             let data = &version.data;
-            NameKey::of(&data.name, data.birth_date)
+            NameKey::to_index(&data.name, data.birth_date, features.index_level(person))
         };
-        let (old, new) = (before.map(key_of), after.map(key_of));
+        let (old, new) = (before.map(keys_of), after.map(keys_of));
         if old != new {
+            let (old, new) = (old.into_iter().flatten(), new.into_iter().flatten());
             self.mutations
                 .extend(old.map(|key| Mutation::UnindexName { key, person }));
             self.mutations

@@ -222,7 +222,7 @@ fn obstacles<V: View>(
     merged: &PersonVersion,
 ) -> Result<Vec<MergeObstacle>, ViewFault> {
     let (one, other) = (&kept.data, &closed.data);
-    let same = one.name.is_spelling_of(&other.name)
+    let same = one.name.matches(&other.name, work.features.level)
         && one.birth_date == other.birth_date
         && one.sex == other.sex;
     let died = |version: &PersonVersion| {

@@ -173,11 +173,15 @@ pub(super) fn means<V: View>(
         Some(pin) => {
             Ok(Some(*pin) == person.pin || work.view.person_by_pin(pin)? == Some(person.person))
         }
-        None => Ok(same_name(item, person)),
+        None => Ok(same_name(work, item, person)),
     }
 }
 
 /// Whether they are called alike.
-pub(super) fn same_name(item: &RelatedPerson, person: &PersonVersion) -> bool {
-    item.name.is_spelling_of(&person.data.name)
+pub(super) fn same_name<V>(
+    work: &Work<'_, V>,
+    item: &RelatedPerson,
+    person: &PersonVersion,
+) -> bool {
+    item.name.matches(&person.data.name, work.features.level)
 }

@@ -212,7 +212,7 @@ impl<V: View> Case<'_, V> {
             let unlinked = child.findings.iter().any(|finding| {
                 finding.code == FindingCode::ParentNotLinked && finding.field == field
             });
-            let mistyped = unlinked && kin::same_name(item, parent);
+            let mistyped = unlinked && kin::same_name(self.work, item, parent);
             another |= !mistyped && !kin::means(self.work, item, parent)?;
         }
         self.check(Rule::OneParentOfASex, another);

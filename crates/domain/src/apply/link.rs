@@ -227,7 +227,7 @@ pub(super) fn to_parents<V: View>(
                 && parent.data.birth_date.year() < birth.birth_date.year()
                 && parent.is_test() == child.is_test()
                 && parent.links.len() < LINKS_MAX
-                && kin::same_name(named, parent)
+                && kin::same_name(work, named, parent)
         });
         let Some(before) = meant else {
             child.findings.push(Finding {

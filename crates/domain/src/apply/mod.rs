@@ -87,6 +87,7 @@ pub fn apply(
         position: context.position,
         time,
         counters,
+        features: view.features()?,
         units: view.units()?.on(today),
         since: envelope.command.since(today),
     };

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::change::Change;
 use crate::command::{Command, Envelope};
 use crate::date::CalendarDate;
+use crate::features::Features;
 use crate::household::HouseholdVersion;
 use crate::ids::{HouseholdId, PersonId, Position, Timestamp, VersionNumber};
 use crate::law::ItemList;
@@ -29,6 +30,7 @@ pub(super) struct Work<'a, V> {
     pub(super) position: Position,
     pub(super) time: Timestamp,
     pub(super) counters: Counters,
+    pub(super) features: Features,
     /// By the list of the day of the decision.
     pub(super) units: UnitsOn<'a>,
     /// From which day on what it changes is true; see [`PersonVersion::since`].

@@ -3,6 +3,7 @@
 use super::at;
 use crate::codes::MaritalStatus;
 use crate::date::CalendarDate;
+use crate::features::FeatureLevel;
 use crate::link::{Link, Tie};
 use crate::person::{PersonData, RelatedPerson};
 use crate::version::PersonVersion;
@@ -68,7 +69,7 @@ impl Named<'_> {
             Some(_) => item.pin == link.pin,
             None => self
                 .other(link)
-                .is_some_and(|other| other.name.is_spelling_of(&item.name)),
+                .is_some_and(|other| other.name.matches(&item.name, FeatureLevel::LATEST)),
         }
     }
 

@@ -31,6 +31,7 @@
 //! countries: FR=150                          with which digits numbers of those open who were registered there
 //! units: CODE [NAME] [in CODE] <- CODES[ + CODES]; ...      with those whose area each takes, and those that give a part
 //!
+//! given: feature level N                     starts over with an empty registry at that level
 //! given: bucket 040326 full but for N        binds all serials from 0 but the last N, without persons
 //! given: keys at the bound | keys below the bound         as if so many outcomes were stored
 //! ```
@@ -40,10 +41,10 @@ mod residence;
 use banyan_domain::{
     AllotPin, AnnulDeath, ApplyContext, Bond, CalendarDate, Command, CommandHead, CommandName,
     CorrectPerson, DocumentKind, DocumentNumber, Duplicate, DuplicateStep, EndLink, Envelope,
-    LegalBasis, LinkEnding, LinkPersons, MaritalStatus, MemoryView, Mutation, NameOfficer,
-    Numbering, Office, PersonData, PersonId, PersonName, PersonVersion, Pin, PinBucket, Position,
-    Principal, RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson, RelatedPerson, Sex,
-    SourceDocument, Timestamp, VersionNumber, View as _, Whose, apply, expire,
+    FeatureLevel, LegalBasis, LinkEnding, LinkPersons, MaritalStatus, MemoryView, Mutation,
+    NameOfficer, Numbering, Office, PersonData, PersonId, PersonName, PersonVersion, Pin,
+    PinBucket, Position, Principal, RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson,
+    RelatedPerson, Sex, SourceDocument, Timestamp, VersionNumber, View as _, Whose, apply, expire,
 };
 
 use banyan_domain::limits::KEYS_STORED_MAX;
@@ -55,10 +56,16 @@ use crate::words::{
 };
 
 /// The registry as far as the story has come.
-#[derive(Default)]
 pub(crate) struct Registry {
     view: MemoryView,
     blocks: u64,
+}
+
+impl Default for Registry {
+    fn default() -> Self {
+        let view = MemoryView::at_level(FeatureLevel::LATEST);
+        Self { view, blocks: 0 }
+    }
 }
 
 impl Registry {
@@ -148,6 +155,10 @@ impl Registry {
     }
 
     fn fill(&mut self, words: &str) -> String {
+        if let Some(level) = words.strip_prefix("feature level ") {
+            self.view = MemoryView::at_level(FeatureLevel(level.parse().unwrap()));
+            return format!("an empty registry at level {level}");
+        }
         if let Some(room) = words.strip_prefix("keys ") {
             let mut counters = self.view.counters().unwrap();
             counters.keys = KEYS_STORED_MAX - u64::from(room == "below the bound");

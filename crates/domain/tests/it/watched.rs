@@ -4,9 +4,9 @@ use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
 use banyan_domain::{
-    Cmnd, Counters, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality, LookUp,
-    MemoryView, PersonId, PersonVersion, Pin, PinBucket, PinPage, Principal, ShortStay, StayId,
-    StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
+    Cmnd, Counters, Features, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality,
+    LookUp, MemoryView, PersonId, PersonVersion, Pin, PinBucket, PinPage, Principal, ShortStay,
+    StayId, StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
 };
 
 pub(crate) struct Watched<'a> {
@@ -40,6 +40,10 @@ impl<'a> Watched<'a> {
 }
 
 impl View for Watched<'_> {
+    fn features(&self) -> Result<Features, ViewFault> {
+        self.view.features()
+    }
+
     fn units(&self) -> Result<&Units, ViewFault> {
         self.view.units()
     }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use banyan_domain::FeatureLevel;
 use banyan_topology::{Node, Site, Topology, TopologyError};
 use toml::Value;
 
@@ -23,6 +24,7 @@ pub struct NodeConfig {
     node: Node,
     site: Site,
     data_dir: PathBuf,
+    feature_level_max: FeatureLevel,
     tls: TlsFiles,
     endpoints: Endpoints,
     log: LogSettings,
@@ -128,6 +130,12 @@ impl NodeConfig {
         &self.data_dir
     }
 
+    /// The highest feature level that this node accepts and reports to the leader.
+    #[must_use]
+    pub fn feature_level_max(&self) -> FeatureLevel {
+        self.feature_level_max
+    }
+
     /// Its certificates and keys.
     #[must_use]
     pub fn tls(&self) -> &TlsFiles {
@@ -198,6 +206,13 @@ fn build(
     let name = reader.text("node.name", raw.node.name.as_ref());
     let topology_file = reader.path("node.topology", raw.node.topology.as_ref());
     let data_dir = reader.path("node.data_dir", raw.node.data_dir.as_ref());
+    let latest = FeatureLevel::LATEST.0 as usize;
+    let level_max = reader.count(
+        "node.feature_level_max",
+        raw.node.feature_level_max.as_ref(),
+        latest,
+        1..=latest,
+    );
     let tls_dir = reader.path("tls.dir", raw.tls.dir.as_ref());
     let listen = sections::listen(&raw.listen, reader);
     let log = sections::log(&raw.log, reader);
@@ -246,6 +261,7 @@ fn build(
         snapshots,
         limits,
         runtime,
+        feature_level_max: FeatureLevel(level_max as u32),
         numbers_per_day,
         cut_links,
         disturb_disk,

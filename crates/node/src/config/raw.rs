@@ -28,6 +28,7 @@ pub(super) struct RawNode {
     pub(super) name: Option<Value>,
     pub(super) topology: Option<Value>,
     pub(super) data_dir: Option<Value>,
+    pub(super) feature_level_max: Option<Value>,
 }
 
 #[derive(Debug, Default, Deserialize)]

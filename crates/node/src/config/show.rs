@@ -22,6 +22,7 @@ impl NodeConfig {
                 "cluster": self.topology().cluster(),
                 "topology": path(self.topology_file()),
                 "data_dir": path(self.data_dir()),
+                "feature_level_max": self.feature_level_max().0,
             },
             "tls": {
                 "dir": path(self.tls().dir()),

@@ -225,6 +225,18 @@ pub const GRPC: &[Row] = &[
         Effect::Reads,
     ),
     row(
+        "/banyan.v1.ClusterUpgrade/UpgradeStatus",
+        "UpgradeStatus",
+        ADMINISTER,
+        Effect::Reads,
+    ),
+    row(
+        "/banyan.v1.ClusterUpgrade/FinalizeUpgrade",
+        "FinalizeUpgrade",
+        ADMINISTER,
+        Effect::Writes,
+    ),
+    row(
         "/grpc.health.v1.Health/Check",
         "HealthCheck",
         Access::Identified,

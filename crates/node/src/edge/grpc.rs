@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banyan_wire::internal_v1::raw_values_server::RawValuesServer;
 use banyan_wire::v1::cluster_admin_server::ClusterAdminServer;
+use banyan_wire::v1::cluster_upgrade_server::ClusterUpgradeServer;
 use banyan_wire::v1::registry_server::RegistryServer;
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
@@ -72,6 +73,7 @@ pub async fn serve<H: Health>(
     let registry = RegistryServer::new(parts.registry)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
+    let upgrade = ClusterUpgradeServer::new(parts.admin.clone());
     let admin = ClusterAdminServer::new(parts.admin)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
@@ -97,6 +99,7 @@ pub async fn serve<H: Health>(
         .layer(GateLayer(parts.gate))
         .add_service(registry)
         .add_service(admin)
+        .add_service(upgrade)
         .add_optional_service(raw_values)
         .add_service(parts.health)
         .add_service(reflection)

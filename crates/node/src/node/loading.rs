@@ -14,7 +14,7 @@ use banyan_domain::{
 };
 use banyan_storage::{
     EntryKind, EntryResult, Fault, FirstStart, Pending, StateEntry, StateStore, StoreOptions,
-    Stores,
+    Stores, UpgradeStep,
 };
 use banyan_topology::Node;
 use banyan_wire::errors::Code;
@@ -161,6 +161,16 @@ impl Loading {
             self.stores
                 .begin_loading(&format!("{} {}", self.id, self.content))?;
             self.marked = true;
+        }
+        if self.next.index == 1 {
+            // A new cluster starts at the newest level. An empty state has nothing to migrate.
+            let target = self.stores.state.feature_level_max();
+            let entry = StateEntry {
+                position: self.next,
+                kind: EntryKind::Upgrade(UpgradeStep { target, records: 0 }),
+            };
+            self.stores.state.apply(vec![entry]).wait()?;
+            self.next.index += 1;
         }
         Ok(())
     }

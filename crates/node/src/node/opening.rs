@@ -25,6 +25,7 @@ pub(super) fn store_options(config: &NodeConfig) -> StoreOptions {
         state_write_buffer_bytes: settings.memtable().as_usize(),
         log_tail_bytes: settings.log_tail().as_usize(),
         journal_budget_bytes: settings.journal_max().0,
+        feature_level_max: config.feature_level_max(),
         ..StoreOptions::default()
     }
 }

@@ -33,7 +33,9 @@ pub(super) fn refresh(
     // A store that has failed keeps its last figures; the fault itself is in the log and in `/livez`.
     if let Ok(view) = stores.state.view()
         && let (Ok(counters), Ok(applied)) = (view.counters(), view.applied())
+        && let Ok(features) = view.features()
     {
+        metrics.set_feature_level(features.level.0);
         metrics.set_state(
             applied.map_or(0, |applied| applied.time.get()),
             counters.persons,

@@ -11,12 +11,14 @@ use banyan_topology::survival::{self, VoterState};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::ErrorDetail;
 use banyan_wire::v1::cluster_admin_server::ClusterAdmin;
+use banyan_wire::v1::cluster_upgrade_server::ClusterUpgrade;
 use banyan_wire::v1::{
     BootstrapRequest, BootstrapResponse, ChangeMembersRequest, ChangeMembersResponse,
     CutLinksRequest, CutLinksResponse, DigestState, DisturbDiskRequest, DisturbDiskResponse,
-    GetDigestRequest, GetDigestResponse, GetVerificationRequest, MemberStatus, StartDigestRequest,
-    StartDigestResponse, StartVerificationRequest, StatusRequest, StatusResponse,
-    TakeSnapshotRequest, TakeSnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    FinalizeUpgradeRequest, GetDigestRequest, GetDigestResponse, GetVerificationRequest,
+    MemberStatus, StartDigestRequest, StartDigestResponse, StartVerificationRequest, StatusRequest,
+    StatusResponse, TakeSnapshotRequest, TakeSnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, UpgradeProgress, UpgradeStatusRequest, UpgradeStatusResponse,
     VerificationStatus,
 };
 use tonic::{Request, Response, Status};
@@ -29,7 +31,7 @@ use crate::node::planned_members;
 /// The longest that leadership stays where it is on an operator's word, in milliseconds: a day.
 const STAY_FOR_MS_MAX: u64 = 86_400_000;
 
-/// `ClusterAdmin`.
+/// `ClusterAdmin` and `ClusterUpgrade`.
 #[derive(Clone)]
 pub struct AdminService(Arc<ServiceParts>);
 
@@ -41,9 +43,7 @@ impl AdminService {
     }
 
     fn remaining<T>(&self, request: &Request<T>) -> Result<Duration, Status> {
-        CallContext::of(request.extensions())
-            .map(|context| context.remaining())
-            .map_err(|detail| errors::to_status(&detail))
+        Ok(context(request)?.remaining())
     }
 }
 
@@ -53,7 +53,7 @@ impl ClusterAdmin for AdminService {
         &self,
         request: Request<BootstrapRequest>,
     ) -> Result<Response<BootstrapResponse>, Status> {
-        let within = self.remaining(&request)?;
+        let context = context(&request)?;
         let already_formed = self.0.consensus.status().initialized;
         let members = planned_members(&self.0.facts.topology);
         // A population may have been loaded there: what was formed elsewhere would know nothing of it.
@@ -63,17 +63,16 @@ impl ClusterAdmin for AdminService {
             let text = format!("the cluster is formed at {}, its first voter", first.name);
             return respond("Bootstrap", Err(not_leader(Some(first), text)));
         }
-        let answer = self
-            .0
-            .consensus
-            .bootstrap(&members, within)
-            .await
-            .map(|()| BootstrapResponse {
+        let answer = async {
+            let formed = self.0.consensus.bootstrap(&members, context.remaining());
+            formed.await.map_err(|error| bootstrap_detail(&error))?;
+            self.0.upgrade_new_cluster(&context).await?;
+            Ok(BootstrapResponse {
                 already_formed,
                 cluster_nodes: members.len() as u64,
             })
-            .map_err(|error| bootstrap_detail(&error));
-        respond("Bootstrap", answer)
+        };
+        respond("Bootstrap", answer.await)
     }
 
     async fn status(
@@ -179,6 +178,30 @@ impl ClusterAdmin for AdminService {
     ) -> Result<Response<DisturbDiskResponse>, Status> {
         respond("DisturbDisk", self.0.disturb_disk(request.into_inner()))
     }
+}
+
+#[tonic::async_trait]
+impl ClusterUpgrade for AdminService {
+    async fn upgrade_status(
+        &self,
+        request: Request<UpgradeStatusRequest>,
+    ) -> Result<Response<UpgradeStatusResponse>, Status> {
+        let context = context(&request)?;
+        respond("UpgradeStatus", self.0.upgrade_status(&context).await)
+    }
+
+    async fn finalize_upgrade(
+        &self,
+        request: Request<FinalizeUpgradeRequest>,
+    ) -> Result<Response<UpgradeProgress>, Status> {
+        let context = context(&request)?;
+        let answer = self.0.finalize_upgrade(&context, request.get_ref()).await;
+        respond("FinalizeUpgrade", answer)
+    }
+}
+
+fn context<T>(request: &Request<T>) -> Result<CallContext, Status> {
+    CallContext::of(request.extensions()).map_err(|detail| errors::to_status(&detail))
 }
 
 fn respond<T>(method: &'static str, answer: Result<T, ErrorDetail>) -> Result<Response<T>, Status> {

@@ -229,7 +229,7 @@ fn token_detail(fault: TokenFault) -> ErrorDetail {
     ErrorDetail::new(code, fault.to_string())
 }
 
-fn barrier_detail(error: &BarrierError) -> ErrorDetail {
+pub(super) fn barrier_detail(error: &BarrierError) -> ErrorDetail {
     let text = error.to_string();
     match error {
         BarrierError::Unconfirmed(_) => {

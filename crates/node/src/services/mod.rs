@@ -23,6 +23,7 @@ mod scope;
 mod shown;
 mod submit;
 mod units;
+mod upgrade;
 mod verification;
 
 pub use admin::AdminService;

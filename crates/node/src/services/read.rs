@@ -9,8 +9,8 @@
 use banyan_domain::limits::{FIND_LIMIT_MAX, HISTORY_PAGE_MAX, PURPOSE_CHARS_MAX};
 use banyan_domain::policy::Action;
 use banyan_domain::{
-    BirthDate, Cmnd, PersonId, PersonName, PersonVersion, Pin, Text, Timestamp, VersionNumber,
-    ViewFault, Whose,
+    BirthDate, Cmnd, FeatureLevel, PersonId, PersonName, PersonVersion, Pin, Text, Timestamp,
+    VersionNumber, View as _, ViewFault, Whose,
 };
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::StoredAccess;
@@ -310,7 +310,8 @@ impl Query {
             (None, None) => None,
         };
         if let Some(found) = by_number {
-            let fitting = found.filter(|person| self.fits(person));
+            let level = view.features()?.level;
+            let fitting = found.filter(|person| self.fits(person, level));
             return Ok((fitting.into_iter().collect(), false));
         }
         match (&self.name, self.birth_date) {
@@ -324,7 +325,7 @@ impl Query {
     }
 
     /// Whether a person found by number is the one that the rest of the query describes.
-    fn fits(&self, person: &PersonVersion) -> bool {
+    fn fits(&self, person: &PersonVersion, level: FeatureLevel) -> bool {
         let data = &person.data;
         self.cmnd
             .as_ref()
@@ -332,7 +333,7 @@ impl Query {
             && self
                 .name
                 .as_ref()
-                .is_none_or(|name| data.name.is_spelling_of(name))
+                .is_none_or(|name| data.name.matches(name, level))
             && self.birth_date.is_none_or(|date| data.birth_date == date)
     }
 }

@@ -22,6 +22,7 @@ use super::batch::{Batch, check, check_size, prepare, prepare_all};
 use super::context::{CallContext, ServiceParts};
 use super::outcomes;
 use super::read::Access;
+use super::upgrade::check_enabled;
 
 impl ServiceParts {
     pub(super) async fn submit(
@@ -110,7 +111,7 @@ impl ServiceParts {
         }
     }
 
-    fn view(&self) -> Result<ReadView, ErrorDetail> {
+    pub(super) fn view(&self) -> Result<ReadView, ErrorDetail> {
         self.stores
             .state
             .view()
@@ -151,6 +152,12 @@ impl ServiceParts {
             return Ok(Vec::new());
         }
         let envelopes: Vec<_> = envelopes.into_iter().map(Authorised::into_inner).collect();
+        let needed = envelopes
+            .iter()
+            .map(|one| one.command.feature_level())
+            .max();
+        self.require_level(context, needed.unwrap_or_default())
+            .await?;
         // Another node's leader counts there.
         let area = context.actor().role.area();
         let area = area.filter(|_| self.consensus.leads());
@@ -225,6 +232,10 @@ impl ServiceParts {
         let applied = view
             .applied()
             .map_err(|fault| outcomes::view_detail(&self.stores.fault(), fault))?;
+        let features = view
+            .features()
+            .map_err(|fault| outcomes::view_detail(&self.stores.fault(), fault))?;
+        check_enabled(features.level, envelope.command.feature_level())?;
         let place = applied.map(|applied| applied.position).unwrap_or_default();
         let apply_context = ApplyContext {
             position: Position {

@@ -16,8 +16,10 @@ use super::decide::decide;
 use super::digest::DigestJob;
 use super::generation::OwnedReader;
 use super::install::{self, InstallError, VerifiedCheckpoint};
+use super::upgrade::{self, UpgradeStep};
 use super::view::{Applied, ReadView};
 use crate::fault::Fault;
+use crate::identity;
 use crate::pending::Answer;
 
 /// A committed entry.
@@ -50,6 +52,8 @@ pub enum EntryKind {
     Values(Vec<RawValue>),
     /// Ends its write batch: the state right after it is hashed.
     DigestMark,
+    /// Migrates records towards a higher feature level.
+    Upgrade(UpgradeStep),
 }
 
 /// Bytes under a key, which no rule has judged.
@@ -127,6 +131,7 @@ fn count(entries: &[StateEntry]) -> usize {
         .map(|entry| match &entry.kind {
             EntryKind::Commands { envelopes, .. } => envelopes.len(),
             EntryKind::Values(values) => values.len(),
+            EntryKind::Upgrade(step) => step.records as usize,
             _ => 1,
         })
         .sum()
@@ -191,6 +196,11 @@ fn apply_group(
     entries: &[StateEntry],
     results: &mut Vec<EntryResult>,
 ) -> Result<usize, Fault> {
+    if let Some(EntryKind::Upgrade(step)) = entries.first().map(|entry| &entry.kind) {
+        upgrade::check_supported(step.target, core.options.feature_level_max)?;
+        identity::raise_format(&core.paths.data, step.target.storage_format())
+            .map_err(|error| Fault::new("state", format!("raising the format: {error}")))?;
+    }
     let generation = core.current();
     let mut view = ReadView::of(Arc::clone(&generation))?;
     let bounds = core.options.group_bounds();

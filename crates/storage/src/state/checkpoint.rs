@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use banyan_domain::{Position, ViewFault};
+use banyan_domain::{FeatureLevel, Position, View as _, ViewFault};
 use bytes::Bytes;
 use nix::fcntl::{PosixFadviseAdvice, posix_fadvise};
 use rocksdb::DB;
@@ -26,7 +26,7 @@ use super::verify::{Apart, VerifyError, verify};
 use super::view::{Applied, ReadView};
 use crate::fault::{Fault, FaultCell};
 use crate::files;
-use crate::identity::FORMAT_VERSION;
+use crate::identity::{self, FormatField};
 use crate::options::{Shared, StoreOptions};
 
 const MANIFEST: &str = "banyan-manifest.json";
@@ -50,7 +50,7 @@ pub struct CheckpointFile {
 /// What a checkpoint holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckpointManifest {
-    /// Format of the state, [`FORMAT_VERSION`] today.
+    /// Format of the state, which follows from its feature level.
     pub format: u32,
     /// Term of the position.
     pub term: u64,
@@ -98,6 +98,10 @@ impl CheckpointManifest {
     /// # Errors
     /// [`ManifestError`].
     pub fn decode(json: &[u8]) -> Result<Self, ManifestError> {
+        let FormatField { format } = serde_json::from_slice(json).map_err(ManifestError::Json)?;
+        if !identity::is_supported(format) {
+            return Err(ManifestError::Format { found: format });
+        }
         let manifest: Self = serde_json::from_slice(json).map_err(ManifestError::Json)?;
         manifest.check()?;
         Ok(manifest)
@@ -108,7 +112,7 @@ impl CheckpointManifest {
     /// # Errors
     /// [`ManifestError`].
     pub fn check(&self) -> Result<(), ManifestError> {
-        if self.format != FORMAT_VERSION {
+        if !identity::is_supported(self.format) {
             return Err(ManifestError::Format { found: self.format });
         }
         if self.files.len() > FILES_MAX {
@@ -140,7 +144,7 @@ pub enum ManifestError {
     #[error("checkpoint manifest cannot be read")]
     Json(#[source] serde_json::Error),
     /// Another format.
-    #[error("checkpoint has format {found}, this program reads format {FORMAT_VERSION}")]
+    #[error("checkpoint {}", identity::unsupported(*found))]
     Format {
         /// The format in the manifest.
         found: u32,
@@ -317,7 +321,7 @@ pub(super) fn take(
         .map_err(|error| Fault::of_rocksdb("state", "checkpoint", &error))?;
 
     // Entries may have been applied since the flush: only the checkpoint itself can say where it stands.
-    let (applied, membership) = read_position(core, &scratch)?;
+    let (applied, membership, level) = read_position(core, &scratch)?;
     let applied = applied.ok_or_else(|| fault("nothing is applied yet".to_owned()))?;
     core.found_durable(applied);
     let position = applied.position;
@@ -334,7 +338,7 @@ pub(super) fn take(
     let entries = entries.map_err(io_fault)?;
     cache.seed(generation.number, &entries);
     let manifest = CheckpointManifest {
-        format: FORMAT_VERSION,
+        format: level.storage_format(),
         term: position.term,
         index: position.index,
         membership: membership.map(|bytes| bytes.to_vec()).unwrap_or_default(),
@@ -359,10 +363,17 @@ pub(super) fn take(
     ))
 }
 
-/// Reads the applied position and the membership in a checkpoint directory.
-fn read_position(core: &Core, directory: &Path) -> Result<(Option<Applied>, Option<Bytes>), Fault> {
+/// Reads the applied position, the membership and the required level in a checkpoint directory.
+fn read_position(
+    core: &Core,
+    directory: &Path,
+) -> Result<(Option<Applied>, Option<Bytes>, FeatureLevel), Fault> {
     read_apart(&core.options, &core.shared, directory, |view| {
-        Ok((view.applied()?, view.membership()?))
+        Ok((
+            view.applied()?,
+            view.membership()?,
+            view.features()?.required(),
+        ))
     })
     .map_err(|error| Fault {
         cause: format!("checkpoint: {error}").into(),

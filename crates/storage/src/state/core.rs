@@ -24,6 +24,7 @@ use crate::stores::OpenError;
 /// The directories of the state store.
 #[derive(Debug)]
 pub(super) struct Paths {
+    pub(super) data: PathBuf,
     pub(super) state: PathBuf,
     pub(super) checkpoints: PathBuf,
     pub(super) incoming: PathBuf,

@@ -57,6 +57,7 @@ pub fn decide<S: Records>(
     bounds: &GroupBounds,
 ) -> Result<Decided, Fault> {
     let mut group = Group {
+        view,
         overlay: OverlayView::new(view),
         changes: Changes::with_capacity(64 << 10),
         applied,
@@ -67,9 +68,19 @@ pub fn decide<S: Records>(
     let mut results = Vec::new();
     let mut marked = false;
     for entry in entries {
+        // An upgrade step is a group of its own: it reads the stored state, not the overlay, and
+        // the next entry must see the level that it stores.
+        let alone = matches!(entry.kind, EntryKind::Upgrade(_));
+        if alone && !results.is_empty() {
+            break;
+        }
         results.push(group.add(entry)?);
         marked = matches!(entry.kind, EntryKind::DigestMark);
-        if marked || group.changes.bytes() >= bounds.bytes || group.commands >= bounds.commands {
+        if alone
+            || marked
+            || group.changes.bytes() >= bounds.bytes
+            || group.commands >= bounds.commands
+        {
             break;
         }
     }
@@ -92,6 +103,8 @@ pub fn decide<S: Records>(
 
 /// A write group while it is put together.
 struct Group<'a, S> {
+    /// The state before the group.
+    view: &'a StateView<S>,
     overlay: OverlayView<'a, StateView<S>>,
     changes: Changes,
     applied: Option<Applied>,
@@ -152,6 +165,9 @@ impl<S: Records> Group<'_, S> {
                 }
                 self.commands += envelopes.len();
             }
+            EntryKind::Upgrade(step) => step
+                .stage(self.view, &mut self.changes)
+                .map_err(cannot_read)?,
             EntryKind::Values(values) => {
                 for value in values {
                     let key = schema::raw_value_key(&value.key);

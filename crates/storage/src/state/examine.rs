@@ -20,8 +20,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banyan_domain::{
-    CommandName, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence, Units,
-    VersionNumber, View as _, ViewFault,
+    CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence,
+    Units, VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use serde::{Deserialize, Serialize};
@@ -269,7 +269,8 @@ impl<S: Records + Sync> StateView<S> {
             }
             ends = Some([first, person]);
             found.versions += u64::from(whole.versions);
-            tally.add(units, whole, self.kept(whole)?.as_ref(), &mut found);
+            let level = self.features()?.index_level(whole.newest.person);
+            tally.add(units, level, whole, self.kept(whole)?.as_ref(), &mut found);
             Ok(!stopped.load(Ordering::Relaxed))
         })?;
         Ok(Part { ends, tally, found })
@@ -277,6 +278,26 @@ impl<S: Records + Sync> StateView<S> {
 }
 
 impl<S: Records> StateView<S> {
+    /// Calls `visit` with each index entry that these persons have at level `to` but not at `from`.
+    pub(super) fn visit_new_entries(
+        &self,
+        persons: Range<u64>,
+        from: FeatureLevel,
+        to: FeatureLevel,
+        mut visit: impl FnMut(&[u8], &[u8]),
+    ) -> Result<(), ViewFault> {
+        self.visit_whole_of(persons, |whole| {
+            let (units, kept) = (self.units()?, self.kept(whole)?);
+            let old = expected::entries_of(units, from, whole, kept.as_ref());
+            for Entry { key, value } in expected::entries_of(units, to, whole, kept.as_ref()) {
+                if !old.iter().any(|old| old.key == key) {
+                    visit(&key, &value);
+                }
+            }
+            Ok(true)
+        })
+    }
+
     /// Goes through all persons by their keys, until `visit` returns false.
     fn visit_whole(
         &self,
@@ -403,6 +424,7 @@ impl Tally {
     fn add(
         &mut self,
         units: &Units,
+        level: FeatureLevel,
         whole: &Whole,
         kept: Option<&PersonVersion>,
         found: &mut Examined,
@@ -425,7 +447,7 @@ impl Tally {
             let what = "the record into which it was merged is closed itself";
             found.breach(Promise::NumbersLeadHome, whose, what);
         }
-        for Entry { key, value } in expected::entries_of(units, whole, kept) {
+        for Entry { key, value } in expected::entries_of(units, level, whole, kept) {
             let tag = key.first().copied().unwrap_or_default();
             self.indexes.entry(tag).or_default().add(&key, &value);
         }

@@ -22,7 +22,7 @@ use super::inbox::InboxHold;
 use super::verify::{Apart, VerifyError, verify_file, verify_records};
 use super::view::{Applied, ReadView};
 use crate::fault::{Fault, FaultCell};
-use crate::files;
+use crate::{files, identity};
 
 /// Disk that a transfer leaves free, beside a twentieth of what it brings: the node writes its log and its state meanwhile.
 const SPARE_BYTES: u64 = 64 << 20;
@@ -118,6 +118,12 @@ impl VerifiedCheckpoint {
 impl Incoming {
     pub(super) fn begin(core: &Core, manifest: CheckpointManifest) -> Result<Self, InstallError> {
         manifest.check()?;
+        let (format, max) = (manifest.format, core.options.feature_level_max);
+        if format > max.storage_format() {
+            return Err(InstallError::Unusable(format!(
+                "it has format {format}, but node.feature_level_max is {max}; raise or remove it"
+            )));
+        }
         let name = blake3::hash(&manifest.encode()).to_hex();
         let own = core.checkpoints().clone();
         let (directory, hold) = core
@@ -338,6 +344,7 @@ pub(super) fn install(core: &Core, verified: VerifiedCheckpoint) -> Result<Appli
 
     // RocksDB syncs what it writes while opening; the names of those files are synced here.
     files::sync_directory(&target).map_err(io_fault)?;
+    identity::raise_format(&core.paths.data, manifest.format).map_err(io_fault)?;
     write_pointer(root, number).map_err(io_fault)?;
     reached(InstallStep::Switched);
 

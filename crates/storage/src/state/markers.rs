@@ -1,6 +1,8 @@
 //! The markers of the state: how far it has come, and its counters.
 
-use banyan_domain::{Counters, IdempotencyKey, Position, Timestamp, ViewFault};
+use banyan_domain::{
+    Counters, FeatureLevel, Features, IdempotencyKey, Migration, Position, Timestamp, ViewFault,
+};
 
 use super::view::{Applied, fault};
 
@@ -62,6 +64,27 @@ pub(super) fn decode_counters(plain: &[u8]) -> Result<Counters, ViewFault> {
         last_time: Timestamp(i64::from_be_bytes(time)),
         keys: u64::from_be_bytes(keys),
         first_key,
+    })
+}
+
+pub(super) fn encode_features(features: Features) -> [u8; 16] {
+    let mut bytes = [0; 16];
+    bytes[..4].copy_from_slice(&features.level.0.to_be_bytes());
+    if let Some(Migration { target, migrated }) = features.migration {
+        bytes[4..8].copy_from_slice(&target.0.to_be_bytes());
+        bytes[8..].copy_from_slice(&migrated.to_be_bytes());
+    }
+    bytes
+}
+
+pub(super) fn decode_features(plain: &[u8]) -> Result<Features, ViewFault> {
+    let [[level @ .., a, b, c, d], migrated] =
+        words(plain).ok_or_else(|| fault("the feature level has a wrong length"))?;
+    let target = FeatureLevel(u32::from_be_bytes([a, b, c, d]));
+    let migrated = u64::from_be_bytes(migrated);
+    Ok(Features {
+        level: FeatureLevel(u32::from_be_bytes(level)),
+        migration: (target.0 != 0).then_some(Migration { target, migrated }),
     })
 }
 

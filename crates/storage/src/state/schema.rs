@@ -9,6 +9,7 @@
 //! | | | META membership | 0x02 | bytes of the consensus crate |
 //! | | | META counters | 0x03 | next person 8, next event 8, persons 8, last time in ms 8, stored keys 8, next household 8, closed records 8, next short stay 8, first of the keys 16 (zero: none) |
 //! | | | META units | 0x04 | reforms 4, BLAKE3 over the first list and all of them 32; absent: no reform |
+//! | | | META features | 0x05 | level 4, target of the migration 4 (zero: none), records migrated 8; absent: level 1 |
 //! | 0x02 | markers | REFORM | number 4, from 1 | `StoredReform` |
 //! | 0x10 | versions | VERSION | person 8, complement of the version 4 (newest first) | `StoredVersion` |
 //! | 0x11 | events | EVENT | sequence 8 | `StoredEvent` |
@@ -29,7 +30,7 @@
 //! | 0x2e | indexes | OFFICER | the name under which a person acts in the registry | person 8 |
 //! | 0x2f | indexes | RAW_VALUE | the caller's key | the caller's value; in clusters of the bench only |
 //!
-//! Reserved: 0x03 to 0x0f further markers (feature level, roles); 0x13 cards, 0x14 requests,
+//! Reserved: 0x03 to 0x0f further markers (roles); 0x13 cards, 0x14 requests,
 //! 0x17 subscriptions; 0x25 residence file numbers, 0x26 card numbers; 0x30 to 0x3f sealing keys' epochs.
 //! 0x24 was the outcome under a key before keys expired. Families do not share tags, and stand
 //! in the order of their tags: the digest runs over them one after another, and so over all keys in order.
@@ -175,6 +176,9 @@ pub const COUNTERS_KEY: [u8; 2] = [META, 0x03];
 
 /// Key of what the state says of the administrative units.
 pub const UNITS_KEY: [u8; 2] = [META, 0x04];
+
+/// Key of the feature level and of the progress of a migration.
+pub const FEATURES_KEY: [u8; 2] = [META, 0x05];
 
 /// Key of a reform.
 #[must_use]

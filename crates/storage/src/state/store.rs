@@ -8,6 +8,7 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::thread::JoinHandle;
 
+use banyan_domain::{FeatureLevel, View as _};
 use bytes::Bytes;
 use tokio::sync::watch;
 
@@ -21,6 +22,7 @@ use super::install::{Incoming, InstallError, VerifiedCheckpoint};
 use super::merge;
 use super::readers::{Readers, ReadersBusy};
 use super::schema::Family;
+use super::upgrade;
 use super::upkeep::{self, UpkeepJob};
 use super::verify::Apart;
 use super::view::{Applied, ReadView};
@@ -73,6 +75,7 @@ impl StateStore {
             source,
         };
         let paths = Paths {
+            data: data_directory.to_owned(),
             state: data_directory.join("state"),
             checkpoints: data_directory.join("checkpoints"),
             incoming: data_directory.join("incoming"),
@@ -86,6 +89,8 @@ impl StateStore {
             .applied()
             .and_then(|applied| Ok((applied, view.membership()?)))
             .map_err(|error| OpenError::Damaged(error.into()))?;
+        let required = view.features().map_err(Fault::from)?.required();
+        upgrade::check_supported(required, options.feature_level_max)?;
         drop(view);
 
         // After recovery: what an interrupted installation or checkpoint has left is of no use.
@@ -333,6 +338,12 @@ impl StateStore {
                 .durable
                 .map_or(0, |applied| applied.position.index),
         }
+    }
+
+    /// The highest feature level that this node accepts.
+    #[must_use]
+    pub fn feature_level_max(&self) -> FeatureLevel {
+        self.0.core.options.feature_level_max
     }
 
     /// Whether the rules are off that openraft's store suite breaks.

@@ -17,9 +17,10 @@ use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use banyan_domain::{
-    BirthDate, Cmnd, Counters, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality,
-    NameKey, PersonId, PersonName, PersonVersion, Pin, PinBucket, PinPage, Position, Principal,
-    ShortStay, StayId, StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault, Whose,
+    BirthDate, Cmnd, Counters, Features, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey,
+    Locality, NameKey, PersonId, PersonName, PersonVersion, Pin, PinBucket, PinPage, Position,
+    Principal, ShortStay, StayId, StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
+    Whose,
 };
 use banyan_wire::record;
 use bytes::Bytes;
@@ -27,7 +28,7 @@ use bytes::Bytes;
 use super::apply::StateEntry;
 use super::digest;
 use super::generation::{Generation, Reader};
-use super::markers::{decode_applied, decode_counters};
+use super::markers::{decode_applied, decode_counters, decode_features};
 use super::records::{Records, Snapshot};
 use super::schema::{self, Family};
 use crate::fault::Fault;
@@ -61,6 +62,7 @@ pub struct StateView<S> {
     pub(super) records: S,
     /// Read once.
     units: OnceLock<Arc<Units>>,
+    features: OnceLock<Features>,
 }
 
 /// A view of the state of a node.
@@ -98,8 +100,11 @@ impl ReadView {
 impl<S: Records> StateView<S> {
     /// A view of these records.
     pub fn over(records: S) -> Self {
-        let units = OnceLock::new();
-        Self { records, units }
+        Self {
+            records,
+            units: OnceLock::new(),
+            features: OnceLock::new(),
+        }
     }
 
     /// The applied position and replicated time; none if nothing was ever applied.
@@ -173,11 +178,12 @@ impl<S: Records> StateView<S> {
         limit: usize,
     ) -> Result<Found, ViewFault> {
         let mut persons = Vec::new();
-        for key in NameKey::of_spellings(name, birth_date) {
+        let level = self.features()?.level;
+        for key in NameKey::to_look_up(name, birth_date, level) {
             let of_this_key = persons.len();
             self.visit_name(&key, |version| {
                 // The key is a hash of eight bytes: another name may share it.
-                if version.data.name.is_spelling_of(name) && version.data.birth_date == birth_date {
+                if version.data.name.matches(name, level) && version.data.birth_date == birth_date {
                     persons.push(version);
                 }
                 persons.len() - of_this_key <= limit
@@ -321,6 +327,16 @@ impl<S: Records> StateView<S> {
 }
 
 impl<S: Records> View for StateView<S> {
+    fn features(&self) -> Result<Features, ViewFault> {
+        if let Some(features) = self.features.get() {
+            return Ok(*features);
+        }
+        let stored = self
+            .records
+            .get(Family::Markers, &schema::FEATURES_KEY, decode_features)?;
+        Ok(*self.features.get_or_init(|| stored.unwrap_or_default()))
+    }
+
     fn units(&self) -> Result<&Units, ViewFault> {
         self.shared_units().map(AsRef::as_ref)
     }

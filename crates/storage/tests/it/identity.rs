@@ -3,7 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use banyan_storage::{FORMAT_VERSION, FirstStart, Identity, IdentityError, OpenError, Stores};
+use banyan_storage::{
+    FORMAT_VERSION, FORMAT_VERSION_MIN, FirstStart, Identity, IdentityError, OpenError, Stores,
+};
 
 use crate::fixture::{append, identity, open, open_again, options, try_open};
 use crate::workload::Workload;
@@ -54,8 +56,8 @@ fn another_format_is_refused_older_or_newer() {
     drop(open(directory.path()));
     let file = directory.path().join("identity.json");
     let own = fs::read_to_string(&file).unwrap();
-    for format in [FORMAT_VERSION - 1, FORMAT_VERSION + 1] {
-        let line = format!("\"format\": {FORMAT_VERSION}");
+    for format in [FORMAT_VERSION_MIN - 1, FORMAT_VERSION + 1] {
+        let line = format!("\"format\": {FORMAT_VERSION_MIN}");
         let other = own.replace(&line, &format!("\"format\": {format}"));
         assert_ne!(own, other);
         fs::write(&file, &other).unwrap();
@@ -69,10 +71,11 @@ fn another_format_is_refused_older_or_newer() {
         );
         let (found, expected) = (
             format!("format {format},"),
-            format!("format {FORMAT_VERSION}"),
+            format!("formats {FORMAT_VERSION_MIN} to {FORMAT_VERSION}"),
         );
         let text = error.to_string();
-        assert!(text.contains(&found) && text.ends_with(&expected), "{text}");
+        assert!(text.contains(&found) && text.contains(&expected), "{text}");
+        assert_eq!(text.contains("newer release"), format > FORMAT_VERSION);
         // Nothing was changed: the program of that format still opens it.
         assert_eq!(fs::read_to_string(&file).unwrap(), other);
     }

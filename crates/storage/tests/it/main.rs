@@ -20,4 +20,5 @@ mod state;
 mod tail;
 mod taken_over;
 mod transitions;
+mod upgrade;
 mod workload;

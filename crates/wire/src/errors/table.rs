@@ -119,6 +119,10 @@ codes! {
         "the node's configuration does not let drills cut its links" => "Set `cut_links = true` in `[drills]` of the node's configuration and restart the node.";
     DiskNotDisturbed 119 "BNY-0119" "DISK_NOT_DISTURBED" Request FailedPrecondition 409
         "the node's configuration does not let drills disturb its disk" => "Set `disturb_disk = true` in `[drills]` of the node's configuration and restart the node.";
+    UpgradeBlocked 120 "BNY-0120" "UPGRADE_BLOCKED" Request FailedPrecondition 409
+        "a member is unreachable or does not support the new feature level" => "Start or upgrade the members that the error names, or exclude an offline learner.";
+    FeatureNotEnabled 121 "BNY-0121" "FEATURE_NOT_ENABLED" Request FailedPrecondition 409
+        "the command needs a higher feature level than the cluster has" => "Ask an operator to finalize the upgrade, then send the command again.";
 
     IdentityMissing 201 "BNY-0201" "IDENTITY_MISSING" Denied Unauthenticated 401
         "the certificate does not carry exactly one Banyan identity" => "Use a certificate made by `banyan pki`, or with one banyan:// URI.";

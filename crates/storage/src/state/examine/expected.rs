@@ -1,8 +1,8 @@
 //! What must stand in the indexes because of what a person's versions say, and sums of such entries.
 
 use banyan_domain::{
-    CountryCode, DistrictCode, Domicile, HouseholdId, LifeStatus, Link, NameKey, PersonId,
-    PersonVersion, Place, ProvinceCode, Text, Units, WardCode,
+    CountryCode, DistrictCode, Domicile, FeatureLevel, HouseholdId, LifeStatus, Link, NameKey,
+    PersonId, PersonVersion, Place, ProvinceCode, Text, Units, WardCode,
 };
 
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,15 @@ pub(super) struct Entry {
 }
 
 /// All entries that lead to a person. `kept` is the record into which it was merged.
-pub(super) fn entries_of(units: &Units, whole: &Whole, kept: Option<&PersonVersion>) -> Vec<Entry> {
+///
+/// Migrations backfill what a higher `level` adds, so the result for a released level must never
+/// change, and a level may only add entries.
+pub(super) fn entries_of(
+    units: &Units,
+    level: FeatureLevel,
+    whole: &Whole,
+    kept: Option<&PersonVersion>,
+) -> Vec<Entry> {
     let newest = &whole.newest;
     let person = newest.person;
     let to = |person: PersonId, key: &[u8]| Entry {
@@ -48,8 +56,8 @@ pub(super) fn entries_of(units: &Units, whole: &Whole, kept: Option<&PersonVersi
     if newest.is_closed() {
         return entries;
     }
-    let name = NameKey::of(&data.name, data.birth_date);
-    entries.push(listed(&schema::name_key(&name, person)));
+    let names = NameKey::to_index(&data.name, data.birth_date, level).into_iter();
+    entries.extend(names.map(|name| listed(&schema::name_key(&name, person))));
     if newest.awaits_number() {
         entries.push(listed(&schema::due_key(person)));
     }

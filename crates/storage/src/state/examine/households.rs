@@ -117,7 +117,9 @@ impl<S: Records> StateView<S> {
     /// All entries that lead to a person, with those that the record alone does not tell of: that of a household without a head, which is listed under its first member,
     /// and the numbers of records that were merged into this one.
     pub(super) fn entries_of(&self, whole: &Whole) -> Result<Vec<Entry>, ViewFault> {
-        let mut entries = expected::entries_of(self.units()?, whole, self.kept(whole)?.as_ref());
+        let level = self.features()?.index_level(whole.newest.person);
+        let mut entries =
+            expected::entries_of(self.units()?, level, whole, self.kept(whole)?.as_ref());
         let person = &whole.newest;
         let residence = person.residence.as_ref();
         if let Some(household) = residence.and_then(|residence| residence.household())

@@ -1,0 +1,66 @@
+//! Migrates the state to a higher feature level, one log entry at a time (ADR 0059).
+//!
+//! Each step migrates a range of records and stores its progress in the same write batch as the
+//! applied position. Crash recovery, replication and snapshots therefore need no special case.
+//! The step that migrates the last record enables the level.
+
+use banyan_domain::seeded_bugs::{SeededBug, planted};
+use banyan_domain::{FeatureLevel, Features, Migration, View as _, ViewFault};
+
+use super::batch::Changes;
+use super::markers::encode_features;
+use super::records::Records;
+use super::schema::{self, Family};
+use super::view::StateView;
+use crate::fault::Fault;
+
+/// One step towards a feature level. A step to a level that is already enabled does nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UpgradeStep {
+    /// The level to enable.
+    pub target: FeatureLevel,
+    /// The maximum number of person records that this step migrates.
+    pub records: u32,
+}
+
+impl UpgradeStep {
+    /// Stages the step. `view` must show all earlier entries.
+    pub(super) fn stage<S: Records>(
+        self,
+        view: &StateView<S>,
+        changes: &mut Changes,
+    ) -> Result<(), ViewFault> {
+        let Features { level, migration } = view.features()?;
+        if self.target <= level {
+            return Ok(());
+        }
+        // A migration that has started is finished before one to a higher level starts.
+        let (target, done) = migration.map_or((self.target, 0), |it| (it.target, it.migrated));
+        let total = view.counters()?.next_person.saturating_sub(1);
+        let migrated = total.min(done + u64::from(self.records));
+        let first =
+            done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
+        view.visit_new_entries(first..migrated + 1, level, target, |key, value| {
+            changes.put(Family::Indexes, key, value);
+        })?;
+        let migration = (migrated < total).then_some(Migration { target, migrated });
+        let level = if migration.is_some() { level } else { target };
+        let features = encode_features(Features { level, migration });
+        changes.put(Family::Markers, &schema::FEATURES_KEY, &features);
+        Ok(())
+    }
+}
+
+/// Refuses a level that this node does not support. The fault does not mark the data as damaged.
+pub(super) fn check_supported(level: FeatureLevel, max: FeatureLevel) -> Result<(), Fault> {
+    let latest = FeatureLevel::LATEST;
+    let remedy = if level > latest {
+        format!("this release supports up to {latest}; install a newer release")
+    } else if level > max {
+        format!("node.feature_level_max is {max}; raise or remove it")
+    } else {
+        return Ok(());
+    };
+    let cause = format!("the cluster requires feature level {level}, but {remedy}");
+    Err(Fault::new("state", cause))
+}

@@ -1,0 +1,202 @@
+//! Migration to a higher feature level: between writes, across crashes and through snapshots.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use banyan_domain::{Command, FeatureLevel, Features, PersonId, PersonName, View as _};
+use banyan_storage::{EntryKind, StateEntry, StoreOptions, Stores, UpgradeStep};
+
+use crate::fixture::{append, open, open_with, options, run};
+use crate::install::{install, transfer};
+use crate::workload::Workload;
+
+/// The first upgrade step of [`log`], and an entry in the middle of its migration.
+const FIRST_STEP: usize = 60;
+const MIDWAY: usize = 70;
+
+fn respelt(name: &PersonName, from: char, to: &str) -> PersonName {
+    PersonName::parse(&name.full().replace(from, to)).unwrap()
+}
+
+/// Mixed commands in which many names have an eth, with upgrade steps between the later ones.
+fn log() -> Vec<StateEntry> {
+    let mut workload = Workload::new(11);
+    let mut entries = Vec::new();
+    for at in 0..140 {
+        let mut entry = workload.entry(8).0;
+        if let EntryKind::Commands { envelopes, .. } = &mut entry.kind {
+            for envelope in envelopes {
+                let name = match &mut envelope.command {
+                    Command::RegisterPerson(it) => &mut Arc::make_mut(&mut it.data).name,
+                    Command::CorrectPerson(it) => &mut Arc::make_mut(&mut it.data).name,
+                    _ => continue,
+                };
+                *name = respelt(name, 'T', "\u{d0}");
+            }
+        }
+        if at >= FIRST_STEP {
+            let step = UpgradeStep {
+                target: FeatureLevel::LATEST,
+                records: 10,
+            };
+            let kind = EntryKind::Upgrade(step);
+            entries.push(StateEntry { kind, ..entry });
+        }
+        entries.push(entry);
+    }
+    for (index, entry) in (1..).zip(&mut entries) {
+        entry.position.index = index;
+    }
+    entries
+}
+
+fn features(stores: &Stores) -> Features {
+    stores.state.view().unwrap().features().unwrap()
+}
+
+fn format(directory: &Path) -> u64 {
+    let identity = std::fs::read(directory.join("identity.json")).unwrap();
+    let identity: serde_json::Value = serde_json::from_slice(&identity).unwrap();
+    identity["format"].as_u64().unwrap()
+}
+
+/// Applies the rest of the log and compares the result with one uninterrupted run.
+fn assert_finishes(stores: &Stores, log: &[StateEntry]) {
+    let applied = stores.state.applied().map_or(0, |it| it.position.index);
+    stores
+        .state
+        .apply(log[applied as usize..].to_vec())
+        .wait()
+        .unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let reference = open(directory.path());
+    run(&reference, log);
+    assert_eq!(features(stores).level, FeatureLevel::LATEST);
+    assert_eq!(
+        stores.state.digest_now().unwrap(),
+        reference.state.digest_now().unwrap()
+    );
+}
+
+#[test]
+fn indexes_are_consistent_after_every_entry_and_search_changes_at_one_position() {
+    let (directory, log) = (tempfile::tempdir().unwrap(), log());
+    let stores = open(directory.path());
+    run(&stores, &log[..FIRST_STEP]);
+    assert_eq!(format(directory.path()), 11);
+    assert_eq!(
+        stores.state.checkpoint().wait().unwrap().manifest().format,
+        11
+    );
+    let mut searches = [0, 0];
+    for entry in log[FIRST_STEP..].chunks(1) {
+        run(&stores, entry);
+        assert_eq!(format(directory.path()), 12);
+        let view = stores.state.view().unwrap();
+        let breaches = view.examine(1, |_| true).unwrap().breaches;
+        assert!(breaches.is_empty(), "{breaches:?}");
+        let enabled = features(&stores).level == FeatureLevel::LATEST;
+        for person in (1..).map_while(|id| view.version(PersonId(id)).unwrap()) {
+            let name = &person.data.name;
+            if person.is_test() || person.is_closed() || !name.full().contains('\u{d0}') {
+                continue;
+            }
+            let hits = |name| {
+                let found = view.find(name, person.data.birth_date, 100).unwrap();
+                found.persons.iter().filter(|it| **it == person).count()
+            };
+            assert_eq!(hits(name), 1);
+            assert_eq!(hits(&respelt(name, '\u{d0}', "Đ")), usize::from(enabled));
+            searches[usize::from(enabled)] += 1;
+        }
+    }
+    assert!(searches.iter().all(|count| *count > 100), "{searches:?}");
+    assert_finishes(&stores, &log);
+}
+
+#[test]
+fn a_migration_resumes_after_a_restart() {
+    let (directory, log) = (tempfile::tempdir().unwrap(), log());
+    let stores = open(directory.path());
+    append(&stores, &log);
+    stores.state.apply(log[..MIDWAY].to_vec()).wait().unwrap();
+    stores.state.flush().wait().unwrap();
+    drop(stores);
+    let stores = open(directory.path());
+    assert_eq!(features(&stores).migration.unwrap().migrated, 50);
+    assert_finishes(&stores, &log);
+}
+
+#[test]
+fn a_snapshot_carries_an_unfinished_migration_and_its_format() {
+    let ([one, two], log) = ([(); 2].map(|()| tempfile::tempdir().unwrap()), log());
+    let sender = open(one.path());
+    run(&sender, &log[..MIDWAY]);
+    let checkpoint = sender.state.checkpoint().wait().unwrap();
+
+    let receiver = open_with(two.path(), &capped()).unwrap();
+    let error = receiver
+        .state
+        .begin_install(checkpoint.manifest().clone())
+        .unwrap_err();
+    assert!(
+        error.to_string().contains("feature_level_max is 1"),
+        "{error}"
+    );
+    drop(receiver);
+
+    let receiver = open(two.path());
+    append(&receiver, &log);
+    install(&receiver, transfer(&receiver, &checkpoint)).unwrap();
+    assert_eq!(format(two.path()), 12);
+    assert_finishes(&receiver, &log);
+}
+
+fn capped() -> StoreOptions {
+    StoreOptions {
+        feature_level_max: FeatureLevel::FIRST,
+        ..options()
+    }
+}
+
+#[test]
+fn a_capped_node_stops_before_the_first_step_and_continues_without_the_cap() {
+    let (directory, log) = (tempfile::tempdir().unwrap(), log());
+    let stores = open_with(directory.path(), &capped()).unwrap();
+    append(&stores, &log);
+    let fault = stores.state.apply(log.clone()).wait().unwrap_err();
+    assert!(
+        fault.to_string().contains("feature_level_max is 1"),
+        "{fault}"
+    );
+    assert_eq!(
+        stores.state.applied().unwrap().position,
+        log[FIRST_STEP - 1].position
+    );
+    assert_eq!(format(directory.path()), 11);
+    drop(stores);
+
+    let stores = open(directory.path());
+    assert_finishes(&stores, &log);
+    stores.state.flush().wait().unwrap();
+    drop(stores);
+    let error = open_with(directory.path(), &capped()).unwrap_err();
+    assert!(
+        error.to_string().contains("requires feature level 2"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_level_of_a_later_release_stops_the_node() {
+    let directory = tempfile::tempdir().unwrap();
+    let stores = open(directory.path());
+    let mut entry = Workload::new(1).entry(0).0;
+    let target = FeatureLevel(FeatureLevel::LATEST.0 + 1);
+    entry.kind = EntryKind::Upgrade(UpgradeStep { target, records: 1 });
+    let fault = stores.state.apply(vec![entry]).wait().unwrap_err();
+    assert!(
+        fault.to_string().contains("install a newer release"),
+        "{fault}"
+    );
+}
