@@ -211,8 +211,8 @@ impl Failure {
         if let Some(advice) = &self.advice {
             let _ = write!(text, "\n{advice}");
         }
-        if let Some(page) = &self.page {
-            let _ = write!(text, "\npage: {page}");
+        if let (Some(code), Some(page)) = (&self.code, &self.page) {
+            let _ = write!(text, "\npage: {page}\nhelp: banyan explain {code}");
         }
         for command in &self.next {
             let _ = write!(text, "\nnext: {command}");

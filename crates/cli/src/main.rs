@@ -26,9 +26,9 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
-    birth, cluster, completions, death, demo, digest, drill, duplicate, household, import, leader,
-    link, member, officer, person, pin, pki, recover, residence, stay, synth, unit, upgrade,
-    verify,
+    birth, cluster, completions, death, demo, digest, drill, duplicate, explain, household, import,
+    leader, link, member, officer, person, pin, pki, recover, residence, stay, synth, unit,
+    upgrade, verify,
 };
 use exit::Exit;
 use failure::Failure;
@@ -43,6 +43,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 /// The national population registry at the command line.
 #[derive(Debug, Parser)]
 #[command(name = "banyan", version, after_help = ENDINGS, max_term_width = 100)]
+#[command(long_version = banyan_domain::VERSION_TEXT.as_str())]
 struct Cli {
     #[command(flatten)]
     global: Global,
@@ -122,6 +123,8 @@ enum Noun {
     Pki(pki::Command),
     /// Show the whole system at work and prove its promises
     Demo(demo::Demo),
+    /// Explain an error code
+    Explain(explain::Explain),
     /// Print a completion script for a shell
     Completions(completions::Completions),
 }
@@ -208,6 +211,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Drill(command) => drill::run(global, command).await,
         Noun::Pki(command) => pki::run(global, &command),
         Noun::Demo(command) => demo::run(global, command).await,
+        Noun::Explain(command) => explain::run(global, &command),
         Noun::Completions(command) => completions::run(global, &command),
     }
 }

@@ -4,6 +4,7 @@
 //! so that old log entries replay to the same result and mixed releases cannot diverge.
 
 use std::fmt;
+use std::sync::LazyLock;
 
 use crate::ids::PersonId;
 
@@ -25,6 +26,18 @@ impl FeatureLevel {
         self.0.saturating_add(10)
     }
 }
+
+/// The release and the formats that it supports, as `--version` prints them.
+pub static VERSION_TEXT: LazyLock<String> = LazyLock::new(|| {
+    let (first, latest) = (FeatureLevel::FIRST, FeatureLevel::LATEST);
+    format!(
+        "{}\nstorage formats: {} to {}\nfeature levels: {first} to {latest}\ncommand version: {}",
+        env!("CARGO_PKG_VERSION"),
+        first.storage_format(),
+        latest.storage_format(),
+        crate::COMMAND_VERSION,
+    )
+});
 
 impl Default for FeatureLevel {
     fn default() -> Self {

@@ -64,7 +64,7 @@ pub use domicile::{Domicile, HouseholdKey, Locality};
 pub use duplicate::{Duplicate, DuplicateStep, MergeObstacle};
 pub use event::{Event, EventKind};
 pub use faults::{FieldFault, ValueFault};
-pub use features::{FeatureLevel, Features, Migration};
+pub use features::{FeatureLevel, Features, Migration, VERSION_TEXT};
 pub use household::{
     AbsenceCase, HouseholdVersion, Member, Residence, ResidenceEnding, Task, TaskKind, ToHead,
 };

@@ -40,7 +40,7 @@ use crate::wait_for;
 
 pub use copying::Copy;
 pub use error::ClusterError;
-pub use files::{BinaryError, Layout, find_banyand};
+pub use files::{BinaryError, Layout, default_topology, find_banyand, topology_text};
 pub use ports::{PortPolicy, PortsError, free_port};
 pub use process::Lifetime;
 pub use stopping::Stopped;

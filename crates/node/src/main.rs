@@ -33,6 +33,7 @@ Exit codes:
 /// One registry node.
 #[derive(Parser)]
 #[command(name = "banyand", version, after_help = EXIT_CODES, args_conflicts_with_subcommands = true)]
+#[command(long_version = banyan_domain::VERSION_TEXT.as_str())]
 struct Arguments {
     /// The node's configuration file
     #[arg(long, value_name = "FILE", required = true)]

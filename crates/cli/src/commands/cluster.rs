@@ -5,7 +5,7 @@ mod status;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banyan_drill::cluster::{ClusterError, Lifetime, LocalCluster, Options};
+use banyan_drill::cluster::{ClusterError, Lifetime, LocalCluster, Options, default_topology};
 use clap::{Args, Subcommand};
 use serde::Serialize;
 
@@ -31,7 +31,7 @@ pub(crate) enum Command {
 #[derive(Debug, Args)]
 pub(crate) struct Prepare {
     /// Topology file
-    #[arg(long, value_name = "FILE", default_value = "cluster/local.toml")]
+    #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
     /// Directory for keys, data and logs; none may hold a cluster already
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
@@ -41,7 +41,7 @@ pub(crate) struct Prepare {
 #[derive(Debug, Args)]
 pub(crate) struct Up {
     /// Topology file
-    #[arg(long, value_name = "FILE", default_value = "cluster/local.toml")]
+    #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
     /// Directory for keys, data and logs; a cluster that is there already is started again
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banyan_client::CallError;
+use banyan_drill::cluster::default_topology;
 use banyan_drill::demo::{self, DemoError, Finished};
 use banyan_drill::import::ImportError;
 use clap::Args;
@@ -34,7 +35,7 @@ pub(crate) struct Demo {
     #[arg(long, value_name = "NUMBER", default_value_t = 2026)]
     seed: u64,
     /// Topology file
-    #[arg(long, value_name = "FILE", default_value = "cluster/local.toml")]
+    #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
     /// Directory for keys, data and logs; what an earlier demonstration left there is removed
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]

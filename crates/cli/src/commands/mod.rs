@@ -10,6 +10,7 @@ pub(crate) mod demo;
 pub(crate) mod digest;
 pub(crate) mod drill;
 pub(crate) mod duplicate;
+pub(crate) mod explain;
 pub(crate) mod household;
 pub(crate) mod import;
 pub(crate) mod leader;

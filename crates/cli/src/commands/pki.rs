@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use banyan_drill::cluster::{default_topology, topology_text};
 use banyan_drill::pki::{self, PkiError};
 use banyan_topology::{Node, Topology};
 use clap::{Args, Subcommand};
@@ -44,7 +45,7 @@ pub(crate) struct Init {
     #[arg(long, value_name = "DIRECTORY")]
     dir: PathBuf,
     /// Topology file
-    #[arg(long, value_name = "FILE", default_value = "cluster/local.toml")]
+    #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
     /// Days that the certificates are valid
     #[arg(long, value_name = "DAYS", default_value_t = pki::VALID_DAYS, value_parser = clap::value_parser!(u32).range(1..=3650))]
@@ -169,7 +170,7 @@ fn run_init(global: &Global, init: &Init) -> Result<Exit, Failure> {
 
 /// Reads and checks a topology file.
 pub(crate) fn read_topology(path: &Path) -> Result<Topology, Failure> {
-    let text = std::fs::read_to_string(path).map_err(|error| {
+    let text = topology_text(path).map_err(|error| {
         Failure::new(
             Exit::NotFound,
             format!("cannot read {}: {error}", path.display()),

@@ -420,3 +420,19 @@ fn a_cluster_that_does_not_run_is_not_possible_now() {
     );
     assert_eq!(json(&output)["error"]["exit"], 5);
 }
+
+#[test]
+fn defaults_and_error_pages_need_no_checkout() {
+    let folder = tempfile::tempdir().unwrap();
+    let run = |line: &str| banyan(folder.path(), &Vec::from_iter(line.split(' ')), "");
+    assert_eq!(json(&run("pki init --dir pki --json"))["nodes"], 7);
+    assert_eq!(code(&run("cluster up --dry-run")), 0);
+    // A file that is named must exist.
+    assert_eq!(
+        code(&run("cluster up --dry-run --topology cluster/local.toml")),
+        4
+    );
+    assert!(text(&run("explain BNY-0303").stdout).starts_with("# BNY-0303 "));
+    assert_eq!(code(&run("explain BNY-9999")), 4);
+    assert!(text(&run("--version").stdout).contains("storage formats: 11 to "));
+}

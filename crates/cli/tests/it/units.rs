@@ -17,7 +17,10 @@ pub(crate) fn provinces_become_one(desk: &Desk, resident: &str) {
     let dry = desk.types(&format!("{reform} --dry-run")).ends_with(0);
     assert!(dry.out.contains("would be accepted"), "{dry:?}");
     desk.types(&format!("{reform} {key}")).ends_with(0);
-    let again = desk.types(&format!("{reform} {key}")).ends_with(0);
+    // The embedded copy gives the same commands, so they are recognised as retries.
+    let again = desk
+        .types(&format!("{units} reform builtin:2025-07 {paper} {key}"))
+        .ends_with(0);
     assert!(again.out.contains("by an earlier try"), "{again:?}");
 
     let token = "--consistency linearizable --json";

@@ -12,6 +12,7 @@ use super::process::ProcessMark;
 use super::{ClusterError, Options};
 use crate::identities;
 
+const BUILTIN_TOPOLOGY: &str = "builtin:local";
 const STATE_FILE: &str = "cluster.json";
 /// How much of a log an error shows.
 const TAIL_BYTES: u64 = 2000;
@@ -45,7 +46,7 @@ pub enum BinaryError {
     #[error("{path} is not a file: it was given as the node's program")]
     Given { path: PathBuf },
     #[error(
-        "no banyand found (looked at {looked}): build it with `cargo build -p banyan-node`, or set BANYAND_BIN"
+        "no banyand found (looked at {looked}): install it beside banyan with `make install`, or set BANYAND_BIN"
     )]
     NotFound { looked: String },
 }
@@ -227,8 +228,29 @@ impl Layout {
     }
 }
 
+/// The topology to use when none is given: the checkout's file if it exists, else the built-in copy.
+pub fn default_topology() -> &'static str {
+    let file = "cluster/local.toml";
+    if Path::new(file).exists() {
+        file
+    } else {
+        BUILTIN_TOPOLOGY
+    }
+}
+
+/// Reads a topology file, or returns the embedded topology for the name `builtin:local`.
+///
+/// # Errors
+/// The file cannot be read.
+pub fn topology_text(path: &Path) -> io::Result<String> {
+    if path == Path::new(BUILTIN_TOPOLOGY) {
+        return Ok(include_str!("../../../../cluster/local.toml").to_owned());
+    }
+    fs::read_to_string(path)
+}
+
 pub(super) fn read_topology(path: &Path) -> Result<Topology, ClusterError> {
-    let text = fs::read_to_string(path).map_err(|source| ClusterError::File {
+    let text = topology_text(path).map_err(|source| ClusterError::File {
         path: path.to_owned(),
         source,
     })?;

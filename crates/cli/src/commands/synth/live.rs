@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use banyan_drill::cluster::{self, LocalCluster, PortPolicy};
+use banyan_drill::cluster::{self, LocalCluster, PortPolicy, default_topology};
 use banyan_drill::demo::{clear, days_ago};
 use banyan_drill::live::{self, LiveError, Report};
 use clap::Args;
@@ -31,7 +31,7 @@ pub(crate) struct Live {
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
     /// Topology file
-    #[arg(long, value_name = "FILE", default_value = "cluster/local.toml")]
+    #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
     /// Directory for keys, data and logs; what an earlier country or demonstration left there is removed
     #[arg(long, value_name = "DIRECTORY", default_value = "target/live")]

@@ -102,8 +102,10 @@ pub(crate) struct Country {
 
 #[derive(Debug, Args)]
 pub(crate) struct File {
-    /// A CSV file with the columns reform, unit, name, above, heir_of and part_of, as cluster/reforms has them: one decision for each value of the first one, in
-    /// their order. A unit without a name ends
+    /// A CSV file, or builtin:2025-07 for the national merger of July 2025
+    ///
+    /// The columns are reform, unit, name, above, heir_of and part_of. Each value of reform is one
+    /// decision; they are entered in order. A unit without a name ends.
     #[arg(value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
@@ -200,6 +202,8 @@ impl Decision {
     }
 }
 
+const REFORM_2025: &[u8] = include_bytes!("../../../../../cluster/reforms/2025-07.csv");
+
 /// A line of a file of reforms.
 #[derive(Deserialize)]
 struct Line {
@@ -261,10 +265,12 @@ impl File {
             Failure::new(Exit::Usage, text)
         };
         let mut changes: Vec<(String, v1::ReformUnits)> = Vec::new();
-        for line in csv::Reader::from_path(&self.file)
-            .map_err(wrong)?
-            .deserialize()
-        {
+        let source: Box<dyn std::io::Read> = if self.file.as_os_str() == "builtin:2025-07" {
+            Box::new(REFORM_2025)
+        } else {
+            Box::new(std::fs::File::open(&self.file).map_err(|error| wrong(error.into()))?)
+        };
+        for line in csv::Reader::from_reader(source).deserialize() {
             let line: Line = line.map_err(wrong)?;
             let known = changes
                 .iter()

@@ -1,0 +1,81 @@
+//! `banyan explain`: prints the page of an error code.
+
+use banyan_wire::errors::Code;
+use clap::Args;
+use serde_json::{Value, json};
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::output::{table, text_of};
+
+/// Pairs of a code and its page, written by `build.rs`.
+const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/error_pages.rs"));
+
+#[derive(Debug, Args)]
+pub(crate) struct Explain {
+    /// A code or its name, such as BNY-0303, 303 or NOT_LEADER [default: list all codes]
+    #[arg(value_name = "CODE")]
+    code: Option<String>,
+}
+
+pub(crate) fn run(global: &Global, explain: &Explain) -> Result<Exit, Failure> {
+    let Some(typed) = &explain.code else {
+        let codes: Vec<Value> = Code::ALL.iter().copied().map(summary).collect();
+        global.output().answer(&json!({ "codes": codes }), || {
+            let mut table = table(["code", "name", "meaning"]);
+            for code in Code::ALL {
+                table.add_row([code.label(), code.name(), code.row().title]);
+            }
+            text_of(&table)
+        });
+        return Ok(Exit::Done);
+    };
+    let (code, page) = find(typed).ok_or_else(|| {
+        Failure::new(
+            Exit::NotFound,
+            "no such error code; codes look like BNY-0303",
+        )
+        .with_next("banyan explain")
+    })?;
+    let mut shape = summary(code);
+    shape["text"] = page.into();
+    global.output().answer(&shape, || page.to_owned());
+    Ok(Exit::Done)
+}
+
+fn summary(code: Code) -> Value {
+    json!({ "code": code.label(), "name": code.name(), "title": code.row().title })
+}
+
+fn find(typed: &str) -> Option<(Code, &'static str)> {
+    let typed = typed.trim().to_ascii_uppercase();
+    let number = typed.strip_prefix("BNY-").unwrap_or(&typed).parse().ok();
+    let code = Code::ALL
+        .iter()
+        .find(|code| code.name() == typed || Some(code.row().number) == number)?;
+    let (_, page) = PAGES.iter().find(|(label, _)| *label == code.label())?;
+    Some((*code, page))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_page_is_found_by_code_number_and_name() {
+        for code in Code::ALL {
+            let (number, loose) = (
+                code.row().number.to_string(),
+                format!(" {} ", code.label().to_lowercase()),
+            );
+            for typed in [code.label(), code.name(), &number, &loose] {
+                let (_, page) = find(typed).unwrap();
+                assert!(page.starts_with(&format!("# {} ", code.label())), "{typed}");
+            }
+        }
+        for typed in ["", "BNY-9999", "README", "../cli"] {
+            assert_eq!(find(typed), None);
+        }
+    }
+}
