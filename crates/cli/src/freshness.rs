@@ -14,24 +14,24 @@ use crate::input::Faults;
 /// What a read may ask for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum LevelName {
-    /// What the node has, within --max-staleness where that is given
+    /// Read the node's local state, within --max-staleness if given
     Local,
-    /// Not older than --token
+    /// Read a state at least as recent as --token
     Session,
-    /// Everything that was acknowledged before the read
+    /// Include every write acknowledged before the read
     Linearizable,
 }
 
 /// How fresh the answer must be.
 #[derive(Debug, Args)]
 pub(crate) struct Freshness {
-    /// How fresh the answer must be; local, or session where a token is given, by default
+    /// Read consistency level [default: local, or session with --token]
     #[arg(long, value_name = "LEVEL", value_enum)]
     consistency: Option<LevelName>,
-    /// Refuse an answer that may be older than this, for instance 500ms or 2s
+    /// Fail if the data may be staler than this, for example 500ms or 2s
     #[arg(long, value_name = "TIME")]
     max_staleness: Option<humantime::Duration>,
-    /// Token of an earlier answer: this one will not be older
+    /// Session token from an earlier response; the result will be at least as recent
     #[arg(long, value_name = "TOKEN")]
     token: Option<String>,
 }

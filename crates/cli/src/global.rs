@@ -11,7 +11,7 @@ use crate::output::Output;
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Everywhere")]
 pub(crate) struct Global {
-    /// Act as this principal of the contexts file, for instance registrar@nghe-an
+    /// Act as this principal from the contexts file, for example registrar@nghe-an
     #[arg(
         long = "as",
         value_name = "PRINCIPAL",
@@ -20,19 +20,19 @@ pub(crate) struct Global {
     )]
     pub(crate) principal: Option<String>,
 
-    /// File with the contexts [default: ./target/demo/contexts.toml, then ~/.config/banyan/contexts.toml]
+    /// Contexts file [default: ./target/demo/contexts.toml, then ~/.config/banyan/contexts.toml]
     #[arg(long, value_name = "FILE", global = true, env = "BANYAN_CONTEXTS")]
     pub(crate) contexts: Option<PathBuf>,
 
-    /// Ask this node, and no other for a read
+    /// Send the request to this node; reads do not fail over to another
     #[arg(long, value_name = "NAME", global = true)]
     pub(crate) node: Option<String>,
 
-    /// Answer with one JSON document
+    /// Print the result as one JSON document
     #[arg(long, global = true)]
     pub(crate) json: bool,
 
-    /// Give up after this many seconds [default: 30; of an import its --patience]
+    /// Timeout in seconds [default: 30; for an import, its --patience]
     #[arg(long, value_name = "SECONDS", global = true, value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub(crate) timeout: Option<u64>,
 }

@@ -40,7 +40,7 @@ use nix::sys::stat::{Mode, umask};
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// The national population registry at the command line.
+/// Command-line client for the Banyan population registry.
 #[derive(Debug, Parser)]
 #[command(name = "banyan", version, after_help = ENDINGS, max_term_width = 100)]
 #[command(long_version = banyan_domain::VERSION_TEXT.as_str())]
@@ -52,9 +52,10 @@ struct Cli {
 }
 
 const ENDINGS: &str = "\
-Exit codes: 0 done, 1 fault, 2 request at fault, 3 refused by the registry, 4 not found,
-5 not now (try again), 6 outcome unknown (retry with the same key), 7 not allowed, 8 done in part.
-Shapes of --json answers: docs/cli.md.";
+Exit codes: 0 success, 1 failure, 2 invalid request, 3 rejected by the registry, 4 not found, 5 \
+unavailable (retry), 6 outcome unknown (retry with the same key), 7 permission denied, 8 partial \
+success.
+See docs/cli.md for the --json output formats.";
 
 #[derive(Debug, Subcommand)]
 enum Noun {
@@ -69,35 +70,35 @@ enum Noun {
     Death(death::Command),
     #[command(flatten)]
     Link(link::Noun),
-    /// Where persons live: get, end, due
+    /// Residence: get, end, due
     #[command(subcommand)]
     Residence(residence::Command),
-    /// Who lives together: register, join, head
+    /// Households: register, join, head
     #[command(subcommand)]
     Household(household::Command),
-    /// Temporary residences: register, end
+    /// Temporary residences and short stays: register, end, notify, amend, withdraw
     #[command(subcommand)]
     Stay(stay::Stay),
     /// Declared absences: declare, end
     #[command(subcommand)]
     Absence(stay::Absence),
-    /// Numbers: explain, allot, campaign, reestablish
+    /// Personal identification numbers (PINs): explain, allot, campaign, reestablish
     #[command(subcommand)]
     Pin(pin::Command),
-    /// Two records of one person: report, merge, dismiss, part
+    /// Duplicate records: report, merge, dismiss, part
     #[command(subcommand)]
     Duplicate(duplicate::Command),
-    /// Officers as persons on record: name, end
+    /// Officers' own records: name, end
     #[command(subcommand)]
     Officer(officer::Command),
-    /// Administrative units: get, list, count, reforms, merge, split, rename, move, reform
+    /// Administrative units: get, list, count, reforms, merge, split, rename, move, country, reform
     #[command(subcommand)]
     Unit(unit::Command),
-    /// Enter collected forms from a CSV or JSON Lines file
+    /// Import collection forms from a CSV or JSON Lines file
     Import(import::Import),
-    /// Make a synthetic population as a file of forms
+    /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),
-    /// A cluster on this machine: prepare, up, status, down
+    /// Cluster status and local clusters: prepare, up, status, down
     #[command(subcommand)]
     Cluster(cluster::Command),
     /// Leadership: transfer
@@ -109,19 +110,19 @@ enum Noun {
     /// Upgrades: status, finalize
     #[command(subcommand)]
     Upgrade(upgrade::Command),
-    /// Begin a cluster anew that has lost most of its voters for good: the last resort
+    /// Recover from permanent quorum loss (last resort)
     Recover(recover::Recover),
-    /// Compare the state of all nodes at one position
+    /// Compare the state of all nodes at the same log position
     Digest(digest::Digest),
-    /// Hold everything that a node has against itself
+    /// Check the integrity of a node's data
     Verify(verify::Verify),
-    /// Rehearse a loss: list, plan, run, all, report, verify
+    /// Failure drills: list, plan, run, all, recover, report, verify
     #[command(subcommand)]
     Drill(drill::Command),
     /// Development certificates: init, add
     #[command(subcommand)]
     Pki(pki::Command),
-    /// Show the whole system at work and prove its promises
+    /// Run an end-to-end demo and check the system's guarantees
     Demo(demo::Demo),
     /// Explain an error code
     Explain(explain::Explain),

@@ -37,10 +37,10 @@ pub(crate) struct Load {
     /// The configuration file of the new cluster's first voter, which must never have run
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// The cluster's name in full: it is new, and none of its nodes ever ran
+    /// The full cluster name, to confirm that none of its nodes has ever run
     #[arg(long, value_name = "CLUSTER")]
     confirm: String,
-    /// A word that tells what is loaded from everything else: what was broken off is finished with the same one
+    /// Unique identifier of the data being loaded; use the same value to resume an interrupted load
     #[arg(long, value_name = "WORD", default_value = "unnamed")]
     content: String,
 }

@@ -20,17 +20,17 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const EXIT_CODES: &str = "\
 Exit codes:
-    0  stopped as asked, or the check found nothing
-    1  something else failed
-    2  the command line is wrong
-    3  the configuration is wrong, or the check found something
-    4  the data directory is not usable: never formed, other cluster, node or format, locked, damaged
-    5  an address cannot be listened on
-    6  certificates or keys are not usable
-   10  a fault while running: restarting will not help before the log was read
-  130  a second signal ended the process without an orderly stop";
+    0  clean shutdown, or the check passed
+    1  other failure
+    2  invalid command line
+    3  invalid configuration, or the check failed
+    4  unusable data directory: uninitialised, locked, damaged, or wrong cluster, node or format
+    5  cannot listen on an address
+    6  unusable certificates or keys
+   10  fatal runtime error: read the log before restarting
+  130  a second signal forced an immediate exit";
 
-/// One registry node.
+/// Run a Banyan registry node.
 #[derive(Parser)]
 #[command(name = "banyand", version, after_help = EXIT_CODES, args_conflicts_with_subcommands = true)]
 #[command(long_version = banyan_domain::VERSION_TEXT.as_str())]
@@ -38,11 +38,12 @@ struct Arguments {
     /// The node's configuration file
     #[arg(long, value_name = "FILE", required = true)]
     config: Option<PathBuf>,
-    /// Forms an empty data directory: for the first start of a new node, and for no other
+    /// Initialise an empty data directory; use only for the first start of a new node
     ///
-    /// A node that has lost its data directory has forgotten what it voted for and what it acknowledged. It must not come back under its old
-    /// id, so that without this word a node does not start on a directory that was never formed. A directory that is formed is opened as it
-    /// is, so that a first start can be repeated until it succeeds; leave the word out of what restarts the node afterwards.
+    /// A node that loses its data directory loses its votes and acknowledged log entries, and must
+    /// not rejoin under its old ID. Without this flag, a node therefore refuses to start on an
+    /// uninitialised directory. An initialised directory is opened unchanged, so a failed first
+    /// start can be retried. Remove `--first-start` from the service definition afterwards.
     #[arg(long)]
     first_start: bool,
     #[command(subcommand)]
@@ -51,34 +52,34 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Checks configuration files, or shows the values in force
+    /// Validate configuration files or show the effective configuration
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Fills a new cluster's first voter before its first start: the other end of `banyan import --offline`
+    /// Load a new cluster's first voter before its first start; used by `banyan import --offline`
     Load(load::Load),
-    /// Begins a cluster anew that has lost the majority of its voters for good: the last resort
+    /// Recover from permanent quorum loss (last resort)
     Recover(recover::Recover),
-    /// Holds everything that a stopped node has against itself; `banyan verify` asks one that runs
+    /// Check the integrity of a stopped node's data; use `banyan verify` for a running node
     Verify(verify::Verify),
 }
 
 #[derive(Subcommand)]
 enum ConfigCommand {
-    /// Checks node configurations and topologies: all faults at once, unknown keys too
+    /// Validate node configuration and topology files, reporting all errors and unknown keys
     Check {
         /// Files to check
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
-        /// As one JSON object
+        /// Print the result as one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Shows the values in force, defaults included, secrets hidden
+    /// Show the effective configuration, including defaults, with secrets hidden
     Show {
         /// The node's configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// As one JSON object
+        /// Print the result as one JSON object
         #[arg(long)]
         json: bool,
     },

@@ -14,16 +14,16 @@ use serde::Serialize;
 /// Without `--confirm` it only says what this node holds, and whether it could go on without the lost ones.
 #[derive(Debug, Args)]
 pub(crate) struct Recover {
-    /// The node's configuration file; the node must not run
+    /// The node's configuration file; the node must be stopped
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Members that are lost for good: they can never come back
+    /// Permanently lost members; they can never rejoin
     #[arg(long, value_name = "NODE", value_delimiter = ',')]
     lost: Vec<String>,
-    /// Do it: the cluster's name in full
+    /// Perform the recovery; takes the full cluster name
     #[arg(long, value_name = "CLUSTER", requires = "lost")]
     confirm: Option<String>,
-    /// As one JSON object
+    /// Print the result as one JSON object
     #[arg(long)]
     json: bool,
 }

@@ -17,13 +17,13 @@ const TOLD_EVERY: Duration = Duration::from_secs(2);
 /// Reads everything, and changes nothing. Interrupted, it goes on where it was when it is run again.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// The node's configuration file; the node must not run
+    /// The node's configuration file; the node must be stopped
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Begin anew, also where one was interrupted
+    /// Start over instead of resuming an interrupted verification
     #[arg(long)]
     restart: bool,
-    /// As one JSON object
+    /// Print the result as one JSON object
     #[arg(long)]
     json: bool,
 }

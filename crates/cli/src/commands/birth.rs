@@ -18,20 +18,21 @@ const FORM_BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Register a birth and get the child's new number
+    /// Register a birth and assign the child a PIN
     #[command(after_help = PLACES)]
     Register(Box<Register>),
 }
 
 /// How places and names are written.
 pub(crate) const PLACES: &str = "\
-A place is a code of 2 (province), 3 (district) or 5 (ward) digits, or all of them as 40/412/16681, then `:address` if
-wanted; what lies above a known ward is filled in. Abroad: a country code as FR, then `:address`.
-A name is `Family Middle Given`, or `family|middle|given` to say the parts exactly.";
+A place is a code of 2 (province), 3 (district) or 5 (ward) digits, or all three as 40/412/16681, \
+optionally followed by `:address`. The parents of a known ward are filled in. For a place abroad, \
+use a country code such as FR, then `:address`.
+A name is `Family Middle Given`, or `family|middle|given` to separate the parts explicitly.";
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// Read the items from a JSON file instead; `-` is standard input
+    /// Read the fields from a JSON file instead; `-` is standard input
     #[arg(long, value_name = "FILE", conflicts_with = "items")]
     file: Option<PathBuf>,
     #[command(flatten)]
@@ -48,16 +49,16 @@ pub(crate) struct Items {
     /// Child's name
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Day of birth, yyyy-mm-dd
+    /// Date of birth: yyyy-mm-dd
     #[arg(long, value_name = "DATE")]
     birth_date: Option<String>,
     /// male or female
     #[arg(long, value_name = "SEX")]
     sex: Option<String>,
-    /// Where the birth is registered
+    /// Place of birth registration
     #[arg(long, value_name = "PLACE")]
     birth_registration_place: Option<String>,
-    /// Where the child was born
+    /// Place of birth
     #[arg(long, value_name = "PLACE")]
     birth_place: Option<String>,
     /// Native place (quê quán)
@@ -73,7 +74,7 @@ pub(crate) struct Items {
     /// Father's name
     #[arg(long, value_name = "NAME")]
     father: Option<String>,
-    /// Father's number; `-` reads it from standard input
+    /// Father's PIN; `-` reads it from standard input
     #[arg(long, value_name = "PIN")]
     father_pin: Option<String>,
     /// Father's nationality [default: VN]
@@ -82,7 +83,7 @@ pub(crate) struct Items {
     /// Mother's name
     #[arg(long, value_name = "NAME")]
     mother: Option<String>,
-    /// Mother's number; `-` reads it from standard input
+    /// Mother's PIN; `-` reads it from standard input
     #[arg(long, value_name = "PIN")]
     mother_pin: Option<String>,
     /// Mother's nationality [default: VN]
@@ -91,19 +92,19 @@ pub(crate) struct Items {
     /// Legal representative's name
     #[arg(long, value_name = "NAME")]
     legal_representative: Option<String>,
-    /// Legal representative's number; `-` reads it from standard input
+    /// Legal representative's PIN; `-` reads it from standard input
     #[arg(long, value_name = "PIN")]
     legal_representative_pin: Option<String>,
     /// Legal representative's nationality [default: VN]
     #[arg(long, value_name = "COUNTRY")]
     legal_representative_nationality: Option<String>,
-    /// Code of the office that registers
+    /// Code of the registering office
     #[arg(long, value_name = "CODE")]
     office: Option<String>,
     /// Number of the birth certificate
     #[arg(long, value_name = "NUMBER")]
     certificate: Option<String>,
-    /// Day on which the certificate was issued
+    /// Issue date of the certificate
     #[arg(long, value_name = "DATE")]
     issued: Option<String>,
 }

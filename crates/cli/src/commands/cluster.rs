@@ -18,13 +18,13 @@ use crate::output::note;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Make keys and configurations of a new cluster on this machine, and start nothing
+    /// Generate keys and configuration files for a new local cluster without starting it
     Prepare(Prepare),
-    /// Start all nodes of a topology on this machine, or those that a running cluster lacks
+    /// Start a local cluster from a topology, or start the missing nodes of a running one
     Up(Up),
-    /// Show what every node says of itself
+    /// Show the status reported by each node
     Status,
-    /// Stop the nodes that `cluster up` started; their data stays
+    /// Stop the nodes started by `cluster up`, keeping their data
     Down(Down),
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct Prepare {
     /// Topology file
     #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
-    /// Directory for keys, data and logs; none may hold a cluster already
+    /// Directory for keys, data and logs; must not already contain a cluster
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
 }
@@ -43,29 +43,29 @@ pub(crate) struct Up {
     /// Topology file
     #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
-    /// Directory for keys, data and logs; a cluster that is there already is started again
+    /// Directory for keys, data and logs; an existing cluster in it is restarted
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// The node's program [default: banyand beside this program]
+    /// Path to the server binary [default: banyand next to this binary]
     #[arg(long, value_name = "FILE")]
     banyand: Option<PathBuf>,
-    /// How long to wait until all nodes are ready, in seconds
+    /// Seconds to wait for all nodes to become ready
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=600))]
     wait: u64,
-    /// Only say what would be started
+    /// Only show what would be started
     #[arg(long)]
     dry_run: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Down {
-    /// Directory that was given to `cluster up`
+    /// Directory passed to `cluster up`
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// Seconds that a node has to hand over and stop before it is killed
+    /// Seconds to wait for a node to transfer leadership and stop before killing it
     #[arg(long, value_name = "SECONDS", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=300))]
     grace: u64,
-    /// Only say what would be stopped
+    /// Only show what would be stopped
     #[arg(long)]
     dry_run: bool,
 }

@@ -38,17 +38,20 @@ pub(crate) struct Correct {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Version of the record that you have read; refused if it has changed since
+    /// Record version you last read; the command is rejected if the record has changed since
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..))]
     expected_version: u32,
-    /// Why, in a few words; it stands in the history
+    /// Brief reason, stored in the record's history
     #[arg(long, value_name = "WORDS")]
     reason: String,
-    /// It has changed on that day, and was right before: name, sex, nationality, ethnicity and religion do. Then the document is an extract of the civil-status book, and
-    /// for religion and how somebody is reached an update form. Without a day the record was wrong all along
+    /// Record a change effective from this date, instead of correcting an error
+    ///
+    /// Name, sex, nationality and ethnicity need a civil-status extract as the source document.
+    /// Religion, alternative name and contact details need an update form. Without this option,
+    /// the old value is treated as never having been correct.
     #[arg(long, value_name = "DATE")]
     since: Option<String>,
-    /// A court has decided; otherwise it is an update form (DC02)
+    /// The source document is a court decision instead of an update form (DC02)
     #[arg(long)]
     by_court: bool,
     #[command(flatten)]
@@ -66,13 +69,13 @@ struct Items {
     /// Name
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Day of birth, or the year alone
+    /// Date of birth, or only the year
     #[arg(long, value_name = "DATE")]
     birth_date: Option<String>,
     /// male, female or unknown
     #[arg(long, value_name = "SEX")]
     sex: Option<String>,
-    /// Where the birth was registered
+    /// Place of birth registration
     #[arg(long, value_name = "PLACE")]
     birth_registration_place: Option<String>,
     /// Native place (quê quán)
@@ -81,7 +84,7 @@ struct Items {
     /// Permanent residence
     #[arg(long, value_name = "PLACE")]
     permanent_residence: Option<String>,
-    /// Where the person lives now
+    /// Current residence
     #[arg(long, value_name = "PLACE")]
     current_residence: Option<String>,
     /// Ethnic group, two digits
@@ -90,22 +93,23 @@ struct Items {
     /// Religion, two digits
     #[arg(long, value_name = "CODE")]
     religion: Option<String>,
-    /// Nationality, may be repeated; all of them, in place of those on record
+    /// Nationality, may be repeated; replaces all recorded nationalities
     #[arg(long = "nationality", value_name = "COUNTRY")]
     nationalities: Vec<String>,
-    /// never-married, married or divorced-or-widowed; while a marriage is on record, it follows from that
+    /// never-married, married or divorced-or-widowed; a recorded marriage determines this value
     #[arg(long, value_name = "STATUS")]
     marital_status: Option<String>,
     /// a, b, ab or o
     #[arg(long, value_name = "GROUP")]
     blood_group: Option<String>,
-    /// Another name by which the person is called; this and the next three not from forms of before July 2024
+    /// Alternative name; this and the next three options are not accepted from forms issued before
+    /// July 2024
     #[arg(long, value_name = "NAME")]
     other_name: Option<String>,
-    /// Where the person was born
+    /// Place of birth
     #[arg(long, value_name = "PLACE")]
     birth_place: Option<String>,
-    /// Mobile number: 0912345678, or with + and the country
+    /// Mobile number: 0912345678, or with + and the country code
     #[arg(long, value_name = "NUMBER")]
     mobile: Option<String>,
     /// E-mail address

@@ -15,20 +15,22 @@ pub(crate) enum Command {
     /// Record a death
     #[command(after_help = super::birth::PLACES)]
     Register(Register),
-    /// Take back a recorded death or disappearance: the person lives
+    /// Annul a recorded death or disappearance
     #[command(after_help = ANNULLED)]
     Annul(Annul),
 }
 
 const ANNULLED: &str = "\
-What was on record before holds again: whoever was missing before a death was recorded is missing once more, and `annul` takes that back, too.
-A registrar of the district or of the province where the person lived decides, if that is above the office which recorded it; or the centre.";
+Restores the previous status. A person who was missing before the death was recorded becomes \
+missing again; run `annul` again to annul the disappearance.
+Requires the centre, or a registrar of the district or province where the person lived who is \
+above the office that made the entry.";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Kind {
-    /// Died; the document is a death certificate, or with `--by-court` a court's decision
+    /// Dead; the document is a death certificate, or a court decision with `--by-court`
     Deceased,
-    /// Declared missing; the document is a court's decision
+    /// Declared missing; the document is a court decision
     Missing,
 }
 
@@ -37,16 +39,16 @@ pub(crate) struct Register {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Day of death, or of being declared missing: yyyy-mm-dd, or yyyy
+    /// Date of death, or of being declared missing: yyyy-mm-dd or yyyy
     #[arg(long, value_name = "DATE")]
     date: String,
-    /// What is recorded
+    /// Kind of event to record
     #[arg(long, value_enum, default_value_t = Kind::Deceased)]
     kind: Kind,
-    /// A court has declared the person dead: the document is its decision
+    /// The source document is a court decision declaring the person dead
     #[arg(long)]
     by_court: bool,
-    /// Where the person died
+    /// Place of death
     #[arg(long, value_name = "PLACE")]
     place: Option<String>,
     #[command(flatten)]
@@ -60,13 +62,14 @@ pub(crate) struct Annul {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Version of the record that you have read; refused if it has changed since
+    /// Record version you last read; the command is rejected if the record has changed since
     #[arg(long, value_name = "NUMBER")]
     expected_version: u32,
-    /// Why, in a few words; it stands in the history
+    /// Brief reason, stored in the record's history
     #[arg(long, value_name = "WORDS")]
     reason: String,
-    /// A court has decided, which it must where a court had declared the person missing or dead; otherwise it was another authority
+    /// The decision is from a court instead of another authority; required if a court declared the
+    /// person missing or dead
     #[arg(long)]
     by_court: bool,
     #[command(flatten)]

@@ -9,10 +9,10 @@ pub(crate) struct Decision {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pub(super) pin: String,
-    /// Version of the record that you have read; refused if it has changed since
+    /// Record version you last read; the command is rejected if the record has changed since
     #[arg(long, value_name = "NUMBER")]
     pub(super) expected_version: u32,
-    /// Why, in a few words; it stands in the history
+    /// Brief reason, stored in the record's history
     #[arg(long, value_name = "WORDS")]
     pub(super) reason: String,
     #[command(flatten)]

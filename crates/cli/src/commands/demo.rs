@@ -28,28 +28,28 @@ pub(crate) struct Demo {
     /// Local reads to measure
     #[arg(long, value_name = "COUNT", default_value_t = 20_000, value_parser = clap::value_parser!(u64).range(100..=10_000_000))]
     reads: u64,
-    /// Seconds for which the central site stays away
+    /// Seconds to keep the central site down
     #[arg(long, value_name = "SECONDS", default_value_t = 8, value_parser = clap::value_parser!(u64).range(1..=600))]
     down: u64,
-    /// Seed of all chance
+    /// Random seed
     #[arg(long, value_name = "NUMBER", default_value_t = 2026)]
     seed: u64,
     /// Topology file
     #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
-    /// Directory for keys, data and logs; what an earlier demonstration left there is removed
+    /// Directory for keys, data and logs; files from an earlier demo are deleted
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// The report for programs [default: report.json in the directory]
+    /// Path of the JSON report [default: report.json in the directory]
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// The node's program [default: banyand beside this program]
+    /// Path to the server binary [default: banyand next to this binary]
     #[arg(long, value_name = "FILE")]
     banyand: Option<PathBuf>,
     /// Leave the cluster running
     #[arg(long)]
     keep: bool,
-    /// Only say what would be done
+    /// Only show what would be done
     #[arg(long)]
     dry_run: bool,
 }

@@ -25,25 +25,25 @@ use crate::output::{table, text_of};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// What can be rehearsed
+    /// List the drill scenarios
     List,
-    /// Say what a drill would take away and whether the cluster would bear it
+    /// Show which nodes a drill would affect and whether the cluster would tolerate it
     Plan {
         #[command(subcommand)]
         drill: Drill,
     },
-    /// Run a drill, bring everything back, compare, and file a report
+    /// Run a drill, restore the cluster, verify its data and save a report
     Run {
         #[command(subcommand)]
         drill: Drill,
     },
-    /// Run every scenario, one after the other, and write a summary
+    /// Run all scenarios in sequence and write a summary
     All(all::All),
-    /// Rehearse the recovery of a lost majority, on a copy of one voter's data
+    /// Test recovery from quorum loss on a copy of one voter's data
     Recover(recover::Recover),
-    /// Show the report of a drill again
+    /// Show a saved drill report
     Report(filed::Filed),
-    /// Check who signed the report of a drill, and that it is as it was signed
+    /// Verify the signer and integrity of a drill report
     Verify(filed::Verify),
     #[command(hide = true)]
     Guard(guard::Watch),
@@ -51,29 +51,29 @@ pub(crate) enum Command {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Drill {
-    /// Kill nodes under load, write on without them, bring them back, compare
+    /// Kill nodes under load, keep writing, then restart them and verify the data
     NodeDown(NodeDown),
-    /// Kill a whole site under load, write on without it, bring it back, compare
+    /// Kill all nodes of a site under load, keep writing, then restart them and verify the data
     SiteDown(SiteDown),
-    /// Cut a site off under load, its nodes running on, and heal it
+    /// Isolate a running site under load, then heal the partition
     Partition(Partition),
-    /// The same with a province, which reads on with what it has
+    /// Isolate a province under load while it keeps serving local reads
     ProvinceCutOff(ProvinceCutOff),
-    /// Move leadership to another voter under load
+    /// Transfer leadership to another voter under load
     LeaderTransfer(LeaderTransfer),
     /// Restart every node in turn under load
     RollingRestart(RollingRestart),
-    /// Have a node's disk be slow under load
+    /// Slow down a node's disk under load
     SlowDisk(Disk),
-    /// Have a node's disk hardly finish anything under load
+    /// Stall a node's disk under load
     DiskStall(Disk),
-    /// Have a node's disk be full under load, and the node stop; make room and start it again
+    /// Simulate a full disk under load, then restart the stopped node
     DiskFull(Disk),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct NodeDown {
-    /// Nodes to lose, all at one moment
+    /// Nodes to kill simultaneously
     #[arg(required = true, value_name = "NODE")]
     nodes: Vec<String>,
     #[command(flatten)]
@@ -84,7 +84,7 @@ pub(crate) struct NodeDown {
 
 #[derive(Debug, Args)]
 pub(crate) struct SiteDown {
-    /// Site to lose
+    /// Site to take down
     #[arg(long, value_name = "NAME", default_value = "central")]
     site: String,
     #[command(flatten)]
@@ -95,7 +95,7 @@ pub(crate) struct SiteDown {
 
 #[derive(Debug, Args)]
 pub(crate) struct Partition {
-    /// Site to cut off
+    /// Site to isolate
     #[arg(long, value_name = "NAME", default_value = "central")]
     site: String,
     #[command(flatten)]
@@ -106,7 +106,7 @@ pub(crate) struct Partition {
 
 #[derive(Debug, Args)]
 pub(crate) struct ProvinceCutOff {
-    /// Site of the province [default: the first whose nodes only learn]
+    /// Provincial site to isolate [default: the first site with only learners]
     #[arg(long, value_name = "NAME")]
     site: Option<String>,
     #[command(flatten)]
@@ -117,7 +117,7 @@ pub(crate) struct ProvinceCutOff {
 
 #[derive(Debug, Args)]
 pub(crate) struct LeaderTransfer {
-    /// Voter that is to lead [default: one at another site]
+    /// Voter to transfer leadership to [default: one at another site]
     #[arg(long, value_name = "NODE")]
     to: Option<String>,
     #[command(flatten)]
@@ -132,7 +132,7 @@ pub(crate) struct RollingRestart {
 
 #[derive(Debug, Args)]
 pub(crate) struct Disk {
-    /// Whose disk [default: the leader's; for `disk-stall` that of a province's node]
+    /// Node whose disk is affected [default: the leader; for `disk-stall`, a provincial node]
     #[arg(value_name = "NODE")]
     whose: Option<String>,
     #[command(flatten)]
@@ -143,7 +143,7 @@ pub(crate) struct Disk {
 
 #[derive(Debug, Clone, Copy, Args)]
 struct Away {
-    /// Seconds for which the nodes stay away, or the disk slow
+    /// Duration of the outage or disk slowdown, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 8, value_parser = clap::value_parser!(u64).range(1..=600))]
     down: u64,
 }
@@ -152,10 +152,10 @@ struct Away {
 struct How {
     #[command(flatten)]
     load: Load,
-    /// Go on although writes will stop until the nodes are back: the cluster's name in full
+    /// Proceed even if writes will stop during the outage; takes the full cluster name
     #[arg(long = "override", value_name = "CLUSTER", default_value = "")]
     override_loss: String,
-    /// Only say what would be done, as `drill plan`
+    /// Only show what would be done, like `drill plan`
     #[arg(long)]
     dry_run: bool,
 }
@@ -163,13 +163,13 @@ struct How {
 /// On which cluster, and what clients do there.
 #[derive(Debug, Args)]
 struct Load {
-    /// Directory that was given to `cluster up`, or one for drills at real sites
+    /// Directory passed to `cluster up`, or a directory for drills at real sites
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// Clients that write and read meanwhile
+    /// Number of clients that read and write during the drill
     #[arg(long, value_name = "COUNT", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
     clients: u16,
-    /// Seed of the workload
+    /// Random seed for the workload
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
 }

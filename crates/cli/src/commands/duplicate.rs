@@ -13,34 +13,34 @@ use crate::global::Global;
 use crate::input::{Faults, PIN, pin_from, whose_from};
 
 const NUMBERS: &str = "\
-A record without a number is named by R and the number of the record, for instance R4711.
-Numbers that are given as `-` are read from standard input, one on a line.";
+Identify a record without a PIN by R and its record number, for example R4711.
+PINs given as `-` are read from standard input, one per line.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Say that two records may be of one person: somebody else decides
+    /// Report two records as possible duplicates, for another officer to decide
     #[command(after_help = NUMBERS)]
     Report(Two),
-    /// Make one record of two: the first one stays, and the other one's numbers lead there
+    /// Merge the second record into the first; its PINs then resolve to the first
     #[command(after_help = NUMBERS)]
     Merge(Merge),
-    /// They are of two persons
+    /// Dismiss a duplicate report: the records belong to different persons
     #[command(after_help = NUMBERS)]
     Dismiss(Two),
-    /// Part what was merged: they are of two persons, and each record is as it was
+    /// Undo a merge and restore both records
     #[command(after_help = NUMBERS)]
     Part(Decide),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Two {
-    /// The record that is to stay: its personal identification number; `-` reads it from standard input
+    /// PIN of the record to keep; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// The other record; `-` reads it from the next line
+    /// PIN of the other record; `-` reads it from the next line
     #[arg(value_name = "OTHER")]
     other: String,
-    /// Why, in a few words; it stands in the history
+    /// Brief reason, stored in the record's history
     #[arg(long, value_name = "WORDS")]
     reason: String,
     #[command(flatten)]
@@ -49,7 +49,7 @@ pub(crate) struct Two {
 
 #[derive(Debug, Args)]
 pub(crate) struct Decide {
-    /// A court has decided; otherwise it is a decision of the registry's agency
+    /// The decision is from a court instead of the registry's agency
     #[arg(long)]
     by_court: bool,
     #[command(flatten)]
@@ -58,10 +58,10 @@ pub(crate) struct Decide {
 
 #[derive(Debug, Args)]
 pub(crate) struct Merge {
-    /// Version of the record that stays, as you have read it; refused if it has changed since
+    /// Version you last read of the record to keep; the command is rejected if it has changed since
     #[arg(long, value_name = "NUMBER")]
     expected_version: u32,
-    /// Version of the other record, as you have read it
+    /// Version you last read of the other record
     #[arg(long, value_name = "NUMBER")]
     other_version: u32,
     #[command(flatten)]

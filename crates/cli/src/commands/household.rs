@@ -14,31 +14,34 @@ use crate::global::Global;
 use crate::input::{Faults, PIN, pin_from};
 
 const MEMBERS: &str = "\
-A member is a number and what that person is to the head: `--member 001187000002:spouse --member -:child`. Numbers that are given as `-` are read from standard
-input, one on a line, the head's first. Relations: spouse, parent, child, grandparent, grandchild, sibling, uncle-or-aunt, nephew-or-niece, guardian, ward,
-co-tenant, and `other:cousin` for what is none of these.";
+Give each member as a PIN and a relation to the head: `--member 001187000002:spouse --member \
+-:child`.
+PINs given as `-` are read from standard input, one per line, starting with the head's.
+Relations: spouse, parent, child, grandparent, grandchild, sibling, uncle-or-aunt, \
+nephew-or-niece, guardian, ward, co-tenant, or free text such as `other:cousin`.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Register persons as a household of their own: a new one, a family that moves, or a part that goes its own way
+    /// Register a new household, a household that moves, or one that splits from another
     #[command(after_help = MEMBERS)]
     Register(Register),
-    /// Register somebody in the household of another person
+    /// Add a person to an existing household
     Join(Join),
-    /// Name another head; everybody who lives there is named, too
+    /// Change the head of a household; all members must be listed
     #[command(after_help = MEMBERS)]
     Head(Head),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// Where they live from now on: 40/412/16681 with `:address` if wanted
+    /// New permanent residence: 40/412/16681, optionally followed by `:address`
     #[arg(long, value_name = "PLACE")]
     place: String,
-    /// The owner, the head whose household somebody leaves, and the parents of a child without them have consented
+    /// Confirm the consent of the owner, the head of any household being left, and the parents of
+    /// any child registered without them
     #[arg(long)]
     consented: bool,
-    /// Since when, if not today: yyyy-mm-dd
+    /// Effective date: yyyy-mm-dd [default: today]
     #[arg(long, value_name = "DATE")]
     date: Option<String>,
     #[command(flatten)]
@@ -47,10 +50,10 @@ pub(crate) struct Register {
 
 #[derive(Debug, Args)]
 pub(crate) struct Head {
-    /// Number of the head; `-` reads it from standard input
+    /// PIN of the household head; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Another member, and what that one is to the head; once for each
+    /// A member and their relation to the head; repeat for each member
     #[arg(
         long = "member",
         value_name = "PIN:RELATION",
@@ -66,16 +69,16 @@ pub(crate) struct Join {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Number of any member of the household; `-` reads it from the next line
+    /// PIN of any member of the household; `-` reads it from the next line
     #[arg(value_name = "OTHER")]
     other: String,
-    /// What the person is to the head, for instance `child`
+    /// Relation to the household head, for example `child`
     #[arg(long, value_name = "RELATION")]
     relation: String,
-    /// The head has consented, and the owner of the dwelling
+    /// Confirm the consent of the household head and the owner of the dwelling
     #[arg(long)]
     consented: bool,
-    /// Since when, if not today: yyyy-mm-dd
+    /// Effective date: yyyy-mm-dd [default: today]
     #[arg(long, value_name = "DATE")]
     date: Option<String>,
     #[command(flatten)]

@@ -37,28 +37,30 @@ pub(crate) struct Import {
     /// File of forms; `-` is standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Format [default: by the file's name, else csv]
+    /// File format [default: inferred from the file name, otherwise csv]
     #[arg(long, value_enum)]
     format: Option<FormatArgument>,
-    /// File for refused rows [default: FILE.rejected.csv]
+    /// File for rejected rows [default: FILE.rejected.csv]
     #[arg(long, value_name = "FILE")]
     rejected: Option<PathBuf>,
-    /// File that remembers how far an import came [default: FILE.progress.json]
+    /// Progress file for resuming an import [default: FILE.progress.json]
     #[arg(long, value_name = "FILE")]
     progress: Option<PathBuf>,
-    /// Begin anew, whatever an earlier import left (rows that are in already are answered as before)
+    /// Ignore saved progress and start over; rows already imported return their original outcome
     #[arg(long)]
     restart: bool,
-    /// Rows in one call [default: 500, with --offline 1000]
+    /// Rows per request [default: 500, or 1000 with --offline]
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..=1000))]
     batch: Option<u16>,
-    /// Calls under way at once [default: 8, with --offline 128]
+    /// Maximum concurrent requests [default: 8, or 128 with --offline]
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..=import::IN_FLIGHT_MAX as i64))]
     in_flight: Option<u16>,
-    /// Seconds for which a batch is tried again while the cluster cannot take it [default: 120, or what --timeout says]
+    /// Seconds to retry a batch while the cluster is unavailable [default: --timeout if given,
+    /// otherwise 120]
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3600))]
     patience: Option<u64>,
-    /// Fill a cluster before its first start: the configuration file of its first voter, on this machine
+    /// Load a cluster before its first start; takes the configuration file of its first voter,
+    /// which must be on this machine
     #[arg(
         long,
         value_name = "CONFIG",
@@ -66,13 +68,13 @@ pub(crate) struct Import {
         conflicts_with = "patience"
     )]
     offline: Option<PathBuf>,
-    /// With --offline, the cluster's name in full: it is new, and none of its nodes ever ran
+    /// With --offline, the full cluster name, to confirm that none of its nodes has ever run
     #[arg(long, value_name = "CLUSTER", requires = "offline")]
     confirm: Option<String>,
-    /// Give no numbers yet to those whose rows have none: `banyan pin campaign` does, when all forms are in
+    /// Do not assign PINs to rows without one; run `banyan pin campaign` after importing all forms
     #[arg(long)]
     pin_later: bool,
-    /// Only check the rows here: nothing is sent, no file is written
+    /// Validate the rows locally without sending them or writing any file
     #[arg(long)]
     dry_run: bool,
 }

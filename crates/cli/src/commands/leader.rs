@@ -13,19 +13,19 @@ use crate::session::{Session, Usual};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Hand leadership to another voter
+    /// Transfer leadership to another voter
     Transfer(Transfer),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Transfer {
-    /// Voter that shall lead [default: the best caught-up one]
+    /// Voter to transfer leadership to [default: the most up-to-date one]
     #[arg(long, value_name = "NODE")]
     to: Option<String>,
-    /// Minutes for which leadership does not go home to a preferred site
+    /// Minutes to suspend automatic leader transfer to a preferred site
     #[arg(long, value_name = "MINUTES", requires = "to", value_parser = clap::value_parser!(u64).range(1..=1440))]
     stay: Option<u64>,
-    /// Only say who leads and who would
+    /// Only show the current leader and the target
     #[arg(long)]
     dry_run: bool,
 }

@@ -14,16 +14,18 @@ use crate::input::{Faults, PIN, pin_from};
 use crate::moment;
 
 const DECIDED: &str = "\
-If the date is today, the office decides, and every rule of the law must be kept; `--dry-run` asks before anything is signed.
-Otherwise, or with a place abroad, it enters what has happened, by a paper that says when it was issued. What does not agree with the law of its day is told as a finding.";
-const NUMBERS: &str = "Numbers that are given as `-` are read from standard input, one on a line.";
+If the date is today, the office is making the decision and all legal rules are enforced. Use \
+`--dry-run` to check before signing.
+With an earlier date or a place abroad, the office is recording a past event from a source \
+document with an issue date. Violations of the law in force at the time are reported as findings.";
+const NUMBERS: &str = "PINs given as `-` are read from standard input, one per line.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Noun {
     /// Marriages: register, end
     #[command(subcommand)]
     Marriage(Marriage),
-    /// Fathers and mothers who are recognised later: register, end
+    /// Parentage recognised after birth registration: register, end
     #[command(subcommand)]
     Parentage(Parentage),
     /// Adoptions: register, end
@@ -39,7 +41,7 @@ pub(crate) enum Marriage {
     /// Register the marriage of two persons
     #[command(after_help = DECIDED)]
     Register(Register),
-    /// End a marriage by divorce, or by a court that annuls it; death ends it by itself
+    /// End a marriage by divorce or court annulment; a death ends it automatically
     #[command(after_help = NUMBERS)]
     End(EndOrAnnul),
 }
@@ -49,14 +51,14 @@ pub(crate) enum Parentage {
     /// Recognise a father or mother: the child first, then the parent
     #[command(after_help = DECIDED)]
     Register(Register),
-    /// A court has found that it is no parentage
+    /// Annul a parentage by court decision
     #[command(after_help = NUMBERS)]
     End(End),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Adoption {
-    /// Register an adoption: the child first, then the adoptive parent; a couple adopts one after the other
+    /// Register an adoption: the child first, then the adoptive parent; run once for each parent
     #[command(after_help = DECIDED)]
     Register(Adopt),
     /// End an adoption
@@ -80,10 +82,10 @@ struct Couple {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Number of the other one; `-` reads it from the next line
+    /// PIN of the other person; `-` reads it from the next line
     #[arg(value_name = "OTHER")]
     other: String,
-    /// Since when: yyyy-mm-dd
+    /// Effective date: yyyy-mm-dd
     #[arg(long, value_name = "DATE")]
     date: String,
     #[command(flatten)]
@@ -92,10 +94,10 @@ struct Couple {
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// The document is a court's decision
+    /// The source document is a court decision
     #[arg(long)]
     by_court: bool,
-    /// Where it was registered, if not here
+    /// Place of registration, if registered elsewhere
     #[arg(long, value_name = "PLACE")]
     place: Option<String>,
     #[command(flatten)]
@@ -104,10 +106,10 @@ pub(crate) struct Register {
 
 #[derive(Debug, Args)]
 pub(crate) struct Adopt {
-    /// The parents have consented, or who the law names in their place
+    /// Confirm the consent of the parents, or of those legally entitled to consent for them
     #[arg(long)]
     parents_consent: bool,
-    /// The child has consented; needed from 9 years of age on
+    /// Confirm the child's consent; required from age 9
     #[arg(long)]
     child_consents: bool,
     #[command(flatten)]
@@ -116,7 +118,8 @@ pub(crate) struct Adopt {
 
 #[derive(Debug, Args)]
 pub(crate) struct End {
-    /// The document is an extract, for instance of a foreign decision that was noted, and no court's decision
+    /// The source document is an extract, for example of a recorded foreign decision, instead of a
+    /// court decision
     #[arg(long)]
     extract: bool,
     #[command(flatten)]
@@ -125,7 +128,7 @@ pub(crate) struct End {
 
 #[derive(Debug, Args)]
 pub(crate) struct EndOrAnnul {
-    /// A court has found that it should not have been
+    /// A court has annulled the relationship
     #[arg(long)]
     annulled: bool,
     #[command(flatten)]

@@ -22,37 +22,38 @@ const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Let a new node get the log, as a learner
+    /// Add a new node as a learner
     Add(Add),
-    /// Make learners voters
+    /// Promote learners to voters
     Promote(Voters),
-    /// Make voters learners
+    /// Demote voters to learners
     Demote(Voters),
-    /// Put a new node in the place of another one: add it, let it vote if the other did, remove the other
+    /// Replace a member: add the new node, promote it if the old one was a voter, remove the old
+    /// one
     Replace(Replace),
-    /// Take a learner out, for good: its id is never used again
+    /// Remove a learner permanently; its ID cannot be reused
     Remove(Remove),
 }
 
 #[derive(Debug, Args)]
 struct How {
-    /// Wait so long for a node to catch up and for other changes to end
+    /// How long to wait for a node to catch up and for other membership changes to finish
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     wait: u64,
-    /// Go on although the survival goal would not hold: the cluster's name in full
+    /// Proceed even if the survival goal would not be met; takes the full cluster name
     #[arg(long = "override", value_name = "CLUSTER", default_value = "")]
     override_goal: String,
-    /// Only judge
+    /// Validate the change without applying it
     #[arg(long)]
     dry_run: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Add {
-    /// Node of the topology file
+    /// Name of the node in the topology file
     #[arg(value_name = "NODE")]
     new: String,
-    /// Topology file that names the new node
+    /// Topology file that defines the new node
     #[arg(long, value_name = "FILE")]
     topology: PathBuf,
     #[command(flatten)]
@@ -61,7 +62,7 @@ pub(crate) struct Add {
 
 #[derive(Debug, Args)]
 pub(crate) struct Voters {
-    /// Members, all of them in one change
+    /// Members to update in a single membership change
     #[arg(required = true, value_name = "NODE")]
     nodes: Vec<String>,
     #[command(flatten)]
@@ -70,13 +71,13 @@ pub(crate) struct Voters {
 
 #[derive(Debug, Args)]
 pub(crate) struct Replace {
-    /// Member that goes
+    /// Member to replace
     #[arg(value_name = "NODE")]
     old: String,
-    /// Node of the topology file that comes, under an id of its own
+    /// Replacement node from the topology file; must have a new ID
     #[arg(long, value_name = "NODE")]
     by: String,
-    /// Topology file that names the new node
+    /// Topology file that defines the new node
     #[arg(long, value_name = "FILE")]
     topology: PathBuf,
     #[command(flatten)]
@@ -85,7 +86,7 @@ pub(crate) struct Replace {
 
 #[derive(Debug, Args)]
 pub(crate) struct Remove {
-    /// Member that goes
+    /// Member to replace
     #[arg(value_name = "NODE")]
     old: String,
     #[command(flatten)]

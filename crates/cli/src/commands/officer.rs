@@ -12,15 +12,16 @@ use crate::input::{Faults, pin};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Say under which name a person acts: it decides neither on the own record from then on, nor on that of close kin
+    /// Link a person to a principal, barring it from deciding on that person's record or those of
+    /// close relatives
     Name(Name),
-    /// The person acts for no office any more
+    /// Record that a person is no longer an officer
     End(Decision),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Name {
-    /// The name in the officer's certificate, for instance registrar@nghe-an
+    /// Principal in the officer's certificate, for example registrar@nghe-an
     #[arg(long = "principal", value_name = "NAME", value_parser = acts_as)]
     acts_as: String,
     #[command(flatten)]

@@ -8,13 +8,13 @@ use crate::input::Faults;
 /// Arguments of a write that rests on a document.
 #[derive(Debug, Args)]
 pub(crate) struct Paper {
-    /// Code of the office that enters it
+    /// Code of the office making the entry
     #[arg(long, value_name = "CODE")]
     office: String,
-    /// Number of the document: of the certificate, the extract or the decision
+    /// Number of the source document (certificate, extract or decision)
     #[arg(long, value_name = "NUMBER")]
     document: String,
-    /// Day on which the document was issued
+    /// Issue date of the source document
     #[arg(long, value_name = "DATE")]
     issued: Option<String>,
 }

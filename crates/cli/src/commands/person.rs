@@ -19,30 +19,30 @@ use crate::{as_of, record};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Show one person by number, or many
+    /// Look up one or more persons by PIN
     Get(Get),
-    /// Find persons by number, name and birth date, or by name and birth date
+    /// Find persons by name and birth date, optionally with a PIN or identity card number
     Find(Find),
     /// Show every version of a person's record
     History(History),
-    /// Set items of a record right, as the paper has them
+    /// Correct fields of a record from a source document
     #[command(after_help = PLACES)]
     Correct(Box<Correct>),
-    /// List those whose number opens with a province, those who live in a unit or a household, or everyone
+    /// List all persons, or filter by PIN province, administrative unit or household
     Scan(Scan),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Get {
-    /// Personal identification numbers, at most 1,000; `-` alone reads them from standard input, one on a line (arguments show in the
-    /// list of processes)
+    /// Up to 1,000 personal identification numbers; a single `-` reads them from standard input,
+    /// one per line (arguments are visible in the process list)
     #[arg(
         value_name = "PIN",
         required_unless_present = "cmnd",
         conflicts_with = "cmnd"
     )]
     pins: Vec<String>,
-    /// Old nine-digit identity card number instead
+    /// Look up by old nine-digit identity card number instead
     #[arg(long, value_name = "NUMBER")]
     cmnd: Option<String>,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub(crate) struct Find {
     /// Birth date: yyyy-mm-dd, or yyyy where only the year is recorded
     #[arg(long, value_name = "DATE")]
     birth_date: Option<String>,
-    /// At most so many persons
+    /// Maximum number of persons to return
     #[arg(long, value_name = "COUNT", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100))]
     limit: u32,
     #[command(flatten)]
@@ -77,7 +77,7 @@ pub(crate) struct History {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Show only what differs between two versions, for instance `--compare 1 3`
+    /// Show only the differences between two versions, for example `--compare 1 3`
     #[arg(long, value_names = ["VERSION", "OTHER"], num_args = 2)]
     compare: Option<Vec<u32>>,
     #[command(flatten)]
@@ -86,20 +86,21 @@ pub(crate) struct History {
 
 #[derive(Debug, Args)]
 pub(crate) struct Scan {
-    /// Only those whose number opens with this province, where the birth was registered: a code of two digits. Everyone without it, for
-    /// the centre
+    /// List persons whose PIN has this two-digit province of birth registration; the centre can
+    /// omit it to list all persons
     #[arg(long, value_name = "CODE")]
     province: Option<String>,
-    /// Instead: everyone who has the domicile in this province, district or ward, by unit and household: 2, 3 or 5 digits
+    /// Instead, list persons domiciled in this province, district or ward (2, 3 or 5 digits),
+    /// ordered by unit and household
     #[arg(long, value_name = "CODE", conflicts_with = "province")]
     unit: Option<String>,
-    /// Instead: those who need new numbers, for the centre
+    /// Instead, list persons who need a new PIN (centre only)
     #[arg(long, conflicts_with_all = ["province", "unit"])]
     due: bool,
-    /// With --unit: only the household of this number
+    /// With --unit, list only the household with this number
     #[arg(long, value_name = "NUMBER", requires = "unit")]
     household: Option<String>,
-    /// Persons that one page goes through; all pages are shown
+    /// Persons scanned per page; all pages are shown
     #[arg(long, value_name = "COUNT", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     page_size: u32,
     #[command(flatten)]

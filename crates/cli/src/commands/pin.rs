@@ -18,19 +18,19 @@ use campaign::Campaign;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Say what the digits of a number mean
+    /// Decode the digits of a PIN
     Explain(Explain),
-    /// Give a number to somebody who is registered without one
+    /// Assign a PIN to a person registered without one
     Allot(Allot),
-    /// Give numbers to all who are registered without one and can have one: run again, it goes on
+    /// Assign PINs to all eligible persons registered without one; run again to resume
     Campaign(Campaign),
-    /// Give a new number to somebody whose old one says what is not so any more; `banyan person scan --due` lists them
+    /// Replace a PIN that no longer matches the record; `banyan person scan --due` lists these
     Reestablish(Decision),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Allot {
-    /// The record, as the registration has named it, for instance R4711
+    /// Record ID returned at registration, for example R4711
     #[arg(value_name = "RECORD")]
     record: String,
     #[command(flatten)]

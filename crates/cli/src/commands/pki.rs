@@ -14,43 +14,44 @@ use crate::global::Global;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Make authorities, certificates and contexts for a topology (for development: production brings its own)
+    /// Generate CAs, certificates and contexts for a topology (development only; use your own CAs
+    /// in production)
     Init(Init),
-    /// Make the certificates of one more node, by the authorities that `init` made
+    /// Issue certificates for a new node, using the CAs created by `init`
     Add(Add),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Add {
-    /// Node of the topology file
+    /// Name of the node in the topology file
     #[arg(value_name = "NODE")]
     new: String,
-    /// Directory that `init` made, with the keys of the authorities
+    /// Directory created by `init`, containing the CA keys
     #[arg(long, value_name = "DIRECTORY")]
     dir: PathBuf,
-    /// Topology file that names the node
+    /// Topology file that defines the node
     #[arg(long, value_name = "FILE")]
     topology: PathBuf,
-    /// Days that the certificates are valid
+    /// Certificate validity in days
     #[arg(long, value_name = "DAYS", default_value_t = pki::VALID_DAYS, value_parser = clap::value_parser!(u32).range(1..=3650))]
     days: u32,
-    /// Only say what would be made
+    /// Only show what would be created
     #[arg(long)]
     dry_run: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {
-    /// Directory to make; must be missing or empty
+    /// Output directory; must be empty or not exist
     #[arg(long, value_name = "DIRECTORY")]
     dir: PathBuf,
     /// Topology file
     #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
-    /// Days that the certificates are valid
+    /// Certificate validity in days
     #[arg(long, value_name = "DAYS", default_value_t = pki::VALID_DAYS, value_parser = clap::value_parser!(u32).range(1..=3650))]
     days: u32,
-    /// Only say what would be made
+    /// Only show what would be created
     #[arg(long)]
     dry_run: bool,
 }

@@ -12,7 +12,7 @@ use crate::{as_of, moment};
 /// What every read says.
 #[derive(Debug, Args)]
 pub(crate) struct ReadHere {
-    /// Why you ask; kept in the access record
+    /// Purpose of the read, stored in the access record
     #[arg(long, value_name = "TEXT", default_value = "")]
     pub(crate) purpose: String,
     #[command(flatten)]
@@ -24,7 +24,7 @@ pub(crate) struct ReadHere {
 pub(crate) struct Read {
     #[command(flatten)]
     pub(crate) here: ReadHere,
-    /// Where this node cannot be so fresh, let it ask the leader, instead of refusing
+    /// Forward the read to the leader if this node is too stale to serve it
     #[arg(long)]
     forward: bool,
 }
@@ -38,10 +38,12 @@ impl Read {
 /// Of when an answer is to be, if not of now.
 #[derive(Debug, Args)]
 pub(crate) struct Past {
-    /// As the registry knew it then: yyyy-mm-dd (the end of that day in Viet Nam), or a moment like 2026-11-22T10:00:00+07:00
+    /// Show the record as known at this time: yyyy-mm-dd (end of that day in Viet Nam), or a
+    /// timestamp such as 2026-11-22T10:00:00+07:00
     #[arg(long, value_name = "TIME", value_parser = moment::parse)]
     known_at: Option<i64>,
-    /// As it was true on that day, as far as is known: events count from their day on, corrections all along
+    /// Show the record as valid on this date; events apply from their effective date and
+    /// corrections apply retroactively
     #[arg(long, value_name = "DATE")]
     true_on: Option<String>,
 }

@@ -32,13 +32,13 @@ const RECORD: &str = "record.json";
 /// Without `--confirm` it only shows what each node holds, and which one the cluster could go on from.
 #[derive(Debug, Args)]
 pub(crate) struct Recover {
-    /// Members that are lost for good: they can never come back
+    /// Permanently lost members; they can never rejoin
     #[arg(long, value_name = "NODE", value_delimiter = ',')]
     lost: Vec<String>,
-    /// Directory that was given to `cluster up`: for a cluster on this machine
+    /// For a local cluster, the directory passed to `cluster up`
     #[arg(long, value_name = "DIRECTORY")]
     dir: Option<PathBuf>,
-    /// Do it: the cluster's name in full
+    /// Perform the recovery; takes the full cluster name
     #[arg(long, value_name = "CLUSTER", requires_all = ["lost", "dir"])]
     confirm: Option<String>,
 }

@@ -22,11 +22,13 @@ use crate::{as_of, moment, record};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Show where a person lives, since when, with whom, and from which papers that is known
+    /// Show a person's residences with their dates, household and source documents
     Get(Get),
-    /// Take a permanent residence off the record without another one in its place; who moves is registered there
+    /// Deregister a permanent residence without replacing it; for a move, register the new one
+    /// instead
     End(End),
-    /// List what the offices of a unit have to look at: stays and absences that end, households without a head, records that may be of one person
+    /// List a unit's pending tasks: expiring stays and absences, households without a head, and
+    /// possible duplicates
     Due(Due),
 }
 
@@ -46,10 +48,11 @@ pub(crate) struct End {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Why: settled-abroad, annulled, long-absence, nationality-lost, lease-over, dwelling-sold, dwelling-gone
+    /// Reason: settled-abroad, annulled, long-absence, nationality-lost, lease-over, dwelling-sold,
+    /// dwelling-gone
     #[arg(long, value_name = "WORD")]
     how: String,
-    /// Since when, if not today: yyyy-mm-dd
+    /// Effective date: yyyy-mm-dd [default: today]
     #[arg(long, value_name = "DATE")]
     date: Option<String>,
     #[command(flatten)]
@@ -61,10 +64,10 @@ pub(crate) struct Due {
     /// Province, district or ward: 2, 3 or 5 digits
     #[arg(long, value_name = "CODE")]
     unit: String,
-    /// What ends by then, if not by today: yyyy-mm-dd
+    /// Include stays and absences that end by this date: yyyy-mm-dd [default: today]
     #[arg(long, value_name = "DATE")]
     by: Option<String>,
-    /// Persons that one page goes through; all pages are shown
+    /// Persons scanned per page; all pages are shown
     #[arg(long, value_name = "COUNT", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     page_size: u32,
     #[command(flatten)]

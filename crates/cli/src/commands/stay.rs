@@ -14,23 +14,23 @@ use crate::moment;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Stay {
-    /// Register a temporary residence, or renew it: from 30 days to two years
+    /// Register or renew a temporary residence of 30 days to two years
     Register(Register),
-    /// Take a temporary residence off the record
+    /// Deregister a temporary residence
     End(End),
-    /// Enter that the office was told of a guest: a stay of fewer than 30 days
+    /// Record the notification of a short stay (fewer than 30 days)
     Notify(Notify),
-    /// A guest stays longer, or has left earlier
+    /// Change the last day of a short stay
     Amend(Amend),
-    /// Take back what the office was told of a guest
+    /// Withdraw the notification of a short stay
     Withdraw(Withdraw),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Absence {
-    /// Declare that somebody is away, or goes to live elsewhere
+    /// Declare a temporary absence or a move
     Declare(Declare),
-    /// Take a declared absence off the record
+    /// End a declared absence
     End(End),
 }
 
@@ -51,7 +51,7 @@ struct Time {
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// Where: 40/412/16681 with `:address` if wanted
+    /// Place of the stay: 40/412/16681, optionally followed by `:address`
     #[arg(long, value_name = "PLACE")]
     place: String,
     #[command(flatten)]
@@ -60,10 +60,11 @@ pub(crate) struct Register {
 
 #[derive(Debug, Args)]
 pub(crate) struct Declare {
-    /// Why it is declared: `moving` lets the office there register the person; `conditions`, `measure`, `duty` (3 months), `other` (a year)
+    /// Grounds: `moving` (lets the destination office register the person), `conditions`,
+    /// `measure`, `duty` (3 months) or `other` (a year)
     #[arg(long, value_name = "CASE")]
     case: String,
-    /// Where to, as far as known
+    /// Destination, if known
     #[arg(long, value_name = "PLACE")]
     place: Option<String>,
     #[command(flatten)]
@@ -84,19 +85,20 @@ pub(crate) struct Notify {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// Where: 40/412/16681 with `:address` if wanted
+    /// Place of the stay: 40/412/16681, optionally followed by `:address`
     #[arg(long, value_name = "PLACE")]
     place: String,
-    /// When the guest came: "2026-11-22 21:30" in Viet Nam, or a moment like 2026-11-22T21:30:00+07:00
+    /// Arrival time: "2026-11-22 21:30" (Viet Nam time), or a timestamp such as
+    /// 2026-11-22T21:30:00+07:00
     #[arg(long, value_name = "TIME", value_parser = moment::parse_minute)]
     arrived: i64,
     /// Last day: yyyy-mm-dd
     #[arg(long, value_name = "DATE")]
     until: String,
-    /// When the office was told [default: now]
+    /// Time the office was notified [default: now]
     #[arg(long, value_name = "TIME", value_parser = moment::parse_minute)]
     told: Option<i64>,
-    /// Why the guest stays there
+    /// Reason for the stay
     #[arg(long, value_name = "WORDS")]
     reason: String,
     #[command(flatten)]
@@ -109,10 +111,10 @@ pub(crate) struct Withdraw {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// The number of the stay, as `stay notify` and `residence get` name it
+    /// Stay number, as shown by `stay notify` and `residence get`
     #[arg(value_name = "STAY")]
     stay: u64,
-    /// Why
+    /// Reason for the change
     #[arg(long, value_name = "WORDS")]
     reason: String,
     #[command(flatten)]

@@ -43,7 +43,7 @@ pub(crate) struct Synth {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Let a synthetic country live for years on a cluster of its own, and hold the registry to what happened
+    /// Simulate years of life events on a dedicated cluster and verify the registry against them
     Live(live::Live),
 }
 
@@ -52,22 +52,22 @@ struct Forms {
     /// Number of persons
     #[arg(long, value_name = "COUNT", default_value_t = 1000, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     citizens: u64,
-    /// Seed: the same seed and number give the same bytes
+    /// Random seed; the same seed and count produce identical output
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
-    /// Share of rows to spoil, 0 to 1; above 0 the last line is cut off as well
+    /// Fraction of rows to corrupt, 0 to 1; any value above 0 also truncates the last line
     #[arg(long, value_name = "SHARE", default_value_t = 0.0, value_parser = share)]
     dirt: f64,
     /// File to write; `-` is standard output
     #[arg(long, value_name = "FILE", default_value = "-")]
     out: PathBuf,
-    /// Format [default: by the file's name, else csv]
+    /// File format [default: inferred from the file name, otherwise csv]
     #[arg(long, value_enum)]
     format: Option<FormatArgument>,
-    /// Write over a file that exists
+    /// Overwrite an existing file
     #[arg(long)]
     force: bool,
-    /// Only say what would be written
+    /// Only show what would be written
     #[arg(long)]
     dry_run: bool,
 }

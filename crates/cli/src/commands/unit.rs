@@ -20,31 +20,31 @@ use crate::shapes::{AsOf, date};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Show what units are called, where they belong, and what has become of them
+    /// Show the names, parents and successors of units
     Get(Get),
-    /// List the units right below one, or the provinces
+    /// List a unit's direct subunits, or the provinces
     List(List),
-    /// Count those who have their domicile in a unit, and in each of its parts
+    /// Count the persons domiciled in a unit and in each subunit
     Count(Count),
-    /// List the decisions by which units have changed
+    /// List administrative reforms
     Reforms(Reforms),
-    /// Make one unit of several, under the code of one of them or a new one
+    /// Merge units into one of them or into a new unit
     Merge(reform::Merge),
-    /// Give a part of a unit to a new one
+    /// Split a new unit off an existing one
     Split(reform::Split),
-    /// Give a unit another name
+    /// Rename a unit
     Rename(reform::Rename),
-    /// Make a unit a part of another one
+    /// Move a unit to another parent
     Move(reform::Move),
-    /// Enter with which digits numbers open of those whose birth was registered in a country
+    /// Set the PIN prefix for births registered in a foreign country
     Country(reform::Country),
-    /// Enter the changes of a whole reform from a file
+    /// Apply an administrative reform from a file
     Reform(reform::File),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Get {
-    /// Codes: 2 digits of a province, 3 of a district, 5 of a ward
+    /// Unit codes: 2 digits for a province, 3 for a district, 5 for a ward
     #[arg(value_name = "UNIT", required = true)]
     units: Vec<String>,
     #[command(flatten)]
@@ -53,7 +53,7 @@ pub(crate) struct Get {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Code of a province or a district. The provinces without it
+    /// Province or district code; omit to list the provinces
     #[arg(value_name = "UNIT")]
     unit: Option<String>,
     #[command(flatten)]
@@ -63,7 +63,7 @@ pub(crate) struct List {
 /// By the list of which day.
 #[derive(Debug, Args)]
 struct On {
-    /// By the list of that day, and not of today
+    /// Use the units in force on this date instead of today
     #[arg(long, value_name = "DATE")]
     on: Option<String>,
     #[command(flatten)]
@@ -72,7 +72,7 @@ struct On {
 
 #[derive(Debug, Args)]
 pub(crate) struct Reforms {
-    /// Only those after this one
+    /// List only reforms after this number
     #[arg(long, value_name = "NUMBER", default_value_t = 0)]
     after: u32,
     #[command(flatten)]
@@ -81,12 +81,12 @@ pub(crate) struct Reforms {
 
 #[derive(Debug, Args)]
 pub(crate) struct Count {
-    /// Code of a province, a district or a ward: 2, 3 or 5 digits. The whole country without it
+    /// Province, district or ward code (2, 3 or 5 digits); omit for the whole country
     #[arg(value_name = "UNIT")]
     unit: Option<String>,
     #[command(flatten)]
     freshness: Freshness,
-    /// Where this node cannot be so fresh, let it ask the leader, instead of refusing
+    /// Forward the read to the leader if this node is too stale to serve it
     #[arg(long)]
     forward: bool,
 }

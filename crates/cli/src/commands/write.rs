@@ -20,10 +20,11 @@ use crate::{freshness, moment, units};
 /// Arguments of every write of a person.
 #[derive(Debug, Args)]
 pub(crate) struct Write {
-    /// Only ask whether the registry would accept it: nothing is written and no number is given out
+    /// Check whether the registry would accept the command, without writing or assigning a PIN
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Idempotency key (UUID of version 7) of an earlier try, to get its outcome; a new one is made otherwise
+    /// Idempotency key (version 7 UUID) of an earlier attempt, to get its outcome [default: a new
+    /// key]
     #[arg(long, value_name = "UUID", value_parser = read_key)]
     pub(super) key: Option<IdempotencyKey>,
 }

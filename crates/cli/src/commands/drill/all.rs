@@ -29,13 +29,13 @@ pub(crate) struct All {
     load: Load,
     #[command(flatten)]
     away: Away,
-    /// Prometheus, to be run beside the drills: whether each one's alert fires
+    /// Prometheus binary to run during the drills, to check that each expected alert fires
     #[arg(long, value_name = "FILE")]
     prometheus: Option<PathBuf>,
-    /// Where the summary goes [default: drills/summary.json in the cluster's directory]
+    /// Path of the summary [default: drills/summary.json in the cluster directory]
     #[arg(long, value_name = "FILE")]
     summary: Option<PathBuf>,
-    /// Only name the scenarios, as `drill list`
+    /// Only list the scenarios, like `drill list`
     #[arg(long)]
     dry_run: bool,
 }

@@ -17,10 +17,10 @@ use crate::output::{bare_table, text_of};
 /// Which report is meant.
 #[derive(Debug, Args)]
 pub(crate) struct Filed {
-    /// The report's directory [default: that of the last drill]
+    /// Report directory [default: the most recent drill's]
     #[arg(value_name = "PATH")]
     path: Option<PathBuf>,
-    /// Directory that was given to `cluster up`
+    /// Directory passed to `cluster up`
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
 }
@@ -29,7 +29,7 @@ pub(crate) struct Filed {
 pub(crate) struct Verify {
     #[command(flatten)]
     report: Filed,
-    /// Certificate of the authority that issues operators theirs [default: operator-ca.pem of the cluster]
+    /// CA certificate for operator certificates [default: the cluster's operator-ca.pem]
     #[arg(long, value_name = "FILE")]
     authority: Option<PathBuf>,
 }

@@ -20,13 +20,13 @@ use crate::progress::Narrator;
 /// The voter is stopped for as long as its data is copied; the cluster goes on. The copy is begun anew without all others, counted, written to, and deleted.
 #[derive(Debug, Args)]
 pub(crate) struct Recover {
-    /// The voter whose data is copied [default: one that does not lead]
+    /// Voter whose data is copied [default: a follower]
     #[arg(value_name = "NODE")]
     voter: Option<String>,
-    /// Directory that was given to `cluster up`
+    /// Directory passed to `cluster up`
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// Only say which voter would be copied
+    /// Only show which voter would be copied
     #[arg(long)]
     dry_run: bool,
 }

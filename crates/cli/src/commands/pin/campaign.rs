@@ -38,7 +38,7 @@ const REFUSED_LISTED_MAX: usize = 20;
 pub(crate) struct Campaign {
     #[command(flatten)]
     paper: Paper,
-    /// Only count who would get a number, and who cannot
+    /// Only count the eligible and ineligible persons
     #[arg(long)]
     dry_run: bool,
 }

@@ -21,28 +21,28 @@ const STOPPED_WITHIN: Duration = Duration::from_secs(20);
 
 #[derive(Debug, Args)]
 pub(crate) struct Live {
-    /// Persons at the beginning
+    /// Initial population
     #[arg(long, value_name = "COUNT", default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(100..=2_000_000))]
     citizens: u64,
-    /// Years that they live through, up to today; in the middle one the central site is lost
+    /// Years to simulate, ending today; the central site fails in the middle year
     #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u16).range(1..=30))]
     years: u16,
-    /// Seed of all that happens to them
+    /// Random seed for the simulated events
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
     /// Topology file
     #[arg(long, value_name = "FILE", default_value = default_topology())]
     topology: PathBuf,
-    /// Directory for keys, data and logs; what an earlier country or demonstration left there is removed
+    /// Directory for keys, data and logs; files from an earlier simulation or demo are deleted
     #[arg(long, value_name = "DIRECTORY", default_value = "target/live")]
     dir: PathBuf,
-    /// The report for programs [default: report.json in the directory]
+    /// Path of the JSON report [default: report.json in the directory]
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// The node's program [default: banyand beside this program]
+    /// Path to the server binary [default: banyand next to this binary]
     #[arg(long, value_name = "FILE")]
     banyand: Option<PathBuf>,
-    /// Only say what would be done
+    /// Only show what would be done
     #[arg(long)]
     dry_run: bool,
 }

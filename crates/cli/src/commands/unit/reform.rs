@@ -22,7 +22,7 @@ use crate::session::{Session, Usual};
 /// What every change of a unit says.
 #[derive(Debug, Args)]
 struct Decision {
-    /// First day on which it is in force
+    /// Effective date
     #[arg(long, value_name = "DATE")]
     since: String,
     #[command(flatten)]
@@ -31,10 +31,10 @@ struct Decision {
 
 #[derive(Debug, Args)]
 pub(crate) struct Merge {
-    /// Codes of the units that become a part of another one, or one together
+    /// Codes of the units to merge
     #[arg(value_name = "UNIT", required = true)]
     units: Vec<String>,
-    /// The unit that takes them in
+    /// Existing unit to merge into
     #[arg(
         long,
         value_name = "UNIT",
@@ -42,10 +42,10 @@ pub(crate) struct Merge {
         required_unless_present = "new"
     )]
     into: Option<String>,
-    /// Instead: the code of a new unit, which stands where the first of them did
+    /// Instead, merge into a new unit with this code, under the first unit's parent
     #[arg(long, value_name = "UNIT", requires = "name")]
     new: Option<String>,
-    /// Its name from then on
+    /// Name of the merged unit
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
     #[command(flatten)]
@@ -54,7 +54,7 @@ pub(crate) struct Merge {
 
 #[derive(Debug, Args)]
 pub(crate) struct Split {
-    /// Code of the unit that gives a part away. Its addresses stay in it until somebody corrects them
+    /// Code of the unit to split; existing addresses remain in it until corrected
     #[arg(value_name = "UNIT")]
     unit: String,
     /// Code of the new unit
@@ -69,10 +69,10 @@ pub(crate) struct Split {
 
 #[derive(Debug, Args)]
 pub(crate) struct Rename {
-    /// Code
+    /// Code of the unit to rename
     #[arg(value_name = "UNIT")]
     unit: String,
-    /// The new name, for instance `Phường Thành Vinh`
+    /// New name, for example `Phường Thành Vinh`
     #[arg(value_name = "NAME")]
     name: String,
     #[command(flatten)]
@@ -81,10 +81,10 @@ pub(crate) struct Rename {
 
 #[derive(Debug, Args)]
 pub(crate) struct Move {
-    /// Code of the unit that moves, with everything in it
+    /// Code of the unit to move, with all its subunits
     #[arg(value_name = "UNIT")]
     unit: String,
-    /// Code of the unit that it becomes a part of
+    /// Code of the new parent unit
     #[arg(long, value_name = "UNIT")]
     to: String,
     #[command(flatten)]
@@ -93,7 +93,7 @@ pub(crate) struct Move {
 
 #[derive(Debug, Args)]
 pub(crate) struct Country {
-    /// Countries, each with the three digits with which numbers open of those whose birth was registered there: FR=150. They count at once
+    /// Countries and their three-digit PIN prefixes, for example FR=150; effective immediately
     #[arg(value_name = "COUNTRY=DIGITS", required = true)]
     countries: Vec<String>,
     #[command(flatten)]
@@ -105,7 +105,7 @@ pub(crate) struct File {
     /// A CSV file, or builtin:2025-07 for the national merger of July 2025
     ///
     /// The columns are reform, unit, name, above, heir_of and part_of. Each value of reform is one
-    /// decision; they are entered in order. A unit without a name ends.
+    /// decision; decisions are applied in order. A unit without a name is abolished.
     #[arg(value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
