@@ -81,179 +81,251 @@ macro_rules! codes {
 
 codes! {
     InvalidFields 101 "BNY-0101" "INVALID_FIELDS" Request InvalidArgument 400
-        "fields of the request are at fault" => "Correct the fields that the answer lists and send it again.";
+        "the request has invalid fields"
+        => "Correct the fields listed in the error and resend the request.";
     IdempotencyKeyInvalid 102 "BNY-0102" "IDEMPOTENCY_KEY_INVALID" Request InvalidArgument 400
-        "the idempotency key is missing or no UUID of version 7" => "Send a UUIDv7 as the key, and the same one on every retry.";
+        "the idempotency key is missing or is not a version 7 UUID"
+        => "Use a UUIDv7 as the key, and reuse it on every retry.";
     BatchSize 103 "BNY-0103" "BATCH_SIZE" Request InvalidArgument 400
-        "a batch holds no command, or more than the bound" => "Send 1 to 1000 commands in a batch.";
+        "the batch is empty or has too many commands" => "Send 1 to 1000 commands in a batch.";
     MessageTooLarge 104 "BNY-0104" "MESSAGE_TOO_LARGE" Request OutOfRange 413
-        "the message is larger than the node accepts" => "Split it into smaller batches.";
+        "the message exceeds the node's size limit" => "Split it into smaller batches.";
     ConsistencyNotServed 105 "BNY-0105" "CONSISTENCY_NOT_SERVED" Request Unimplemented 501
-        "this node does not serve the consistency level asked for" => "Ask for `local`, or ask a node that serves the level.";
+        "this node does not support the requested consistency level"
+        => "Use `local`, or send the read to a node that supports the level.";
     CommandMissing 106 "BNY-0106" "COMMAND_MISSING" Request InvalidArgument 400
-        "the submission holds no command, or one that this version does not know" => "Send one of the commands of banyan.v1, or upgrade the node.";
+        "the command is missing or unknown to this release"
+        => "Send one of the commands of banyan.v1, or upgrade the node.";
     QueryIncomplete 107 "BNY-0107" "QUERY_INCOMPLETE" Request InvalidArgument 400
-        "the query holds too little to search by" => "Give a number, or a full name together with a birth date.";
+        "the query has too few search criteria"
+        => "Provide a PIN or identity card number, or a full name and a birth date.";
     KeyTwiceInBatch 108 "BNY-0108" "KEY_TWICE_IN_BATCH" Request InvalidArgument 400
-        "two commands of one batch carry the same idempotency key" => "Give every command its own key.";
+        "two commands in the batch have the same idempotency key"
+        => "Give every command its own key.";
     MemberUnknown 109 "BNY-0109" "MEMBER_UNKNOWN" Request InvalidArgument 400
-        "the cluster has no member with this node id" => "Look at `banyan cluster status` for the ids of the members.";
+        "the cluster has no member with this node ID"
+        => "Run `banyan cluster status` to list the member IDs.";
     MemberNotVoter 110 "BNY-0110" "MEMBER_NOT_VOTER" Request FailedPrecondition 409
-        "the member is a learner and cannot lead" => "Name a voter, or none and let the cluster choose.";
+        "the member is a learner and cannot become leader"
+        => "Specify a voter, or omit the target to let the cluster choose.";
     MethodUnknown 111 "BNY-0111" "METHOD_UNKNOWN" Request Unimplemented 404
-        "the node does not serve this method" => "Check the address and that client and node are of versions that fit.";
+        "the node does not implement this method"
+        => "Check the address and that the client and node versions are compatible.";
 
     TokenMalformed 112 "BNY-0112" "TOKEN_MALFORMED" Request InvalidArgument 400
-        "the token is not one of this registry" => "Send a token as an answer gave it, unchanged, or none.";
+        "the session token is malformed"
+        => "Send the token exactly as it was returned, or omit it.";
     TokenOtherHistory 113 "BNY-0113" "TOKEN_OTHER_HISTORY" Request FailedPrecondition 409
-        "the token is of another cluster, or of another incarnation of this one" => "Drop the token and read again; it says nothing about this cluster.";
+        "the session token is from another cluster or another incarnation of this one"
+        => "Discard the token and retry the read without it.";
     TokenAhead 114 "BNY-0114" "TOKEN_AHEAD" Request FailedPrecondition 409
-        "the token is ahead of all that the cluster has committed" => "Check where the token comes from; this cluster never gave it out.";
+        "the session token is ahead of the cluster's committed log"
+        => "Check the source of the token; this cluster did not issue it.";
     CursorExpired 115 "BNY-0115" "CURSOR_EXPIRED" Request FailedPrecondition 410
-        "the node does not hold the scan that the cursor goes on with" => "Begin the scan again without a cursor; its pages are then of a newer state.";
+        "the scan cursor has expired or is unknown to this node"
+        => "Restart the scan without a cursor; it will read a newer state.";
     MembershipMismatch 116 "BNY-0116" "MEMBERSHIP_MISMATCH" Request FailedPrecondition 409
-        "the change does not fit the membership as it is" => "Look at `banyan cluster status`; the answer says which node and why.";
+        "the change conflicts with the current membership"
+        => "Compare the node and reason in the error with `banyan cluster status`.";
     SurvivalAtRisk 117 "BNY-0117" "SURVIVAL_AT_RISK" Request FailedPrecondition 409
-        "the change would leave the cluster without its survival goal, or without a majority" => "Bring the voters back first, or add one before one goes.";
+        "the change would violate the survival goal or lose quorum"
+        => "Restore the unavailable voters first, or add a voter before removing one.";
     LinksNotCut 118 "BNY-0118" "LINKS_NOT_CUT" Request FailedPrecondition 409
-        "the node's configuration does not let drills cut its links" => "Set `cut_links = true` in `[drills]` of the node's configuration and restart the node.";
+        "network fault injection is disabled on this node"
+        => "Set `cut_links = true` in `[drills]` of the node's configuration and restart the node.";
     DiskNotDisturbed 119 "BNY-0119" "DISK_NOT_DISTURBED" Request FailedPrecondition 409
-        "the node's configuration does not let drills disturb its disk" => "Set `disturb_disk = true` in `[drills]` of the node's configuration and restart the node.";
+        "disk fault injection is disabled on this node"
+        => "Set `disturb_disk = true` in `[drills]` of the node's configuration and restart the node.";
     UpgradeBlocked 120 "BNY-0120" "UPGRADE_BLOCKED" Request FailedPrecondition 409
         "a member is unreachable or does not support the new feature level" => "Start or upgrade the members that the error names, or exclude an offline learner.";
     FeatureNotEnabled 121 "BNY-0121" "FEATURE_NOT_ENABLED" Request FailedPrecondition 409
         "the command needs a higher feature level than the cluster has" => "Ask an operator to finalize the upgrade, then send the command again.";
 
     IdentityMissing 201 "BNY-0201" "IDENTITY_MISSING" Denied Unauthenticated 401
-        "the certificate does not carry exactly one Banyan identity" => "Use a certificate made by `banyan pki`, or with one banyan:// URI.";
+        "the certificate does not contain exactly one Banyan identity"
+        => "Use a certificate issued by `banyan pki`, or one with exactly one banyan:// URI.";
     IdentityOtherCluster 202 "BNY-0202" "IDENTITY_OTHER_CLUSTER" Denied Unauthenticated 401
-        "the identity belongs to another cluster" => "Use the context of this cluster.";
+        "the identity belongs to another cluster" => "Use a context for this cluster.";
     AuthorityMismatch 203 "BNY-0203" "AUTHORITY_MISMATCH" Denied Unauthenticated 401
-        "the authority that signed the certificate may not vouch for this kind of identity" => "Have the certificate issued by the authority of its kind.";
+        "the certificate's CA is not trusted for this kind of identity"
+        => "Obtain a certificate from the CA for this kind of identity.";
     NotAuthorised 204 "BNY-0204" "NOT_AUTHORISED" Denied PermissionDenied 403
-        "policy does not allow this actor to do this" => "Ask an actor whose role and area cover it.";
+        "the caller is not authorised for this operation"
+        => "Use a principal whose role and area permit the operation.";
     OperatorOnly 205 "BNY-0205" "OPERATOR_ONLY" Denied PermissionDenied 403
-        "the method is for operators" => "Use an operator's context.";
+        "the method requires the operator role" => "Use an operator's context.";
     ForwarderNotTrusted 206 "BNY-0206" "FORWARDER_NOT_TRUSTED" Denied PermissionDenied 403
-        "the forwarding node may not speak for this actor" => "Send the request to the leader itself.";
+        "the node is not trusted to forward requests for this caller"
+        => "Send the request directly to the leader.";
     PeerNotVoter 207 "BNY-0207" "PEER_NOT_VOTER" Denied PermissionDenied 403
-        "the peer is not a current voter and may not vote or append" => "Check the node's certificate and its place in the membership.";
+        "the peer has a learner certificate or was removed, and may not request votes or append"
+        => "Check the node's certificate and whether it is still a member.";
     PeerIdentityMismatch 208 "BNY-0208" "PEER_IDENTITY_MISMATCH" Denied PermissionDenied 403
-        "the peer's message names another node than its certificate" => "Give the node the certificate made for it.";
+        "the sender of the peer message does not match its certificate"
+        => "Install the certificate issued for this node.";
     AllotmentSpent 209 "BNY-0209" "ALLOTMENT_SPENT" Denied ResourceExhausted 429
-        "the registrars of this area, or of its province, have registered as many persons as they may in a day" => "Send the same again tomorrow, as the same registrar with the same keys, or have an operator raise the bound.";
+        "the daily registration quota of this area or its province would be exceeded"
+        => "Retry tomorrow as the same registrar with the same keys, or ask an operator to raise the quota.";
 
     PinAlreadyRegistered 301 "BNY-0301" "PIN_ALREADY_REGISTERED" Rejection AlreadyExists 409
-        "a person is already registered under this number" => "Look the person up and correct that record instead.";
+        "a person is already registered with this PIN"
+        => "Look the person up and correct that record instead.";
     CmndAlreadyRegistered 302 "BNY-0302" "CMND_ALREADY_REGISTERED" Rejection AlreadyExists 409
-        "a person is already registered under this 9-digit card number" => "Look the person up by card number; correct that record, or the number on the form.";
+        "a person is already registered with this 9-digit card number"
+        => "Look the person up by card number; correct that record, or the number on the form.";
     FormAlreadyRegistered 303 "BNY-0303" "FORM_ALREADY_REGISTERED" Rejection AlreadyExists 409
-        "this document of this office has already been entered" => "Look up the person whom it registered; a second form needs its own number.";
+        "this document from this office has already been entered"
+        => "Look up the person it registered; a different form needs its own number.";
     PinContradictsRecord 304 "BNY-0304" "PIN_CONTRADICTS_RECORD" Rejection FailedPrecondition 422
-        "the number says another birth year, sex or place than the record" => "Read the number again from the card; if it stays wrong, send the form to the centre.";
+        "the birth year, sex or place encoded in the PIN does not match the record"
+        => "Check the PIN against the card; if it still does not match, send the form to the centre.";
     PersonNotFound 305 "BNY-0305" "PERSON_NOT_FOUND" Rejection NotFound 404
         "no person is registered under this number" => "Check the number, or find the person by name and birth date.";
     PersonAlreadyDeceased 306 "BNY-0306" "PERSON_ALREADY_DECEASED" Rejection FailedPrecondition 409
-        "a death or disappearance is already recorded" => "Read the record and its history; a wrong entry is taken back with `banyan death annul`.";
+        "a death or disappearance is already recorded"
+        => "Check the record and its history; undo an incorrect entry with `banyan death annul`.";
     DeathBeforeBirth 307 "BNY-0307" "DEATH_BEFORE_BIRTH" Rejection FailedPrecondition 422
-        "the date of death lies before the date of birth" => "Check both dates against the document.";
+        "the date of death is before the date of birth" => "Check both dates against the document.";
     DateInFuture 308 "BNY-0308" "DATE_IN_FUTURE" Rejection FailedPrecondition 422
-        "a date lies after the day of the decision" => "Check the date that the answer names.";
+        "a date is in the future" => "Check the date identified in the error.";
     VersionConflict 309 "BNY-0309" "VERSION_CONFLICT" Rejection Aborted 409
-        "the record has changed since it was read" => "Read the record again and repeat the change with its present version.";
+        "the record has changed since it was read"
+        => "Read the record again and retry with its current version.";
     // 310 was PIN_REESTABLISHMENT_REQUIRED: such a change is accepted by now, and a new number is due.
     BirthPlaceUnknown 311 "BNY-0311" "BIRTH_PLACE_UNKNOWN" Rejection FailedPrecondition 422
-        "no number can be made from the place of birth registration, the birth year and the sex" => "Give the item that the answer names: a number says where and when somebody was born, and the sex.";
+        "a PIN cannot be derived from the place of birth registration, birth year and sex"
+        => "Provide the field identified in the error; a PIN encodes place, birth year and sex.";
     BucketExhausted 312 "BNY-0312" "BUCKET_EXHAUSTED" Rejection ResourceExhausted 422
-        "all numbers of this province, sex and year are given out" => "Tell the centre: a bucket holds a million numbers and this one is full.";
+        "no PINs are left for this province, sex and birth year"
+        => "Notify the centre that all one million PINs in this range are assigned.";
     IdempotencyKeyReused 313 "BNY-0313" "IDEMPOTENCY_KEY_REUSED" Rejection AlreadyExists 409
-        "the key was used before for another command" => "Send the command with a new key.";
+        "the idempotency key was already used for a different command"
+        => "Send the command with a new key.";
     NotAllowedAtDecision 314 "BNY-0314" "NOT_ALLOWED_AT_DECISION" Rejection PermissionDenied 403
-        "policy refused the actor when the command was decided" => "Ask an actor whose role and area cover the record as it stands, and whom it does not concern.";
+        "authorisation failed when the command was applied"
+        => "Ask an officer whose role and area cover the current record and who has no conflict of interest.";
     LegalBasisMismatch 315 "BNY-0315" "LEGAL_BASIS_MISMATCH" Rejection FailedPrecondition 422
-        "the legal basis does not carry this command" => "Name a legal basis that carries the command; its error page lists them.";
+        "the legal basis is not valid for this command"
+        => "Specify a valid legal basis for the command; the error page lists them.";
     DocumentMismatch 316 "BNY-0316" "DOCUMENT_MISMATCH" Rejection FailedPrecondition 422
-        "the source document does not carry the death or disappearance" => "Enter it from a document that does; the error page lists them.";
+        "the source document is not valid for this death or disappearance"
+        => "Use an accepted type of source document; the error page lists them.";
     KeyExpired 317 "BNY-0317" "KEY_EXPIRED" Rejection FailedPrecondition 409
-        "the idempotency key is older than 30 days" => "Look in the registry whether the first try took effect; if not, send it with a new key.";
+        "the idempotency key is older than 30 days"
+        => "Check whether the first attempt took effect; if not, resend the command with a new key.";
     KeyAhead 318 "BNY-0318" "KEY_AHEAD" Rejection FailedPrecondition 409
-        "the idempotency key is of a time more than 5 minutes ahead" => "Set the client's clock and send the command with a new key.";
+        "the idempotency key's timestamp is more than 5 minutes in the future"
+        => "Correct the client's clock and resend the command with a new key.";
     PersonNotDeceased 319 "BNY-0319" "PERSON_NOT_DECEASED" Rejection FailedPrecondition 409
-        "no death or disappearance is on record that could be taken back" => "Read the record: somebody may have taken it back already, or the number is another person's.";
+        "there is no recorded death or disappearance to annul"
+        => "Check the record: the entry may already be annulled, or the PIN may be wrong.";
     DocumentInsufficient 320 "BNY-0320" "DOCUMENT_INSUFFICIENT" Rejection FailedPrecondition 422
-        "the source document does not carry this command" => "Enter it from a document that does; the error page lists them.";
+        "the source document is not valid for this command"
+        => "Use an accepted type of source document; the error page lists them.";
     OtherPersonNotFound 321 "BNY-0321" "OTHER_PERSON_NOT_FOUND" Rejection NotFound 404
-        "no person is registered under the other person's number" => "Read the other number again from the document.";
+        "the other person's PIN is not registered"
+        => "Check the other person's PIN against the document.";
     LinkRefused 322 "BNY-0322" "LINK_REFUSED" Rejection FailedPrecondition 409
-        "law forbids that these two persons are linked or parted so" => "Read both records; the error page has every rule with its source.";
+        "the law does not allow this relationship to be registered or ended"
+        => "Check both records; the error page lists every rule and its legal source.";
     NotLinked 323 "BNY-0323" "NOT_LINKED" Rejection FailedPrecondition 409
-        "the two persons are not linked so" => "Read the record: it has ended already, or was never entered.";
+        "the two persons do not have this relationship"
+        => "Check the record: the relationship has already ended or was never registered.";
     LinksFull 324 "BNY-0324" "LINKS_FULL" Rejection FailedPrecondition 409
-        "a record holds 200 links, its bound" => "Tell the centre: nobody has so many.";
+        "a record has reached the limit of 200 links"
+        => "Notify the centre; a valid record should not have this many links.";
     HeldByLink 325 "BNY-0325" "HELD_BY_LINK" Rejection FailedPrecondition 409
-        "the correction changes what follows from a link to another person" => "Register or end the marriage, parentage or guardianship instead.";
+        "the correction changes a field derived from a registered relationship"
+        => "Register or end the marriage, parentage or guardianship instead.";
     PinNotDue 326 "BNY-0326" "PIN_NOT_DUE" Rejection FailedPrecondition 409
-        "no new number is due" => "Read the record: the number agrees with it, or is the new one already.";
+        "the person does not need a new PIN"
+        => "Check the record: the PIN matches it or has already been replaced.";
     ResidenceRefused 327 "BNY-0327" "RESIDENCE_REFUSED" Rejection FailedPrecondition 409
-        "law forbids that this residence is registered or ended so" => "Read the record with `banyan residence get`; the error page has every rule with its source.";
+        "the law does not allow this residence to be registered or ended"
+        => "Check the record with `banyan residence get`; the error page lists every rule and its legal source.";
     NotInHousehold 328 "BNY-0328" "NOT_IN_HOUSEHOLD" Rejection FailedPrecondition 409
-        "the person is registered in no household" => "Register the household first, with `banyan household register`.";
+        "the person is not registered in a household"
+        => "Register the household first, with `banyan household register`.";
     NotResident 329 "BNY-0329" "NOT_RESIDENT" Rejection FailedPrecondition 409
-        "no such residence or absence is on record" => "Read the record with `banyan residence get`: it has ended already, or was never entered.";
+        "no such residence or absence is on record"
+        => "Check with `banyan residence get`: the entry has already ended or was never registered.";
     MemberNotFound 330 "BNY-0330" "MEMBER_NOT_FOUND" Rejection NotFound 404
-        "no person is registered under the number of a member" => "Read the number that the answer names again from the document.";
+        "a household member's PIN is not registered"
+        => "Check the PIN identified in the error against the document.";
     ReformOutOfOrder 331 "BNY-0331" "REFORM_OUT_OF_ORDER" Rejection FailedPrecondition 409
-        "the reform is earlier than the newest one, or lies too far ahead" => "Look at `banyan unit reforms`, and enter reforms in the order of their days.";
+        "the reform predates the latest reform or is too far in the future"
+        => "Check `banyan unit reforms` and enter reforms in order of effective date.";
     ReformRefused 332 "BNY-0332" "REFORM_REFUSED" Rejection FailedPrecondition 409
-        "the administrative units cannot be changed so" => "Look at the units that the answer names with `banyan unit get`.";
+        "the change to the administrative units is invalid"
+        => "Inspect the units identified in the error with `banyan unit get`.";
     NotChangeable 333 "BNY-0333" "NOT_CHANGEABLE" Rejection FailedPrecondition 409
-        "an item does not change from a day on" => "Correct it without a day if it was wrong, or enter the event that changes it.";
+        "the field cannot be changed with an effective date"
+        => "Omit the effective date to correct an error, or register the event that changes the field.";
     NotMergeable 334 "BNY-0334" "NOT_MERGEABLE" Rejection FailedPrecondition 409
-        "the two records cannot be merged or parted as they stand" => "Put right what the answer names, each thing with its own paper, and try again then.";
+        "a conflict prevents merging or separating the two records"
+        => "Resolve each listed conflict with its own source document, then retry.";
     OfficerNamed 335 "BNY-0335" "OFFICER_NAMED" Rejection FailedPrecondition 409
-        "another person acts in the registry under this name" => "Give the officer a certificate with a name of its own, or take the name from the other person first.";
+        "the principal is already assigned to another person"
+        => "Issue the officer a certificate with a unique name, or end the other person's assignment first.";
     ItemNotListed 336 "BNY-0336" "ITEM_NOT_LISTED" Rejection FailedPrecondition 409
-        "the law of the paper's day does not list an item" => "Leave the item out, or enter it from a paper that was issued since 1 July 2024.";
+        "a field is not allowed by the law in force when the document was issued"
+        => "Omit the field, or use a source document issued on or after 1 July 2024.";
     CountryNumberTaken 337 "BNY-0337" "COUNTRY_NUMBER_TAKEN" Rejection FailedPrecondition 409
-        "another country has these digits" => "Look at `banyan unit reforms`, and at the list that is entered.";
+        "the PIN prefix is already assigned to another country"
+        => "Compare the submitted list with `banyan unit reforms`.";
 
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
-        "another node leads" => "Go to the endpoint that the answer names, with the same key.";
+        "this node is not the leader"
+        => "Retry with the same key at the endpoint given in the error.";
     NoLeader 402 "BNY-0402" "NO_LEADER" Unavailable Unavailable 503
-        "no leader is known at the moment" => "Wait as long as the answer says and try again with the same key.";
+        "no leader is currently known"
+        => "Retry with the same key after the delay given in the error.";
     NoQuorum 403 "BNY-0403" "NO_QUORUM" Unavailable Unavailable 503
-        "the leader does not reach a majority of voters" => "Try again with the same key; an operator looks at `banyan cluster status`.";
+        "the leader cannot reach a majority of voters"
+        => "Retry with the same key; ask an operator to check `banyan cluster status`.";
     Overloaded 404 "BNY-0404" "OVERLOADED" Unavailable ResourceExhausted 429
-        "the node has as much work as it can hold" => "Wait as long as the answer says and try again with the same key.";
+        "the node is overloaded" => "Retry with the same key after the delay given in the error.";
     OutcomeUnknown 405 "BNY-0405" "OUTCOME_UNKNOWN" Unavailable DeadlineExceeded 504
-        "the command was proposed and its outcome is not known yet" => "Send it again with the same key: the answer is the first outcome.";
+        "the command was proposed but its outcome is not yet known"
+        => "Retry with the same key to get the original outcome.";
     DeadlineExceeded 406 "BNY-0406" "DEADLINE_EXCEEDED" Unavailable DeadlineExceeded 504
-        "the time ran out before anything was proposed" => "Try again with more time.";
+        "the deadline expired before anything was proposed" => "Retry with a longer timeout.";
     ShuttingDown 407 "BNY-0407" "SHUTTING_DOWN" Unavailable Unavailable 503
-        "the node is stopping" => "Go to another node, with the same key.";
+        "the node is shutting down" => "Retry on another node with the same key.";
     NotFormed 408 "BNY-0408" "NOT_FORMED" Unavailable Unavailable 503
-        "the cluster has not been formed, or this node is not part of it yet" => "Have an operator form the cluster, or let the node in with `banyan member add`, then try again.";
+        "the cluster is not bootstrapped, or this node has not joined it yet"
+        => "Ask an operator to bootstrap the cluster or add the node with `banyan member add`, then retry.";
     TooStale 409 "BNY-0409" "TOO_STALE" Unavailable Unavailable 503
-        "the node is, or may be, further behind than the read allows" => "Wait as long as the answer says, ask another node, or allow more staleness.";
+        "the node's data may be staler than the read allows"
+        => "Retry after the delay given in the error, use another node, or allow more staleness.";
     StateReplaced 410 "BNY-0410" "STATE_REPLACED" Unavailable Unavailable 503
-        "the node is installing a snapshot and cannot read" => "Ask another node, or wait and try again.";
+        "the node is installing a snapshot and cannot serve reads"
+        => "Use another node, or retry later.";
     TransferFailed 411 "BNY-0411" "TRANSFER_FAILED" Unavailable Unavailable 503
-        "leadership was not handed over in time" => "Look at `banyan cluster status`, then try again or name another voter.";
+        "the leader transfer did not complete in time"
+        => "Check `banyan cluster status`, then retry or choose another voter.";
     JournalFull 412 "BNY-0412" "JOURNAL_FULL" Unavailable Unavailable 503
-        "the node's journal of access records is full" => "Ask another node; an operator gives this node's journal more room.";
+        "the node's access journal is full"
+        => "Use another node; ask an operator to raise this node's journal size limit.";
     KeysFull 415 "BNY-0415" "KEYS_FULL" Unavailable ResourceExhausted 503
-        "the registry keeps as many idempotency keys as it may" => "Try again later with the same key; keys expire 30 days after they were made.";
+        "the registry has reached its limit of stored idempotency keys"
+        => "Retry later with the same key; keys expire 30 days after creation.";
     ClockSkewed 416 "BNY-0416" "CLOCK_SKEWED" Unavailable Unavailable 503
-        "the leader's clock is too far from other voters' clocks" => "Try again with the same key; an operator sets the clocks of the voters.";
+        "the leader's clock is too far from other voters' clocks"
+        => "Retry with the same key; ask an operator to synchronise the voters' clocks.";
     MembersNotChanged 417 "BNY-0417" "MEMBERS_NOT_CHANGED" Unavailable Unavailable 503
-        "the membership could not be changed now, or not in time" => "Look at `banyan cluster status`, then ask for the same change again.";
+        "the membership change is temporarily blocked or timed out"
+        => "Check `banyan cluster status`, then retry the same change.";
 
     NodeFault 501 "BNY-0501" "NODE_FAULT" Fault Internal 500
-        "the node met a fault and stops" => "Go to another node; an operator reads this node's log.";
+        "the node is stopping after a fatal error"
+        => "Use another node; ask an operator to check this node's log.";
     StorageFault 502 "BNY-0502" "STORAGE_FAULT" Fault Internal 500
-        "the node's disk refused a read or a write" => "Go to another node; an operator checks disk and space of this one.";
+        "a disk read or write failed on the node"
+        => "Use another node; ask an operator to check this node's disk and free space.";
     DataCorrupt 503 "BNY-0503" "DATA_CORRUPT" Fault DataLoss 500
-        "stored data does not decode or fails its checksum" => "Go to another node; an operator replaces this one.";
+        "stored data cannot be decoded or fails its checksum"
+        => "Use another node; ask an operator to replace this node.";
     CommandVersionUnknown 504 "BNY-0504" "COMMAND_VERSION_UNKNOWN" Fault Internal 500
         "the log holds a command of a version that this node does not know" => "An operator upgrades the node; it continues where it stopped.";
 }
