@@ -6,6 +6,7 @@ mod append_streams;
 mod catching_up;
 mod clocks;
 mod cluster;
+mod compatibility;
 mod elections;
 mod fixtures;
 mod installs;

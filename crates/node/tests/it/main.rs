@@ -6,6 +6,7 @@ mod bad_input;
 mod calls;
 mod certificates;
 mod cluster;
+mod compatibility;
 mod config;
 mod connections;
 mod consistency;

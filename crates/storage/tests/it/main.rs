@@ -1,6 +1,7 @@
 //! Integration tests of the stores.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod compatibility;
 mod crash;
 mod damage;
 mod examine;

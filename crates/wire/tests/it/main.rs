@@ -6,6 +6,7 @@
 
 mod bounded;
 mod commands;
+mod compatibility;
 mod costs;
 mod error_pages;
 mod errors;

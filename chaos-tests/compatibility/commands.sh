@@ -1,0 +1,200 @@
+# The commands that generate.sh records. All persons are invented. No recorded answer may depend on
+# the day on which the test runs.
+
+paper="--office CA.40 --document QD-7"
+registrar() { record "banyan --as registrar@central $* $paper --json"; }
+centre() { record "banyan --as centre@central $* $paper --json"; }
+reviewer() { record "banyan --as reviewer@central $* $paper --json"; }
+query() {
+  record "banyan --as ${role:-centre}@central $* --consistency linearizable --json"
+}
+lookup() { query "$* --purpose fixture"; }
+
+# Every registry command. Each round (1 to 3) has its own persons and units.
+writes() {
+  local n=$1
+  local minh=0402129${n}0001 tam=0400759${n}0002 phuc=0400709${n}0003 hoa=0401809${n}0004
+  local khanh=0400889${n}0005 lan=0401609${n}0006 lan2=0401609${n}0007 son=0400719${n}0008
+  local duc=0400859${n}0009
+  local columns=form_number,pin,cmnd,family_name,middle_name,given_name,birth_date,sex
+  columns+=,nationalities,office,birth_registration_province
+  record "echo $columns >forms$n.csv"
+  # Form 9 is spelt with the Icelandic eth (U+00D0) instead of the Vietnamese Đ (U+0110).
+  record "printf '$n-%s,VN,CA.40,40\n' >>forms$n.csv" \
+    "1,$minh,,Lô,Văn,Minh,2012-06-0$n,male" \
+    "2,$tam,18000000$n,Lô,Văn,Tâm,1975-03-0$n,male" \
+    "3,$phuc,,Vi,Văn,Phúc,1970-08-0$n,male" \
+    "4,$hoa,,Vi,Thị,Hoa,1980-11-0$n,female" \
+    "5,$khanh,,Hà,Văn,Khánh,1988-04-0$n,male" \
+    "6,$lan,,Lương,Thị,Lan,1960-01-0$n,female" \
+    "7,$lan2,,Lương,Thị,Lan,1960-01-0$n,female" \
+    "8,$son,,Ngân,Văn,Sơn,1971-03-0$n,male" \
+    "9,$duc,,Ðinh,Văn,Ðức,1985-06-0$n,male" \
+    "10,,,Quang,Thị,Xuân,1950-02-0$n,female" \
+    "11,,,Quang,Văn,Đông,195$n,male"
+  record "banyan --as centre@central import forms$n.csv --pin-later --json"
+  lookup "person find --name 'Quang Thị Xuân' --birth-date 1950-02-0$n"
+  registrar "pin allot R$(jq '.persons[0].person_id' <<<"$answer")"
+  centre "pin campaign"
+
+  registrar "marriage register $khanh $hoa --date 2010-02-03 --issued 2010-02-03 --place 16681"
+  registrar "marriage end $khanh $hoa --date 2012-05-06"
+  registrar "parentage register $minh $tam --date 2018-03-05"
+  status=3 registrar "parentage register $minh $phuc --date 2018-03-05"
+  registrar "parentage end $minh $tam --date 2019-04-02"
+  registrar "guardianship register $minh $phuc --date 2019-05-06"
+  registrar "guardianship end $minh $phuc --date 2022-07-01 --extract"
+  registrar "adoption register $minh $hoa --date 2022-07-04 --parents-consent --child-consents"
+  registrar "adoption end $minh $hoa --date 2023-02-03"
+  registrar "marriage register $tam $hoa --date 2023-03-04 --issued 2023-03-04"
+  record "banyan --as registrar@central birth register --name 'Lô Thị An' --sex female" \
+    "--birth-date 2024-11-0$n --birth-registration-place 16681 --native-place 16681" \
+    "--ethnicity 01 --father 'Lô Văn Tâm' --father-pin $tam --mother 'Vi Thị Hoa'" \
+    "--mother-pin $hoa --office HT.40 --certificate KS-$n --issued 2024-11-09 --json"
+
+  registrar "household register $tam --member $hoa:spouse --place '16681:Số $n' --date 2024-01-02"
+  registrar "household head $hoa --member $tam:spouse"
+  registrar "household join $phuc $hoa --relation sibling --consented"
+  registrar "residence end $tam --how settled-abroad"
+  local months="--place 16663 --from 2026-01-05 --until 2026-06-30"
+  registrar "stay register $khanh $months"
+  registrar "stay end $khanh"
+  registrar "absence declare $khanh --case duty $months"
+  registrar "absence end $khanh"
+  registrar "stay register $hoa $months"
+  registrar "absence declare $hoa --case duty $months"
+  local visit="--place 16663 --arrived '2026-07-01 21:30' --until 2026-07-03 --reason visit"
+  registrar "stay notify $khanh $visit"
+  registrar "stay amend $khanh $(jq .stay <<<"$answer") --until 2026-07-05 --reason extended"
+  registrar "stay notify $minh $visit"
+  registrar "stay withdraw $minh $(jq .stay <<<"$answer") --reason mistake"
+
+  registrar "person correct $phuc --expected-version 4 --name 'Vi Văn Lộc' --since 2024-01-02" \
+    "--reason request"
+  registrar "death register $phuc --kind missing --date 2025-03-04"
+  centre "death annul $phuc --expected-version 6 --reason returned --by-court"
+  registrar "death register $phuc --date 2026-03-04 --place 16681"
+  centre "person correct $son --expected-version 1 --birth-date 1979-03-0$n --reason misread"
+  status=7 centre "pin reestablish $son --expected-version 2 --reason corrected"
+  reviewer "pin reestablish $son --expected-version 2 --reason corrected"
+  centre "person correct $khanh --expected-version 7 --birth-date 1987-04-0$n --reason misread" \
+    "--religion 01 --blood-group AB --other-name Tí --birth-place FR:Paris" \
+    "--current-residence 16663 --mobile 090000000$n --email khanh$n@example.org"
+
+  registrar "duplicate report $lan $lan2 --reason similar"
+  centre "duplicate merge $lan $lan2 --expected-version 2 --other-version 2 --reason same"
+  reviewer "duplicate part $lan $lan2 --reason cousins"
+  registrar "duplicate report $lan $lan2 --reason similar"
+  centre "duplicate dismiss $lan $lan2 --reason cousins"
+  registrar "duplicate report $lan $lan2 --reason similar"
+  # Round 1 leaves a closed record; the others leave an open report.
+  if [ "$n" = 1 ]; then
+    centre "duplicate merge $lan $lan2 --expected-version 7 --other-version 7 --reason same"
+  fi
+  centre "officer name $duc --principal clerk$n@central --expected-version 1 --reason appointed"
+  centre "officer end $duc --expected-version 2 --reason transferred"
+  centre "officer name $duc --principal chief$n@central --expected-version 3 --reason appointed"
+
+  local since="--since 2025-0$n-11" countries=(- FR DE JP)
+  centre "unit rename 16681 'Phường Số $n' $since"
+  centre "unit split 32044 --new 3299$n --name 'Xã Mới $n' $since"
+  centre "unit move 3299$n --to 964 --since 2025-0$n-12"
+  centre "unit merge 3299$n 32002 --into 32002 --since 2025-0$n-13"
+  record "printf '%s\n' reform,unit,name,above,heir_of,part_of" \
+    "'96,3298$n,Xã Thêm $n,964,,32002' >reform.csv"
+  centre "unit reform reform.csv --since 2025-0$n-14"
+  centre "unit country ${countries[n]}=15$n"
+}
+
+# Every record, and every index that leads to one.
+reads() {
+  local persons person n
+  lookup "person scan --page-size 20"
+  persons=$(jq -r '.persons[].pin' <<<"$answer")
+  # A registrar sees only the identity of a person from another province.
+  role=registrar lookup "person get $(grep -vm1 ^040 <<<"$persons")"
+  lookup "person scan --due"
+  # Records without a number, and the closed record, go by their record number.
+  persons+=" R7 $(jq -r '.persons[] | select(.pin == null) | "R\(.person_id)"' <<<"$answer")"
+  for person in $persons; do
+    lookup "person history $person"
+    lookup "residence get $person"
+  done
+  lookup "person scan --unit 16681"
+  lookup "residence due --unit 40 --by 2026-12-01"
+  for n in 1 2; do
+    lookup "person find --name 'Ðinh Văn Ðức' --birth-date 1985-06-0$n"
+    lookup "person find --name 'Lô Văn Tâm' --birth-date 1975-03-0$n"
+    lookup "person get --cmnd 18000000$n"
+    lookup "person get 0400719${n}0008"
+    lookup "person get 0401609${n}0007"
+    lookup "person get 0400709${n}0003 --true-on 2024-01-01"
+    lookup "person history 0400719${n}0008 --compare 1 3"
+  done
+  status=8 lookup "person get 040085910009 040085999999"
+  query "unit reforms"
+  query "unit get 16681 32991 32992 32981 32982"
+  query "unit list 964"
+  query "unit count"
+  query "unit count 412"
+}
+
+# Errors, dry runs and operator commands. Stops the node.
+other_commands() {
+  status=4 lookup "person get 040085999999"
+  status=2 record "banyan birth register --birth-date 2026-02-30 --json"
+  status=2 record "banyan synth --citizens x --json"
+  registrar "death register 040085930009 --date 2026-03-04 --dry-run"
+  record "head -2 forms3.csv | sed s/male/x/ >bad.csv"
+  status=8 record "banyan import bad.csv --dry-run --json"
+  status=8 record "banyan --as centre@central import bad.csv --json"
+  local line topology="--topology cluster/topology.toml"
+  for line in "pin explain 040085910009" "synth --citizens 3 --out synth.csv" "cluster status" \
+    digest verify "drill list" \
+    "drill plan node-down central-1 --dir cluster --override banyan-fixture" \
+    "leader transfer --to central-1 --dry-run" \
+    "pki init --dir keys $topology" "cluster down --dir cluster" \
+    "cluster up --dir cluster --dry-run" "cluster prepare --dir second $topology"; do
+    record "banyan $line --json"
+  done
+  status=5 lookup "person get 040085910009 --timeout 1"
+  record "banyand verify --config $node/node.toml --json"
+
+  # A configuration with every key. The check fails on a key that it does not know.
+  record "cat >$node/all.toml <<END
+node = { name = 'central-1', topology = '../../topology.toml', data_dir = 'data' }
+tls = { dir = '../../pki/nodes/central-1' }
+log = { format = 'human', level = 'info' }
+runtime = { raft_threads = 1, edge_threads = 1 }
+registrars = { numbers_per_day = 1000 }
+drills = { cut_links = false, disturb_disk = false }
+[listen]
+peer = '127.0.11.1:9401'
+client = '127.0.11.1:9501'
+http = '127.0.11.1:9601'
+health = '127.0.11.1:9701'
+[storage]
+memory_budget = '1GiB'
+block_cache = '64MiB'
+memtable = '64MiB'
+log_tail = '16MiB'
+journal_max = '1GiB'
+[snapshots]
+after_log = '256MiB'
+after_entries = 1000
+keep_log = '1GiB'
+keep_entries = 1000
+send_rate = '10MiB'
+[limits]
+request_deadline_max = '30s'
+requests_in_flight_max = 100
+connections_max = 100
+drain_deadline = '10s'
+scan_idle_max = '30s'
+scan_total_max = '10m'
+END"
+  record "banyand config check $node/all.toml cluster/topology.toml --json"
+  record "banyand config show --config $node/all.toml --json"
+  record "echo 'unknown = 1' >>$node/all.toml"
+  status=3 record "banyand config check $node/all.toml --json"
+}

@@ -1,0 +1,147 @@
+//! The state, checkpoint and access records of earlier releases open with the same content.
+
+#[path = "../../../../chaos-tests/compatibility/release.rs"]
+mod release;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use banyan_storage::{FirstStart, Identity, Stores, codec, schema};
+use banyan_wire::record::decode_access;
+use rocksdb::{DB, IteratorMode, Options};
+use serde_json::{Value, json};
+
+use self::release::RELEASES;
+use crate::fixture::{open, options};
+use crate::install::{install, transfer};
+
+/// Leaves out `FULL_PAGES`, which takes 576 persons, and `RAW_VALUE`, which only benchmarks write.
+#[test]
+fn fixtures_hold_every_record_type() {
+    for release in RELEASES {
+        let folder = tempfile::tempdir().unwrap();
+        let state = raw_records(&release.unpack(folder.path()).join("state/1"));
+        let tags: BTreeSet<u8> = state.iter().map(|(key, _)| key[0]).collect();
+        for tag in [
+            schema::REFORM,
+            schema::VERSION,
+            schema::EVENT,
+            schema::AUDIT,
+            schema::HOUSEHOLD,
+            schema::STAY,
+            schema::PIN,
+            schema::CMND,
+            schema::FORM,
+            schema::NAME,
+            schema::DOMICILE,
+            schema::PAGE,
+            schema::KEY,
+            schema::RESIDENTS,
+            schema::DUE,
+            schema::TASK,
+            schema::OFFICER,
+        ] {
+            assert!(tags.contains(&tag), "{release:?} lacks tag {tag:#04x}");
+        }
+        for marker in [
+            schema::APPLIED_KEY,
+            schema::MEMBERSHIP_KEY,
+            schema::COUNTERS_KEY,
+            schema::UNITS_KEY,
+        ] {
+            let found = state.iter().any(|(key, _)| *key == marker);
+            assert!(found, "{release:?} lacks marker {marker:?}");
+        }
+    }
+}
+
+#[test]
+fn released_checkpoints_verify_and_install() {
+    for release in RELEASES {
+        let folder = tempfile::tempdir().unwrap();
+        let expected = &release.documents("stored.json")[0]["checkpoint"];
+        let donor = open_released(&release.unpack(folder.path()));
+        let checkpoint = donor.state.newest_checkpoint().unwrap();
+        checkpoint.verify().unwrap();
+
+        let fresh = open(&folder.path().join("fresh"));
+        install(&fresh, transfer(&fresh, &checkpoint)).unwrap();
+        assert_eq!(&summary(&fresh), expected, "{release:?}");
+        let examined = fresh.state.view().unwrap().examine(1, |_| true).unwrap();
+        assert!(
+            examined.finished && examined.breaches.is_empty(),
+            "{examined:?}"
+        );
+    }
+}
+
+#[test]
+fn released_access_records_are_all_kept() {
+    const ACCESS_TAG: u8 = 0x02;
+    for release in RELEASES {
+        let folder = tempfile::tempdir().unwrap();
+        let data = release.unpack(folder.path());
+        let mut written = raw_records(&data.join("journal"));
+        written.retain(|(key, _)| key[0] == ACCESS_TAG);
+        assert_eq!(
+            release.documents("stored.json")[0]["access_records"],
+            written.len()
+        );
+
+        let stores = open_released(&data);
+        let read = stores.journal.read_access(1, written.len() + 1).unwrap();
+        assert_eq!(read.len(), written.len());
+        let mut methods = BTreeSet::new();
+        for (record, (key, sealed)) in read.iter().zip(&written) {
+            let plain = codec::open(codec::Kind::JournalRecord, key, sealed).unwrap();
+            assert_eq!(record.bytes, plain);
+            let access = decode_access(&record.bytes).unwrap();
+            if access.purpose == "fixture" && !access.persons.is_empty() {
+                methods.insert(access.method);
+            }
+        }
+        for method in [
+            "FindPersons",
+            "GetHistory",
+            "GetPerson",
+            "GetPersons",
+            "GetResidence",
+            "ScanPersons",
+        ] {
+            assert!(methods.contains(method), "{method} is not in {methods:?}");
+        }
+        let next = stores.journal.append_access(read[0].bytes.to_vec());
+        assert_eq!(next.wait().unwrap(), read.len() as u64 + 1);
+    }
+}
+
+fn open_released(data: &Path) -> Stores {
+    let identity = Identity {
+        cluster: "banyan-fixture".to_owned(),
+        node: 1,
+    };
+    Stores::open(data, &identity, FirstStart::Refused, &options()).unwrap()
+}
+
+/// The state in the form of `stored.json`.
+fn summary(stores: &Stores) -> Value {
+    let (digest, entries) = stores.state.digest_now().unwrap();
+    json!({
+        "position": stores.state.applied().unwrap().position.index,
+        "digest": blake3::Hash::from(digest).to_string(),
+        "entries": entries,
+    })
+}
+
+/// All keys and sealed values of a database, read without the stores and so without migration.
+fn raw_records(path: &Path) -> Vec<(Vec<u8>, Vec<u8>)> {
+    let options = Options::default();
+    let families = DB::list_cf(&options, path).unwrap();
+    let db = DB::open_cf_for_read_only(&options, path, &families, false).unwrap();
+    families
+        .iter()
+        .flat_map(|name| db.iterator_cf(db.cf_handle(name).unwrap(), IteratorMode::Start))
+        .map(Result::unwrap)
+        .map(|(key, value)| (key.into_vec(), value.into_vec()))
+        .collect()
+}
