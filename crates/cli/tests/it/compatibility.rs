@@ -28,6 +28,26 @@ async fn released_data_is_served_unchanged_and_accepts_writes() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_data_is_unchanged_by_an_upgrade_and_accepts_writes() {
+    for release in RELEASES {
+        let (cluster, desk) = start(release).await;
+        let before = crate::upgrade::status(&desk, 0);
+        assert!(before["level"].as_u64() < before["latest_level"].as_u64());
+        desk.types("banyan upgrade finalize").ends_with(0);
+        assert_same_records(release, &desk);
+        // Both are stored with an eth: one in the checkpoint, one in the log tail.
+        for born in ["1985-06-01", "1985-06-02"] {
+            let find = "banyan --as centre@central person find --name 'Đinh Văn Đức'";
+            desk.types(&format!("{find} --birth-date {born}"))
+                .ends_with(0);
+        }
+        assert_commands_keep_their_shapes(release, &desk);
+        drop(cluster);
+        std::fs::remove_dir_all(&desk.folder).unwrap();
+    }
+}
+
 #[test]
 fn commands_and_flags_only_grow() {
     let mut lines = BTreeSet::new();
