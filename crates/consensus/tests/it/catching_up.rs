@@ -1,96 +1,13 @@
 //! A node whose state has fallen behind its log applies what waits together, and so catches up.
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::collections::BTreeMap;
 
-use banyan_consensus::{
-    LogAdapter, Member, StateMachine, Timing, TokioRuntime, TypeConfig, settings::raft_config,
-};
-use banyan_storage::{FirstStart, Identity, StoreOptions, Stores};
+use banyan_consensus::Member;
 use futures::FutureExt as _;
-use openraft::{
-    ChangeMembers, EntryPayload, Raft,
-    entry::RaftEntry as _,
-    raft::AppendEntriesRequest,
-    type_config::alias::{EntryOf, LogIdOf, VoteOf},
-};
-use tempfile::TempDir;
+use openraft::ChangeMembers;
 use tokio::sync::oneshot;
 
-use crate::{cluster::PATIENCE, script::Script};
-
-type C = TypeConfig<TokioRuntime>;
-
-/// A node that hears of others through the test alone.
-struct Node {
-    raft: Raft<C, StateMachine<TokioRuntime>>,
-    stores: Stores,
-    _folder: TempDir,
-}
-
-impl Node {
-    async fn start() -> Self {
-        let folder = tempfile::tempdir().expect("a folder");
-        let identity = Identity {
-            cluster: "script".to_owned(),
-            node: 2,
-        };
-        let options = StoreOptions::default();
-        let stores = Stores::open(folder.path(), &identity, FirstStart::Permitted, &options)
-            .expect("stores");
-        let config = raft_config(&identity.cluster, Timing::CALM).expect("settings");
-        let raft = Raft::new(
-            identity.node,
-            Arc::new(config),
-            Script::default(),
-            LogAdapter::<TokioRuntime>::new(stores.clone()),
-            StateMachine::new(stores.state.clone()),
-        );
-        Self {
-            raft: raft.await.expect("it starts"),
-            stores,
-            _folder: folder,
-        }
-    }
-
-    /// Nothing more is applied until what is returned is dropped.
-    async fn hold(&self) -> oneshot::Sender<()> {
-        let (held, released) = oneshot::channel();
-        let asked = self
-            .raft
-            .external_state_machine_request(|_| released.map(drop).boxed());
-        asked.await.expect("it runs");
-        held
-    }
-
-    /// Each entry comes in an append of its own that commits it, as they do from a leader that has time to spare.
-    async fn commit_one_by_one(&self, indexes: Range<u64>) {
-        let log_id = |index| LogIdOf::<C>::new_term_index(1, index);
-        for index in indexes {
-            let append = AppendEntriesRequest {
-                vote: VoteOf::<C>::new_committed(1, 1),
-                prev_log_id: index.checked_sub(1).map(log_id),
-                entries: vec![EntryOf::<C>::new(log_id(index), EntryPayload::Blank)],
-                leader_commit: Some(log_id(index)),
-            };
-            let answer = self.raft.append_entries(append).await.expect("it runs");
-            assert!(answer.is_success(), "{answer}");
-            self.committed(index).await;
-        }
-    }
-
-    /// The metrics follow the command to apply it.
-    async fn committed(&self, index: u64) {
-        let waiting = self.raft.wait(Some(PATIENCE));
-        let committed = waiting.committed_index(Some(index), "committed");
-        committed.await.expect("it is committed");
-    }
-
-    async fn applied(&self, index: u64) {
-        let waiting = self.raft.wait(Some(PATIENCE));
-        let applied = waiting.applied_index(Some(index), "applied");
-        applied.await.expect("it is applied");
-    }
-}
+use crate::bare_node::Node;
 
 /// A group costs about as much with one small entry as with ten. One by one, a node that takes a little longer for a group than its leader does
 /// between two commits falls behind without end.

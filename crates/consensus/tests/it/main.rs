@@ -3,6 +3,7 @@
 
 mod admission;
 mod append_streams;
+mod bare_node;
 mod catching_up;
 mod clocks;
 mod cluster;
@@ -17,11 +18,13 @@ mod partitions;
 mod paused_leader;
 mod pings;
 mod pki;
+mod quorum_loss;
 mod raw_values;
 mod readings;
 mod recovery;
 mod replication;
 mod script;
 mod skewed_clocks;
+mod snapshot_ordering;
 mod snapshots;
 mod suite;

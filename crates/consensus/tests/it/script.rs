@@ -8,7 +8,7 @@ use std::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use banyan_consensus::{
@@ -20,14 +20,14 @@ use banyan_domain::{NodeId, Position, Timestamp};
 use banyan_storage::{FirstStart, Identity, StoreOptions, Stores};
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use openraft::{
-    OptionalSend, RaftNetworkFactory, RaftNetworkV2,
+    LogIdOptionExt as _, OptionalSend, RaftNetworkFactory, RaftNetworkV2,
     base::BoxStream,
     entry::RaftEntry as _,
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::RPCOption,
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-        VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
+        StreamAppendResult, VoteRequest, VoteResponse,
     },
     type_config::alias::{SnapshotOf, VoteOf},
 };
@@ -46,6 +46,12 @@ pub(crate) struct Peer {
     begins: Mutex<Vec<Option<u64>>>,
     /// Milliseconds that it takes to save a vote.
     vote_takes: AtomicU64,
+    /// The length of its log. The default, `u64::MAX`, matches every append.
+    log_len: AtomicU64,
+    /// How long each append occupies the link.
+    append_takes: Option<Duration>,
+    /// When each append or heartbeat arrived.
+    arrivals: Mutex<Vec<Instant>>,
     pub(crate) appends: Semaphore,
     heartbeats: Semaphore,
 }
@@ -57,8 +63,20 @@ impl Peer {
             heartbeats_taken: AtomicU64::new(0),
             begins: Mutex::default(),
             vote_takes: AtomicU64::new(0),
+            log_len: AtomicU64::new(u64::MAX),
+            append_takes: None,
+            arrivals: Mutex::default(),
             appends: Semaphore::new(Self::FREELY),
             heartbeats: Semaphore::new(Self::FREELY),
+        }
+    }
+
+    /// A peer with an empty log behind a slow link.
+    pub(crate) fn lagging(append_takes: Duration) -> Self {
+        Self {
+            log_len: AtomicU64::new(0),
+            append_takes: Some(append_takes),
+            ..Self::new()
         }
     }
 
@@ -91,6 +109,31 @@ impl Peer {
 }
 
 impl Peer {
+    /// Records a request and decides its answer.
+    fn receive(&self, request: &AppendEntriesRequest<C>) -> StreamAppendResult<C> {
+        let mut arrivals = self.arrivals.lock().unwrap_or_else(PoisonError::into_inner);
+        arrivals.push(Instant::now());
+        if let Some(prev) = request.prev_log_id
+            && prev.index >= self.log_len()
+        {
+            return Err(StreamAppendError::Conflict(prev));
+        }
+        let last = request.entries.last().map(|entry| entry.log_id());
+        self.log_len.fetch_max(last.next_index(), Ordering::SeqCst);
+        Ok(last.or(request.prev_log_id))
+    }
+
+    pub(crate) fn log_len(&self) -> u64 {
+        self.log_len.load(Ordering::SeqCst)
+    }
+
+    /// The longest time between two consecutive requests, whether appends or heartbeats.
+    pub(crate) fn longest_silence(&self) -> Duration {
+        let arrivals = self.arrivals.lock().unwrap_or_else(PoisonError::into_inner);
+        let gaps = arrivals.windows(2).map(|pair| pair[1] - pair[0]);
+        gaps.max().unwrap_or_default()
+    }
+
     /// Where each append began: the index before its first entry.
     pub(crate) fn begins(&self) -> Vec<Option<u64>> {
         let begins = self.begins.lock();
@@ -99,7 +142,7 @@ impl Peer {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct Script(BTreeMap<u64, Arc<Peer>>);
+pub(crate) struct Script(pub(crate) BTreeMap<u64, Arc<Peer>>);
 
 pub(crate) struct Wire {
     peer: Arc<Peer>,
@@ -154,31 +197,32 @@ impl RaftNetworkV2<C> for Wire {
             } else {
                 &peer_of_requests.appends_taken
             };
-            let last = request
-                .entries
-                .last()
-                .map(|entry| entry.log_id())
-                .or(request.prev_log_id);
+            let answer = peer_of_requests.receive(&request);
             if !heartbeats {
                 let begin = request.prev_log_id.map(|log_id| log_id.index);
                 let begins = peer_of_requests.begins.lock();
                 begins.unwrap_or_else(PoisonError::into_inner).push(begin);
             }
             // The stream of answers may be gone already.
-            let _ = taken.send(last);
+            let _ = taken.send(answer);
             counter.fetch_add(1, Ordering::SeqCst);
-            std::future::ready(())
+            let busy = peer_of_requests.append_takes.filter(|_| !heartbeats);
+            async move {
+                if let Some(busy) = busy {
+                    tokio::time::sleep(busy).await;
+                }
+            }
         }));
         let answers =
             futures::stream::unfold((answers, peer), move |(mut answers, peer)| async move {
-                let last = answers.recv().await?;
+                let answer = answers.recv().await?;
                 let gate = if heartbeats {
                     &peer.heartbeats
                 } else {
                     &peer.appends
                 };
                 gate.acquire().await.expect("the gate stays").forget();
-                Some((Ok(Ok(last)), (answers, peer)))
+                Some((Ok(answer), (answers, peer)))
             });
         std::future::ready(Ok(answers.boxed())).boxed()
     }
