@@ -437,3 +437,15 @@ fn defaults_and_error_pages_need_no_checkout() {
     assert_eq!(code(&run("explain BNY-9999")), 4);
     assert!(text(&run("--version").stdout).contains("storage formats: 11 to "));
 }
+
+#[test]
+fn a_reform_file_without_rows_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let line = "unit reform r.csv --since 2025-07-01 --office G01 --document 1";
+    for content in ["", "reform,unit,name,above,heir_of,part_of\n"] {
+        std::fs::write(folder.path().join("r.csv"), content).unwrap();
+        let refused = banyan(folder.path(), &Vec::from_iter(line.split(' ')), "");
+        assert_eq!(code(&refused), 2);
+        assert!(text(&refused.stderr).contains("r.csv: the file has no data rows"));
+    }
+}

@@ -293,6 +293,10 @@ impl File {
                 part_of: codes(&line.part_of),
             });
         }
+        if changes.is_empty() {
+            let text = format!("{}: the file has no data rows", self.file.display());
+            return Err(Failure::usage(text));
+        }
         Ok(changes)
     }
 }
