@@ -111,15 +111,22 @@ fn a_quiet_node_lets_tables_gather_and_a_busy_one_compacts_them() {
         assert_eq!(gathered.len(), count, "compacted early");
     }
 
-    let table = state.join(gathered[0].name.trim_start_matches('/'));
-    assert!(table.exists());
+    assert!(!was_compacted(&state, &gathered[0]));
     // Half a minute of it fills no memtable, which would make the 32nd table.
     let deadline = Instant::now() + Duration::from_secs(30);
-    while table.exists() {
+    while !was_compacted(&state, &gathered[0]) {
         assert!(Instant::now() < deadline, "not compacted when it got busy");
         run(&stores, &[workload.entry(100).0]);
         std::thread::sleep(Duration::from_millis(100));
     }
+}
+
+/// Asks the manifest. The file of a compacted table may stay on disk until the next flush.
+fn was_compacted(state: &Path, table: &LiveFile) -> bool {
+    // Opening fails if the running store deletes a file meanwhile; the caller asks again.
+    DB::open_cf_for_read_only(&Options::default(), state, ["indexes"], false)
+        .and_then(|db| db.live_files())
+        .is_ok_and(|live| live.iter().all(|file| file.name != table.name))
 }
 
 /// The tables on level 0 of `indexes` afterwards.
