@@ -39,6 +39,9 @@ MEMORY_GIB := 6
 # The power-loss tests mount a FUSE file system that drops unsynced writes.
 MOUNTS := $(filter test-full verify-full,$(MAKECMDGOALS))
 
+# Tests that are slow or need FUSE, by part of their name. make test skips them; make test-full runs them.
+FULL_TESTS := chaos:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
+
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 
 define build_env
@@ -261,9 +264,9 @@ clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 test: rocksdb ## Run the tests, a short simulation, a kill test and a small demo
 	@$(build_env)
 	if cargo nextest --version >/dev/null 2>&1; then
-	  cargo nextest run --locked --workspace --tests
+	  cargo nextest run --locked --workspace --tests -- $(FULL_TESTS:%=--skip %)
 	else
-	  cargo test --locked --workspace --tests --no-fail-fast
+	  cargo test --locked --workspace --tests --no-fail-fast -- $(FULL_TESTS:%=--skip %)
 	fi
 	cargo test --locked --workspace --doc --quiet
 	"$(BIN)/banyan" demo --citizens 5000 --births 200 --report target/demo-test/report.json --dir target/demo-test
@@ -273,7 +276,7 @@ test-domain: openraft ## Run only the tests of the registry's rules; needs no Ro
 
 test-full: rocksdb ## Run the tests that make test leaves out: slow ones and those that need FUSE
 	@$(build_env)
-	cargo test --locked --workspace --tests --no-fail-fast -- --ignored --test-threads 1
+	cargo test --locked --workspace --tests --no-fail-fast -- --test-threads 1 $(FULL_TESTS)
 
 sim: build ## 300 simulated nations with faults drawn from their seeds; writes target/proof/sim.json
 	@"$(BIN)/banyan-sim" gate --seeds 300 --out target/proof/sim.json

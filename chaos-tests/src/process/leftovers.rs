@@ -159,7 +159,6 @@ mod tests {
     }
 
     #[tokio::test]
-    #[ignore = "needs FUSE: run by make test-full"]
     async fn mount_whose_process_is_gone_is_told_from_one_that_is_served() {
         if !only_root_can() {
             return;
@@ -186,7 +185,6 @@ mod tests {
     }
 
     #[tokio::test]
-    #[ignore = "needs FUSE: run by make test-full"]
     async fn disk_that_is_dropped_while_a_file_of_it_is_open_does_not_stay() {
         if !only_root_can() {
             return;

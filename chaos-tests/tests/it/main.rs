@@ -1,4 +1,4 @@
-//! Fault tests. Those marked `ignore` are slow or need FUSE; `make test-full` runs them.
+//! Fault tests. List those that are slow or need FUSE in `FULL_TESTS` in the Makefile.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod chaos;

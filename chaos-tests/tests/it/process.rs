@@ -15,7 +15,6 @@ async fn kill_any_node_or_site_at_3_random_moments() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow: run by make test-full"]
 async fn kill_any_node_or_site_at_20_random_moments() {
     kill_at_random_moments(20).await;
 }
