@@ -3,6 +3,7 @@
 pub(crate) mod idempotency;
 pub(crate) mod metadata;
 pub(crate) mod outcome;
+mod places;
 pub(crate) mod provenance;
 pub(crate) mod rejection;
 mod residence;

@@ -13,6 +13,7 @@ mod apply;
 pub mod cards;
 mod command;
 mod compat;
+pub mod indexes;
 pub mod law;
 pub mod limits;
 mod persons;
@@ -22,7 +23,7 @@ mod state;
 mod units;
 mod values;
 
-pub use apply::{ApplyContext, LookUp, apply, expire, prefetch_keys};
+pub use apply::{ApplyContext, LookUp, apply, expire, migrate, prefetch_keys};
 pub use command::idempotency::{IdempotencyKey, KeyValidity};
 pub use command::metadata::{CommandFamily, CommandMetadata, CommandName, Submitters};
 pub use command::outcome::{
@@ -82,4 +83,5 @@ pub use values::name::{NameKey, PersonName};
 pub use values::places::{
     AreaCode, CountryCode, CountryNumber, DistrictCode, Place, ProvinceCode, WardCode,
 };
+pub use values::spelling::fold;
 pub use values::text::{AsciiCode, Text};

@@ -487,6 +487,21 @@ pub fn authorise<const N: usize>(
     lists: [UnitsOn<'_>; N],
     envelope: Envelope,
 ) -> Result<Authorised<Envelope>, Denial> {
+    let mut allowed = Err(Denial::Role);
+    for units in lists {
+        allowed = judge_unread(units, &envelope).or_else(|denial| {
+            let issued = envelope.head.document.issued;
+            let dated = issued.and_then(|day| envelope.with_dated_places(units, day, None));
+            judge_unread(units, &dated.ok_or(denial)?)
+        });
+        if allowed.is_ok() {
+            break;
+        }
+    }
+    allowed.map(|_| Authorised(envelope))
+}
+
+fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denial> {
     let resource = match &envelope.command {
         Command::RegisterPerson(command) => Resource::Registration {
             data: &command.data,
@@ -503,14 +518,7 @@ pub fn authorise<const N: usize>(
         _ => Resource::UnreadRecord,
     };
     let action = Action::Submit(envelope.command.name());
-    let mut allowed = Err(Denial::Role);
-    for units in lists {
-        allowed = decide(units, &envelope.actor, action, &resource);
-        if allowed.is_ok() {
-            break;
-        }
-    }
-    allowed.map(|_| Authorised(envelope))
+    decide(units, &envelope.actor, action, &resource)
 }
 
 /// A read of a person that policy has judged: what may be shown of whom.

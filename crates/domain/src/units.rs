@@ -9,6 +9,7 @@
 mod first;
 mod place;
 mod reform;
+mod reused;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, OnceLock};

@@ -60,8 +60,8 @@ pub use pending::Pending;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EntryKind, EntryResult, Found, GroupBounds, Incoming, InstallError, InstallStep,
-    IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, RawValue, ReadView,
-    ReadersBusy, Records, Snapshot, StateEntry, StateStore, StateView, UpgradeStep,
-    VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
+    IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, NameMatch,
+    NameQuery, RawValue, ReadView, ReadersBusy, Records, Snapshot, StateEntry, StateStore,
+    StateView, UpgradeStep, VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};

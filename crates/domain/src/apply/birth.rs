@@ -31,7 +31,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterBirth) -> De
 }
 
 /// The record that the eight items make, with the place of birth that the law has added. What they do not say stays unsaid: residence is registered by its own procedure.
-fn record(command: &RegisterBirth) -> PersonData {
+pub(super) fn record(command: &RegisterBirth) -> PersonData {
     PersonData {
         name: command.name.clone(),
         birth_date: BirthDate::Full(command.birth_date),

@@ -6,6 +6,7 @@ use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::findings;
 use super::households::Households;
+use super::indexer::Indexer;
 use super::work::Work;
 use crate::command::outcome::{Accepted, MadeVersion};
 use crate::persons::version::PersonVersion;
@@ -13,7 +14,7 @@ use crate::residence::domicile::{Domicile, Locality};
 use crate::residence::household::Task;
 use crate::residence::short_stay::ShortStay;
 use crate::state::event::{Event, EventKind};
-use crate::state::features::Features;
+use crate::state::features::{FeatureLevel, Features};
 use crate::state::transition::Mutation;
 use crate::state::view::{Counters, View, ViewFault};
 use crate::units::{ReformRecord, Units};
@@ -26,6 +27,8 @@ pub(super) struct Change {
     accepted: Accepted,
     mutations: Vec<Mutation>,
     made: Vec<Made>,
+    /// For the indexes of level 2: each previous version, and its successor's place in `mutations`.
+    indexed: Vec<(Option<PersonVersion>, usize)>,
     /// By how many a place has more residents.
     moved: Vec<(Locality, i32)>,
     /// Households that it founds.
@@ -53,7 +56,7 @@ impl Change {
         mut version: PersonVersion,
         event: EventKind,
     ) -> Self {
-        version.findings = findings::of(work.units, before, &version);
+        version.findings = findings::of(work, before, &version);
         let mut change = Self {
             accepted: Accepted::Version(MadeVersion {
                 person: version.person,
@@ -63,6 +66,7 @@ impl Change {
             }),
             mutations,
             made: Vec::with_capacity(1),
+            indexed: Vec::new(),
             moved: Vec::new(),
             founded: 0,
             closed: 0,
@@ -78,6 +82,7 @@ impl Change {
             accepted,
             mutations,
             made: Vec::new(),
+            indexed: Vec::new(),
             moved: Vec::new(),
             founded: 0,
             closed: 0,
@@ -125,7 +130,7 @@ impl Change {
         mut version: PersonVersion,
         event: EventKind,
     ) {
-        version.findings = findings::of(work.units, Some(before), &version);
+        version.findings = findings::of(work, Some(before), &version);
         self.put(work.features, Some(before), version, event);
     }
 
@@ -174,6 +179,9 @@ impl Change {
             version: version.version,
             is_listed,
         });
+        if features.index_level(version.person) >= FeatureLevel::RELEASE_0_2 {
+            self.indexed.push((before.cloned(), self.mutations.len()));
+        }
         self.mutations.push(Mutation::PutVersion(Box::new(version)));
     }
 
@@ -285,6 +293,15 @@ impl Change {
         counters: &mut Counters,
     ) -> Result<(Accepted, Vec<Mutation>), ViewFault> {
         let mut mutations = self.mutations;
+        let mut indexer = Indexer::new(view);
+        for (before, at) in &self.indexed {
+            match (before, &mutations[*at]) {
+                (None, Mutation::PutVersion(first)) => indexer.add(first, &[])?,
+                (Some(before), Mutation::PutVersion(after)) => indexer.update(before, after)?,
+                _ => {}
+            }
+        }
+        mutations.extend(indexer.finish());
         for (at, (locality, _)) in self.moved.iter().enumerate() {
             if self.moved[..at].iter().any(|(known, _)| known == locality) {
                 continue;

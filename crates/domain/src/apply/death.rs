@@ -10,6 +10,7 @@ use crate::persons::record::Finding;
 use crate::persons::version::PersonVersion;
 use crate::policy::{self, Resource};
 use crate::state::event::EventKind;
+use crate::state::features::FeatureLevel;
 use crate::state::view::View;
 use crate::values::codes::{DeathKind, FindingCode, LifeStatus};
 
@@ -30,6 +31,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Deci
             code: FindingCode::DeathRecordedElsewhere,
             field: String::from("death.place"),
         });
+        if work.features.level >= FeatureLevel::RELEASE_0_2 {
+            version
+                .findings
+                .push(Finding::new(FindingCode::DeathNotReviewed, "life_status"));
+        }
     }
     let households = residence::follow_life(work, &version)?;
     let others = death_links::end_with_life(work, &mut version)?;

@@ -119,11 +119,24 @@ fn report<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersi
 
 fn dismiss<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersion) -> Decided {
     let reported = holding(kept, RelationshipRole::MayBeSame, other);
+    let (mut ours, mut theirs) = (work.successor(kept), work.successor(other));
+    let flags = |one: &PersonVersion, other: &PersonVersion| {
+        other
+            .all_records()
+            .any(|record| one.flagged_duplicate() == Some(record))
+    };
     let at = match by_another(work, kept, reported)? {
         Ok(at) => at,
+        // A pair flagged at registration needs no report. The ended tie records the decision.
+        Err(Rejection::NotLinked) if flags(kept, other) || flags(other, kept) => {
+            tie(work, &mut ours, &mut theirs, RelationshipRole::MayBeSame);
+            if is_full(&ours) || is_full(&theirs) {
+                return Ok(Err(Rejection::LinksFull));
+            }
+            kept.links.len()
+        }
         Err(rejection) => return Ok(Err(rejection)),
     };
-    let (mut ours, mut theirs) = (work.successor(kept), work.successor(other));
     untie(work, at, &mut ours, &mut theirs, LinkEnding::Annulment);
     let event = EventKind::DuplicateReported;
     Ok(Ok(both(work, (kept, ours), (other, theirs), event)))

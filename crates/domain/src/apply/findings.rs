@@ -1,7 +1,8 @@
 //! What could not be confirmed about a version and was kept as written. Each version is judged anew, so that its findings are about what it says, and not
 //! about what an earlier one said.
 
-use super::allotment;
+use super::work::Work;
+use super::{allotment, plausibility};
 use crate::command::Command;
 use crate::command::rejection::PlaceProblem;
 use crate::limits::FINDINGS_MAX;
@@ -9,8 +10,11 @@ use crate::persons::link::{Link, RelationshipRole};
 use crate::persons::pin::Pin;
 use crate::persons::record::{Finding, PersonData};
 use crate::persons::version::PersonVersion;
+use crate::policy::is_at_home;
+use crate::state::features::FeatureLevel;
 use crate::units::UnitsOn;
 use crate::values::codes::FindingCode;
+use crate::values::date::CalendarDate;
 use crate::values::places::{AreaCode, CountryCode, Place};
 
 /// What a finding about a number names that says another year of birth or sex, or that is missing for no reason of the record's,
@@ -19,12 +23,29 @@ const PIN: &str = "pin";
 const PLACE: &str = "birth_registration_place.province";
 
 /// All findings about a version, at most [`FINDINGS_MAX`]. Those that the command itself has made stand first, so that no bound cuts them off.
-pub(super) fn of(
-    units: UnitsOn<'_>,
+pub(super) fn of<V>(
+    work: &Work<'_, V>,
     before: Option<&PersonVersion>,
     version: &PersonVersion,
 ) -> Vec<Finding> {
+    let units = work.units;
     let mut findings = version.findings.clone();
+    if work.features.level >= FeatureLevel::RELEASE_0_2 {
+        findings.extend(plausibility::of(before, version));
+    }
+    let at_home = |area| {
+        is_at_home(
+            units,
+            &version.data,
+            area,
+            CalendarDate::in_viet_nam(work.time),
+        )
+    };
+    if matches!(work.envelope.command, Command::CorrectPerson(_))
+        && work.envelope.actor.role.area().is_none_or(at_home)
+    {
+        findings.retain(|finding| finding.code != FindingCode::DeathNotReviewed);
+    }
     if version.pin.is_none() {
         findings.push(missing(units, &version.data));
     }

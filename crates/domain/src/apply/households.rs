@@ -108,7 +108,9 @@ impl Households {
     /// All of them, as they were and as they are to be.
     pub(super) fn changed(mut self) -> Vec<(Option<HouseholdVersion>, HouseholdVersion)> {
         self.changed.retain(|(before, after)| {
-            let same = |before: &HouseholdVersion| before.members == after.members;
+            let same = |before: &HouseholdVersion| {
+                before.members == after.members && before.place == after.place
+            };
             !before.as_ref().is_some_and(same)
         });
         self.changed

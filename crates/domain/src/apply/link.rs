@@ -6,7 +6,7 @@ use super::change::Change;
 use super::death_links::{by_death, died};
 use super::reciprocal_links::{Couple, Others, half_of, holding};
 use super::work::{Decided, Work};
-use super::{kin, link_eligibility};
+use super::{kin, link_eligibility, plausibility};
 use crate::command::rejection::Rejection;
 use crate::command::{EndLink, LinkPersons, RegisterBirth};
 use crate::law::Rule;
@@ -237,6 +237,11 @@ pub(super) fn to_parents<V: View>(
             });
             continue;
         };
+        if sex == Sex::Female {
+            child
+                .findings
+                .extend(plausibility::of_siblings(work, &before, birth.birth_date)?);
+        }
         let died = died(&before).is_some_and(|date| date.certainly_before(birth.birth_date.into()));
         let link = |tie, of: &PersonVersion, recorded| Link {
             tie,

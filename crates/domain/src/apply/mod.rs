@@ -16,15 +16,19 @@ mod death;
 mod death_links;
 mod deferred_pin;
 mod duplicate;
+mod earlier_record;
 mod expiry;
 mod findings;
 mod households;
+mod indexer;
 mod kin;
 mod link;
 mod link_eligibility;
 mod link_reassignment;
+mod migration;
 mod notice;
 mod officer;
+mod plausibility;
 mod prefetch;
 mod reciprocal_links;
 mod reestablishment;
@@ -36,6 +40,7 @@ mod stay;
 mod work;
 
 pub use expiry::expire;
+pub use migration::migrate;
 pub use prefetch::{LookUp, prefetch_keys};
 
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -46,6 +51,7 @@ use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
 use crate::persons::person_ref::PersonRef;
 use crate::state::audit::{AuditRecord, Decision};
+use crate::state::features::FeatureLevel;
 use crate::state::transition::{Mutation, Transition};
 use crate::state::view::{View, ViewFault};
 use crate::units::Units;
@@ -93,6 +99,11 @@ pub fn apply(
         units: view.units()?.on(today),
         since: envelope.command.since(today),
     };
+    let dated = with_dated_places(&work)?;
+    let work = Work {
+        envelope: dated.as_ref().unwrap_or(envelope),
+        ..work
+    };
     let (answer, decision) = match replay::look_up(&work)? {
         Known::Nothing => return decide_new(&work, context),
         Known::Refused(rejection) => {
@@ -101,12 +112,34 @@ pub fn apply(
         }
         Known::Decided(first) => (first, Decision::Replayed),
     };
-    let person = concerned(view, envelope, &answer)?;
+    let person = concerned(&work, &answer)?;
     let audit = audit(context, envelope, decision, &answer, person, time);
     Ok(Transition {
         mutations: vec![audit, Mutation::PutCounters(counters)],
         outcome: answer,
     })
+}
+
+/// This rule starts with the migration, so that no migrated record gains a misread place.
+fn with_dated_places<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, ViewFault> {
+    if work.features.required() < FeatureLevel::RELEASE_0_2 {
+        return Ok(None);
+    }
+    let written = work
+        .envelope
+        .head
+        .document
+        .issued
+        .unwrap_or_else(|| work.today());
+    let dated = work.envelope.with_dated_places(work.units, written, None);
+    if let (Some(_), Command::CorrectPerson(command)) = (&dated, &work.envelope.command)
+        && let Some(current) = work.named(&command.whose)?
+    {
+        return Ok(work
+            .envelope
+            .with_dated_places(work.units, written, Some(&current.data)));
+    }
+    Ok(dated)
 }
 
 /// Decides a command under a key that is not known yet, and keeps what was decided.
@@ -170,7 +203,7 @@ fn decide_new<V: View>(
             (mutations, outcome(work, Ok(accepted)), Decision::Accepted)
         }
     };
-    let person = concerned(view, envelope, &outcome)?;
+    let person = concerned(work, &outcome)?;
     mutations.push(audit(context, envelope, decision, &outcome, person, time));
     mutations.push(Mutation::PutOutcome {
         principal: envelope.actor.principal.clone(),
@@ -344,11 +377,11 @@ fn carried_by_law(envelope: &Envelope) -> Result<(), Rejection> {
 }
 
 /// The person whom a command was about, refused or not: whose number it names, or who holds what it asks for.
-fn concerned(
-    view: &impl View,
-    envelope: &Envelope,
+fn concerned<V: View>(
+    work: &Work<'_, V>,
     outcome: &Outcome,
 ) -> Result<Option<PersonId>, ViewFault> {
+    let &Work { view, envelope, .. } = work;
     let rejection = match &outcome.result {
         Ok(accepted) => return Ok(accepted.person()),
         Err(rejection) => rejection,
@@ -361,13 +394,16 @@ fn concerned(
         }
         None => {}
     }
-    if *rejection == Rejection::FormAlreadyRegistered {
-        return person_of_form(view, envelope);
+    if let (Rejection::FormAlreadyRegistered, Command::RegisterBirth(birth)) =
+        (rejection, &envelope.command)
+    {
+        return earlier_record::of_document(work, &birth::record(birth));
     }
     let Command::RegisterPerson(register) = &envelope.command else {
         return Ok(None);
     };
     match (rejection, register.number.issued(), &register.data.cmnd) {
+        (Rejection::FormAlreadyRegistered, ..) => earlier_record::of_document(work, &register.data),
         (Rejection::PinAlreadyRegistered, Some(pin), _) => view.person_by_pin(pin),
         (Rejection::CmndAlreadyRegistered, _, Some(cmnd)) => view.person_by_cmnd(cmnd),
         _ => Ok(None),
@@ -378,31 +414,6 @@ fn concerned(
 fn form_key(units: &Units, envelope: &Envelope) -> FormKey {
     let head = &envelope.head;
     FormKey::of(units, &envelope.actor.role, &head.office, &head.document)
-}
-
-/// The person whom the document registered already: by somebody of the same province, of whatever has become a part of it, or by the centre.
-fn person_of_form(view: &impl View, envelope: &Envelope) -> Result<Option<PersonId>, ViewFault> {
-    let units = view.units()?;
-    let own = form_key(units, envelope);
-    if let Some(person) = view.person_by_form(&own)? {
-        return Ok(Some(person));
-    }
-    let Some(area) = envelope.actor.role.area() else {
-        return Ok(None);
-    };
-    let others = units.origins_around(area).iter().copied().map(Some);
-    for area in std::iter::once(None).chain(others) {
-        let key = FormKey {
-            area,
-            ..own.clone()
-        };
-        if key != own
-            && let Some(person) = view.person_by_form(&key)?
-        {
-            return Ok(Some(person));
-        }
-    }
-    Ok(None)
 }
 
 fn audit(

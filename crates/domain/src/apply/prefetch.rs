@@ -4,13 +4,15 @@
 //! applies the first command. It is told by the first list of units. That is a hint and nothing more: apply asks for whatever it needs, foreseen or not, and gets the same answer.
 
 use super::allotment::bucket_of;
-use super::form_key;
+use super::{birth, form_key};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::provenance::{FormKey, Principal};
 use crate::command::{Command, Envelope, Numbering};
+use crate::indexes::Term;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
+use crate::persons::record::PersonData;
 use crate::persons::version::PersonVersion;
 use crate::residence::domicile::Locality;
 use crate::units::Units;
@@ -35,6 +37,10 @@ pub enum LookUp {
     FullPages(PinBucket),
     /// [`residents`](crate::View::residents).
     Residents(Locality),
+    /// [`first_by_term`](crate::View::first_by_term).
+    Term(Term),
+    /// [`quality`](crate::View::quality).
+    Quality(Locality),
 }
 
 /// Calls `each` with what [`apply`](crate::apply) looks up as a rule: of a registration that nothing stands in the way of, everything; of what changes a record,
@@ -55,9 +61,7 @@ pub fn prefetch_keys(
     match &envelope.command {
         Command::RegisterPerson(register) => {
             let data = &register.data;
-            form(envelope, &mut each);
-            let places = (&data.permanent_residence, &data.birth_registration_place);
-            each(LookUp::Residents(Locality::of(places.0, places.1)));
+            registration(envelope, data, &mut each);
             if let Some(cmnd) = data.cmnd {
                 each(LookUp::Cmnd(cmnd));
             }
@@ -71,9 +75,8 @@ pub fn prefetch_keys(
             }
         }
         Command::RegisterBirth(register) => {
-            form(envelope, &mut each);
+            registration(envelope, &birth::record(register), &mut each);
             let place = &register.birth_registration_place;
-            each(LookUp::Residents(Locality::of(place, place)));
             let born = BirthDate::Full(register.birth_date);
             allotment(envelope, place, born, register.sex, true, &mut each);
         }
@@ -87,8 +90,18 @@ pub fn prefetch_keys(
     }
 }
 
-/// The document, as entered in its province and as entered by the centre.
-fn form(envelope: &Envelope, each: &mut impl FnMut(LookUp)) {
+/// What every first registration reads.
+fn registration(envelope: &Envelope, data: &PersonData, each: &mut impl FnMut(LookUp)) {
+    let home = Locality::of(&data.permanent_residence, &data.birth_registration_place);
+    each(LookUp::Residents(home));
+    each(LookUp::Quality(home));
+    each(LookUp::Term(Term::of_document(
+        &envelope.head.office,
+        &envelope.head.document,
+    )));
+    for term in Term::of_identity(data) {
+        each(LookUp::Term(term));
+    }
     let own = form_key(Units::first(), envelope);
     if own.area.is_some() {
         each(LookUp::Form(FormKey {

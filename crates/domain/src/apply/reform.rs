@@ -6,7 +6,8 @@ use crate::command::rejection::Rejection;
 use crate::limits::{REFORM_AHEAD_DAYS_MAX, UNIT_FAULTS_MAX};
 use crate::policy::Resource;
 use crate::state::view::View;
-use crate::units::{Reform, ReformNumber, ReformRecord, Units};
+use crate::units::{Reform, ReformNumber, ReformRecord, UnitFault, UnitProblem, Units};
+use crate::{AreaCode, FeatureLevel};
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::Units) {
@@ -35,6 +36,19 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
             return Ok(Err(Rejection::ReformRefused { faults }));
         }
     };
+    if work.features.level >= FeatureLevel::RELEASE_0_2 {
+        for locality in units.misread_by(&reform, &after) {
+            if let Some(ward) = locality.ward
+                && work.view.residents(&locality)? > 0
+            {
+                let faults = vec![UnitFault {
+                    unit: AreaCode::Ward(ward),
+                    problem: UnitProblem::CodeInUse,
+                }];
+                return Ok(Err(Rejection::ReformRefused { faults }));
+            }
+        }
+    }
     let record = ReformRecord {
         number: ReformNumber(after.reforms().len().try_into().unwrap_or(u32::MAX)),
         reform,

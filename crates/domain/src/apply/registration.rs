@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::change::Change;
 use super::work::{Decided, Work};
-use super::{allotment, form_key, person_of_form};
+use super::{allotment, earlier_record, form_key};
 use crate::command::rejection::Rejection;
 use crate::command::{Numbering, RegisterPerson};
 use crate::persons::pin::Pin;
@@ -58,7 +58,7 @@ pub(super) fn first<V: View>(
     if let Err(rejection) = work.listed(None, &data) {
         return Ok(Err(rejection));
     }
-    if person_of_form(work.view, work.envelope)?.is_some() {
+    if earlier_record::of_document(work, &data)?.is_some() {
         return Ok(Err(Rejection::FormAlreadyRegistered));
     }
     if let Some(cmnd) = &data.cmnd
@@ -81,7 +81,10 @@ pub(super) fn first<V: View>(
             Err(rejection) => return Ok(Err(rejection)),
         },
     };
-    let version = work.first_version(pin, data);
+    let mut version = work.first_version(pin, data);
+    if let Some(other) = earlier_record::of_person(work, &version)? {
+        version.flag_duplicate(other);
+    }
     let person = version.person;
     let mut mutations = Vec::with_capacity(12);
     if let Some(pin) = pin {

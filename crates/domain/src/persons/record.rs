@@ -27,6 +27,15 @@ pub struct Finding {
     pub field: String,
 }
 
+impl Finding {
+    pub(crate) fn new(code: FindingCode, field: &str) -> Self {
+        Self {
+            code,
+            field: field.to_owned(),
+        }
+    }
+}
+
 /// Ethnic group: a code of the list of 54, 1 to 54, or 55 for foreigners (General Statistics Office, census list of 2009).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ethnicity(u8);
@@ -388,6 +397,39 @@ pub struct PersonData {
 }
 
 impl PersonData {
+    /// Every place in the record.
+    pub(crate) fn places(&self) -> impl Iterator<Item = &Place> {
+        let stays = self
+            .temporary_residence
+            .iter()
+            .chain(&self.temporary_absence);
+        [
+            &self.birth_registration_place,
+            &self.birth_place,
+            &self.native_place,
+            &self.permanent_residence,
+            &self.current_residence,
+        ]
+        .into_iter()
+        .chain(stays.map(|stay| &stay.place))
+    }
+
+    pub(crate) fn places_mut(&mut self) -> impl Iterator<Item = &mut Place> {
+        let stays = self
+            .temporary_residence
+            .iter_mut()
+            .chain(&mut self.temporary_absence);
+        [
+            &mut self.birth_registration_place,
+            &mut self.birth_place,
+            &mut self.native_place,
+            &mut self.permanent_residence,
+            &mut self.current_residence,
+        ]
+        .into_iter()
+        .chain(stays.map(|stay| &mut stay.place))
+    }
+
     /// What could not be confirmed about the places, at most [`FINDINGS_MAX`].
     #[must_use]
     pub fn findings(&self, units: UnitsOn<'_>) -> Vec<Finding> {

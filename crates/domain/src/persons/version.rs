@@ -117,14 +117,42 @@ impl PersonVersion {
                 kind,
             })
         });
-        let mut links = self.links.iter();
-        let reported = links.any(|link| link.tie == RelationshipRole::MayBeSame && link.holds());
-        let reported = reported.then_some(Task {
+        let unreviewed = self
+            .findings
+            .iter()
+            .any(|it| it.code == FindingCode::DeathNotReviewed);
+        let reviews = [
+            self.possible_duplicate().map(|_| TaskKind::MayBeDuplicate),
+            unreviewed.then_some(TaskKind::DeathRecordedElsewhere),
+        ];
+        let reviews = reviews.into_iter().flatten().map(|kind| Task {
             locality: home,
             day: None,
-            kind: TaskKind::MayBeDuplicate,
+            kind,
         });
-        ends.chain(reported).collect()
+        ends.chain(reviews).collect()
+    }
+
+    /// A record that an officer reported, or the registration flagged, as the same person's.
+    #[must_use]
+    pub fn possible_duplicate(&self) -> Option<PersonId> {
+        let mut links = self.links.iter();
+        let reported = links.find(|link| link.tie == RelationshipRole::MayBeSame && link.holds());
+        reported
+            .map(|link| link.person)
+            .or_else(|| self.flagged_duplicate())
+    }
+
+    pub(crate) fn flag_duplicate(&mut self, other: PersonId) {
+        self.findings.push(Finding::new(
+            FindingCode::PossibleDuplicate,
+            &format!("records.R{other}"),
+        ));
+    }
+
+    pub(crate) fn flagged_duplicate(&self) -> Option<PersonId> {
+        let mut fields = self.findings.iter().map(|finding| &finding.field);
+        fields.find_map(|field| field.strip_prefix("records.R")?.parse().ok().map(PersonId))
     }
 
     /// Whether this is a test person, who is outside every count, list and event (ADR 0040). Those get their numbers at birth.

@@ -218,6 +218,8 @@ coded! {
         HeadMissing = 3 "HEAD_MISSING",
         /// Two records may be of one person: the centre is to decide.
         MayBeDuplicate = 4 "MAY_BE_DUPLICATE",
+        /// Another area recorded a resident's death.
+        DeathRecordedElsewhere = 5 "DEATH_RECORDED_ELSEWHERE",
     }
 }
 

@@ -15,7 +15,7 @@ pub struct FeatureLevel(pub u32);
 impl FeatureLevel {
     /// The first release. A state without a stored level is at this one.
     pub const FIRST: Self = Self(1);
-    /// Release 0.2: names spelt with Ð (U+00D0) match names spelt with Đ (U+0110).
+    /// Release 0.2: cards, name search, duplicate and plausibility checks, and dated places.
     pub const RELEASE_0_2: Self = Self(2);
     /// The highest level that this program supports.
     pub const LATEST: Self = Self::RELEASE_0_2;

@@ -7,6 +7,7 @@ use crate::cards::{CardKey, CardValue};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::outcome::StoredOutcome;
 use crate::command::provenance::{FormKey, Principal};
+use crate::indexes::{QualityCounts, Term};
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
 use crate::persons::version::PersonVersion;
@@ -50,6 +51,11 @@ impl MemoryView {
         let mut view = Self::new();
         view.features.level = level;
         view
+    }
+
+    /// Sets the feature level, as an upgrade step does after [`migrate`](crate::migrate).
+    pub const fn set_level(&mut self, level: FeatureLevel) {
+        self.features.level = level;
     }
 
     /// Carries out mutations.
@@ -179,6 +185,23 @@ impl MemoryView {
 impl View for MemoryView {
     fn card_entry(&self, key: &CardKey) -> Result<Option<CardValue>, ViewFault> {
         Ok(self.changes.cards.get(key).cloned().flatten())
+    }
+
+    fn first_by_term(&self, term: &Term) -> Result<Option<PersonId>, ViewFault> {
+        Ok(self.changes.first_by_term.get(term).copied())
+    }
+
+    fn others_by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        Ok(self.changes.others_by_term(term).take(max).collect())
+    }
+
+    fn quality(&self, locality: &Locality) -> Result<QualityCounts, ViewFault> {
+        Ok(self
+            .changes
+            .quality
+            .get(locality)
+            .cloned()
+            .unwrap_or_default())
     }
 
     fn features(&self) -> Result<Features, ViewFault> {

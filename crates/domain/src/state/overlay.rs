@@ -10,6 +10,7 @@ use crate::cards::{CardKey, CardValue};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::outcome::StoredOutcome;
 use crate::command::provenance::{FormKey, Principal};
+use crate::indexes::{QualityCounts, Term};
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
 use crate::persons::version::PersonVersion;
@@ -38,6 +39,9 @@ pub(crate) struct Changes {
     /// None: dropped.
     pub(crate) outcomes: BTreeMap<IdempotencyKey, BTreeMap<Principal, Option<Box<StoredOutcome>>>>,
     pub(crate) cards: BTreeMap<CardKey, Option<CardValue>>,
+    pub(crate) first_by_term: BTreeMap<Term, PersonId>,
+    others_by_term: BTreeMap<Term, BTreeSet<PersonId>>,
+    pub(crate) quality: BTreeMap<Locality, QualityCounts>,
     pub(crate) units: Option<Arc<Units>>,
     pub(crate) counters: Option<Counters>,
 }
@@ -106,10 +110,24 @@ impl Changes {
             Mutation::SetCardEntry(key, value) => {
                 self.cards.insert(key, value);
             }
+            Mutation::AddTerm {
+                term,
+                person,
+                is_first: true,
+            } => {
+                self.first_by_term.insert(term, person);
+            }
+            Mutation::AddTerm { term, person, .. } => {
+                self.others_by_term.entry(term).or_default().insert(person);
+            }
+            Mutation::CountQuality { locality, counts } => {
+                self.quality.insert(locality, counts);
+            }
             Mutation::PutReform { units, .. } => self.units = Some(units),
             Mutation::PutCounters(counters) => self.counters = Some(counters),
             // Apply reads none of these.
             Mutation::IndexName { .. }
+            | Mutation::SetSearchEntry(..)
             | Mutation::UnindexName { .. }
             | Mutation::IndexDomicile { .. }
             | Mutation::UnindexDomicile { .. }
@@ -120,6 +138,10 @@ impl Changes {
             | Mutation::AppendEvent(_)
             | Mutation::AppendAudit(_) => {}
         }
+    }
+
+    pub(crate) fn others_by_term(&self, term: &Term) -> impl Iterator<Item = PersonId> {
+        self.others_by_term.get(term).into_iter().flatten().copied()
     }
 
     pub(crate) fn newest(&self, person: PersonId) -> Option<&PersonVersion> {
@@ -201,6 +223,26 @@ impl<V: View> View for OverlayView<'_, V> {
         match self.changes.cards.get(key) {
             Some(value) => Ok(value.clone()),
             None => self.base.card_entry(key),
+        }
+    }
+
+    fn first_by_term(&self, term: &Term) -> Result<Option<PersonId>, ViewFault> {
+        match self.changes.first_by_term.get(term) {
+            Some(person) => Ok(Some(*person)),
+            None => self.base.first_by_term(term),
+        }
+    }
+
+    fn others_by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        let mut persons = BTreeSet::from_iter(self.base.others_by_term(term, max)?);
+        persons.extend(self.changes.others_by_term(term).take(max));
+        Ok(persons.into_iter().take(max).collect())
+    }
+
+    fn quality(&self, locality: &Locality) -> Result<QualityCounts, ViewFault> {
+        match self.changes.quality.get(locality) {
+            Some(counts) => Ok(counts.clone()),
+            None => self.base.quality(locality),
         }
     }
 

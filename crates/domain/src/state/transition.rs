@@ -6,6 +6,7 @@ use crate::cards::{CardKey, CardValue};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::outcome::{Outcome, StoredOutcome};
 use crate::command::provenance::{FormKey, Principal};
+use crate::indexes::{QualityCounts, SearchKey, SearchValue, Term};
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
 use crate::persons::version::PersonVersion;
@@ -164,6 +165,24 @@ pub enum Mutation {
     },
     /// Sets or deletes an entry of the card system.
     SetCardEntry(CardKey, Option<CardValue>),
+    /// Indexes a person under a term, permanently.
+    AddTerm {
+        /// The term.
+        term: Term,
+        /// The person.
+        person: PersonId,
+        /// Whether this is the term's first person.
+        is_first: bool,
+    },
+    /// Sets or deletes an entry of the name search index.
+    SetSearchEntry(SearchKey, Option<SearchValue>),
+    /// Sets the quality counts of a locality.
+    CountQuality {
+        /// The locality.
+        locality: Locality,
+        /// All its counts.
+        counts: QualityCounts,
+    },
     /// Adds an event.
     AppendEvent(Event),
     /// Adds an audit record.

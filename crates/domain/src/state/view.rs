@@ -6,6 +6,7 @@ use crate::cards::{CardKey, CardValue};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::outcome::StoredOutcome;
 use crate::command::provenance::{FormKey, Principal};
+use crate::indexes::{QualityCounts, Term};
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
 use crate::persons::version::PersonVersion;
@@ -196,6 +197,30 @@ pub trait View {
     /// The state could not be read.
     fn card_entry(&self, _key: &CardKey) -> Result<Option<CardValue>, ViewFault> {
         Ok(None)
+    }
+
+    /// The first person indexed under a term. This is a point look-up, so absence is cheap.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn first_by_term(&self, _term: &Term) -> Result<Option<PersonId>, ViewFault> {
+        Ok(None)
+    }
+
+    /// Up to `max` of the other persons under a term, in ascending order.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn others_by_term(&self, _term: &Term, _max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        Ok(Vec::new())
+    }
+
+    /// The quality counts of the residents of exactly these units.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn quality(&self, _locality: &Locality) -> Result<QualityCounts, ViewFault> {
+        Ok(QualityCounts::new())
     }
 
     /// The feature level. A view that stores none is at the first level.

@@ -69,6 +69,8 @@ coded! {
         NoHeir = 5 "NO_HEIR",
         /// It is new, and has no name.
         NoName = 6 "NO_NAME",
+        /// The code passes to another area while residents are recorded under it without its parent.
+        CodeInUse = 7 "CODE_IN_USE",
     }
 }
 
@@ -83,6 +85,9 @@ impl UnitProblem {
             Self::WrongLevel => "has a parent or predecessor of the wrong level",
             Self::NoHeir => "is abolished without a successor",
             Self::NoName => "is new and has no name",
+            Self::CodeInUse => {
+                "passes to another area, but residents' addresses name it without its parent unit; complete them first"
+            }
         }
     }
 }

@@ -173,5 +173,17 @@ coded! {
         LinkedAfterDeath = 18 "LINKED_AFTER_DEATH",
         /// The person has no number yet. The field says what stands in the way of one; `pin`: nothing does.
         PinMissing = 19 "PIN_MISSING",
+        /// Another record is probably of the same person. The field names it: `records.R4711`.
+        PossibleDuplicate = 20 "POSSIBLE_DUPLICATE",
+        /// The source document was issued before the birth or death that it records.
+        DocumentBeforeEvent = 21 "DOCUMENT_BEFORE_EVENT",
+        /// Going by their PIN, a parent was too young or too old at the birth.
+        ParentAgeImplausible = 22 "PARENT_AGE_IMPLAUSIBLE",
+        /// The mother has another child who is too close in age, and is not a twin.
+        BirthsTooClose = 23 "BIRTHS_TOO_CLOSE",
+        /// The text seems to have been typed for a VNI or TCVN3 font.
+        LegacyFontText = 24 "LEGACY_FONT_TEXT",
+        /// The home office has not yet reviewed a death that another area recorded.
+        DeathNotReviewed = 25 "DEATH_NOT_REVIEWED",
     }
 }

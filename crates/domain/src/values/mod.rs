@@ -5,6 +5,7 @@ pub(crate) mod contact;
 pub(crate) mod date;
 pub(crate) mod faults;
 pub(crate) mod ids;
+pub(crate) mod legacy_font;
 pub(crate) mod letters;
 pub(crate) mod name;
 pub(crate) mod places;

@@ -8,7 +8,7 @@ use crate::state::features::FeatureLevel;
 use crate::values::date::BirthDate;
 use crate::values::faults::{FieldFault, ValueFault};
 use crate::values::letters::{is_letter, lower};
-use crate::values::spelling::{common, spellings};
+use crate::values::spelling::{common, fold, spellings};
 use crate::values::text::normalise;
 
 const ETH: [char; 2] = ['\u{d0}', '\u{f0}'];
@@ -129,6 +129,24 @@ impl PersonName {
     #[must_use]
     pub fn matches(&self, other: &Self, level: FeatureLevel) -> bool {
         common(&self.search_key_at(level)) == common(&other.search_key_at(level))
+    }
+
+    /// The full name, [folded](crate::fold).
+    #[must_use]
+    pub fn folded(&self) -> String {
+        fold(&self.full())
+    }
+
+    /// What the equivalent spellings of a name, or of a part of one, have in common.
+    #[must_use]
+    pub fn spelling(text: &str) -> String {
+        common(
+            &text
+                .chars()
+                .map(lower)
+                .collect::<String>()
+                .replace(ETH, "đ"),
+        )
     }
 
     /// The capital Icelandic eth looks like the Vietnamese Đ, and some keyboards type it instead.

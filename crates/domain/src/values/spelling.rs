@@ -3,7 +3,9 @@
 //! The index on names knows each as it was entered (ADR 0019), and both habits are in use, often in one office. Whoever looks a name up has it as somebody
 //! else may have written it.
 
-use crate::values::letters::is_letter;
+use unicode_normalization::char::{decompose_canonical, is_combining_mark};
+
+use crate::values::letters::{is_letter, lower};
 
 /// Vowels at the end of a syllable, with the tone mark on the first by the older habit (hòa, thúy), and on the second by the newer one (hoà, thuý).
 /// With a consonant behind them there is one habit (hoàn).
@@ -50,6 +52,23 @@ pub(crate) fn spellings(key: &str) -> Vec<String> {
         }
     }
     spellings
+}
+
+/// Reduces a name to its lower-case letters and digits, without diacritics, spaces or punctuation.
+#[must_use]
+pub fn fold(text: &str) -> String {
+    let mut folded = String::with_capacity(text.len());
+    for sign in text.chars() {
+        decompose_canonical(sign, |part| match part {
+            'Đ' | 'đ' | 'Ð' | 'ð' => folded.push('d'),
+            '\u{300}'..='\u{36f}' => {}
+            _ if part.is_ascii_alphanumeric() || is_letter(part) && !is_combining_mark(part) => {
+                folded.push(lower(part))
+            }
+            _ => {}
+        });
+    }
+    folded
 }
 
 /// What all spellings of a name have in common.

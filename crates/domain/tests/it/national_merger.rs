@@ -124,3 +124,34 @@ fn a_code_that_passed_to_another_area_is_read_with_what_stands_beside_it() {
     }
     assert_eq!(passed, 27);
 }
+
+#[test]
+fn a_ward_without_its_district_is_read_by_the_date_of_its_document() {
+    let after = reforms().iter().fold(Units::default(), |units, reform| {
+        units.reformed(reform).unwrap()
+    });
+    let [march, july] = ["2025-03-04", "2025-07-01"].map(|day| CalendarDate::parse(day).unwrap());
+    let today = after.on(july);
+    for (ward, district, province) in Units::first_list().wards() {
+        let full = Place {
+            district: Some(district),
+            ward: Some(ward),
+            ..Place::default()
+        };
+        for province in [None, Some(province)] {
+            let written = Place {
+                province,
+                district: None,
+                ..full.clone()
+            };
+            // The form may be entered before the reform is, or after.
+            for units in [Units::first_list(), today] {
+                let stored = units
+                    .disambiguated(&written, march)
+                    .unwrap_or(written.clone());
+                assert!(today.of(&stored).eq(today.of(&full)), "{ward}");
+                assert_eq!(units.disambiguated(&written, july), None, "{ward}");
+            }
+        }
+    }
+}

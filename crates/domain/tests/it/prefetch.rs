@@ -1,8 +1,8 @@
 //! What is foreseen of a command is what it looks up.
 
 use banyan_domain::{
-    AllotPin, AreaCode, BirthDate, Cmnd, Command, Envelope, LookUp, MemoryView, Numbering,
-    PersonId, Pin, PinBucket, ProvinceCode, RegisterBirth, Role, Sex, View as _, apply,
+    AllotPin, AreaCode, BirthDate, Cmnd, Command, Envelope, FeatureLevel, LookUp, MemoryView,
+    Numbering, PersonId, Pin, PinBucket, ProvinceCode, RegisterBirth, Role, Sex, View as _, apply,
     prefetch_keys,
 };
 
@@ -59,7 +59,8 @@ fn a_first_registration_looks_up_what_was_foreseen_and_nothing_else() {
     birth.actor = actor("registrar@nghe-an", Role::Registrar { area });
 
     for envelope in [without_number, with_number, birth] {
-        let [foreseen, made] = foreseen_and_made(&MemoryView::new(), &envelope);
+        let [foreseen, made] =
+            foreseen_and_made(&MemoryView::at_level(FeatureLevel::LATEST), &envelope);
         assert_eq!(foreseen, made, "{:?}", envelope.command.name());
     }
 }

@@ -32,6 +32,7 @@
 //! units: CODE [NAME] [in CODE] <- CODES[ + CODES]; ...      with those whose area each takes, and those that give a part
 //!
 //! given: feature level N                     starts over with an empty registry at that level
+//! given: an upgrade                          migrates all records to the latest level
 //! given: bucket 040326 full but for N        binds all serials from 0 but the last N, without persons
 //! given: keys at the bound | keys below the bound         as if so many outcomes were stored
 //! ```
@@ -45,7 +46,7 @@ use banyan_domain::{
     NameOfficer, Numbering, Office, PersonData, PersonId, PersonName, PersonRef, PersonVersion,
     Pin, PinBucket, Position, Principal, RecordDeath, ReestablishPin, RegisterBirth,
     RegisterPerson, RelatedPerson, RelationshipKind, Sex, SourceDocument, Timestamp, VersionNumber,
-    View as _, apply, expire,
+    View as _, apply, expire, migrate,
 };
 
 use banyan_domain::limits::KEYS_STORED_MAX;
@@ -159,6 +160,19 @@ impl Registry {
         if let Some(level) = words.strip_prefix("feature level ") {
             self.view = MemoryView::at_level(FeatureLevel(level.parse().unwrap()));
             return format!("an empty registry at level {level}");
+        }
+        if words == "an upgrade" {
+            self.blocks += 1;
+            let position = Position {
+                term: 1,
+                index: self.blocks,
+            };
+            let persons = 1..self.view.counters().unwrap().next_person;
+            let mutations = migrate(&self.view, position, persons).unwrap();
+            let lines = [vec!["upgraded".to_owned()], told(&mutations)].concat();
+            self.view.absorb(mutations);
+            self.view.set_level(FeatureLevel::LATEST);
+            return lines.join("\n");
         }
         if let Some(room) = words.strip_prefix("keys ") {
             let mut counters = self.view.counters().unwrap();

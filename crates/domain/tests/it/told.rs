@@ -106,6 +106,9 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
             Mutation::DropOutcome { .. } => indexes.push("-answer"),
             Mutation::CountFullPages { .. } => indexes.push("+full page"),
             Mutation::CountPage { .. }
+            | Mutation::AddTerm { .. }
+            | Mutation::SetSearchEntry(..)
+            | Mutation::CountQuality { .. }
             | Mutation::CountResidents { .. }
             | Mutation::PutCounters(_) => {}
             Mutation::SetCardEntry(..) => panic!("scripts issue no cards"),

@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
+use banyan_domain::indexes::{QualityCounts, Term};
 use banyan_domain::{
     Cmnd, Counters, Features, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality,
     LookUp, MemoryView, PersonId, PersonVersion, Pin, PinBucket, PinPage, Principal, ShortStay,
@@ -40,6 +41,16 @@ impl<'a> Watched<'a> {
 }
 
 impl View for Watched<'_> {
+    fn first_by_term(&self, term: &Term) -> Result<Option<PersonId>, ViewFault> {
+        self.note(LookUp::Term(*term));
+        self.view.first_by_term(term)
+    }
+
+    fn quality(&self, locality: &Locality) -> Result<QualityCounts, ViewFault> {
+        self.note(LookUp::Quality(*locality));
+        self.view.quality(locality)
+    }
+
     fn features(&self) -> Result<Features, ViewFault> {
         self.view.features()
     }

@@ -105,6 +105,8 @@ fn records(reader: &Reader<'_>, envelopes: &[&Envelope]) -> BTreeMap<PersonId, P
 fn key(look_up: &LookUp) -> Vec<u8> {
     match look_up {
         LookUp::Outcome(principal, key) => schema::outcome_key(key, principal),
+        LookUp::Term(term) => schema::search::first_term_key(term),
+        LookUp::Quality(locality) => schema::search::quality_key(locality),
         LookUp::Form(form) => schema::form_key(form),
         LookUp::Cmnd(cmnd) => schema::cmnd_key(cmnd).to_vec(),
         LookUp::Pin(pin) => schema::pin_key(pin).to_vec(),

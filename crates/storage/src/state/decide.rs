@@ -5,7 +5,9 @@
 use std::iter;
 use std::sync::Arc;
 
-use banyan_domain::{ApplyContext, Mutation, OverlayView, Timestamp, ViewFault, apply, expire};
+use banyan_domain::{
+    ApplyContext, Command, Mutation, OverlayView, Timestamp, ViewFault, apply, expire,
+};
 use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::record::{self, EncodedData};
 use bytes::Bytes;
@@ -14,7 +16,7 @@ use super::apply::{EntryKind, EntryResult, StateEntry};
 use super::batch::Changes;
 use super::markers;
 use super::records::Records;
-use super::schema::{self, Family};
+use super::schema::{self, Family, search};
 use super::view::{Applied, StateView, encode_units_marker, keep_units};
 use crate::fault::Fault;
 
@@ -160,13 +162,16 @@ impl<S: Records> Group<'_, S> {
                             |mutation: &Mutation| !matches!(mutation, Mutation::AppendEvent(_));
                         transition.mutations.retain(stays);
                     }
-                    self.carry_out(transition.mutations, record.as_ref());
+                    let record = record
+                        .as_ref()
+                        .filter(|_| stores_as_sent(&envelope.command, &transition.mutations));
+                    self.carry_out(transition.mutations, record);
                     outcomes.push(transition.outcome);
                 }
                 self.commands += envelopes.len();
             }
             EntryKind::Upgrade(step) => step
-                .stage(self.view, &mut self.changes)
+                .stage(self.view, position, &mut self.changes)
                 .map_err(cannot_read)?,
             EntryKind::Values(values) => {
                 for value in values {
@@ -207,6 +212,16 @@ impl<S: Records> Group<'_, S> {
     }
 }
 
+/// Whether the encoded data of the log entry can be stored. Apply may have completed a place.
+fn stores_as_sent(command: &Command, mutations: &[Mutation]) -> bool {
+    mutations.iter().all(|mutation| match (mutation, command) {
+        (Mutation::PutVersion(version), Command::RegisterPerson(sent)) => {
+            Arc::ptr_eq(&version.data, &sent.data)
+        }
+        _ => true,
+    })
+}
+
 /// Whether a mutation is carried out: always, unless a seeded bug loses it.
 fn carried(mutation: &Mutation) -> bool {
     match mutation {
@@ -221,7 +236,7 @@ fn carried(mutation: &Mutation) -> bool {
 }
 
 /// Turns a mutation into changes of keys.
-fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&EncodedData>) {
+pub(super) fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&EncodedData>) {
     let person_bytes = |person: &banyan_domain::PersonId| person.get().to_be_bytes();
     match mutation {
         Mutation::PutVersion(version) => changes.put(
@@ -240,6 +255,27 @@ fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&EncodedData
         Mutation::SetCardEntry(key, None) => {
             changes.delete(Family::Indexes, &schema::cards::key(key))
         }
+        Mutation::AddTerm {
+            term,
+            person,
+            is_first: true,
+        } => changes.put(
+            Family::Indexes,
+            &search::first_term_key(term),
+            &person_bytes(person),
+        ),
+        Mutation::AddTerm { term, person, .. } => {
+            changes.put(Family::Indexes, &search::term_key(term, *person), &[])
+        }
+        Mutation::SetSearchEntry(key, Some(value)) => {
+            changes.put(Family::Indexes, &search::key(key), &search::value(value))
+        }
+        Mutation::SetSearchEntry(key, None) => changes.delete(Family::Indexes, &search::key(key)),
+        Mutation::CountQuality { locality, counts } => changes.put(
+            Family::Indexes,
+            &search::quality_key(locality),
+            &search::quality_value(counts),
+        ),
         Mutation::PutShortStay(stay) => changes.put(
             Family::Stays,
             &schema::stay_key(stay.person, stay.stay, stay.version),

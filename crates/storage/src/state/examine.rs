@@ -18,11 +18,12 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banyan_domain::{
-    CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence,
-    Units, VersionNumber, View as _, ViewFault,
+    CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonData, PersonId, PersonVersion,
+    Pin, Residence, Units, VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use serde::{Deserialize, Serialize};
@@ -119,6 +120,8 @@ struct Whole {
     renumbered: Option<VersionNumber>,
     /// The first version, where it is not the newest.
     first: Option<PersonVersion>,
+    /// The data of the versions before the newest, newest first.
+    earlier: Vec<Arc<PersonData>>,
     versions: u32,
 }
 
@@ -282,26 +285,6 @@ impl<S: Records + Sync> StateView<S> {
 }
 
 impl<S: Records> StateView<S> {
-    /// Calls `visit` with each index entry that these persons have at level `to` but not at `from`.
-    pub(super) fn visit_new_entries(
-        &self,
-        persons: Range<u64>,
-        from: FeatureLevel,
-        to: FeatureLevel,
-        mut visit: impl FnMut(&[u8], &[u8]),
-    ) -> Result<(), ViewFault> {
-        self.visit_whole_of(persons, |whole| {
-            let (units, kept) = (self.units()?, self.kept(whole)?);
-            let old = expected::entries_of(units, from, whole, kept.as_ref());
-            for Entry { key, value } in expected::entries_of(units, to, whole, kept.as_ref()) {
-                if !old.iter().any(|old| old.key == key) {
-                    visit(&key, &value);
-                }
-            }
-            Ok(true)
-        })
-    }
-
     /// Goes through all persons by their keys, until `visit` returns false.
     fn visit_whole(
         &self,
@@ -375,6 +358,7 @@ impl Whole {
             renumbered: None,
             versions: 1,
             first: None,
+            earlier: Vec::new(),
             newest,
         }
     }
@@ -392,6 +376,7 @@ impl Whole {
         let other = version.pin.filter(|pin| !self.pins.contains(pin));
         self.pins.extend(other);
         self.versions += 1;
+        self.earlier.push(Arc::clone(&version.data));
         self.first = Some(version);
     }
 

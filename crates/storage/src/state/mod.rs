@@ -43,4 +43,4 @@ pub use records::{Records, Snapshot, open};
 pub use store::StateStore;
 pub use upgrade::UpgradeStep;
 pub use verify::VerifyError;
-pub use view::{Applied, Found, ReadView, StateView};
+pub use view::{Applied, Found, NameMatch, NameQuery, ReadView, StateView};

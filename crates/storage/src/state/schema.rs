@@ -30,6 +30,7 @@
 //! | 0x2e | indexes | OFFICER | the name under which a person acts in the registry | person 8 |
 //! | 0x2f | indexes | RAW_VALUE | the caller's key | the caller's value; in clusters of the bench only |
 //! | 0x40 to 0x47 | indexes | the card system | see [`cards`] | |
+//! | 0x58 to 0x5a | indexes | terms, name search and quality counts | see [`search`] | |
 //!
 //! Reserved: 0x03 to 0x0f further markers (roles); 0x13 cards, 0x14 requests,
 //! 0x17 subscriptions; 0x25 residence file numbers, 0x26 card numbers; 0x30 to 0x3f sealing keys' epochs.
@@ -38,12 +39,14 @@
 
 pub mod cards;
 mod places;
+pub mod search;
 
 use banyan_domain::{
     AreaCode, Cmnd, EventSequence, FormKey, HouseholdId, IdempotencyKey, NameKey, PersonId, Pin,
     PinBucket, PinPage, Principal, ProvinceCode, ReformNumber, StayId, VersionNumber,
 };
 
+pub(super) use places::parse_locality;
 pub use places::{
     domicile_key, parse_domicile_key, parse_residents_key, parse_task_key, residents_key, task_key,
     tasks_after, tasks_until,

@@ -4,7 +4,7 @@
 //! applied position. Crash recovery, replication and snapshots therefore need no special case.
 //! The step that migrates the last record enables the level.
 
-use banyan_domain::{FeatureLevel, Features, Migration, View as _, ViewFault};
+use banyan_domain::{FeatureLevel, Features, Migration, Position, View as _, ViewFault, migrate};
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::batch::Changes;
@@ -28,6 +28,7 @@ impl UpgradeStep {
     pub(super) fn stage<S: Records>(
         self,
         view: &StateView<S>,
+        position: Position,
         changes: &mut Changes,
     ) -> Result<(), ViewFault> {
         let Features { level, migration } = view.features()?;
@@ -40,9 +41,9 @@ impl UpgradeStep {
         let migrated = total.min(done + u64::from(self.records));
         let first =
             done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
-        view.visit_new_entries(first..migrated + 1, level, target, |key, value| {
-            changes.put(Family::Indexes, key, value);
-        })?;
+        for mutation in migrate(view, position, first..migrated + 1)? {
+            super::decide::stage(changes, &mutation, None);
+        }
         let migration = (migrated < total).then_some(Migration { target, migrated });
         let level = if migration.is_some() { level } else { target };
         let features = encode_features(Features { level, migration });

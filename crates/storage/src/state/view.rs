@@ -4,12 +4,14 @@ mod cards;
 mod entries;
 mod households;
 mod pages;
+mod search;
 mod stays;
 mod tasks;
 mod units;
 
 pub(super) use households::decode as decode_household;
 pub(super) use pages::Newest;
+pub use search::{NameMatch, NameQuery};
 pub(super) use stays::decode as decode_stay;
 pub(super) use units::{encode_marker as encode_units_marker, keep as keep_units};
 
@@ -17,6 +19,7 @@ use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use banyan_domain::cards::{CardKey, CardValue};
+use banyan_domain::indexes::{QualityCounts, Term};
 use banyan_domain::{
     AuditRecord, BirthDate, Cmnd, Counters, Event, EventSequence, Features, FormKey, HouseholdId,
     HouseholdVersion, IdempotencyKey, Locality, NameKey, PersonId, PersonName, PersonRef,
@@ -300,6 +303,24 @@ impl<S: Records> StateView<S> {
             })
     }
 
+    /// Calls `visit` with the quality counts of every locality that has any.
+    ///
+    /// # Errors
+    /// [`ViewFault`].
+    pub fn visit_quality(
+        &self,
+        mut visit: impl FnMut(Locality, QualityCounts),
+    ) -> Result<(), ViewFault> {
+        let tag = schema::search::QUALITY;
+        self.records
+            .scan(Family::Indexes, &[tag], &[tag + 1], |key, plain| {
+                let locality = schema::search::parse_quality_key(key)
+                    .ok_or_else(|| fault("a QUALITY key does not parse"))?;
+                visit(locality, schema::search::parse_quality_value(plain));
+                Ok(true)
+            })
+    }
+
     fn existing(&self, person: PersonId) -> Result<PersonVersion, ViewFault> {
         self.version(person)?
             .ok_or_else(|| fault(format!("an index points to missing person {person}")))
@@ -330,6 +351,34 @@ impl<S: Records> View for StateView<S> {
             .get(Family::Indexes, &schema::cards::key(key), |plain| {
                 record::decode_card_value(key, plain).map_err(fault)
             })
+    }
+
+    fn first_by_term(&self, term: &Term) -> Result<Option<PersonId>, ViewFault> {
+        self.records.get(
+            Family::Indexes,
+            &schema::search::first_term_key(term),
+            decode_person,
+        )
+    }
+
+    fn others_by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        let [from, until] = [0, u64::MAX].map(|id| schema::search::term_key(term, PersonId(id)));
+        let mut persons = Vec::new();
+        self.records
+            .scan(Family::Indexes, &from, &until, |key, _| {
+                persons.push(decode_person(&key[1 + term.0.len()..])?);
+                Ok(persons.len() < max)
+            })?;
+        persons.truncate(max);
+        Ok(persons)
+    }
+
+    fn quality(&self, locality: &Locality) -> Result<QualityCounts, ViewFault> {
+        let key = schema::search::quality_key(locality);
+        let counts = self.records.get(Family::Indexes, &key, |plain| {
+            Ok(schema::search::parse_quality_value(plain))
+        })?;
+        Ok(counts.unwrap_or_default())
     }
 
     fn features(&self) -> Result<Features, ViewFault> {

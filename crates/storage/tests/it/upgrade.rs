@@ -3,7 +3,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banyan_domain::{Command, FeatureLevel, Features, PersonId, PersonName, View as _};
+use banyan_domain::{
+    CalendarDate, Command, FeatureLevel, Features, Locality, PersonId, PersonName, Place,
+    View as _, WardCode,
+};
 use banyan_storage::{EntryKind, StateEntry, StoreOptions, Stores, UpgradeStep};
 
 use crate::fixture::{append, open, open_with, options, run};
@@ -18,7 +21,14 @@ fn respelt(name: &PersonName, from: char, to: &str) -> PersonName {
     PersonName::parse(&name.full().replace(from, to)).unwrap()
 }
 
-/// Mixed commands in which many names have an eth, with upgrade steps between the later ones.
+fn reused_ward() -> Place {
+    Place {
+        ward: WardCode::new("00118").ok(),
+        ..Place::default()
+    }
+}
+
+/// Mixed commands with many eths and reused ward codes, and upgrade steps between the later ones.
 fn log() -> Vec<StateEntry> {
     let mut workload = Workload::new(11);
     let mut entries = Vec::new();
@@ -26,6 +36,12 @@ fn log() -> Vec<StateEntry> {
         let mut entry = workload.entry(8).0;
         if let EntryKind::Commands { envelopes, .. } = &mut entry.kind {
             for envelope in envelopes {
+                if let Command::RegisterPerson(it) = &mut envelope.command
+                    && at % 3 == 0
+                {
+                    envelope.head.document.issued = CalendarDate::parse("2025-03-04").ok();
+                    Arc::make_mut(&mut it.data).permanent_residence = reused_ward();
+                }
                 let name = match &mut envelope.command {
                     Command::RegisterPerson(it) => &mut Arc::make_mut(&mut it.data).name,
                     Command::CorrectPerson(it) => &mut Arc::make_mut(&mut it.data).name,
@@ -88,6 +104,9 @@ fn indexes_are_consistent_after_every_entry_and_search_changes_at_one_position()
         stores.state.checkpoint().wait().unwrap().manifest().format,
         11
     );
+    let locality = Locality::of(&reused_ward(), &Place::default());
+    let misplaced = || stores.state.view().unwrap().residents(&locality).unwrap();
+    assert!(misplaced() > 10);
     let mut searches = [0, 0];
     for entry in log[FIRST_STEP..].chunks(1) {
         run(&stores, entry);
@@ -110,6 +129,7 @@ fn indexes_are_consistent_after_every_entry_and_search_changes_at_one_position()
             searches[usize::from(enabled)] += 1;
         }
     }
+    assert_eq!(misplaced(), 0);
     assert!(searches.iter().all(|count| *count > 100), "{searches:?}");
     assert_finishes(&stores, &log);
 }

@@ -1,5 +1,8 @@
 //! What must stand in the indexes because of what a person's versions say, and sums of such entries.
 
+use std::collections::BTreeSet;
+
+use banyan_domain::indexes::{Measure, SearchKey, Term};
 use banyan_domain::{
     CountryCode, DistrictCode, Domicile, FeatureLevel, HouseholdId, LifeStatus, Link, NameKey,
     PersonId, PersonVersion, Place, ProvinceCode, Text, Units, WardCode,
@@ -8,7 +11,7 @@ use banyan_domain::{
 use serde::{Deserialize, Serialize};
 
 use super::{Invariant, Whole};
-use crate::state::schema;
+use crate::state::schema::{self, search};
 
 /// An entry of an index.
 pub(super) struct Entry {
@@ -18,8 +21,7 @@ pub(super) struct Entry {
 
 /// All entries that lead to a person. `kept` is the record into which it was merged.
 ///
-/// Migrations backfill what a higher `level` adds, so the result for a released level must never
-/// change, and a level may only add entries.
+/// The result for a released `level` must never change.
 pub(super) fn entries_of(
     units: &Units,
     level: FeatureLevel,
@@ -44,6 +46,9 @@ pub(super) fn entries_of(
     entries.push(to_person(&schema::form_key(&whole.first().form_key(units))));
     let officer = newest.officer.as_ref();
     entries.extend(officer.map(|principal| to_person(&schema::officer_key(principal))));
+    if level >= FeatureLevel::RELEASE_0_2 {
+        entries.extend(level_two_entries(whole));
+    }
     if newest.is_test() {
         return entries;
     }
@@ -68,6 +73,29 @@ pub(super) fn entries_of(
     entries
 }
 
+/// Terms and quality counts appear as one entry per person, unlike their stored form.
+fn level_two_entries(whole: &Whole) -> Vec<Entry> {
+    let (newest, source) = (&whole.newest, &whole.first().provenance);
+    let mut terms = BTreeSet::from([Term::of_document(&source.office, &source.document)]);
+    let mut entries = Vec::new();
+    let mut add = |key, value| entries.push(Entry { key, value });
+    if !newest.is_test() {
+        let earlier = || whole.earlier.iter().map(|data| &**data);
+        terms.extend(earlier().chain([&*newest.data]).flat_map(Term::of_identity));
+        for (key, value) in SearchKey::entries(newest, earlier()) {
+            add(search::key(&key), search::value(&value));
+        }
+        let (locality, measures) = Measure::of(newest);
+        for measure in measures {
+            add(search::quality_key(&locality), vec![measure.0]);
+        }
+    }
+    for term in terms {
+        add(search::term_key(&term, newest.person), Vec::new());
+    }
+    entries
+}
+
 /// Where somebody is listed: nowhere who is dead, nor under a closed record.
 pub(super) fn domicile_of(newest: &PersonVersion) -> Option<Domicile> {
     let lives = newest.life_status() != LifeStatus::Deceased;
@@ -80,7 +108,7 @@ pub(super) const fn promise_of(tag: u8) -> Option<Invariant> {
         schema::PIN => Some(Invariant::NumbersLeadHome),
         schema::CMND => Some(Invariant::CardsLeadHome),
         schema::FORM => Some(Invariant::FormsLeadHome),
-        schema::NAME => Some(Invariant::NamesAreIndexed),
+        schema::NAME | search::SEARCH => Some(Invariant::NamesAreIndexed),
         schema::DOMICILE => Some(Invariant::DomicilesAreIndexed),
         schema::DUE => Some(Invariant::DueIsListed),
         schema::TASK => Some(Invariant::TasksAreListed),
@@ -92,7 +120,9 @@ pub(super) const fn promise_of(tag: u8) -> Option<Invariant> {
 /// To whom an entry leads.
 pub(super) fn person_of(tag: u8, key: &[u8], value: &[u8]) -> Option<PersonId> {
     let bytes = match tag {
-        schema::NAME | schema::DOMICILE | schema::DUE | schema::TASK => key.last_chunk::<8>()?,
+        schema::NAME | schema::DOMICILE | schema::DUE | schema::TASK | search::SEARCH => {
+            key.last_chunk::<8>()?
+        }
         _ => value.first_chunk::<8>()?,
     };
     Some(PersonId(u64::from_be_bytes(*bytes)))
@@ -120,6 +150,16 @@ impl Sum {
         hasher.update(&[key.len().to_le_bytes()[0]]);
         hasher.update(key).update(value);
         self.add_hash(&hasher);
+    }
+
+    /// Adds the same entry `times` times.
+    pub(super) fn add_times(&mut self, key: &[u8], value: &[u8], times: u32) {
+        let mut one = Self::default();
+        one.add(key, value);
+        self.join(Self {
+            entries: times.into(),
+            hashes: one.hashes.wrapping_mul(times.into()),
+        });
     }
 
     /// Adds the entries of another sum.

@@ -8,7 +8,7 @@ use banyan_domain::{Counters, Locality, Pin, PinBucket, PinPage, ViewFault};
 use super::expected::{self, Entry, Sum};
 use super::{Invariant, Run, Tally, Whole, parts};
 use crate::state::records::Records;
-use crate::state::schema::{self, Family};
+use crate::state::schema::{self, Family, search};
 use crate::state::view::{StateView, fault};
 
 /// Entries after which a part looks whether it is to end.
@@ -18,6 +18,8 @@ const ASKED_EACH: u64 = 4_096;
 #[derive(Default)]
 struct Stored {
     entries: Sum,
+    /// The key of the latest term that has a first person.
+    term: Option<Vec<u8>>,
     /// Of residents, how many are counted where.
     residents: Vec<(Locality, u32)>,
     /// Of numbers, what must be counted of them.
@@ -33,12 +35,14 @@ impl<S: Records + Sync> StateView<S> {
         counters: &Counters,
         run: &mut Run<'_>,
     ) -> Result<(), ViewFault> {
-        let tags = schema::PIN..schema::RAW_VALUE;
+        let tags: Vec<u8> = (schema::PIN..schema::RAW_VALUE)
+            .chain(search::TERM..=search::QUALITY)
+            .collect();
         let mut all: Vec<Stored> = Vec::new();
         let Run { found, goes_on, .. } = run;
         let finished = parts::in_order(
             (0..tags.len() as u64, threads),
-            |at, stopped| self.stored_under(tags.start + at.to_le_bytes()[0], stopped),
+            |at, stopped| self.stored_under(tags[at as usize], stopped),
             || goes_on(found),
             |stored| {
                 all.push(stored);
@@ -50,7 +54,7 @@ impl<S: Records + Sync> StateView<S> {
             return Ok(());
         }
         let mut stored: BTreeMap<u8, Sum> = BTreeMap::new();
-        for (tag, one) in tags.clone().zip(all) {
+        for (tag, one) in tags.iter().copied().zip(all) {
             for (locality, counted) in one.residents {
                 let live = tally.residents.remove(&locality).unwrap_or_default();
                 if counted != live {
@@ -121,9 +125,7 @@ impl<S: Records + Sync> StateView<S> {
                     }
                     used += 1;
                 }
-                // What is kept under a key follows from no version once the key has expired.
-                let value = if tag == schema::KEY { &[] } else { plain };
-                stored.entries.add(key, value);
+                stored.add(tag, key, plain);
                 Ok(goes_on)
             })?;
         stored.count_page(page, used);
@@ -135,7 +137,7 @@ impl<S: Records> StateView<S> {
     /// Whose entries of an index are wrong, missing or too many: the sums say only that some are.
     fn find_in_index(&self, tag: u8, run: &mut Run<'_>) -> Result<(), ViewFault> {
         let Some(promise) = expected::promise_of(tag) else {
-            let what = format!("the counts with tag {tag:#04x} are not those of the assigned PINs");
+            let what = format!("the entries with tag {tag:#04x} do not match the records");
             run.found.breach(Invariant::CountsAreTrue, None, what);
             return Ok(());
         };
@@ -192,6 +194,27 @@ impl<S: Records> StateView<S> {
 }
 
 impl Stored {
+    fn add(&mut self, tag: u8, key: &[u8], value: &[u8]) {
+        match tag {
+            // Outcomes cannot be derived from versions, so they are only counted.
+            schema::KEY => self.entries.add(key, &[]),
+            search::QUALITY => {
+                for (measure, count) in search::parse_quality_value(value) {
+                    self.entries.add_times(key, &[measure.0], count);
+                }
+            }
+            search::TERM if !value.is_empty() => {
+                self.entries.add(&[key, value].concat(), &[]);
+                self.term = Some(key.to_vec());
+            }
+            // Without a first person no look-up reaches the entry. Make the sums differ.
+            search::TERM if !self.term.as_ref().is_some_and(|term| key.starts_with(term)) => {
+                self.entries.add(key, b"orphan")
+            }
+            _ => self.entries.add(key, value),
+        }
+    }
+
     fn count_page(&mut self, page: Option<PinPage>, used: u16) {
         let Some(page) = page else { return };
         self.pages

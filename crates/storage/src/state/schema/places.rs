@@ -92,7 +92,7 @@ pub fn tasks_after(locality: &Locality) -> [u8; 11] {
 }
 
 /// The digits of each unit as a number and one more: zero is for none.
-fn locality_bytes(locality: &Locality) -> [u8; 6] {
+pub(super) fn locality_bytes(locality: &Locality) -> [u8; 6] {
     let number = |digits: Option<&str>| digits.map_or(0, |digits| decimal(digits.as_bytes()) + 1);
     let province = number(locality.province.as_ref().map(ProvinceCode::as_str));
     let district = number(locality.district.as_ref().map(DistrictCode::as_str));
@@ -109,7 +109,9 @@ fn day_bytes(day: Option<CalendarDate>) -> [u8; 4] {
     })
 }
 
-fn parse_locality([province, high, low, ward @ ..]: [u8; 6]) -> Option<Locality> {
+pub(in crate::state) fn parse_locality(
+    [province, high, low, ward @ ..]: [u8; 6],
+) -> Option<Locality> {
     let district = u16::from_be_bytes([high, low]);
     let ward = u32::from_be_bytes([0, ward[0], ward[1], ward[2]]);
     let digits = |number: u32, length: usize| {

@@ -1,0 +1,127 @@
+//! Finds an earlier record made from the same document, or probably of the same person.
+
+use super::form_key;
+use super::work::Work;
+use crate::indexes::Term;
+use crate::policy::is_at_home;
+use crate::{
+    AreaCode, FeatureLevel, FormKey, PersonData, PersonId, PersonName, PersonVersion,
+    RelatedPerson, VersionNumber, View, ViewFault, fold,
+};
+
+/// Records read for one document number, which every province may have used.
+const DOCUMENTS_MAX: usize = 128;
+/// Records read for one identity term.
+const NAMESAKES_MAX: usize = 8;
+
+/// The person already registered from the command's document, which describes `data` (ADR 0017).
+pub(super) fn of_document<V: View>(
+    work: &Work<'_, V>,
+    data: &PersonData,
+) -> Result<Option<PersonId>, ViewFault> {
+    let units = work.view.units()?;
+    let own = form_key(units, work.envelope);
+    let mut areas = vec![own.area];
+    if let Some(area) = work.envelope.actor.role.area() {
+        areas.push(None);
+        let merged = units.origins_around(area).iter().copied().map(Some);
+        areas.extend(merged.filter(|area| *area != own.area));
+    }
+    for &area in &areas {
+        if let Some(person) = work.view.person_by_form(&FormKey {
+            area,
+            ..own.clone()
+        })? {
+            return Ok(Some(person));
+        }
+    }
+    let head = &work.envelope.head;
+    for person in by_term(
+        work,
+        &Term::of_document(&head.office, &head.document),
+        DOCUMENTS_MAX,
+    )? {
+        let first = work.version_at(person, VersionNumber(1))?;
+        let entered_in = first.form_key(units).area;
+        let is_home = |area: AreaCode| {
+            is_at_home(
+                work.units,
+                data,
+                work.units.province_around(area),
+                work.today(),
+            )
+        };
+        // Another province's use of the number counts only if it describes the same person.
+        if areas.contains(&entered_in)
+            || own.area.is_none() && entered_in.is_some_and(is_home)
+            || resembles(&first.data, data)
+        {
+            return Ok(Some(person));
+        }
+    }
+    Ok(None)
+}
+
+/// An existing record that probably belongs to the person being registered.
+pub(super) fn of_person<V: View>(
+    work: &Work<'_, V>,
+    new: &PersonVersion,
+) -> Result<Option<PersonId>, ViewFault> {
+    if new.is_test() {
+        return Ok(None);
+    }
+    for term in Term::of_identity(&new.data) {
+        for person in by_term(work, &term, NAMESAKES_MAX)? {
+            let other = work.record(person)?;
+            if !are_distinct(&other.data, &new.data) {
+                return Ok(Some(other.merged_into().unwrap_or(person)));
+            }
+        }
+    }
+    Ok(None)
+}
+
+fn by_term<V: View>(
+    work: &Work<'_, V>,
+    term: &Term,
+    max: usize,
+) -> Result<Vec<PersonId>, ViewFault> {
+    let mut persons = Vec::new();
+    if work.features.level >= FeatureLevel::RELEASE_0_2
+        && let Some(first) = work.view.first_by_term(term)?
+    {
+        persons.push(first);
+        persons.extend(work.view.others_by_term(term, max - 1)?);
+    }
+    Ok(persons)
+}
+
+/// Whether two entries of one document number describe one person, allowing for a typing error.
+fn resembles(one: &PersonData, other: &PersonData) -> bool {
+    one.name.folded() == other.name.folded() && one.birth_date.year() == other.birth_date.year()
+        || one.birth_date == other.birth_date && fold(one.name.given()) == fold(other.name.given())
+}
+
+/// Whether something tells apart two records that share an identity term.
+fn are_distinct(one: &PersonData, other: &PersonData) -> bool {
+    let parents = [(&one.father, &other.father), (&one.mother, &other.mother)];
+    let parents = parents.map(|(one, other)| Some(is_same_parent(one.as_ref()?, other.as_ref()?)));
+    let households = [one, other].map(|data| data.household.as_ref().and_then(|it| it.number()));
+    // A name, a year and a ward are weak evidence, so another household outweighs them.
+    let are_neighbours = one.birth_date.day().is_none()
+        && !parents.contains(&Some(true))
+        && matches!(households, [Some(one), Some(other)] if one != other);
+    parents.contains(&Some(false)) || are_neighbours || differ_in_tone(&one.name, &other.name)
+}
+
+fn is_same_parent(one: &RelatedPerson, other: &RelatedPerson) -> bool {
+    one.pin.is_some() && one.pin == other.pin || one.name.folded() == other.name.folded()
+}
+
+/// Twins are often named like Thúy and Thủy. A name typed without any diacritics fits both.
+fn differ_in_tone(one: &PersonName, other: &PersonName) -> bool {
+    one.folded() == other.folded()
+        && PersonName::spelling(one.given()) != PersonName::spelling(other.given())
+        && !one.full().is_ascii()
+        && !other.full().is_ascii()
+}

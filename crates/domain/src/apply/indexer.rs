@@ -1,0 +1,140 @@
+//! Maintains the [indexes](crate::indexes) of feature level 2.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use super::work::history;
+use crate::indexes::{Measure, QualityCounts, SearchKey, Term};
+use crate::{Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
+
+/// Collects the index changes for several records that the view does not show yet.
+pub(super) struct Indexer<'a, V> {
+    view: &'a V,
+    mutations: Vec<Mutation>,
+    /// The first person under each term that was touched.
+    firsts: BTreeMap<Term, PersonId>,
+    counts: BTreeMap<Locality, QualityCounts>,
+}
+
+impl<'a, V: View> Indexer<'a, V> {
+    pub(super) const fn new(view: &'a V) -> Self {
+        Self {
+            view,
+            mutations: Vec::new(),
+            firsts: BTreeMap::new(),
+            counts: BTreeMap::new(),
+        }
+    }
+
+    /// Indexes a record for the first time. `earlier` holds its other versions, newest first.
+    pub(super) fn add(
+        &mut self,
+        newest: &PersonVersion,
+        earlier: &[PersonVersion],
+    ) -> Result<(), ViewFault> {
+        let source = &earlier.last().unwrap_or(newest).provenance;
+        self.add_term(
+            Term::of_document(&source.office, &source.document),
+            newest.person,
+        )?;
+        if newest.is_test() {
+            return Ok(());
+        }
+        for version in earlier.iter().chain([newest]) {
+            self.add_identity(version)?;
+        }
+        for (key, value) in SearchKey::entries(newest, earlier.iter().map(|it| &*it.data)) {
+            self.mutations
+                .push(Mutation::SetSearchEntry(key, Some(value)));
+        }
+        self.count(newest, 1)
+    }
+
+    /// Updates the entries of an indexed record.
+    pub(super) fn update(
+        &mut self,
+        before: &PersonVersion,
+        after: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        if after.is_test() {
+            return Ok(());
+        }
+        if before.data != after.data || before.is_closed() != after.is_closed() {
+            self.add_identity(after)?;
+            self.update_search(before, after)?;
+        }
+        if Measure::of(before) != Measure::of(after) {
+            self.count(before, -1)?;
+            self.count(after, 1)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn finish(self) -> impl Iterator<Item = Mutation> {
+        let counts = self.counts.into_iter().map(|(locality, mut counts)| {
+            counts.retain(|_, count| *count > 0);
+            Mutation::CountQuality { locality, counts }
+        });
+        self.mutations.into_iter().chain(counts)
+    }
+
+    fn update_search(
+        &mut self,
+        before: &PersonVersion,
+        after: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let keeps_former_names = before.data.name == after.data.name
+            && before.data.birth_date == after.data.birth_date
+            && before.is_closed() == after.is_closed();
+        let earlier = if keeps_former_names {
+            Vec::new()
+        } else {
+            history(self.view, after.person)?
+        };
+        let [mut old, new] = [before, after]
+            .map(|version| SearchKey::entries(version, earlier.iter().map(|it| &*it.data)));
+        for (key, value) in new {
+            if old.remove(&key).as_ref() != Some(&value) {
+                self.mutations
+                    .push(Mutation::SetSearchEntry(key, Some(value)));
+            }
+        }
+        self.mutations.extend(
+            old.into_keys()
+                .map(|key| Mutation::SetSearchEntry(key, None)),
+        );
+        Ok(())
+    }
+
+    fn add_identity(&mut self, version: &PersonVersion) -> Result<(), ViewFault> {
+        Term::of_identity(&version.data)
+            .into_iter()
+            .try_for_each(|term| self.add_term(term, version.person))
+    }
+
+    fn add_term(&mut self, term: Term, person: PersonId) -> Result<(), ViewFault> {
+        let stored = self.view.first_by_term(&term)?;
+        let first = *self.firsts.entry(term).or_insert(stored.unwrap_or(person));
+        if stored != Some(person) {
+            self.mutations.push(Mutation::AddTerm {
+                term,
+                person,
+                is_first: first == person,
+            });
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, version: &PersonVersion, by: i32) -> Result<(), ViewFault> {
+        let (locality, measures) = Measure::of(version);
+        for measure in measures {
+            let counts = match self.counts.entry(locality) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => new.insert(self.view.quality(&locality)?),
+            };
+            let count = counts.entry(measure).or_default();
+            *count = count.saturating_add_signed(by);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,60 @@
+//! Reads the places in a command by the units in force on its document's date.
+
+use std::sync::Arc;
+
+use crate::{CalendarDate, Command, Envelope, PersonData, Place, UnitsOn};
+
+impl Envelope {
+    /// A copy with [disambiguated](UnitsOn::disambiguated) places, if any needs that. Places that
+    /// a correction merely repeats from `current` come from another document and are kept.
+    pub(crate) fn with_dated_places(
+        &self,
+        units: UnitsOn<'_>,
+        written: CalendarDate,
+        current: Option<&PersonData>,
+    ) -> Option<Self> {
+        let dated = |place: &Place| {
+            let dated = units.disambiguated(place, written)?;
+            current
+                .is_none_or(|data| data.places().all(|known| known != place))
+                .then_some(dated)
+        };
+        let mut command = self.command.clone();
+        let (data, mut places) = match &mut command {
+            Command::RegisterPerson(it) => (
+                Some(&mut it.data),
+                Vec::from_iter(it.death.as_mut().map(|death| &mut death.place)),
+            ),
+            Command::CorrectPerson(it) => (Some(&mut it.data), Vec::new()),
+            Command::RegisterBirth(it) => (
+                None,
+                vec![
+                    &mut it.birth_registration_place,
+                    &mut it.birth_place,
+                    &mut it.native_place,
+                ],
+            ),
+            Command::RecordDeath(it) => (None, vec![&mut it.death.place]),
+            Command::LinkPersons(it) => (None, vec![&mut it.place]),
+            Command::RegisterHousehold(it) => (None, Vec::from_iter(&mut it.place)),
+            Command::RegisterStay(it) => (None, vec![&mut it.place]),
+            Command::NotifyStay(it) => (None, vec![&mut it.place]),
+            _ => return None,
+        };
+        if let Some(data) = data
+            && data.places().any(|place| dated(place).is_some())
+        {
+            places.extend(Arc::make_mut(data).places_mut());
+        }
+        let mut changed = false;
+        for place in places {
+            if let Some(dated) = dated(place) {
+                (*place, changed) = (dated, true);
+            }
+        }
+        changed.then(|| Self {
+            command,
+            ..self.clone()
+        })
+    }
+}

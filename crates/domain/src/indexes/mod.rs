@@ -1,0 +1,18 @@
+//! The indexes of feature level 2: terms, name search and quality counts (ADR 0061).
+//!
+//! Each is a function of a person's versions. Apply, the migration and `banyan verify` all use
+//! these functions, so their results are part of the storage format.
+
+mod quality;
+mod search;
+mod term;
+
+pub use quality::{Measure, QualityCounts};
+pub use search::{SearchKey, SearchValue};
+pub use term::Term;
+
+/// A BLAKE3 prefix over texts that contain no zero byte.
+fn hash<const N: usize>(parts: &[&str]) -> [u8; N] {
+    let hash = blake3::hash(parts.join("\0").as_bytes());
+    std::array::from_fn(|at| hash.as_bytes()[at])
+}
