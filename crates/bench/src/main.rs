@@ -25,6 +25,7 @@ mod report;
 mod results;
 mod rows;
 mod scale;
+mod search;
 mod soak;
 mod systems;
 mod watched;
@@ -46,6 +47,8 @@ struct Line {
 enum Command {
     /// Reads by number at one node, from its own state.
     Reads(reads::Reads),
+    /// Measures name search at several registry sizes.
+    Search(search::Search),
     /// Starts etcd, PostgreSQL and this cluster, and measures them in turn.
     Peers(peers::Peers),
     /// Loads three voters of this cluster alone, for long.
@@ -76,6 +79,9 @@ fn main() -> anyhow::Result<()> {
     runtime.block_on(async {
         match Line::parse().command {
             Command::Reads(arguments) => reads::run(&arguments).await,
+            Command::Search(arguments) => {
+                process::until_told_to_end(Box::pin(search::run(&arguments))).await
+            }
             Command::Peers(arguments) => peers::run(&arguments).await,
             Command::Soak(arguments) => soak::run(&arguments).await,
             Command::Endurance(arguments) => endurance::run(&arguments).await,

@@ -14,7 +14,7 @@ const GROUPS: &[(&str, &str)] = &[
     ("For card offices", "card"),
     (
         "For registry administrators",
-        "pin duplicate officer unit import",
+        "pin duplicate officer unit quality import",
     ),
     (
         "For cluster operators",

@@ -27,8 +27,8 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
     birth, card, cluster, completions, death, demo, digest, drill, duplicate, explain, household,
-    import, leader, link, member, officer, person, pin, pki, recover, residence, stay, synth, unit,
-    upgrade, verify,
+    import, leader, link, member, officer, person, pin, pki, quality, recover, residence, stay,
+    synth, unit, upgrade, verify,
 };
 use exit::Exit;
 use failure::Failure;
@@ -97,6 +97,9 @@ enum Noun {
     /// Administrative units: get, list, count, reforms, merge, split, rename, move, country, reform
     #[command(subcommand)]
     Unit(unit::Command),
+    /// Data quality: report
+    #[command(subcommand)]
+    Quality(quality::Command),
     /// Import collection forms from a CSV or JSON Lines file
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
@@ -210,6 +213,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Card(command) => Box::pin(card::run(global, command)).await,
         Noun::Pin(command) => pin::run(global, command).await,
         Noun::Unit(command) => unit::run(global, command).await,
+        Noun::Quality(command) => quality::run(global, command).await,
         Noun::Import(command) => import::run(global, &command).await,
         Noun::Synth(command) => synth::run(global, &command).await,
         Noun::Cluster(command) => cluster::run(global, command).await,

@@ -2,7 +2,9 @@
 
 pub(crate) mod residence;
 
+use banyan_domain::{CalendarDate, Timestamp};
 use banyan_import::values::{ETHNICITIES, RELIGIONS};
+use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 use serde::Serialize;
 
@@ -121,10 +123,35 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
     rows
 }
 
-/// The places of a record. When each was written, no version tells alone.
+/// The places of a version, each with the date of the document in `history` that introduced it.
 pub(crate) fn places(
     person: &v1::PersonVersion,
+    history: &[v1::PersonVersion],
 ) -> impl Iterator<Item = (v1::Place, Option<v1::Date>)> {
+    places_of(person).map(|place| {
+        let has = |version: &&v1::PersonVersion| places_of(version).any(|it| it == place);
+        let earlier = history
+            .iter()
+            .rev()
+            .filter(|it| it.version <= person.version);
+        let first = earlier.skip_while(|it| !has(it)).take_while(has).last();
+        let day = first
+            .and_then(|first| first.provenance.as_ref())
+            .map(written);
+        (place, day)
+    })
+}
+
+/// The date of the source document, or of the entry if the document has none.
+fn written(source: &v1::Provenance) -> v1::Date {
+    let issued = source
+        .document
+        .as_ref()
+        .and_then(|document| document.issued);
+    issued.unwrap_or_else(|| date_to_wire(CalendarDate::in_viet_nam(Timestamp(source.time_ms))))
+}
+
+fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = v1::Place> {
     let data = person.data.clone().unwrap_or_default();
     let stays = [data.temporary_residence, data.temporary_absence];
     let stays = stays.into_iter().flatten().map(|stay| stay.place);
@@ -135,8 +162,8 @@ pub(crate) fn places(
         data.permanent_residence,
         data.current_residence,
     ];
-    let places = places.into_iter().chain(stays).flatten();
-    places.map(|place| (place, None))
+    let death = person.death.iter().map(|death| death.place.clone());
+    places.into_iter().chain(stays).chain(death).flatten()
 }
 
 fn person_rows(rows: &mut Rows<'_>, data: &v1::PersonData) {
@@ -228,8 +255,21 @@ pub(crate) fn called(person: &v1::PersonVersion) -> String {
 
 /// Persons, one line each.
 pub(crate) fn list(persons: &[v1::PersonVersion]) -> String {
-    let mut table = table(["number (PIN)", "name", "born", "sex", "status", "version"]);
-    for person in persons {
+    list_with(
+        persons,
+        "version",
+        persons.iter().map(|person| person.version.to_string()),
+    )
+}
+
+/// The same with another last column.
+pub(crate) fn list_with(
+    persons: &[v1::PersonVersion],
+    header: &str,
+    column: impl Iterator<Item = String>,
+) -> String {
+    let mut table = table(["number (PIN)", "name", "born", "sex", "status", header]);
+    for (person, last) in persons.iter().zip(column) {
         let data = person.data.as_ref();
         table.add_row([
             called(person),
@@ -242,7 +282,7 @@ pub(crate) fn list(persons: &[v1::PersonVersion]) -> String {
             data.map(|data| word(data.sex().as_str_name(), "SEX_"))
                 .unwrap_or_default(),
             word(person.life_status().as_str_name(), "LIFE_STATUS_"),
-            person.version.to_string(),
+            last,
         ]);
     }
     text_of(&table)

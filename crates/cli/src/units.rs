@@ -5,14 +5,19 @@ use banyan_wire::v1::{self, command::Kind};
 use crate::failure::Failure;
 use crate::session::Session;
 
-/// Fills in the units above those that somebody has typed, as they are on the day of the write: a code alone says less once it has passed to another area.
+/// Fills in the units above those that somebody has typed, as they are on the date of the document or the write: a code alone says less once it has passed to another area.
 pub(crate) async fn complete(
     session: &Session,
     on: Option<v1::Date>,
     command: &mut v1::Command,
 ) -> Result<(), Failure> {
+    let on = issued(command).or(on);
     let places = command.kind.as_mut().map(typed).unwrap_or_default();
     fill_in(session, on, places).await
+}
+
+pub(crate) fn issued(command: &v1::Command) -> Option<v1::Date> {
+    command.document.as_ref()?.issued
 }
 
 /// [`complete`] for the places of a command of which only some were typed.
@@ -92,35 +97,36 @@ impl Named {
         session: &Session,
         places: impl Iterator<Item = (v1::Place, Option<v1::Date>)>,
     ) -> Self {
-        let mut asked: Vec<v1::WrittenPlace> = Vec::new();
-        for (place, written) in places {
-            let place = Some(codes(&place));
-            if !asked.iter().any(|known| known.place == place) {
-                asked.push(v1::WrittenPlace { place, written });
-            }
-        }
+        let places: Vec<_> = places.collect();
+        let asked = places.iter().map(|(place, written)| v1::WrittenPlace {
+            place: Some(codes(place)),
+            written: *written,
+        });
+        let asked: Vec<_> = asked.collect();
         if asked.is_empty() {
             return Self::default();
         }
         let request = v1::GetUnitsRequest {
-            places: asked.clone(),
+            places: asked,
             ..v1::GetUnitsRequest::default()
         };
         let answer = session.client.units(session.node.as_deref(), request).await;
         let Ok(answer) = answer else {
             return Self::default();
         };
-        let asked = asked
-            .into_iter()
-            .map(|asked| asked.place.unwrap_or_default());
-        Self(asked.zip(answer.answer.places).collect())
+        Self(
+            places
+                .into_iter()
+                .map(|(place, _)| place)
+                .zip(answer.answer.places)
+                .collect(),
+        )
     }
 
     /// A place in words: address, ward, district, province, as they were called when it was written, and what they have become since. A code that no list has is shown
     /// as it is.
     pub(crate) fn describe(&self, place: &v1::Place) -> String {
-        let key = codes(place);
-        let named = self.0.iter().find(|(known, _)| *known == key);
+        let named = self.0.iter().find(|(known, _)| known == place);
         let none = v1::PlaceUnits::default();
         let named = named.map_or(&none, |(_, named)| named);
         let mut parts = Vec::new();

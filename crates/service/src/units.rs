@@ -1,7 +1,9 @@
 //! Administrative units and their reforms.
 
 use banyan_domain::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
-use banyan_domain::{AreaCode, CalendarDate, FieldFault, Place, ReformNumber, UnitsOn};
+use banyan_domain::{
+    AreaCode, CalendarDate, FieldFault, Place, ReformNumber, UnitName, UnitsOn, fold,
+};
 use banyan_wire::command::reform_to_wire;
 use banyan_wire::person::{date_from_wire, place_from_wire, provenance_to_wire};
 use banyan_wire::v1::{
@@ -46,6 +48,9 @@ pub(crate) async fn get_units(
         .collect();
     let on = request.on.as_ref();
     let on = on.and_then(|on| faults.take_all(date_from_wire(on, "on")));
+    let name = faults
+        .take("name", UnitName::optional(&request.name))
+        .flatten();
     faults.none(())?;
     let reading = service
         .open_reading(context, request.consistency.as_ref())
@@ -55,7 +60,7 @@ pub(crate) async fn get_units(
         Some(day) => reading.units()?.of_day(day),
     };
     let asked: Vec<AreaCode> = match (codes.is_empty(), places.is_empty()) {
-        (true, true) => list
+        (true, true) if name.is_none() => list
             .provinces()
             .map(|(code, _)| AreaCode::Province(code))
             .collect(),
@@ -72,6 +77,9 @@ pub(crate) async fn get_units(
             parts.sort_unstable();
             units.extend(parts.into_iter().filter_map(|part| told(list, part)));
         }
+    }
+    if let Some(name) = name {
+        units.extend(named(list, name.as_str()));
     }
     let places = places.into_iter().flatten();
     let places = places.map(|written| written.told(list)).collect();
@@ -116,6 +124,33 @@ pub(crate) async fn list_reforms(
     })
 }
 
+/// The units in force with this name, exact spellings first.
+fn named(list: UnitsOn<'_>, name: &str) -> Vec<Unit> {
+    const KINDS: [&str; 8] = [
+        "", "thanhpho", "quan", "huyen", "thixa", "phuong", "xa", "thitran",
+    ];
+    let typed = fold(name);
+    let fits = |unit: &AreaCode| {
+        let known = fold(list.name(*unit).unwrap_or_default());
+        match unit {
+            AreaCode::Province(_) => matches!(
+                typed.strip_suffix(&known),
+                Some("" | "tinh" | "thanhpho" | "tp")
+            ),
+            _ => known
+                .strip_suffix(&typed)
+                .is_some_and(|kind| KINDS.contains(&kind)),
+        }
+    };
+    let mut units: Vec<Unit> = list
+        .all()
+        .filter(fits)
+        .filter_map(|unit| told(list, unit))
+        .collect();
+    units.sort_by_key(|unit| !unit.name.ends_with(name));
+    units
+}
+
 /// A place as somebody wrote it, and when.
 struct Written {
     place: Place,
@@ -133,13 +168,20 @@ impl Written {
     }
 
     fn told(&self, list: UnitsOn<'_>) -> PlaceUnits {
-        let written = list.written(&self.place).into_iter();
-        let mut today: Vec<Unit> = list
-            .of(&self.place)
-            .filter_map(|unit| told(list, unit))
-            .collect();
+        let dated = self
+            .day
+            .and_then(|day| list.disambiguated(&self.place, day));
+        let place = dated.as_ref().unwrap_or(&self.place);
+        // Use the names of that day, unless the codes were not valid together then.
+        let then = self.day.map(|day| list.of_day(day)).filter(|then| {
+            let mut findings = Vec::new();
+            then.findings(place, "", &mut findings);
+            findings.is_empty()
+        });
+        let written = then.unwrap_or(list).written(place).into_iter();
+        let mut today: Vec<Unit> = list.of(place).filter_map(|unit| told(list, unit)).collect();
         today.reverse();
-        let or_in = self.day.map(|day| list.or_in(&self.place, day));
+        let or_in = self.day.map(|day| list.or_in(place, day));
         let or_in = or_in.unwrap_or_default().into_iter();
         PlaceUnits {
             written: written

@@ -104,6 +104,9 @@ struct Items {
     /// Number of the old identity card (CMND)
     #[arg(long, value_name = "NUMBER")]
     cmnd: Option<String>,
+    /// Change nothing, but record that the home office has reviewed a death recorded elsewhere
+    #[arg(long)]
+    reviewed: bool,
 }
 
 pub(crate) async fn run(global: &Global, correct: Correct) -> Result<Exit, Failure> {
@@ -119,10 +122,11 @@ pub(crate) async fn run(global: &Global, correct: Correct) -> Result<Exit, Failu
     let mut faults = Faults::default();
     let mut command = command_of(&correct, number, data, &mut faults);
     write::check(&command, faults.0)?;
+    let on = units::issued(&command).or(correct.write.day());
     if let Some(Kind::CorrectPerson(record)) = &mut command.kind
         && let Some(data) = &mut record.data
     {
-        units::fill_in(&session, correct.write.day(), correct.items.places(data)).await?;
+        units::fill_in(&session, on, correct.items.places(data)).await?;
     }
     write::submit(global, &correct.write, command).await
 }

@@ -470,6 +470,9 @@ fn report(
         if let Some(path) = &shape.corrections_file {
             text.push_str(&format!("\nrefused rows to correct and import: {path}"));
         }
+        if shape.imported > 0 {
+            text.push_str("\nto see findings and possible duplicates: banyan quality report");
+        }
         text
     });
     if state.rejected == 0 {

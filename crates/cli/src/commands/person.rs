@@ -7,11 +7,12 @@ use serde::Serialize;
 
 use super::birth::PLACES;
 use super::correct::{self, Correct};
+use super::find::{self, Find};
 use super::read::{Past, Read, ReadHere, not_found};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
-use crate::input::{Faults, pin, pins, whose};
+use crate::input::{pins, whose};
 use crate::output::put;
 use crate::session::{Session, Usual};
 use crate::units::Named;
@@ -22,7 +23,7 @@ use banyan_wire::json::{AsOf, Person};
 pub(crate) enum Command {
     /// Look up one or more persons by PIN
     Get(Get),
-    /// Find persons by name and birth date, optionally with a PIN or identity card number
+    /// Find persons by name, birth date or number
     Find(Find),
     /// Show every version of a person's record
     History(History),
@@ -48,27 +49,6 @@ pub(crate) struct Get {
     cmnd: Option<String>,
     #[command(flatten)]
     past: Past,
-    #[command(flatten)]
-    read: Read,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct Find {
-    /// Personal identification number; `-` reads it from standard input
-    #[arg(long, value_name = "PIN")]
-    pin: Option<String>,
-    /// Old nine-digit identity card number
-    #[arg(long, value_name = "NUMBER", conflicts_with = "pin")]
-    cmnd: Option<String>,
-    /// Full name: `Family Middle Given`, or `family|middle|given`
-    #[arg(long, value_name = "NAME")]
-    name: Option<String>,
-    /// Birth date: yyyy-mm-dd, or yyyy where only the year is recorded
-    #[arg(long, value_name = "DATE")]
-    birth_date: Option<String>,
-    /// Maximum number of persons to return
-    #[arg(long, value_name = "COUNT", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100))]
-    limit: u32,
     #[command(flatten)]
     read: Read,
 }
@@ -101,6 +81,9 @@ pub(crate) struct Scan {
     /// With --unit, list only the household with this number
     #[arg(long, value_name = "NUMBER", requires = "unit")]
     household: Option<String>,
+    /// List only records with findings
+    #[arg(long)]
+    findings: bool,
     /// Persons scanned per page; all pages are shown
     #[arg(long, value_name = "COUNT", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     page_size: u32,
@@ -114,13 +97,6 @@ struct One {
     /// The number that was typed is a former one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     replaced: bool,
-    as_of: Option<AsOf>,
-}
-
-#[derive(Serialize)]
-struct Many {
-    persons: Vec<Person>,
-    more: bool,
     as_of: Option<AsOf>,
 }
 
@@ -156,7 +132,7 @@ struct Versions {
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     match command {
         Command::Get(arguments) => get(global, arguments).await,
-        Command::Find(arguments) => find(global, arguments).await,
+        Command::Find(arguments) => find::run(global, arguments).await,
         Command::History(arguments) => history(global, arguments).await,
         Command::Correct(arguments) => correct::run(global, *arguments).await,
         Command::Scan(arguments) => scan(global, arguments).await,
@@ -186,7 +162,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
     let request = v1::GetPersonRequest {
         number: Some(number),
         consistency: Some(consistency),
-        purpose: arguments.read.here.purpose,
+        purpose: arguments.read.here.purpose.clone(),
         known_at_ms,
         true_on,
     };
@@ -206,7 +182,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
     };
     let units = match global.output().json {
         true => Named::default(),
-        false => Named::of(&session, record::places(person)).await,
+        false => name_places(&session, person, arguments.read.here.purpose).await,
     };
     global.output().answer(&shape, || {
         let replaced = match answer.replaced {
@@ -220,6 +196,30 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
         )
     });
     Ok(Exit::Done)
+}
+
+/// Names the places of a record as their documents did. For a changed record, that takes its history.
+async fn name_places(session: &Session, person: &v1::PersonVersion, purpose: String) -> Named {
+    let mut history = vec![person.clone()];
+    if person.version > 1 && person.withheld.is_empty() {
+        let pin = if person.pin.is_empty() {
+            format!("R{}", person.person_id)
+        } else {
+            person.pin.clone()
+        };
+        let request = v1::GetHistoryRequest {
+            pin,
+            purpose,
+            ..v1::GetHistoryRequest::default()
+        };
+        let read = match &session.node {
+            Some(node) => session.client.history_from(node, request).await,
+            None => session.client.history(request).await,
+        };
+        // Without dates, places get their newest names.
+        history = read.map(|read| read.answer.versions).unwrap_or_default();
+    }
+    Named::of(session, record::places(person, &history)).await
 }
 
 async fn get_many(global: &Global, read: Read, pins: Vec<String>) -> Result<Exit, Failure> {
@@ -270,72 +270,6 @@ async fn get_many(global: &Global, read: Read, pins: Vec<String>) -> Result<Exit
     } else {
         Exit::Partial
     })
-}
-
-async fn find(global: &Global, arguments: Find) -> Result<Exit, Failure> {
-    let mut faults = Faults::default();
-    let number = arguments.pin.is_some() || arguments.cmnd.is_some();
-    if !number && (arguments.name.is_none() || arguments.birth_date.is_none()) {
-        faults.add(
-            "--name, --birth-date",
-            "both are required unless a number is given",
-        );
-    }
-    let name = arguments
-        .name
-        .as_deref()
-        .and_then(|name| faults.name("--name", name));
-    let birth_date = arguments
-        .birth_date
-        .as_deref()
-        .and_then(|date| faults.date("--birth-date", date));
-    faults.check()?;
-    let request = v1::FindPersonsRequest {
-        pin: arguments
-            .pin
-            .as_deref()
-            .map(pin)
-            .transpose()?
-            .unwrap_or_default(),
-        cmnd: compact(&arguments.cmnd.unwrap_or_default()),
-        name,
-        birth_date,
-        consistency: Some(arguments.read.consistency()?),
-        purpose: arguments.read.here.purpose,
-        limit: arguments.limit,
-    };
-    let session = Session::open(global, Usual::Nobody)?;
-    let read = match &session.node {
-        Some(node) => session.client.find_persons_from(node, request).await?,
-        None => session.client.find_persons(request).await?,
-    };
-    let answer = read.answer;
-    if answer.persons.is_empty() {
-        let message = format!(
-            "no person matches. {}",
-            as_of::sentence(answer.as_of.as_ref())
-        );
-        let advice = "Check the number, or the full name and birth date, against the document.";
-        return Err(Failure::new(Exit::NotFound, message).with_advice(advice));
-    }
-    let shape = Many {
-        persons: answer.persons.iter().map(Person::of).collect(),
-        more: answer.more,
-        as_of: answer.as_of.as_ref().map(AsOf::of),
-    };
-    global.output().answer(&shape, || {
-        let more = if answer.more {
-            "\nThere are more; raise --limit or narrow the search."
-        } else {
-            ""
-        };
-        format!(
-            "{}{more}\n\n{}",
-            record::list(&answer.persons),
-            as_of::sentence(answer.as_of.as_ref())
-        )
-    });
-    Ok(Exit::Done)
 }
 
 async fn history(global: &Global, arguments: History) -> Result<Exit, Failure> {
@@ -391,7 +325,8 @@ async fn compare(
         })
     };
     let (before, after) = (version(numbers[0])?, version(numbers[1])?);
-    let places = record::places(before).chain(record::places(after));
+    let places =
+        record::places(before, &history.versions).chain(record::places(after, &history.versions));
     let units = Named::of(session, places).await;
     let changes = record::difference(before, after, &units);
     let shape = Compared {
@@ -439,7 +374,9 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
     let mut count = 0;
     let mut as_of = None;
     while let Some(page) = scan.next().await? {
-        let page = page.answer;
+        let mut page = page.answer;
+        page.persons
+            .retain(|person| !arguments.findings || !person.findings.is_empty());
         count += page.persons.len();
         as_of = page.as_of;
         if output.json {
@@ -448,6 +385,15 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
                 more: !page.cursor.is_empty(),
                 as_of: as_of.as_ref().map(AsOf::of),
             });
+        } else if !page.persons.is_empty() && arguments.findings {
+            let findings = page.persons.iter().map(|person| {
+                let lines = person
+                    .findings
+                    .iter()
+                    .map(|it| format!("{} in {}", it.code, it.field));
+                lines.collect::<Vec<_>>().join("\n")
+            });
+            put(&record::list_with(&page.persons, "findings", findings));
         } else if !page.persons.is_empty() {
             put(&record::list(&page.persons));
         }

@@ -43,7 +43,7 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct Get {
-    /// Unit codes: 2 digits for a province, 3 for a district, 5 for a ward
+    /// Unit codes: 2 digits for a province, 3 for a district, 5 for a ward; or one name
     #[arg(value_name = "UNIT", required = true)]
     units: Vec<String>,
     #[command(flatten)]
@@ -167,7 +167,15 @@ async fn get(global: &Global, units: Vec<String>, on: On, parts: bool) -> Result
     let mut faults = Faults::default();
     let day = on.on.as_deref().and_then(|day| faults.date("--on", day));
     faults.check()?;
+    // A name may be typed without quotes.
+    let is_name = !parts && units.iter().any(|unit| unit.contains(char::is_alphabetic));
+    let (name, units) = if is_name {
+        (units.join(" "), Vec::new())
+    } else {
+        (String::new(), units)
+    };
     let request = v1::GetUnitsRequest {
+        name,
         units: units.clone(),
         parts: parts && !units.is_empty(),
         on: day,
@@ -189,6 +197,10 @@ async fn get(global: &Global, units: Vec<String>, on: On, parts: bool) -> Result
             Exit::NotFound,
             format!("no current or former unit has the code {missing}"),
         ));
+    }
+    if is_name && found.is_empty() {
+        let advice = "To find a former unit, add --on with a date when it existed.";
+        return Err(Failure::new(Exit::NotFound, "no unit has this name").with_advice(advice));
     }
     if parts {
         found.retain(|unit| !units.contains(&unit.unit));
@@ -298,6 +310,7 @@ async fn count(global: &Global, arguments: Count) -> Result<Exit, Failure> {
     let request = v1::CountResidentsRequest {
         unit: arguments.unit.clone().unwrap_or_default(),
         consistency: Some(arguments.freshness.consistency(arguments.forward)?),
+        quality: false,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let endpoint = session.node.as_deref();

@@ -1,7 +1,5 @@
 //! Where a person lives, as people read it on a terminal.
 
-use banyan_domain::{CalendarDate, Timestamp};
-use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 
 use super::{Rows, called, changed};
@@ -64,15 +62,14 @@ pub(crate) fn places(
         &residence.absence,
     ];
     let stays = stays.into_iter().flatten();
-    let written =
-        |from: &v1::Provenance| date_to_wire(CalendarDate::in_viet_nam(Timestamp(from.time_ms)));
     let places = stays.filter_map(|stay| {
-        let written = stay.provenance.as_ref().map(written);
+        let written = stay.provenance.as_ref().map(super::written);
         Some((stay.place.clone()?, written))
     });
     let current = residence.current.clone().map(|place| (place, None));
     let short = residence.short_stays.clone().into_iter();
-    let short = short.filter_map(|told| Some((told.place?, None)));
+    let short =
+        short.filter_map(|told| Some((told.place?, told.provenance.as_ref().map(super::written))));
     places
         .collect::<Vec<_>>()
         .into_iter()
@@ -159,7 +156,7 @@ fn paper(from: &v1::Provenance) -> String {
 
 /// What is to be looked at, one line each.
 pub(crate) fn tasks(tasks: &[v1::Task], persons: &[v1::PersonVersion]) -> String {
-    let mut table = table(["what", "by", "number (PIN)", "name"]);
+    let mut table = table(["what", "by", "number (PIN)", "name", "compare with"]);
     for (task, person) in tasks.iter().zip(persons) {
         let name = person.data.as_ref().and_then(|data| data.name.as_ref());
         table.add_row([
@@ -167,6 +164,7 @@ pub(crate) fn tasks(tasks: &[v1::Task], persons: &[v1::PersonVersion]) -> String
             task.by.as_ref().map_or_else(|| "now".to_owned(), date),
             called(person),
             name.map(full_name).unwrap_or_default(),
+            task.other.clone(),
         ]);
     }
     text_of(&table)

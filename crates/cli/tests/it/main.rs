@@ -9,6 +9,7 @@ mod drills;
 mod live;
 mod lost_majority;
 mod offline;
+mod quality;
 mod units;
 mod upgrade;
 

@@ -26,7 +26,7 @@ macro_rules! operation_table {
                     GetPersons(GetPersonsRequest) -> GetPersonsResponse
                         = get_persons in persons::batch_get: READ_PERSON, Reads, read, personal;
                     FindPersons(FindPersonsRequest) -> FindPersonsResponse
-                        = find_persons in persons::lookup: FIND_PERSONS, Reads, read, personal;
+                        = find_persons in persons::find: FIND_PERSONS, Reads, read, personal;
                     GetHistory(GetHistoryRequest) -> GetHistoryResponse
                         = get_history in persons::lookup: READ_HISTORY, Reads, read, personal;
                     ScanPersons(ScanPersonsRequest) -> ScanPersonsResponse

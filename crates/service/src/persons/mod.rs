@@ -2,6 +2,7 @@
 
 pub(crate) mod batch_get;
 pub(crate) mod cursors;
+pub(crate) mod find;
 pub(crate) mod lookup;
 pub(crate) mod scan;
 pub(crate) mod scope;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banyan_domain::limits::SCAN_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
-use banyan_domain::{Actor, FieldFault, PersonId, UnitsOn, ValueFault};
+use banyan_domain::{Actor, FieldFault, PersonId, TaskKind, UnitsOn, ValueFault, View as _};
 use banyan_wire::cursor::{Cursor, ScanId};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, PersonVersion, ScanPersonsRequest, ScanPersonsResponse, Task};
@@ -201,6 +201,7 @@ impl Page {
         let mut page = Self::default();
         let mut room = ResponseBudget::default();
         let mut gone_through = 0;
+        let mut pairs = Vec::new();
         let (units, day) = (scan.reading.units()?, scan.reading.day());
         scan.reading.read(|view| {
             scan.scope
@@ -222,6 +223,9 @@ impl Page {
                         page.more = !room.takes(&shown);
                         if !page.more {
                             page.persons.push(shown);
+                            if matches!(stand, Stand::Task(task, _) if task.kind == TaskKind::MayBeDuplicate) && fields == Fields::All {
+                                pairs.extend(person.possible_duplicate().map(|other| (page.tasks.len(), other)));
+                            }
                             page.tasks.extend(stand.task());
                             page.ids.push(person.person);
                         }
@@ -233,6 +237,14 @@ impl Page {
                     !page.more
                 })
         })?;
+        for (task, other) in pairs {
+            if let Some(other) = scan.reading.read(|view| view.version(other))? {
+                page.tasks[task].other = other.whose().text();
+                if !page.ids.contains(&other.person) {
+                    page.ids.push(other.person);
+                }
+            }
+        }
         Ok(page)
     }
 

@@ -53,6 +53,7 @@ impl Stand {
         Some(v1::Task {
             kind: task.kind.code(),
             by: task.day.map(date_to_wire),
+            other: String::new(),
         })
     }
 }

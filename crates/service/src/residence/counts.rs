@@ -2,10 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::{AreaCode, UnitsOn, ValueFault, ViewFault};
+use banyan_domain::policy::{Action, Resource, decide};
+use banyan_domain::{AreaCode, FeatureLevel, UnitsOn, ValueFault, View, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::v1::{CountResidentsRequest, CountResidentsResponse, ErrorDetail, UnitCount};
 
+use super::quality;
+use crate::cluster::upgrade::check_enabled;
+use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
@@ -17,30 +21,53 @@ pub(crate) async fn count_residents(
 ) -> Result<CountResidentsResponse, ErrorDetail> {
     let mut faults = Faults::default();
     let unit = faults.take("unit", unit(&request.unit));
-    let unit = faults.none(unit)?.flatten();
+    let mut unit = faults.none(unit)?.flatten();
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
+    if request.quality {
+        check_enabled(
+            reading.read(View::features)?.level,
+            FeatureLevel::RELEASE_0_2,
+        )?;
+        let actor = context.actor();
+        unit = unit.or(actor.role.area());
+        let scope = unit.map_or(Resource::Scope(None), Resource::Residents);
+        decide(reading.units()?, actor, Action::ScanPersons, &scope)
+            .map_err(|denial| denied(actor, denial))?;
+    }
+    let with_quality = request.quality;
     let count = move || {
         let units = reading.units()?;
         let counts = reading.read(|view| Counts::of(unit, view, units))?;
-        Ok((counts, reading))
+        let named = |unit: Option<AreaCode>, residents| UnitCount {
+            unit: unit.map(|unit| unit.to_string()).unwrap_or_default(),
+            residents,
+            name: unit
+                .and_then(|unit| units.name(unit))
+                .unwrap_or_default()
+                .to_owned(),
+        };
+        let parts = counts.parts.into_iter();
+        let mut response = CountResidentsResponse {
+            residents: counts.all,
+            parts: parts
+                .map(|(unit, count)| named(Some(unit), count))
+                .collect(),
+            in_no_part: counts.in_no_part,
+            ..CountResidentsResponse::default()
+        };
+        if with_quality {
+            let rows = [named(unit, counts.all)]
+                .into_iter()
+                .chain(response.parts.clone());
+            response.quality = reading.read(|view| quality::report(view, units, unit, rows))?;
+        }
+        Ok((response, reading))
     };
-    let (counts, reading) = service.read_apart(context, count).await?;
-    let units = service.units()?;
-    let parts = counts.parts.into_iter();
-    Ok(CountResidentsResponse {
-        residents: counts.all,
-        parts: parts
-            .map(|(unit, residents)| UnitCount {
-                unit: unit.as_str().to_owned(),
-                residents,
-                name: units.list().name(unit).unwrap_or_default().to_owned(),
-            })
-            .collect(),
-        in_no_part: counts.in_no_part,
-        as_of: Some(service.close_reading(reading)?),
-    })
+    let (mut response, reading) = service.read_apart(context, count).await?;
+    response.as_of = Some(service.close_reading(reading)?);
+    Ok(response)
 }
 
 /// The residents of a unit, or of the whole country.

@@ -2,3 +2,4 @@
 
 pub(crate) mod counts;
 pub(crate) mod lookup;
+mod quality;

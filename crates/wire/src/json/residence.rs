@@ -104,6 +104,8 @@ pub struct Task {
     kind: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     by: Option<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    other: String,
 }
 
 impl Registered {
@@ -185,6 +187,7 @@ impl Task {
         Self {
             kind: word(task.kind().as_str_name(), "TASK_KIND_"),
             by: task.by.as_ref().map(date),
+            other: task.other.clone(),
         }
     }
 }
