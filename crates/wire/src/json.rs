@@ -1,22 +1,26 @@
 //! The JSON form of responses, shared by all front ends. The shapes only ever grow.
 #![expect(missing_docs, reason = "docs/cli.md documents the shapes")]
 
+mod accepted;
 pub mod cards;
 mod data;
 pub mod residence;
+pub mod units;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use schemars::JsonSchema;
 use serde::Serialize;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
 use crate::v1;
+pub use accepted::Accepted;
 use data::{Data, Place};
 use residence::Registered;
 
 /// What a read is based on.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct AsOf {
     position: u64,
     term: u64,
@@ -47,7 +51,7 @@ impl AsOf {
 }
 
 /// One version of a person's record.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Person {
     person_id: u64,
     version: u32,
@@ -74,7 +78,7 @@ pub struct Person {
     provenance: Option<Provenance>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Death {
     kind: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -86,7 +90,7 @@ struct Death {
 }
 
 /// One person's half of a marriage, a parentage, an adoption or a guardianship.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Link {
     tie: String,
     person_id: u64,
@@ -103,7 +107,7 @@ struct Link {
     ended: Option<LinkEnd>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct LinkEnd {
     how: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -112,13 +116,13 @@ struct LinkEnd {
 }
 
 /// A thing that was kept as written although it could not be checked.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Finding {
     code: String,
     field: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Provenance {
     #[serde(skip_serializing_if = "Option::is_none")]
     time: Option<String>,
@@ -134,7 +138,7 @@ struct Provenance {
     position: u64,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Document {
     kind: String,
     number: String,
@@ -264,6 +268,25 @@ pub fn timestamp(milliseconds: i64) -> Option<String> {
         .filter(|_| milliseconds != 0)?
         .format(format)
         .ok()
+}
+
+/// How each search result differs from the query; empty for an exact match.
+pub fn differences(found: &v1::FindPersonsResponse) -> Vec<Vec<&'static str>> {
+    let mut all: Vec<_> = found.matches.iter().map(match_words).collect();
+    all.resize(found.persons.len(), Vec::new());
+    all
+}
+
+fn match_words(how: &v1::NameMatch) -> Vec<&'static str> {
+    let all = [
+        ("former_name", how.former_name),
+        ("given_name", how.given_name),
+        ("spelling", how.spelling),
+        ("birth_year", how.birth_year),
+    ];
+    all.into_iter()
+        .filter_map(|(word, applies)| applies.then_some(word))
+        .collect()
 }
 
 /// A session token as text. `None` if the response has no token.

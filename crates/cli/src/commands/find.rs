@@ -1,7 +1,7 @@
 //! `banyan person find`: search by name, birth date or number.
 
 use banyan_import::values::compact;
-use banyan_wire::json::{AsOf, Person};
+use banyan_wire::json::{AsOf, Person, differences};
 use banyan_wire::v1;
 use clap::Args;
 use serde::Serialize;
@@ -101,9 +101,7 @@ pub(super) async fn run(global: &Global, arguments: Find) -> Result<Exit, Failur
     }
     let shape = Many {
         persons: answer.persons.iter().map(Person::of).collect(),
-        matches: (0..answer.persons.len())
-            .map(|at| answer.matches.get(at).map(differences).unwrap_or_default())
-            .collect(),
+        matches: differences(&answer),
         more: answer.more,
         as_of: answer.as_of.as_ref().map(AsOf::of),
     };
@@ -131,16 +129,4 @@ pub(super) async fn run(global: &Global, arguments: Find) -> Result<Exit, Failur
         format!("{list}{more}\n\n{}", as_of::sentence(answer.as_of.as_ref()))
     });
     Ok(Exit::Done)
-}
-
-fn differences(how: &v1::NameMatch) -> Vec<&'static str> {
-    let all = [
-        ("former_name", how.former_name),
-        ("given_name", how.given_name),
-        ("spelling", how.spelling),
-        ("birth_year", how.birth_year),
-    ];
-    all.into_iter()
-        .filter_map(|(word, applies)| applies.then_some(word))
-        .collect()
 }

@@ -1,8 +1,7 @@
 //! `banyan quality`: completeness, findings and open duplicates by administrative unit.
 
-use std::collections::BTreeMap;
-
 use banyan_wire::json::AsOf;
+use banyan_wire::json::units::Quality;
 use banyan_wire::v1;
 use clap::Subcommand;
 use comfy_table::CellAlignment;
@@ -30,44 +29,9 @@ pub(crate) enum Command {
 
 #[derive(Serialize)]
 struct Report {
-    total: Row,
-    parts: Vec<Row>,
+    total: Quality,
+    parts: Vec<Quality>,
     as_of: Option<AsOf>,
-}
-
-#[derive(Serialize)]
-struct Row {
-    unit: String,
-    name: String,
-    residents: u64,
-    complete: u64,
-    with_findings: u64,
-    open_duplicates: u64,
-    missing: BTreeMap<String, u64>,
-    findings: BTreeMap<String, u64>,
-}
-
-impl From<v1::UnitQuality> for Row {
-    fn from(quality: v1::UnitQuality) -> Self {
-        let v1::UnitCount {
-            unit,
-            name,
-            residents,
-        } = quality.unit.unwrap_or_default();
-        let by_name = |counts: Vec<v1::NamedCount>| {
-            counts.into_iter().map(|it| (it.name, it.count)).collect()
-        };
-        Self {
-            unit,
-            name,
-            residents,
-            complete: residents.saturating_sub(quality.incomplete),
-            with_findings: quality.with_findings,
-            open_duplicates: quality.open_duplicates,
-            missing: by_name(quality.missing),
-            findings: by_name(quality.findings),
-        }
-    }
 }
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
@@ -83,7 +47,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         .count_residents(session.node.as_deref(), request)
         .await?
         .answer;
-    let mut rows = response.quality.into_iter().map(Row::from);
+    let mut rows = response.quality.into_iter().map(Quality::from);
     let total = rows
         .next()
         .ok_or_else(|| Failure::new(Exit::Fault, "the node's release has no quality report"))?;

@@ -15,7 +15,8 @@ use crate::global::Global;
 use crate::input::Faults;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
-use banyan_wire::json::{AsOf, date};
+use banyan_wire::json::AsOf;
+use banyan_wire::json::units::{Part, Reform, Unit};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -101,47 +102,15 @@ struct Shape {
 }
 
 #[derive(Serialize)]
-struct Part {
-    unit: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    name: Option<String>,
-    residents: u64,
-}
-
-#[derive(Serialize)]
 struct Units {
     units: Vec<Unit>,
     as_of: Option<AsOf>,
 }
 
 #[derive(Serialize)]
-struct Unit {
-    unit: String,
-    name: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    above: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    today: Option<String>,
-}
-
-#[derive(Serialize)]
 struct Decided {
     reforms: Vec<Reform>,
     as_of: Option<AsOf>,
-}
-
-#[derive(Serialize)]
-struct Reform {
-    number: u32,
-    since: String,
-    units: usize,
-    ended: usize,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    countries: Vec<String>,
-    document: String,
-    office: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    decided: Option<String>,
 }
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
@@ -205,15 +174,8 @@ async fn get(global: &Global, units: Vec<String>, on: On, parts: bool) -> Result
     if parts {
         found.retain(|unit| !units.contains(&unit.unit));
     }
-    let some = |code: &str| (!code.is_empty()).then(|| code.to_owned());
-    let told = found.iter().map(|unit| Unit {
-        unit: unit.unit.clone(),
-        name: unit.name.clone(),
-        above: some(&unit.above),
-        today: some(&unit.today),
-    });
     let shape = Units {
-        units: told.collect(),
+        units: found.iter().map(Unit::of).collect(),
         as_of: answer.as_of.as_ref().map(AsOf::of),
     };
     global.output().answer(&shape, || {
@@ -285,27 +247,6 @@ async fn reforms(global: &Global, arguments: Reforms) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-impl Reform {
-    fn of(decided: v1::DecidedReform) -> Self {
-        let reform = decided.reform.unwrap_or_default();
-        let from = decided.provenance.unwrap_or_default();
-        Self {
-            number: decided.number,
-            since: reform.since.as_ref().map(date).unwrap_or_default(),
-            units: reform.units.len(),
-            ended: reform.ended.len(),
-            countries: reform
-                .countries
-                .into_iter()
-                .map(|change| format!("{} {}", change.country, change.number))
-                .collect(),
-            document: from.document.map(|paper| paper.number).unwrap_or_default(),
-            office: from.office,
-            decided: banyan_wire::json::timestamp(from.time_ms),
-        }
-    }
-}
-
 async fn count(global: &Global, arguments: Count) -> Result<Exit, Failure> {
     let request = v1::CountResidentsRequest {
         unit: arguments.unit.clone().unwrap_or_default(),
@@ -316,15 +257,10 @@ async fn count(global: &Global, arguments: Count) -> Result<Exit, Failure> {
     let endpoint = session.node.as_deref();
     let answer = session.client.count_residents(endpoint, request).await?;
     let answer = answer.answer;
-    let parts = answer.parts.into_iter().map(|part| Part {
-        name: (!part.name.is_empty()).then_some(part.name),
-        unit: part.unit,
-        residents: part.residents,
-    });
     let shape = Shape {
         unit: arguments.unit,
         residents: answer.residents,
-        parts: parts.collect(),
+        parts: answer.parts.into_iter().map(Part::of).collect(),
         in_no_part: answer.in_no_part,
         as_of: answer.as_of.as_ref().map(AsOf::of),
     };

@@ -5,7 +5,6 @@ use banyan_domain::{CalendarDate, IdempotencyKey};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 use clap::Args;
-use serde::Serialize;
 use uuid::Uuid;
 
 use super::paper::{Form, Paper};
@@ -15,7 +14,7 @@ use crate::global::Global;
 use crate::input::Faults;
 use crate::session::{Session, Usual};
 use crate::{moment, units};
-use banyan_wire::json::{Finding, cards, findings};
+use banyan_wire::json::{Accepted, cards};
 
 /// Arguments of every write of a person.
 #[derive(Debug, Args)]
@@ -65,36 +64,6 @@ impl Filing {
         check(&command, faults.0)?;
         submit(global, &self.write, command).await
     }
-}
-
-/// An accepted write.
-#[derive(Serialize)]
-struct Shape {
-    outcome: &'static str,
-    dry_run: bool,
-    replayed: bool,
-    key: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    person_id: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pin: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    version: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    reform: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    stay: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    late: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    card: Option<cards::Outcome>,
-    findings: Vec<Finding>,
-    position: u64,
-    term: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    token: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    time: Option<String>,
 }
 
 /// Checks a command here, sends it, and tells what became of it.
@@ -195,24 +164,7 @@ pub(super) fn report(
             ));
         }
     };
-    let shape = Shape {
-        outcome: "accepted",
-        dry_run: write.dry_run,
-        replayed: outcome.replayed,
-        key: uuid_of(key),
-        person_id: (accepted.person_id != 0).then_some(accepted.person_id),
-        pin: (!accepted.pin.is_empty()).then(|| accepted.pin.clone()),
-        version: (accepted.version != 0).then_some(accepted.version),
-        reform: (accepted.reform != 0).then_some(accepted.reform),
-        stay: (accepted.stay != 0).then_some(accepted.stay),
-        late: accepted.late.then_some(true),
-        card: accepted.card.as_ref().map(cards::Outcome::of),
-        findings: findings(&accepted.findings),
-        position: outcome.position,
-        term: outcome.term,
-        token: banyan_wire::json::token(&outcome.token),
-        time: banyan_wire::json::timestamp(outcome.time_ms),
-    };
+    let shape = Accepted::of(outcome, accepted, uuid_of(key), write.dry_run);
     global
         .output()
         .answer(&shape, || words(write.dry_run, outcome, accepted));

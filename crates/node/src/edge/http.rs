@@ -1,4 +1,4 @@
-//! The HTTP edge: metrics for operators, liveness and readiness for anyone.
+//! The HTTP edge: the API for clients, metrics for operators, liveness and readiness for anyone.
 //!
 //! It is served twice: over TLS on the node's own address, and as plain HTTP on a loopback address, where only
 //! liveness and readiness exist.
@@ -8,10 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::get;
+use axum::routing::{any, get};
+use banyan_http::Api;
 use banyan_service::clock::SharedClock;
 use banyan_service::metrics::Metrics;
 use banyan_wire::errors::Code;
@@ -32,6 +33,7 @@ use crate::readiness::{Readiness, Serves};
 
 /// A connection that has not sent the next request's headers by then is closed.
 const HEADER_DEADLINE: Duration = Duration::from_secs(30);
+const HEADER_BYTES_MAX: usize = 64 << 10;
 /// Open connections of the plain listener: a supervisor and a few curious people.
 const PLAIN_CONNECTIONS_MAX: usize = 64;
 /// Pause after the system refused to accept (out of descriptors), so that the loop does not spin.
@@ -60,11 +62,22 @@ struct Edge {
     /// The plain listener has no identities and serves what is for anyone.
     plain: bool,
     peer: Peer,
+    api: Option<Arc<Api>>,
 }
 
 /// Serves TLS connections until `stop`, then lets running requests end.
 pub async fn serve_tls(
     parts: HttpParts,
+    connections: mpsc::Receiver<Connection>,
+    stop: CancellationToken,
+) {
+    serve_api(parts, None, connections, stop).await;
+}
+
+/// [`serve_tls`] with the HTTP API.
+pub(crate) async fn serve_api(
+    parts: HttpParts,
+    api: Option<Arc<Api>>,
     mut connections: mpsc::Receiver<Connection>,
     stop: CancellationToken,
 ) {
@@ -79,6 +92,7 @@ pub async fn serve_tls(
             parts: parts.clone(),
             plain: false,
             peer: connection.info(),
+            api: api.clone(),
         };
         tasks.spawn(serve_connection(edge, connection, stop.clone()));
     }
@@ -104,6 +118,7 @@ pub async fn serve_plain(
         parts,
         plain: true,
         peer: Peer(Err(IdentityFault::Missing)),
+        api: None,
     };
     let slots = Arc::new(Semaphore::new(PLAIN_CONNECTIONS_MAX));
     let tasks = TaskTracker::new();
@@ -138,6 +153,7 @@ async fn serve_connection(
     let service = router(edge);
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
+        .max_buf_size(HEADER_BYTES_MAX)
         .header_read_timeout(HEADER_DEADLINE)
         .serve_connection(TokioIo::new(stream), TowerToHyperService::new(service));
     let mut connection = std::pin::pin!(connection);
@@ -151,7 +167,7 @@ async fn serve_connection(
 
 type Page = (Response, &'static str);
 
-/// The routes of one connection. Each has a row in [`HTTP`], which authorises and names it.
+/// The routes of one connection. Each page has a row in [`HTTP`], which authorises and names it.
 fn router(edge: Edge) -> Router {
     let page = |render: fn(&Edge) -> Page| {
         move |State(edge): State<Edge>, uri: Uri| std::future::ready(respond(&edge, &uri, render))
@@ -176,9 +192,20 @@ fn router(edge: Edge) -> Router {
             get(page(|edge| edge.serves(NOT_LEADING, |now| now.writes))),
         )
         .route("/metrics", get(page(Edge::scrape)))
+        .route("/api/v1/{*operation}", any(call_api))
         .method_not_allowed_fallback(page(|_| unknown("only GET and HEAD are served")))
         .fallback(page(|_| unknown("no such page")))
         .with_state(edge)
+}
+
+async fn call_api(State(edge): State<Edge>, request: Request) -> Response {
+    match edge.api {
+        Some(api) => {
+            api.respond(edge.peer.0.map_err(super::gate::identity_detail), request)
+                .await
+        }
+        None => respond(&edge, request.uri(), |_| unknown("no such page")),
+    }
 }
 
 fn respond(edge: &Edge, uri: &Uri, render: fn(&Edge) -> Page) -> Response {

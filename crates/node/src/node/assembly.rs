@@ -305,6 +305,7 @@ impl Node {
         let (scans, stop) = (Arc::clone(&services), self.edge_stop.clone());
         self.edge_tasks
             .spawn(async move { scans.watch_scans(stop).await });
+        let api = Arc::new(banyan_http::Api::new(service.clone(), Arc::clone(&gate)));
         let grpc_parts = GrpcParts {
             registry: RegistryService::new(service.clone()),
             raw_values: (parts.raw_values == RawValues::Carried)
@@ -328,7 +329,7 @@ impl Node {
         let stop = self.edge_stop.clone();
         let tls_parts = http_parts.clone();
         self.edge_tasks
-            .spawn(http::serve_tls(tls_parts, connections, stop));
+            .spawn(http::serve_api(tls_parts, Some(api), connections, stop));
         let listener = asynchronous("health", health)?;
         let stop = self.edge_stop.clone();
         self.edge_tasks.spawn(async move {

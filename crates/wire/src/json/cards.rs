@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use banyan_domain::cards::CardState;
+use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Provenance, date, timestamp, word};
+use super::{AsOf, Provenance, date, timestamp, word};
 use crate::cards::given;
 use crate::v1;
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct Card {
     pub card: u64,
     pub pin: String,
@@ -47,7 +49,7 @@ pub struct Card {
     history: Vec<Event>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Event {
     version: u32,
     state: String,
@@ -59,7 +61,7 @@ struct Event {
     provenance: Option<Provenance>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct Outcome {
     pub card: u64,
     pub version: u32,
@@ -129,6 +131,90 @@ impl Card {
             replaces: given(card.replaces),
             missing: missing.collect(),
             history: history.collect(),
+        }
+    }
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+pub struct Progress {
+    pub province: String,
+    pub name: String,
+    pub open: u64,
+    /// Persons who hold a card: active or held, including expired ones.
+    pub holders: u64,
+    pub delivered: u64,
+    pub target: u64,
+    pub states: BTreeMap<String, u64>,
+}
+
+impl Progress {
+    fn add(&mut self, province: &v1::ProvinceCards) {
+        self.target += province.target;
+        for count in &province.counts {
+            let cards_if = |test: fn(CardState) -> bool| {
+                count.cards * u64::from(CardState::from_code(count.state).is_some_and(test))
+            };
+            self.open += cards_if(CardState::is_open);
+            self.holders += cards_if(CardState::is_current);
+            self.delivered += cards_if(CardState::was_delivered);
+            *self.states.entry(state(count.state())).or_default() += count.cards;
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct Stats {
+    pub provinces: Vec<Progress>,
+    pub total: Progress,
+    pub holidays: Vec<String>,
+    as_of: Option<AsOf>,
+}
+
+impl Stats {
+    pub fn of(counts: &v1::CountCardsResponse) -> Self {
+        let mut total = Progress {
+            name: "total".to_owned(),
+            ..Progress::default()
+        };
+        let mut provinces = Vec::new();
+        for counted in &counts.provinces {
+            let mut province = Progress {
+                province: counted.province.clone(),
+                name: counted.name.clone(),
+                ..Progress::default()
+            };
+            province.add(counted);
+            total.add(counted);
+            provinces.push(province);
+        }
+        Self {
+            provinces,
+            total,
+            holidays: counts.holidays.iter().map(date).collect(),
+            as_of: counts.as_of.as_ref().map(AsOf::of),
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct Status {
+    valid: bool,
+    validity: String,
+    serial: Option<u64>,
+    expires: Option<String>,
+    outdated: bool,
+    as_of: Option<AsOf>,
+}
+
+impl Status {
+    pub fn of(status: &v1::GetCardStatusResponse) -> Self {
+        Self {
+            valid: status.validity() == v1::CardValidity::Valid,
+            validity: word(status.validity().as_str_name(), "CARD_VALIDITY_"),
+            serial: given(status.serial),
+            expires: status.expires.as_ref().map(date),
+            outdated: status.outdated,
+            as_of: status.as_of.as_ref().map(AsOf::of),
         }
     }
 }

@@ -1,12 +1,13 @@
 //! The items of a person's record, as JSON.
 
 use crate::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{date, full_name, word};
 
 /// The items of the law; empty ones are left out.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub(super) struct Data {
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<Name>,
@@ -58,7 +59,7 @@ pub(super) struct Data {
     email: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Name {
     family: String,
     middle: String,
@@ -66,7 +67,7 @@ pub(super) struct Name {
     full: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Place {
     #[serde(skip_serializing_if = "String::is_empty")]
     province: String,
@@ -79,7 +80,8 @@ pub(super) struct Place {
     country: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "TemporaryStay")]
 pub(super) struct Stay {
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
@@ -91,7 +93,7 @@ pub(super) struct Stay {
     absence: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Related {
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<Name>,
@@ -103,7 +105,7 @@ pub(super) struct Related {
     nationality: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Household {
     #[serde(skip_serializing_if = "String::is_empty")]
     number: String,

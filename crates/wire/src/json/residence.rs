@@ -1,13 +1,14 @@
 //! Where a person lives, as JSON.
 
 use crate::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::data::{Household, Name, Place};
 use super::{Provenance, date, word};
 
 /// How a person stands to the registered households.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Registered {
     #[serde(skip_serializing_if = "Option::is_none")]
     household_id: Option<u64>,
@@ -18,7 +19,7 @@ pub(super) struct Registered {
 }
 
 /// Where a person lives, with whom, and from which papers that is known.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Residence {
     #[serde(skip_serializing_if = "String::is_empty")]
     pin: String,
@@ -41,7 +42,7 @@ pub struct Residence {
     short_stays: Vec<ShortStay>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Stay {
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
@@ -56,7 +57,7 @@ struct Stay {
 }
 
 /// A stay of fewer than 30 days of which an office was told.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct ShortStay {
     stay: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -73,7 +74,7 @@ struct ShortStay {
     provenance: Option<Provenance>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Together {
     household_id: u64,
     members: Vec<Member>,
@@ -81,7 +82,7 @@ struct Together {
     provenance: Option<Provenance>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Member {
     pin: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -91,7 +92,7 @@ struct Member {
     relation_text: String,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct Ended {
     how: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -99,7 +100,7 @@ struct Ended {
 }
 
 /// What an office has to look at.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Task {
     kind: String,
     #[serde(skip_serializing_if = "Option::is_none")]

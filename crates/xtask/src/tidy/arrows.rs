@@ -23,8 +23,9 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "node",
-        "consensus domain objects service storage topology wire",
+        "consensus domain http objects service storage topology wire",
     ),
+    ("http", "domain service wire"),
     ("synth", "domain import wire"),
     (
         "drill",

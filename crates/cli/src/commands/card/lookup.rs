@@ -261,14 +261,7 @@ fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
     if status.outdated {
         text.push_str("\nIts name, birth date or sex no longer matches the record.");
     }
-    let shape = json!({
-        "valid": exit == Exit::Done,
-        "validity": validity,
-        "serial": given(serial),
-        "expires": expires,
-        "outdated": status.outdated,
-        "as_of": status.as_of.as_ref().map(AsOf::of),
-    });
+    let shape = json!(cards::Status::of(status));
     (
         shape,
         format!("{text}\n{}", as_of::sentence(status.as_of.as_ref())),

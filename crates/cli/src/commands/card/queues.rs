@@ -1,15 +1,12 @@
 //! `banyan card list` and `stats`.
 
-use std::collections::BTreeMap;
-
 use banyan_domain::cards::CardState;
 use banyan_domain::{CalendarDate, Timestamp};
 use banyan_wire::cards::given;
-use banyan_wire::json::{self, AsOf, cards};
+use banyan_wire::json::{AsOf, cards};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 use clap::{Args, value_parser};
-use serde::Serialize;
 use serde_json::json;
 use time::OffsetDateTime;
 
@@ -120,44 +117,19 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
     Ok(Exit::Done)
 }
 
-#[derive(Default, Serialize)]
-struct Progress {
-    province: String,
-    name: String,
-    open: u64,
-    /// Persons who hold a card: active or held, including expired ones.
-    holders: u64,
-    delivered: u64,
-    target: u64,
-    states: BTreeMap<String, u64>,
-}
-
-impl Progress {
-    fn add(&mut self, province: &v1::ProvinceCards) {
-        self.target += province.target;
-        for count in &province.counts {
-            let cards_if = |test: fn(CardState) -> bool| {
-                count.cards * u64::from(CardState::from_code(count.state).is_some_and(test))
-            };
-            self.open += cards_if(CardState::is_open);
-            self.holders += cards_if(CardState::is_current);
-            self.delivered += cards_if(CardState::was_delivered);
-            *self.states.entry(cards::state(count.state())).or_default() += count.cards;
-        }
+fn row(progress: &cards::Progress) -> Vec<String> {
+    let mut row = vec![progress.province.clone(), progress.name.clone()];
+    row.extend(
+        [progress.open, progress.delivered, progress.holders].map(|count| count.to_string()),
+    );
+    if progress.target > 0 {
+        row.push(progress.target.to_string());
+        row.push(format!(
+            "{:.1}%",
+            100.0 * progress.holders as f64 / progress.target as f64
+        ));
     }
-
-    fn row(&self) -> Vec<String> {
-        let mut row = vec![self.province.clone(), self.name.clone()];
-        row.extend([self.open, self.delivered, self.holders].map(|count| count.to_string()));
-        if self.target > 0 {
-            row.push(self.target.to_string());
-            row.push(format!(
-                "{:.1}%",
-                100.0 * self.holders as f64 / self.target as f64
-            ));
-        }
-        row
-    }
+    row
 }
 
 pub(super) async fn stats(global: &Global, arguments: &Read) -> Result<Exit, Failure> {
@@ -170,28 +142,7 @@ pub(super) async fn stats(global: &Global, arguments: &Read) -> Result<Exit, Fai
         .count_cards(session.node.as_deref(), request)
         .await?
         .answer;
-    let mut total = Progress {
-        name: "total".to_owned(),
-        ..Progress::default()
-    };
-    let mut provinces = Vec::new();
-    for counted in &counts.provinces {
-        let mut province = Progress {
-            province: counted.province.clone(),
-            name: counted.name.clone(),
-            ..Progress::default()
-        };
-        province.add(counted);
-        total.add(counted);
-        provinces.push(province);
-    }
-    let holidays: Vec<String> = counts.holidays.iter().map(json::date).collect();
-    let shape = json!({
-        "provinces": provinces,
-        "total": total,
-        "holidays": holidays,
-        "as_of": counts.as_of.as_ref().map(AsOf::of),
-    });
+    let shape = cards::Stats::of(&counts);
     global.output().answer(&shape, || {
         let mut rows = table([
             "code",
@@ -202,8 +153,8 @@ pub(super) async fn stats(global: &Global, arguments: &Read) -> Result<Exit, Fai
             "target",
             "reached",
         ]);
-        rows.add_rows(provinces.iter().chain([&total]).map(Progress::row));
-        let holidays = given(holidays.join(", "))
+        rows.add_rows(shape.provinces.iter().chain([&shape.total]).map(row));
+        let holidays = given(shape.holidays.join(", "))
             .unwrap_or_else(|| "none set; see `banyan card holidays`".to_owned());
         format!(
             "{}\nHolidays: {holidays}\n{}",

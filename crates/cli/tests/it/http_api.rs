@@ -1,0 +1,215 @@
+//! The HTTP API, used with curl and Python against a provincial node.
+
+use serde_json::{Value, json};
+
+use crate::desk::{Desk, cluster};
+
+const GUIDE: &str = include_str!("../../../../docs/http-api.md");
+const CENTRE: &str = "centre@central";
+const JSON: &str = "-H 'Content-Type: application/json'";
+
+struct Http<'a> {
+    desk: &'a Desk,
+    url: String,
+}
+
+impl Http<'_> {
+    fn curl(&self, who: &str, path: &str, options: &str) -> (u16, Value) {
+        let identity = match who {
+            "" => String::new(),
+            _ => {
+                format!("--cert cluster/pki/clients/{who}.pem --key cluster/pki/clients/{who}.key")
+            }
+        };
+        let curl = "curl -sS -w '\\n%{http_code}' --cacert cluster/pki/server-ca.pem";
+        let out = self
+            .desk
+            .types(&format!("{curl} {identity} {options} '{}{path}'", self.url))
+            .ends_with(0)
+            .out;
+        let (body, status) = out.rsplit_once('\n').unwrap();
+        (status.parse().unwrap(), body.parse().unwrap())
+    }
+
+    fn post(&self, who: &str, path: &str, body: &Value) -> (u16, Value) {
+        self.curl(
+            who,
+            path,
+            &format!("{JSON} -H 'Idempotency-Key: {}' -d '{body}'", key()),
+        )
+    }
+
+    fn run_example(&self, language: &str, program: &str) -> String {
+        let (_, rest) = GUIDE.split_once(&format!("```{language}\n")).unwrap();
+        std::fs::write(
+            self.desk.folder.join("example"),
+            rest.split("```").next().unwrap(),
+        )
+        .unwrap();
+        self.desk
+            .types(&format!(
+                "API={} PKI=cluster/pki {program} example",
+                self.url
+            ))
+            .ends_with(0)
+            .out
+    }
+}
+
+fn key() -> String {
+    uuid::Uuid::from_bytes(*banyan_client::new_key().as_bytes()).to_string()
+}
+
+fn birth(certificate: &str, ward: &str) -> Value {
+    json!({
+        "office": "HT.40", "legal_basis": "birth_registration",
+        "document": {"kind": "birth_certificate", "number": certificate},
+        "register_birth": {
+            "name": {"given": "Siu"}, "birth_date": "2020-01-02", "sex": "male",
+            "nationalities": ["VN"], "birth_registration_place": {"ward": ward},
+        },
+    })
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_guide_works_and_http_agrees_with_grpc() {
+    let (cluster, desk) = cluster().await;
+    let node = cluster.topology().node("nghe-an-1").unwrap();
+    let http = Http {
+        desk: &desk,
+        url: format!("https://{}:{}/api/v1", node.host(), node.ports().http),
+    };
+    let births = [
+        ("1", "00004"),
+        ("2", "16681"),
+        ("3", "16681"),
+        ("3", "16681"),
+    ];
+    let submissions = births
+        .map(|(number, ward)| json!({"idempotency_key": key(), "command": birth(number, ward)}));
+    let (_, batch) = http.post(
+        CENTRE,
+        "/commands/batch",
+        &json!({"submissions": submissions}),
+    );
+    assert_eq!(batch["results"][3]["error"]["code"], "BNY-0303", "{batch}");
+    let stranger = batch["results"][0]["accepted"]["pin"].as_str().unwrap();
+    desk.types(&format!(
+        "banyan --as {CENTRE} card apply {stranger} --office C06 --document 1"
+    ))
+    .ends_with(0);
+
+    assert_eq!(http.run_example("python", "python3").lines().count(), 3);
+    assert!(
+        http.run_example("sh", "sh -e")
+            .contains(r#""ethnicity":"03""#)
+    );
+    reads_match_the_command_line(&http, stranger);
+    every_operation_needs_a_client_role(&http);
+    bad_requests_get_problems(&http);
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+/// The person is outside the registrar's area, so this covers redaction and denial too.
+fn reads_match_the_command_line(http: &Http<'_>, pin: &str) {
+    for (command, path, mut body) in [
+        ("person get PIN", "/persons/get", json!({"pin": pin})),
+        (
+            "person get PIN PIN",
+            "/persons/batch-get",
+            json!({"pins": [pin, pin]}),
+        ),
+        (
+            "person find --pin PIN",
+            "/persons/find",
+            json!({"pin": pin}),
+        ),
+        (
+            "person history PIN",
+            "/persons/history",
+            json!({"pin": pin}),
+        ),
+        (
+            "person scan --unit 01",
+            "/persons/scan",
+            json!({"unit": "01"}),
+        ),
+        ("residence get PIN", "/residence/get", json!({"pin": pin})),
+        ("unit count 40", "/units/count", json!({"unit": "40"})),
+        ("unit get 412", "/units/get", json!({"units": ["412"]})),
+        ("unit reforms", "/units/reforms", json!({})),
+        ("card get PIN", "/cards/get", json!({"pin": pin})),
+        ("card status PIN", "/cards/status", json!({"pin": pin})),
+        (
+            "card list --state received",
+            "/cards/list",
+            json!({"states": ["received"]}),
+        ),
+        ("card stats", "/cards/stats", json!({})),
+    ] {
+        body["consistency"] = json!({"linearizable": {}});
+        for who in [CENTRE, "registrar@nghe-an"] {
+            let line = format!(
+                "banyan --json --as {who} {} --consistency linearizable",
+                command.replace("PIN", pin)
+            );
+            let grpc: Value = http.desk.types(&line).out.parse().unwrap();
+            let (_, response) = http.post(who, path, &body);
+            for (name, value) in grpc.as_object().unwrap() {
+                match name.as_str() {
+                    "error" => assert_eq!(value["code"], response["code"].as_str().expect(&line)),
+                    "as_of" => assert_eq!(response["as_of"]["node"], "nghe-an-1", "{response}"),
+                    _ => assert_eq!(*value, response[name], "{line}"),
+                }
+            }
+        }
+    }
+}
+
+fn every_operation_needs_a_client_role(http: &Http<'_>) {
+    let (_, document) = http.curl(CENTRE, "/openapi.json", "");
+    let paths = document["paths"].as_object().unwrap();
+    assert!(paths.len() >= 18);
+    for path in paths.keys() {
+        for (who, status) in [("", 401), ("operator@central", 403)] {
+            assert_eq!(
+                http.post(who, &path["/api/v1".len()..], &json!({})).0,
+                status,
+                "{path}"
+            );
+        }
+    }
+}
+
+fn bad_requests_get_problems(http: &Http<'_>) {
+    for (path, options, status, code) in [
+        ("/commands", format!("{JSON} -d {{}}"), 400, "BNY-0102"),
+        ("/units/get", "-d {}".into(), 400, "BNY-0101"),
+        (
+            "/units/get?units=40",
+            format!("{JSON} -d {{}}"),
+            400,
+            "BNY-0101",
+        ),
+        // Refused on the announced length, without waiting for the body.
+        (
+            "/units/get",
+            format!("{JSON} -H 'Content-Length: 5242881' -d ''"),
+            413,
+            "BNY-0104",
+        ),
+        ("/units/get", String::new(), 405, "BNY-0111"),
+        ("/nothing", String::new(), 404, "BNY-0111"),
+    ] {
+        let (actual, problem) = http.curl(CENTRE, path, &options);
+        assert_eq!(
+            (actual, &problem["code"]),
+            (status, &json!(code)),
+            "{path} {options}"
+        );
+    }
+    let again = json!({"command": birth("1", "00004")});
+    assert_eq!(http.post(CENTRE, "/commands", &again).0, 409);
+    assert_eq!(http.post("registrar@nghe-an", "/commands", &again).0, 403);
+}

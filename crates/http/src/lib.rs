@@ -1,0 +1,186 @@
+//! The HTTP/JSON API under `/api/v1`: an adapter over the service layer that holds no rules.
+//!
+//! Requests are translated to protobuf by their descriptors, so a new command or field needs no
+//! change here. Responses use the command line's JSON shapes.
+
+mod messages;
+mod openapi;
+mod problem;
+mod request;
+mod responses;
+mod routes;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::{Body, HttpBody as _};
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use banyan_service::operation::Operation;
+use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
+use banyan_service::{Authenticated, MESSAGE_BYTES_MAX, Service};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::ErrorDetail;
+use banyan_wire::v1::call::Method as Call;
+use bytes::Bytes;
+
+use routes::{ROUTES, Route};
+
+/// The prefix of every path.
+pub const PREFIX: &str = "/api/v1";
+/// The largest message, with room for base64.
+const BODY_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4 * 5;
+const BODY_TIMEOUT: Duration = Duration::from_secs(20);
+const JSON: &str = "application/json";
+
+/// The API of one node.
+pub struct Api {
+    service: Service,
+    gate: Arc<Gate>,
+}
+
+impl Api {
+    /// Shares the service and its admission limits with the other adapters.
+    #[must_use]
+    pub const fn new(service: Service, gate: Arc<Gate>) -> Self {
+        Self { service, gate }
+    }
+
+    /// Serves a request. `caller` is the result of authenticating its connection.
+    pub async fn respond(
+        &self,
+        caller: Result<Arc<Authenticated>, ErrorDetail>,
+        request: Request,
+    ) -> Response {
+        let path = request
+            .uri()
+            .path()
+            .strip_prefix(PREFIX)
+            .unwrap_or_default();
+        let route = ROUTES.iter().find(|route| route.path == path);
+        let refuse = |detail| {
+            self.gate
+                .refuse(route.map_or("unknown", |route| (route.row)().name), detail)
+        };
+        let unknown = |text| refuse(ErrorDetail::new(Code::MethodUnknown, text));
+        let mut response = match (caller, route) {
+            (Err(detail), _) => problem::respond(&refuse(detail)),
+            (Ok(_), None) if path == "/openapi.json" && request.method() == Method::GET => {
+                json(openapi::DOCUMENT.as_str())
+            }
+            (Ok(_), None) => {
+                problem::respond(&unknown("no such operation; see /api/v1/openapi.json"))
+            }
+            (Ok(_), Some(_)) if request.method() != Method::POST => {
+                let problem = problem::respond_with(
+                    StatusCode::METHOD_NOT_ALLOWED,
+                    &unknown("operations use POST"),
+                );
+                ([(header::ALLOW, "POST")], problem).into_response()
+            }
+            (Ok(caller), Some(route)) => self
+                .call(caller, route, request)
+                .await
+                .unwrap_or_else(|detail| problem::respond(&detail)),
+        };
+        let headers = response.headers_mut();
+        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        headers.insert(
+            header::X_CONTENT_TYPE_OPTIONS,
+            HeaderValue::from_static("nosniff"),
+        );
+        response
+    }
+
+    async fn call(
+        &self,
+        caller: Arc<Authenticated>,
+        route: &Route,
+        request: Request,
+    ) -> Result<Response, ErrorDetail> {
+        let row = (route.row)();
+        let admitted = self.gate.admit(row, caller, None, Arrival::Unread)?;
+        let serving = admitted.run(|context| async move {
+            let call = read(route, request).await?;
+            let _counted = row.is_single_write().then(|| self.gate.writes.count());
+            let sent = responses::Sent::of(&call);
+            Ok((sent, Box::pin(call.execute(&self.service, context)).await?))
+        });
+        let (result, _permits) = serving.await;
+        let (sent, answer) = result?;
+        let bytes = routes::render(answer, &sent)?;
+        Ok(json(Bytes::from_owner(Unsent { bytes, _permits })))
+    }
+}
+
+/// A response body that counts towards its caller's concurrency limit until it has been sent.
+struct Unsent {
+    bytes: Vec<u8>,
+    _permits: ResponsePermits,
+}
+
+impl AsRef<[u8]> for Unsent {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+fn json(body: impl Into<Body>) -> Response {
+    ([(header::CONTENT_TYPE, JSON)], body.into()).into_response()
+}
+
+async fn read(route: &Route, request: Request) -> Result<Call, ErrorDetail> {
+    let (head, body) = request.into_parts();
+    let invalid = |text| ErrorDetail::new(Code::InvalidFields, text);
+    if head.uri.query().is_some() {
+        return Err(invalid("parameters belong in the body, not in the URL"));
+    }
+    // This also stops a form on another site from using a browser's client certificate.
+    let media_type = header_text(&head.headers, "content-type").split(';').next();
+    if !media_type.is_some_and(|it| it.trim().eq_ignore_ascii_case(JSON)) {
+        return Err(invalid("Content-Type must be application/json"));
+    }
+    let mut call = (route.parse)(&read_body(body).await?)?;
+    if let Call::Submit(submit) = &mut call {
+        let key =
+            uuid::Uuid::parse_str(header_text(&head.headers, "idempotency-key").trim_matches('"'));
+        let key = key.ok().map(|key| Bytes::copy_from_slice(key.as_bytes()));
+        let key =
+            key.filter(|key| submit.idempotency_key.is_empty() || submit.idempotency_key == key);
+        submit.idempotency_key = key.ok_or_else(|| {
+            ErrorDetail::new(
+                Code::IdempotencyKeyInvalid,
+                "the Idempotency-Key header must hold a UUIDv7, and the body no other key",
+            )
+        })?;
+    }
+    Ok(call)
+}
+
+fn header_text<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
+    headers
+        .get(name)
+        .and_then(|value| value.to_str().ok())
+        .unwrap_or_default()
+}
+
+async fn read_body(body: Body) -> Result<Bytes, ErrorDetail> {
+    let too_large = || {
+        ErrorDetail::new(
+            Code::MessageTooLarge,
+            format!("the body must be complete and at most {BODY_BYTES_MAX} bytes"),
+        )
+    };
+    if body.size_hint().lower() > BODY_BYTES_MAX as u64 {
+        return Err(too_large());
+    }
+    let reading = axum::body::to_bytes(body, BODY_BYTES_MAX);
+    match tokio::time::timeout(BODY_TIMEOUT, reading).await {
+        Ok(bytes) => bytes.map_err(|_| too_large()),
+        Err(_) => Err(ErrorDetail::new(
+            Code::InvalidFields,
+            format!("the body did not arrive within {BODY_TIMEOUT:?}"),
+        )),
+    }
+}

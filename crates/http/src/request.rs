@@ -1,0 +1,331 @@
+//! Translates a JSON request to protobuf in one pass, stopping at the first error or limit.
+//!
+//! Only known fields are entered, so the messages themselves bound the depth. Errors are worded
+//! here because serde's would quote the value, which may be personal data.
+
+use std::fmt::{self, Write as _};
+
+use banyan_domain::{BirthDate, FieldFault};
+use banyan_service::MESSAGE_BYTES_MAX;
+use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
+use banyan_wire::errors::Code;
+use banyan_wire::person::birth_date_to_wire;
+use banyan_wire::v1::ErrorDetail;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use prost::encoding::{bytes, uint64};
+use prost::{Message, Name};
+use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
+
+use crate::messages::{Field, Kind, MESSAGES};
+
+pub(crate) fn parse<M: Message + Name + Default>(json: &[u8]) -> Result<M, ErrorDetail> {
+    let (mut state, mut encoded) = (State::default(), Vec::new());
+    let mut reader = serde_json::Deserializer::from_slice(json);
+    let kind = &Kind::Object(M::NAME.to_owned());
+    let root = Value {
+        state: &mut state,
+        out: &mut encoded,
+        kind,
+        number: 0,
+        is_list: false,
+    };
+    if let Err(error) = root.deserialize(&mut reader).and_then(|()| reader.end()) {
+        return Err(state.fault.filter(|_| error.is_data()).unwrap_or_else(|| {
+            let text = format!(
+                "invalid JSON at line {}, column {}",
+                error.line(),
+                error.column()
+            );
+            ErrorDetail::new(Code::InvalidFields, text)
+        }));
+    }
+    if encoded.len() > MESSAGE_BYTES_MAX {
+        return Err(ErrorDetail::new(
+            Code::MessageTooLarge,
+            format!("the decoded request exceeds {MESSAGE_BYTES_MAX} bytes"),
+        ));
+    }
+    M::decode(&*encoded)
+        .map_err(|_| ErrorDetail::new(Code::NodeFault, "the translated request does not decode"))
+}
+
+#[derive(Default)]
+struct State {
+    path: String,
+    parts: u32,
+    fault: Option<ErrorDetail>,
+}
+
+impl State {
+    /// Records the first, and so the innermost, error.
+    fn refuse<E: Error>(&mut self, rule: String) -> E {
+        let path = self.path.strip_prefix('.').unwrap_or("body");
+        self.fault
+            .get_or_insert_with(|| ErrorDetail::invalid_fields(&[FieldFault::new(path, rule)]));
+        E::custom("")
+    }
+
+    fn count_part<E: Error>(&mut self) -> Result<(), E> {
+        self.parts += 1;
+        if self.parts > PARTS_MAX {
+            return Err(self.refuse(format!(
+                "exceeds the limit of {PARTS_MAX} objects and elements"
+            )));
+        }
+        Ok(())
+    }
+}
+
+/// Reads one JSON value and appends it to `out` as field `number`. Zero is the request itself.
+struct Value<'a> {
+    state: &'a mut State,
+    out: &'a mut Vec<u8>,
+    kind: &'a Kind,
+    number: u32,
+    is_list: bool,
+}
+
+impl Value<'_> {
+    fn single(&self) -> Option<&Kind> {
+        (!self.is_list).then_some(self.kind)
+    }
+
+    fn rule(&self) -> String {
+        match self.single() {
+            None => "must be an array".into(),
+            Some(Kind::Bool) => "must be true or false".into(),
+            Some(Kind::Number(max)) => format!("must be an integer from 0 to {max}"),
+            Some(Kind::Text | Kind::Country | Kind::Ignored) => "must be a string".into(),
+            Some(Kind::Base64) => "must be base64url".into(),
+            Some(Kind::Uuid) => "must be a UUID".into(),
+            Some(Kind::Date) => "must be a valid date as yyyy-mm-dd, or a year".into(),
+            Some(Kind::Object(_)) => "must be an object".into(),
+            Some(Kind::Word(words)) => {
+                let words: Vec<&str> = words.iter().map(|(word, _)| &**word).collect();
+                format!("must be one of {}", words.join(", "))
+            }
+        }
+    }
+
+    fn put_number<E: Error>(&mut self, number: Option<u64>) -> Result<(), E> {
+        uint64::encode(self.number, &number.ok_or_else(|| E::custom(""))?, self.out);
+        Ok(())
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for Value<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(mut self, reader: D) -> Result<(), D::Error> {
+        reader.deserialize_any(&mut self).inspect_err(|_| {
+            self.state.refuse::<D::Error>(self.rule());
+        })
+    }
+}
+
+impl<'de> Visitor<'de> for &mut Value<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.rule())
+    }
+
+    fn visit_bool<E: Error>(self, value: bool) -> Result<(), E> {
+        self.put_number(matches!(self.single(), Some(Kind::Bool)).then_some(value.into()))
+    }
+
+    fn visit_u64<E: Error>(self, value: u64) -> Result<(), E> {
+        self.put_number(
+            matches!(self.single(), Some(Kind::Number(max)) if value <= *max).then_some(value),
+        )
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
+        let content = match self.single() {
+            Some(Kind::Word(words)) => {
+                let word = words.iter().find(|(word, _)| word == text);
+                return self.put_number(word.map(|(_, number)| number.unsigned_abs().into()));
+            }
+            Some(Kind::Ignored) => return Ok(()),
+            Some(Kind::Country) if text == "VN" => return Ok(()),
+            Some(Kind::Text | Kind::Country) => Some(text.into()),
+            Some(Kind::Base64) => URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok(),
+            Some(Kind::Uuid) => uuid::Uuid::parse_str(text)
+                .ok()
+                .map(|id| id.as_bytes().into()),
+            Some(Kind::Date) => {
+                let date = BirthDate::parse(text)
+                    .ok()
+                    .filter(|date| date.to_string() == text);
+                date.map(|date| birth_date_to_wire(date).encode_to_vec())
+            }
+            _ => None,
+        };
+        bytes::encode(
+            self.number,
+            &content.ok_or_else(|| E::custom(""))?,
+            self.out,
+        );
+        Ok(())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        if !self.is_list {
+            return Err(A::Error::custom(""));
+        }
+        let length = self.state.path.len();
+        for at in 0..=ELEMENTS_MAX {
+            let _ = write!(self.state.path, "[{at}]");
+            let item = Value {
+                state: self.state,
+                out: self.out,
+                kind: self.kind,
+                number: self.number,
+                is_list: false,
+            };
+            let read = items.next_element_seed(item)?;
+            self.state.path.truncate(length);
+            if read.is_none() {
+                return Ok(());
+            }
+            if !matches!(self.kind, Kind::Object(_)) {
+                self.state.count_part()?;
+            }
+        }
+        Err(self
+            .state
+            .refuse(format!("must have at most {ELEMENTS_MAX} elements")))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
+        let Some(Kind::Object(name)) = self.single() else {
+            return Err(A::Error::custom(""));
+        };
+        let (fields, length) = (&MESSAGES[name], self.state.path.len());
+        self.state.count_part()?;
+        let (mut encoded, mut seen) = (Vec::new(), Vec::<&Field>::new());
+        while let Some(key) = members.next_key::<String>()? {
+            let Some(field) = fields.iter().find(|field| field.name == key) else {
+                let known: Vec<&str> = fields.iter().map(|field| &*field.name).collect();
+                return Err(self.state.refuse(format!(
+                    "member {} is unknown; the fields are {}",
+                    seen.len() + 1,
+                    known.join(", ")
+                )));
+            };
+            let _ = write!(self.state.path, ".{key}");
+            if let Some(other) = seen
+                .iter()
+                .find(|it| it.name == key || it.oneof.is_some() && it.oneof == field.oneof)
+            {
+                return Err(self
+                    .state
+                    .refuse(format!("conflicts with an earlier `{}`", other.name)));
+            }
+            seen.push(field);
+            let start = encoded.len();
+            members.next_value_seed(Value {
+                state: self.state,
+                out: &mut encoded,
+                kind: &field.kind,
+                number: field.number,
+                is_list: field.is_list,
+            })?;
+            if let Some(outer) = field.inside {
+                // Protobuf merges the occurrences of a message field.
+                bytes::encode(outer, &encoded.split_off(start), &mut encoded);
+            }
+            self.state.path.truncate(length);
+        }
+        match self.number {
+            0 => *self.out = encoded,
+            number => bytes::encode(number, &encoded, self.out),
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_wire::json::Person;
+    use banyan_wire::v1;
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    const DATA: &str = r#"{"name": {"family": "Vi", "middle": "", "given": "Secret", "full": "Vi Secret"},
+        "birth_date": "1950", "sex": "female", "blood_group": "AB", "nationalities": ["VN", "LA"],
+        "temporary_residence": {"place": {"ward": "16681", "country": "VN"}, "from": "2024-02-29"},
+        "mobile": "0900000001", "email": "na@example.org"}"#;
+
+    #[test]
+    fn a_record_is_read_in_the_shape_that_responses_have() {
+        let data = Some(parse(DATA.as_bytes()).unwrap());
+        let person = Person::of(&v1::PersonVersion {
+            data,
+            ..Default::default()
+        });
+        assert_eq!(
+            serde_json::json!(person)["data"],
+            DATA.parse::<serde_json::Value>().unwrap()
+        );
+    }
+
+    #[test]
+    fn errors_name_the_place_and_the_cause() {
+        let long = format!(r#"{{"submissions": [{}{{}}]}}"#, "{},".repeat(1_000));
+        let deep = format!(r#"{{"submissions": {}"#, "[".repeat(100_000));
+        let command = |text| format!(r#"{{"submissions": [{{"command": {text}}}]}}"#);
+        for (json, expected) in [
+            ("[]".to_owned(), "body: must be an object"),
+            ("{} x".to_owned(), "line 1, column 4"),
+            (long, "submissions: must have at most 1000"),
+            (deep, "submissions[0]: must be an object"),
+            (
+                command(r#"{"office": 7}"#),
+                "[0].command.office: must be a string",
+            ),
+            (
+                command(r#"{"office": "A", "ofice": 1}"#),
+                "command: member 2 is unknown",
+            ),
+            (
+                command(r#"{"office": "A", "office": "B"}"#),
+                "earlier `office`",
+            ),
+            (command(r#"{"card": {}, "end_stay": {}}"#), "earlier `card`"),
+            (
+                command(r#"{"card": {"lease_seconds": 4294967296}}"#),
+                "to 4294967295",
+            ),
+            (
+                command(r#"{"document": {"issued": "2023-02-29"}}"#),
+                "issued: must be a valid date",
+            ),
+        ] {
+            let error = parse::<v1::SubmitBatchRequest>(json.as_bytes()).unwrap_err();
+            let text = error.faults.first().map_or(error.message.clone(), |it| {
+                format!("{}: {}", it.field, it.message)
+            });
+            assert!(text.contains(expected), "{text}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+        #[test]
+        fn damaged_input_is_a_client_error_that_quotes_nothing(
+            at in 0..DATA.len() - 8,
+            length in 0..8_usize,
+            with in r#"("Secret"|Secret|null|-1|[\[\]{}:,"]){0,3}"#,
+        ) {
+            let json = [&DATA[..at], &with, &DATA[at + length..]].concat();
+            if let Err(error) = parse::<v1::PersonData>(json.as_bytes()) {
+                let text = format!("{error:?}");
+                prop_assert!(error.code == "BNY-0101" && !text.contains("Secret"), "{}", text);
+            }
+        }
+    }
+}

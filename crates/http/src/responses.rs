@@ -1,0 +1,231 @@
+//! Response bodies: the command line's shapes, plus the fields that paging needs.
+
+use banyan_wire::cards::given;
+use banyan_wire::errors::Code;
+use banyan_wire::json::residence::{Residence, Task};
+use banyan_wire::json::units::{Part, Quality, Reform, Unit};
+use banyan_wire::json::{Accepted, AsOf, Person, cards, differences, token, word};
+use banyan_wire::v1::call::Method;
+use banyan_wire::v1::{self, ErrorDetail, batch_answer, outcome};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::problem::Problem;
+
+/// What a response repeats from its request.
+#[derive(Default)]
+pub(crate) struct Sent {
+    /// The key of each command, and whether it is a dry run.
+    commands: Vec<(String, bool)>,
+    unit: String,
+    dry_run: bool,
+}
+
+impl Sent {
+    pub(crate) fn of(call: &Method) -> Self {
+        let command = |it: &v1::SubmitRequest| {
+            (
+                uuid::Uuid::from_slice(&it.idempotency_key)
+                    .unwrap_or_default()
+                    .to_string(),
+                it.dry_run,
+            )
+        };
+        let mut sent = Self::default();
+        match call {
+            Method::Submit(it) => sent.commands.push(command(it)),
+            Method::SubmitBatch(it) => sent.commands.extend(it.submissions.iter().map(command)),
+            Method::CountResidents(it) => sent.unit.clone_from(&it.unit),
+            Method::CollectCardImages(it) => sent.dry_run = it.dry_run,
+            _ => {}
+        }
+        sent
+    }
+
+    /// The result of one command. A rejection becomes an error with its code's HTTP status.
+    fn accepted(&self, at: usize, outcome: &v1::Outcome) -> Result<Accepted, ErrorDetail> {
+        match (outcome.result.clone(), self.commands.get(at).cloned()) {
+            (Some(outcome::Result::Accepted(it)), Some((key, dry_run))) => {
+                Ok(Accepted::of(outcome, &it, key, dry_run))
+            }
+            (Some(outcome::Result::Rejected(it)), _) => Err(ErrorDetail {
+                code: it.code,
+                name: it.name,
+                message: it.message,
+                faults: it.faults,
+                ..ErrorDetail::default()
+            }),
+            _ => Err(ErrorDetail::new(
+                Code::OutcomeUnknown,
+                "the leader returned no outcome",
+            )),
+        }
+    }
+
+    fn batch_result(&self, at: usize, answer: v1::BatchAnswer) -> BatchResult {
+        let result = match answer.answer {
+            Some(batch_answer::Answer::Error(detail)) => Err(detail),
+            Some(batch_answer::Answer::Outcome(outcome)) => self.accepted(at, &outcome),
+            None => self.accepted(at, &v1::Outcome::default()),
+        };
+        result.map_or_else(
+            |detail| BatchResult::Error(Problem::of(&detail)),
+            BatchResult::Accepted,
+        )
+    }
+}
+
+/// The JSON form of a response message.
+pub(crate) trait Shape: Sized {
+    type Message;
+
+    fn new(message: Self::Message, sent: &Sent) -> Result<Self, ErrorDetail>;
+}
+
+macro_rules! shapes {
+    ($it:ident, $sent:ident; $($message:ident as $shape:ty = $value:expr;)+) => {
+        $(impl Shape for $shape {
+            type Message = v1::$message;
+
+            fn new($it: v1::$message, $sent: &Sent) -> Result<Self, ErrorDetail> {
+                let _ = (&$it, $sent);
+                $value
+            }
+        })+
+    };
+    ($it:ident, $sent:ident; $(
+        $message:ident => $shape:ident { $($field:ident: $type:ty = $value:expr,)* }
+    )+) => {
+        $(#[derive(Serialize, JsonSchema)]
+        pub(crate) struct $shape { $($field: $type),* })+
+
+        shapes! { $it, $sent; $($message as $shape = Ok(Self { $($field: $value),* });)+ }
+    };
+}
+
+shapes! {
+    it, sent;
+    SubmitResponse as Accepted = sent.accepted(0, &it.outcome.unwrap_or_default());
+    GetCardStatusResponse as cards::Status = Ok(Self::of(&it));
+    CountCardsResponse as cards::Stats = Ok(Self::of(&it));
+}
+
+shapes! {
+    it, sent;
+    SubmitBatchResponse => Batch {
+        results: Vec<BatchResult> =
+            (0..).zip(it.answers).map(|(at, one)| sent.batch_result(at, one)).collect(),
+    }
+    GetPersonResponse => OnePerson {
+        person: Option<Person> = it.person.as_ref().map(Person::of),
+        replaced: bool = it.replaced,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    GetPersonsResponse => Persons {
+        persons: Vec<Option<Person>> = each(&it.answers, |it| it.person.as_ref().map(Person::of)),
+        more: bool = it.more,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    FindPersonsResponse => Found {
+        persons: Vec<Person> = each(&it.persons, Person::of),
+        matches: Vec<Vec<&'static str>> = differences(&it),
+        approximate: bool = it.approximate,
+        more: bool = it.more,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    GetHistoryResponse => History {
+        versions: Vec<Person> = each(&it.versions, Person::of),
+        more: bool = it.more,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    ScanPersonsResponse => PersonPage {
+        persons: Vec<Person> = each(&it.persons, Person::of),
+        tasks: Vec<Task> = each(&it.tasks, Task::of),
+        more: bool = !it.cursor.is_empty(),
+        cursor: Option<String> = token(&it.cursor),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    GetResidenceResponse => OneResidence {
+        residence: Option<Residence> = it.residence.as_ref().map(Residence::of),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    CountResidentsResponse => Counts {
+        unit: Option<String> = given(sent.unit.clone()),
+        residents: u64 = it.residents,
+        parts: Vec<Part> = it.parts.into_iter().map(Part::of).collect(),
+        in_no_part: u64 = it.in_no_part,
+        quality: Vec<Quality> = it.quality.into_iter().map(Quality::from).collect(),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    GetUnitsResponse => Units {
+        units: Vec<Unit> = each(&it.units, Unit::of),
+        places: Vec<PlaceUnits> = each(&it.places, |place| PlaceUnits {
+            written: each(&place.written, Unit::of),
+            today: each(&place.today, Unit::of),
+            or_in: each(&place.or_in, Unit::of),
+        }),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    ListReformsResponse => Reforms {
+        reforms: Vec<Reform> = it.reforms.into_iter().map(Reform::of).collect(),
+        more: bool = it.more,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    GetCardsResponse => Cards {
+        cards: Vec<cards::Card> = each(&it.cards, cards::Card::of),
+        more: bool = it.more,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    ListCardsResponse => CardPage {
+        cards: Vec<cards::Card> = each(&it.cards, cards::Card::of),
+        cursor: Option<String> = given(it.cursor),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    PutCardImagesResponse => Stored {}
+    GetCardImagesResponse => Images {
+        images: Vec<Image> = each(&it.images, |image| Image {
+            position: position(image.position()),
+            content: token(&image.content).unwrap_or_default(),
+        }),
+        remaining: Vec<String> = it.remaining().map(position).collect(),
+        round: u32 = it.round,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    CollectCardImagesResponse => Collected {
+        dry_run: bool = sent.dry_run,
+        orphans: u64 = it.orphans,
+        repaired: u64 = it.repaired,
+        damaged_cards: Vec<u64> = it.damaged_cards,
+        unreachable_sites: Vec<String> = it.unreachable_sites,
+        next_page: Option<u64> = given(it.next_page),
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum BatchResult {
+    Accepted(Accepted),
+    Error(Problem),
+}
+
+#[derive(Serialize, JsonSchema)]
+struct PlaceUnits {
+    written: Vec<Unit>,
+    today: Vec<Unit>,
+    or_in: Vec<Unit>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Image {
+    position: String,
+    /// The file in base64url, without padding.
+    content: String,
+}
+
+fn each<T, U>(items: &[T], convert: impl Fn(&T) -> U) -> Vec<U> {
+    items.iter().map(convert).collect()
+}
+
+fn position(position: v1::ImagePosition) -> String {
+    word(position.as_str_name(), "IMAGE_POSITION_")
+}

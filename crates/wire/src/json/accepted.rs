@@ -1,0 +1,60 @@
+//! The JSON form of an accepted write.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::{Finding, cards, findings};
+use crate::v1;
+
+/// An accepted write.
+#[derive(Serialize, JsonSchema)]
+pub struct Accepted {
+    outcome: &'static str,
+    dry_run: bool,
+    replayed: bool,
+    key: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    person_id: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pin: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reform: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stay: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    late: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    card: Option<cards::Outcome>,
+    findings: Vec<Finding>,
+    position: u64,
+    term: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    token: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time: Option<String>,
+}
+
+impl Accepted {
+    pub fn of(outcome: &v1::Outcome, accepted: &v1::Accepted, key: String, dry_run: bool) -> Self {
+        Self {
+            outcome: "accepted",
+            dry_run,
+            replayed: outcome.replayed,
+            key,
+            person_id: (accepted.person_id != 0).then_some(accepted.person_id),
+            pin: (!accepted.pin.is_empty()).then(|| accepted.pin.clone()),
+            version: (accepted.version != 0).then_some(accepted.version),
+            reform: (accepted.reform != 0).then_some(accepted.reform),
+            stay: (accepted.stay != 0).then_some(accepted.stay),
+            late: accepted.late.then_some(true),
+            card: accepted.card.as_ref().map(cards::Outcome::of),
+            findings: findings(&accepted.findings),
+            position: outcome.position,
+            term: outcome.term,
+            token: super::token(&outcome.token),
+            time: super::timestamp(outcome.time_ms),
+        }
+    }
+}
