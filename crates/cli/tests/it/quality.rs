@@ -61,6 +61,7 @@ async fn an_office_file_is_entered_once_searched_and_reported() {
     search_is_approximate_within_the_area_only(&desk);
     places_are_read_by_the_date_of_their_form(&desk);
     duplicates_are_counted_until_dismissed(&desk);
+    a_dry_run_confirms_nothing_about_another_area(&desk);
     desk.types("banyan verify").ends_with(0);
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
@@ -170,4 +171,34 @@ fn duplicates_are_counted_until_dismissed(desk: &Desk) {
         read(desk, REGISTRAR, "quality report")["total"]["open_duplicates"],
         0
     );
+}
+
+fn a_dry_run_confirms_nothing_about_another_area(desk: &Desk) {
+    let mother = format!(
+        "--mother 'Vi Thị Na' --mother-pin {}",
+        pin(desk, "Vi Thị Na")
+    );
+    let birth = |who: &str, place: &str, born: &str, rest: &str| {
+        let child =
+            format!("--name Siu --sex male --birth-date {born} --birth-registration-place {place}");
+        desk.types(&format!(
+            "{who} birth register {child} {mother} --office X --certificate {rest}"
+        ))
+        .ends_with(0)
+        .out
+    };
+    birth(CENTRE, "01", "2020-01-01", "1");
+    for (born, finding) in [
+        ("2020-01-01", "POSSIBLE_DUPLICATE"),
+        ("2020-03-01", "BIRTHS_TOO_CLOSE"),
+    ] {
+        for who in [CENTRE, REGISTRAR] {
+            read(desk, who, "unit count");
+            assert_eq!(
+                birth(who, "40", born, "2 --dry-run").contains(finding),
+                who == CENTRE,
+                "{finding}"
+            );
+        }
+    }
 }

@@ -39,7 +39,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
             field: String::from("death"),
         };
         let told = told_of_death(&before).filter(|told| *told != as_before);
-        version.findings = std::iter::once(as_before.clone()).chain(told).collect();
+        version
+            .findings
+            .extend(std::iter::once(as_before.clone()).chain(told));
         version.death = before.death;
         version.death_recorded = before.death_recorded;
     }

@@ -63,7 +63,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         version.data = after.clone();
     }
     // The change is lawful, and the number stays until the agency has decided on a new one.
-    version.findings = due;
+    version.findings.extend(due);
     let event = match command.since {
         None => EventKind::PersonCorrected,
         Some(_) => EventKind::PersonChanged,

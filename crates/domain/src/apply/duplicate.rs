@@ -21,6 +21,7 @@ use crate::persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
 use crate::persons::link::{Link, LinkEnd, LinkEnding, RelationshipRole};
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Cmnd;
+use crate::persons::record::Finding;
 use crate::persons::version::PersonVersion;
 use crate::policy::{Denial, Resource};
 use crate::state::event::EventKind;
@@ -120,11 +121,7 @@ fn report<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersi
 fn dismiss<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersion) -> Decided {
     let reported = holding(kept, RelationshipRole::MayBeSame, other);
     let (mut ours, mut theirs) = (work.successor(kept), work.successor(other));
-    let flags = |one: &PersonVersion, other: &PersonVersion| {
-        other
-            .all_records()
-            .any(|record| one.flagged_duplicate() == Some(record))
-    };
+    let flags = |one: &PersonVersion, other| one.findings.iter().any(|it| points_to(it, other));
     let at = match by_another(work, kept, reported)? {
         Ok(at) => at,
         // A pair flagged at registration needs no report. The ended tie records the decision.
@@ -157,6 +154,9 @@ fn merge<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersi
         return Ok(Err(Rejection::NotMergeable { obstacles }));
     }
     tie(work, &mut theirs, &mut ours, RelationshipRole::KeptRecord);
+    // A flag against a third record is still open.
+    ours.findings.retain(|flag| !theirs.findings.contains(flag));
+    ours.findings.extend(theirs.findings.clone());
     if [&ours, &theirs].iter().any(|one| is_full(one)) || others.any(is_full) {
         return Ok(Err(Rejection::LinksFull));
     }
@@ -269,6 +269,12 @@ fn obstacles<V: View>(
     Ok(there.map(|(obstacle, _)| obstacle).collect())
 }
 
+fn points_to(finding: &Finding, other: &PersonVersion) -> bool {
+    other
+        .all_records()
+        .any(|record| finding.duplicate() == Some(record))
+}
+
 fn is_full(version: &PersonVersion) -> bool {
     version.links.len() > LINKS_MAX
 }
@@ -290,6 +296,9 @@ fn tie<V: View>(
         findings: Vec::new(),
         ended: None,
     };
+    // The tie takes over the review from a flag raised at registration.
+    one.findings.retain(|it| !points_to(it, other));
+    other.findings.retain(|it| !points_to(it, one));
     one.links.push(link(tie, other, one.version));
     other.links.push(link(tie.reverse(), one, other.version));
 }

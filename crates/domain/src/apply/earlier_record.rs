@@ -55,6 +55,7 @@ pub(super) fn of_document<V: View>(
         if areas.contains(&entered_in)
             || own.area.is_none() && entered_in.is_some_and(is_home)
             || resembles(&first.data, data)
+            || resembles(&work.record(person)?.data, data)
         {
             return Ok(Some(person));
         }
@@ -73,7 +74,10 @@ pub(super) fn of_person<V: View>(
     for term in Term::of_identity(&new.data) {
         for person in by_term(work, &term, NAMESAKES_MAX)? {
             let other = work.record(person)?;
-            if !are_distinct(&other.data, &new.data) {
+            // A former name or address is withheld from other areas.
+            let is_known =
+                work.may_see_all(&other) || Term::of_identity(&other.data).contains(&term);
+            if is_known && !are_distinct(&other.data, &new.data) {
                 return Ok(Some(other.merged_into().unwrap_or(person)));
             }
         }

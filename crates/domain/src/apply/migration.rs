@@ -12,9 +12,9 @@ use super::{ApplyContext, audit, outcome};
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
-    LegalBasis, Migration, Mutation, NameKey, OverlayView, PersonId, PersonVersion, Place,
-    Position, Principal, Reason, Role, SourceDocument, Timestamp, Units, UnitsOn, ValueFault, View,
-    ViewFault,
+    LegalBasis, Migration, Mutation, NameKey, OverlayView, PersonData, PersonId, PersonVersion,
+    Place, Position, Principal, Reason, Role, SourceDocument, Timestamp, Units, UnitsOn,
+    ValueFault, View, ViewFault,
 };
 
 /// Builds the new index entries of a range of records, and corrects their misread wards.
@@ -44,7 +44,7 @@ pub fn migrate(
                     .map(|key| Mutation::IndexName { key, person }),
             );
         }
-        if !misread_places(units, &versions).is_empty() {
+        if corrected(view, units, &versions)?.is_some() {
             misread.push(person);
         }
     }
@@ -74,25 +74,37 @@ pub fn migrate(
     Ok(mutations)
 }
 
-/// The misread places of the newest version, each with its replacement. A place has the date of
-/// the document that introduced it.
-fn misread_places(units: UnitsOn<'_>, versions: &[PersonVersion]) -> Vec<(Place, Place)> {
-    let places = versions
-        .iter()
-        .take(1)
-        .flat_map(|newest| newest.data.places());
-    let misread = places.filter_map(|place| {
-        let having = versions
-            .iter()
-            .take_while(|version| version.data.places().any(|it| it == place));
-        let source = &having.last()?.provenance;
-        let written = source
-            .document
-            .issued
-            .unwrap_or_else(|| CalendarDate::in_viet_nam(source.time));
-        Some((place.clone(), units.disambiguated(place, written)?))
-    });
-    misread.collect()
+/// The newest data with its misread places corrected, if it has any. A place has the date of the
+/// document that put it in its field, or that founded the person's household there.
+fn corrected(
+    view: &impl View,
+    units: UnitsOn<'_>,
+    versions: &[PersonVersion],
+) -> Result<Option<PersonData>, ViewFault> {
+    let Some(newest) = versions.first() else {
+        return Ok(None);
+    };
+    let dated = |place: &Place, source: &PersonVersion| {
+        let entered = CalendarDate::in_viet_nam(source.provenance.time);
+        units.disambiguated(place, source.provenance.document.issued.unwrap_or(entered))
+    };
+    let since =
+        |same: &dyn Fn(&PersonData) -> bool| versions.iter().take_while(|it| same(&it.data)).last();
+    let old = &*newest.data;
+    let mut new = old
+        .with_places(|at, place| dated(place, since(&|data| data.places()[at] == Some(place))?))
+        .unwrap_or_else(|| old.clone());
+    if let Some(household) = newest.residence.and_then(|it| it.household())
+        && let Some(first) = view.first_household(household)?
+        && let Some(founder) = view.version_at(first.made_by.0, first.made_by.1)?
+    {
+        let home = &old.permanent_residence;
+        new.permanent_residence = dated(home, &founder).unwrap_or_else(|| home.clone());
+    }
+    if old.current_residence == old.permanent_residence {
+        new.current_residence.clone_from(&new.permanent_residence);
+    }
+    Ok((new != *old).then_some(new))
 }
 
 /// Adds a corrected version to a record, and to all members of a household at a misread place.
@@ -105,8 +117,7 @@ fn correct_places(
     let &ApplyContext { position, time, .. } = context;
     let units = view.units()?.on(CalendarDate::in_viet_nam(time));
     let versions = history(view, person)?;
-    let misread = misread_places(units, &versions);
-    let Some(current) = versions.first().filter(|_| !misread.is_empty()) else {
+    let Some((current, data)) = versions.first().zip(corrected(view, units, &versions)?) else {
         return Ok(Vec::new());
     };
     let envelope =
@@ -122,34 +133,28 @@ fn correct_places(
         units,
         since: None,
     };
-    let corrected = |before: &PersonVersion, misread: &[(Place, Place)]| {
-        let mut after = work.successor(before);
-        for place in Arc::make_mut(&mut after.data).places_mut() {
-            if let Some((_, right)) = misread.iter().find(|(wrong, _)| wrong == place) {
-                place.clone_from(right);
-            }
-        }
-        after
+    let successor = |before: &PersonVersion, data| PersonVersion {
+        data: Arc::new(data),
+        ..work.successor(before)
     };
-    let version = corrected(current, &misread);
-    let home = [(
-        current.data.permanent_residence.clone(),
-        version.data.permanent_residence.clone(),
-    )];
+    let version = successor(current, data);
+    let home = &version.data.permanent_residence;
     let (mut households, mut others) = (Households::by(&version), BTreeSet::new());
-    if home[0].0 != home[0].1
+    if *home != current.data.permanent_residence
         && let Some(household) = current.residence.and_then(|it| it.household())
     {
         let household = households.of(work, household)?;
-        household.place.clone_from(&home[0].1);
+        household.place.clone_from(home);
         others.extend(household.members.iter().map(|member| member.person));
         others.remove(&person);
     }
     let event = EventKind::PersonCorrected;
     let mut change = Change::new(work, Vec::new(), Some(current), version, event);
     for member in others {
-        let before = work.record(member)?;
-        change.also(work, &before, corrected(&before, &home), event);
+        let versions = history(view, member)?;
+        if let Some((before, data)) = versions.first().zip(corrected(view, units, &versions)?) {
+            change.also(work, before, successor(before, data), event);
+        }
     }
     change.households(households);
     let (accepted, mut mutations) = change.finish(view, position, time, &mut counters)?;

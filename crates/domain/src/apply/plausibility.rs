@@ -101,11 +101,6 @@ fn still_holds(finding: &Finding, before: &PersonVersion, version: &PersonVersio
         FindingCode::DocumentBeforeEvent if finding.field == "birth_date" => same_birth,
         FindingCode::DocumentBeforeEvent | FindingCode::DeathNotReviewed => same_death,
         FindingCode::BirthsTooClose => same_birth && before.data.mother == version.data.mother,
-        // Reporting or dismissing the pair ties the records, and that tie carries the review.
-        FindingCode::PossibleDuplicate => !version
-            .links
-            .iter()
-            .any(|link| link.tie.is_of_records() && link.recorded == version.version),
         _ => false,
     }
 }

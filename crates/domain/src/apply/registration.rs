@@ -8,7 +8,7 @@ use super::{allotment, earlier_record, form_key};
 use crate::command::rejection::Rejection;
 use crate::command::{Numbering, RegisterPerson};
 use crate::persons::pin::Pin;
-use crate::persons::record::{Death, PersonData};
+use crate::persons::record::{Death, Finding, PersonData};
 use crate::persons::version::PersonVersion;
 use crate::policy::Resource;
 use crate::state::event::EventKind;
@@ -83,7 +83,7 @@ pub(super) fn first<V: View>(
     };
     let mut version = work.first_version(pin, data);
     if let Some(other) = earlier_record::of_person(work, &version)? {
-        version.flag_duplicate(other);
+        version.findings.push(Finding::of_duplicate(other));
     }
     let person = version.person;
     let mut mutations = Vec::with_capacity(12);

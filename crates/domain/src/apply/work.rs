@@ -85,7 +85,7 @@ impl<'a, V: View> Work<'a, V> {
 
     /// Whether the actor may read the whole record. Records have their numbers in their order: to everybody else none answers, or who counts would learn of
     /// strangers, and one wrong digit would change the record of one.
-    fn may_see_all(&self, version: &PersonVersion) -> bool {
+    pub(super) fn may_see_all(&self, version: &PersonVersion) -> bool {
         let record = Resource::Record {
             data: &version.data,
             day: self.today(),
@@ -170,12 +170,18 @@ impl<'a, V: View> Work<'a, V> {
         }
     }
 
-    /// The version that follows another of the same person, and says the same until the family changes it. Its findings are those that the family adds.
+    /// The version that follows another of the same person, and says the same until the family changes it. Its findings are those that the family adds,
+    /// and duplicate flags, which only a decision on the pair removes.
     pub(super) fn successor(&self, current: &PersonVersion) -> PersonVersion {
         PersonVersion {
             version: VersionNumber(current.version.0.saturating_add(1)),
             since: self.since.filter(|_| !planted(SeededBug::DayForgotten)),
-            findings: Vec::new(),
+            findings: current
+                .findings
+                .iter()
+                .filter(|it| it.duplicate().is_some())
+                .cloned()
+                .collect(),
             provenance: self.provenance(),
             key: self.envelope.key,
             ..current.clone()

@@ -13,14 +13,11 @@ impl Envelope {
         written: CalendarDate,
         current: Option<&PersonData>,
     ) -> Option<Self> {
-        let dated = |place: &Place| {
-            let dated = units.disambiguated(place, written)?;
-            current
-                .is_none_or(|data| data.places().all(|known| known != place))
-                .then_some(dated)
-        };
+        let dated = |place: &Place| units.disambiguated(place, written);
+        let is_new =
+            |at: usize, place: &Place| current.is_none_or(|it| it.places()[at] != Some(place));
         let mut command = self.command.clone();
-        let (data, mut places) = match &mut command {
+        let (data, places) = match &mut command {
             Command::RegisterPerson(it) => (
                 Some(&mut it.data),
                 Vec::from_iter(it.death.as_mut().map(|death| &mut death.place)),
@@ -41,12 +38,13 @@ impl Envelope {
             Command::NotifyStay(it) => (None, vec![&mut it.place]),
             _ => return None,
         };
-        if let Some(data) = data
-            && data.places().any(|place| dated(place).is_some())
-        {
-            places.extend(Arc::make_mut(data).places_mut());
-        }
         let mut changed = false;
+        if let Some(data) = data
+            && let Some(new) =
+                data.with_places(|at, place| dated(place).filter(|_| is_new(at, place)))
+        {
+            (*data, changed) = (Arc::new(new), true);
+        }
         for place in places {
             if let Some(dated) = dated(place) {
                 (*place, changed) = (dated, true);

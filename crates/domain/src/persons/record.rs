@@ -14,6 +14,7 @@ use crate::values::codes::{BloodGroup, DeathKind, FindingCode, MaritalStatus, Re
 use crate::values::contact::Contact;
 use crate::values::date::{BirthDate, CalendarDate, DeathDate};
 use crate::values::faults::{FieldFault, ValueFault};
+use crate::values::ids::PersonId;
 use crate::values::name::PersonName;
 use crate::values::places::{CountryCode, Place};
 use crate::values::text::Text;
@@ -28,6 +29,19 @@ pub struct Finding {
 }
 
 impl Finding {
+    pub(crate) fn of_duplicate(other: PersonId) -> Self {
+        Self::new(FindingCode::PossibleDuplicate, &format!("records.R{other}"))
+    }
+
+    /// The other record, if this flags a probable duplicate.
+    pub(crate) fn duplicate(&self) -> Option<PersonId> {
+        self.field
+            .strip_prefix("records.R")?
+            .parse()
+            .ok()
+            .map(PersonId)
+    }
+
     pub(crate) fn new(code: FindingCode, field: &str) -> Self {
         Self {
             code,
@@ -397,37 +411,48 @@ pub struct PersonData {
 }
 
 impl PersonData {
-    /// Every place in the record.
-    pub(crate) fn places(&self) -> impl Iterator<Item = &Place> {
-        let stays = self
-            .temporary_residence
-            .iter()
-            .chain(&self.temporary_absence);
+    /// Every place field, in a fixed order.
+    pub(crate) fn places(&self) -> [Option<&Place>; 7] {
         [
-            &self.birth_registration_place,
-            &self.birth_place,
-            &self.native_place,
-            &self.permanent_residence,
-            &self.current_residence,
+            Some(&self.birth_registration_place),
+            Some(&self.birth_place),
+            Some(&self.native_place),
+            Some(&self.permanent_residence),
+            Some(&self.current_residence),
+            self.temporary_residence.as_ref().map(|stay| &stay.place),
+            self.temporary_absence.as_ref().map(|stay| &stay.place),
         ]
-        .into_iter()
-        .chain(stays.map(|stay| &stay.place))
     }
 
-    pub(crate) fn places_mut(&mut self) -> impl Iterator<Item = &mut Place> {
-        let stays = self
-            .temporary_residence
-            .iter_mut()
-            .chain(&mut self.temporary_absence);
+    /// The data with other places, if `replace` gives any. It gets each one's position in `places`.
+    pub(crate) fn with_places(
+        &self,
+        replace: impl Fn(usize, &Place) -> Option<Place>,
+    ) -> Option<Self> {
+        let mut changed = None;
+        for (at, place) in self.places().into_iter().enumerate() {
+            if let Some(new) = place.and_then(|place| replace(at, place))
+                && let Some(old) =
+                    changed.get_or_insert_with(|| self.clone()).places_mut()[at].take()
+            {
+                *old = new;
+            }
+        }
+        changed
+    }
+
+    fn places_mut(&mut self) -> [Option<&mut Place>; 7] {
         [
-            &mut self.birth_registration_place,
-            &mut self.birth_place,
-            &mut self.native_place,
-            &mut self.permanent_residence,
-            &mut self.current_residence,
+            Some(&mut self.birth_registration_place),
+            Some(&mut self.birth_place),
+            Some(&mut self.native_place),
+            Some(&mut self.permanent_residence),
+            Some(&mut self.current_residence),
+            self.temporary_residence
+                .as_mut()
+                .map(|stay| &mut stay.place),
+            self.temporary_absence.as_mut().map(|stay| &mut stay.place),
         ]
-        .into_iter()
-        .chain(stays.map(|stay| &mut stay.place))
     }
 
     /// What could not be confirmed about the places, at most [`FINDINGS_MAX`].

@@ -140,19 +140,7 @@ impl PersonVersion {
         let reported = links.find(|link| link.tie == RelationshipRole::MayBeSame && link.holds());
         reported
             .map(|link| link.person)
-            .or_else(|| self.flagged_duplicate())
-    }
-
-    pub(crate) fn flag_duplicate(&mut self, other: PersonId) {
-        self.findings.push(Finding::new(
-            FindingCode::PossibleDuplicate,
-            &format!("records.R{other}"),
-        ));
-    }
-
-    pub(crate) fn flagged_duplicate(&self) -> Option<PersonId> {
-        let mut fields = self.findings.iter().map(|finding| &finding.field);
-        fields.find_map(|field| field.strip_prefix("records.R")?.parse().ok().map(PersonId))
+            .or_else(|| self.findings.iter().find_map(Finding::duplicate))
     }
 
     /// Whether this is a test person, who is outside every count, list and event (ADR 0040). Those get their numbers at birth.

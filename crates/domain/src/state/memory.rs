@@ -232,6 +232,17 @@ impl View for MemoryView {
         Ok(self.changes.short_stay(person, stay).cloned())
     }
 
+    fn first_household(
+        &self,
+        household: HouseholdId,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        Ok(self
+            .changes
+            .households
+            .get(&(household, VersionNumber(1)))
+            .map(|first| HouseholdVersion::clone(first)))
+    }
+
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {
         Ok(self.changes.pins.get(pin).copied())
     }

@@ -289,6 +289,16 @@ impl<V: View> View for OverlayView<'_, V> {
         }
     }
 
+    fn first_household(
+        &self,
+        household: HouseholdId,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        match self.changes.households.get(&(household, VersionNumber(1))) {
+            Some(first) => Ok(Some(HouseholdVersion::clone(first))),
+            None => self.base.first_household(household),
+        }
+    }
+
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {
         match self.changes.pins.get(pin) {
             Some(person) => Ok(Some(*person)),

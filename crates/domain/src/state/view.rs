@@ -110,6 +110,17 @@ pub trait View {
     /// The state could not be read.
     fn household(&self, household: HouseholdId) -> Result<Option<HouseholdVersion>, ViewFault>;
 
+    /// The version with which a household was founded.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn first_household(
+        &self,
+        _household: HouseholdId,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        Ok(None)
+    }
+
     /// The newest version of a short stay of a person; none if there is no such stay under this record.
     ///
     /// # Errors

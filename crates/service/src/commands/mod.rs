@@ -1,5 +1,6 @@
 //! The write path, shared by all commands.
 
 pub mod batch;
+mod dry_run;
 pub(crate) mod quota;
 pub(crate) mod submit;

@@ -251,7 +251,10 @@ fn judge(service: &Service, view: &ReadView, envelope: &Envelope) -> Result<Judg
             Mutation::AppendAudit(record) => record.person,
             _ => None,
         });
-    let outcome = transition.outcome;
+    let mut outcome = transition.outcome;
+    let duplicate =
+        super::dry_run::withhold_findings(view, envelope, &transition.mutations, &mut outcome)
+            .map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;
     errors::settled(&outcome)?;
     let replayed = outcome.replayed;
     let accepted = is_new(&outcome);
@@ -278,7 +281,11 @@ fn judge(service: &Service, view: &ReadView, envelope: &Envelope) -> Result<Judg
         }
     }
     // One that would be new has no record to have been seen. The others have, whatever was said of them.
-    let mut persons: Vec<PersonId> = person.filter(|_| !new).into_iter().collect();
+    let mut persons: Vec<PersonId> = person
+        .filter(|_| !new)
+        .into_iter()
+        .chain(duplicate)
+        .collect();
     for pin in envelope.command.others() {
         let found = view.person_by_pin(pin);
         let found = found.map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;

@@ -135,8 +135,15 @@ impl Query {
         today: CalendarDate,
     ) -> Result<Matches, ViewFault> {
         let (mut found, more) = self.exact(view)?;
-        let Some(name) = self.name.as_ref().filter(|_| !more) else {
+        let Some(name) = &self.name else {
             return Ok((found, more));
+        };
+        // Namesakes elsewhere must not crowd out the caller's own area.
+        let is_crowded = more && actor.role.area().is_some();
+        let mut spare = if is_crowded {
+            std::mem::take(&mut found)
+        } else {
+            Vec::new()
         };
         let query = NameQuery {
             name,
@@ -146,14 +153,18 @@ impl Query {
             limit: self.limit - found.len(),
         };
         let units = view.units()?.on(today);
-        let (others, more) = view.search(&query, |person| {
+        let (others, more_here) = view.search(&query, |person| {
             found.iter().all(|(_, known)| known.person != person.person)
                 && matches!(
                     judge(units, actor, Action::FindPersons, person, today),
                     Ok(Fields::All)
                 )
         })?;
-        found.extend(others);
+        spare.retain(|(_, exact)| others.iter().all(|(_, it)| it.person != exact.person));
+        found.extend(others.into_iter().chain(spare));
+        let more = more || more_here || found.len() > self.limit;
+        found.truncate(self.limit);
+        found.sort_by_key(|(how, _)| *how);
         Ok((found, more))
     }
 

@@ -433,6 +433,16 @@ impl<S: Records> View for StateView<S> {
         Ok(newest)
     }
 
+    fn first_household(
+        &self,
+        household: HouseholdId,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        let key = schema::household_key(household, VersionNumber(1));
+        self.records.get(Family::Households, &key, |plain| {
+            decode_household(&key, plain)
+        })
+    }
+
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {
         self.records
             .get(Family::Indexes, &schema::pin_key(pin), decode_person)

@@ -1,7 +1,8 @@
 //! Reads of households, as they are and as they were known.
 
 use banyan_domain::{
-    CalendarDate, HouseholdId, HouseholdVersion, Member, Timestamp, VersionNumber, ViewFault,
+    CalendarDate, CommandName, HouseholdId, HouseholdVersion, Member, Timestamp, VersionNumber,
+    ViewFault,
 };
 use banyan_wire::record;
 
@@ -63,9 +64,22 @@ impl ReadView {
         let mut then = None;
         for version in &known {
             let (person, number) = version.made_by;
-            let since = self.version_at(person, number)?.and_then(|made| made.since);
-            if since.is_none_or(|since| since <= day) {
-                then = Some(version.clone());
+            let made = self.version_at(person, number)?;
+            // A migration corrected the place; that says nothing about the members on this day.
+            if made
+                .as_ref()
+                .is_some_and(|made| made.provenance.command == CommandName::CorrectPerson)
+            {
+                continue;
+            }
+            if made
+                .and_then(|made| made.since)
+                .is_none_or(|since| since <= day)
+            {
+                then = Some(HouseholdVersion {
+                    place: known[0].place.clone(),
+                    ..version.clone()
+                });
                 break;
             }
         }
