@@ -74,11 +74,13 @@ fn birth(certificate: &str, ward: &str) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_guide_works_and_http_agrees_with_grpc() {
     let (cluster, desk) = cluster().await;
-    let node = cluster.topology().node("nghe-an-1").unwrap();
-    let http = Http {
-        desk: &desk,
-        url: format!("https://{}:{}/api/v1", node.host(), node.ports().http),
-    };
+    let [http, central] = ["nghe-an-1", "central-1"].map(|name| {
+        let node = cluster.topology().node(name).unwrap();
+        Http {
+            desk: &desk,
+            url: format!("https://{}:{}/api/v1", node.host(), node.ports().http),
+        }
+    });
     let births = [
         ("1", "00004"),
         ("2", "16681"),
@@ -87,7 +89,7 @@ async fn the_guide_works_and_http_agrees_with_grpc() {
     ];
     let submissions = births
         .map(|(number, ward)| json!({"idempotency_key": key(), "command": birth(number, ward)}));
-    let (_, batch) = http.post(
+    let (_, batch) = central.post(
         CENTRE,
         "/commands/batch",
         &json!({"submissions": submissions}),
@@ -106,7 +108,13 @@ async fn the_guide_works_and_http_agrees_with_grpc() {
     );
     reads_match_the_command_line(&http, stranger);
     every_operation_needs_a_client_role(&http);
-    bad_requests_get_problems(&http);
+    bad_requests_get_problems(&central);
+    let (_, refused) = http.post(
+        CENTRE,
+        "/commands",
+        &json!({"command": birth("4", "16681")}),
+    );
+    assert_eq!(refused["title"], "FORWARDER_NOT_TRUSTED");
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }
