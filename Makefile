@@ -52,7 +52,7 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1 BANYAN_TOOLS="$(TOOLS)"
 endef
 
-.PHONY: help deps openraft rocksdb programs build install demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards
+.PHONY: help deps openraft rocksdb programs build install demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards bench-duplicates
 
 help: ## List the targets
 	@echo "Banyan. Two commands do everything from a fresh clone: make demo, make test"
@@ -147,6 +147,12 @@ bench-cards: rocksdb ## Card life cycles per second and the worker's memory; wri
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bins
 	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" cards
+
+bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes target/bench/duplicates.json
+	@$(build_env)
+	crates/bench/duplicates/tools.sh "$(TOOLS)/splink"
+	cargo build --locked --workspace --bin banyan-bench-duplicates
+	"$(TOOLS)/splink/bin/python" -B crates/bench/duplicates/compare.py "$(BIN)/banyan-bench-duplicates" $(if $(QUICK),--persons 20000) $(if $(SEED),--seed $(SEED))
 
 clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	@if [ -x "$(BIN)/banyan" ] && [ -d target/demo ]; then

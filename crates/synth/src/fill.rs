@@ -204,7 +204,7 @@ fn name_at(form: &mut Form, family: Column, name: &Name) {
     form.set(family.offset(2), name.given);
 }
 
-fn place_at(form: &mut Form, province: Column, ward: &Ward, detail: &str) {
+pub(crate) fn place_at(form: &mut Form, province: Column, ward: &Ward, detail: &str) {
     put(form, province, format_args!("{:02}", ward.province));
     form.set(province.offset(1), &ward.district);
     form.set(province.offset(2), &ward.code);

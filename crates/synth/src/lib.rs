@@ -6,6 +6,7 @@
 pub mod births;
 mod compat;
 mod defects;
+pub mod duplicates;
 mod fill;
 mod household;
 mod names;
@@ -14,6 +15,7 @@ mod places;
 mod population;
 mod random;
 mod seats;
+mod typos;
 
 pub use compat::*;
 pub use defects::RowDefect;

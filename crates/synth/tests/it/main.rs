@@ -1,6 +1,7 @@
 //! The population as a whole, and forms on their way out and in.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod duplicates;
 mod forms;
 mod population;
 

@@ -9,6 +9,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("domain", "seeded-bugs"),
     ("topology", ""),
     ("card", ""),
+    ("matching", ""),
     ("objects", ""),
     ("wire", "domain"),
     ("pki", "topology"),
@@ -32,11 +33,11 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "cli",
-        "card client domain drill import issuance pki synth topology wire",
+        "card client domain drill import issuance matching pki synth topology wire",
     ),
     (
         "bench",
-        "client domain drill import node pki synth topology wire",
+        "client domain drill import matching node pki synth topology wire",
     ),
     (
         "chaos-tests",

@@ -1,0 +1,4 @@
+//! Tests of comparators and of whole searches.
+
+mod compare;
+mod search;
