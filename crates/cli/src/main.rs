@@ -88,7 +88,7 @@ enum Noun {
     /// Personal identification numbers (PINs): explain, allot, campaign, reestablish
     #[command(subcommand)]
     Pin(pin::Command),
-    /// Duplicate records: report, merge, dismiss, part
+    /// Duplicate records: scan, report, merge, dismiss, part
     #[command(subcommand)]
     Duplicate(duplicate::Command),
     /// Officers' own records: name, end

@@ -1,5 +1,9 @@
 //! `banyan duplicate`: two records of one person, which one officer reports and another one decides on.
 
+mod records;
+mod results;
+mod scan;
+
 use std::io::BufRead;
 
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
@@ -18,6 +22,8 @@ PINs given as `-` are read from standard input, one per line.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// List probable duplicates and explain their scores; changes nothing
+    Scan(scan::Scan),
     /// Report two records as possible duplicates, for another officer to decide
     #[command(after_help = NUMBERS)]
     Report(Two),
@@ -71,6 +77,7 @@ pub(crate) struct Merge {
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let form = (LegalBasis::Correction, DocumentKind::UpdateForm);
     match command {
+        Command::Scan(arguments) => scan::run(global, &arguments).await,
         Command::Report(two) => two.send(global, form, [0; 2], Kind::ReportDuplicate).await,
         Command::Dismiss(two) => two.send(global, form, [0; 2], Kind::DismissDuplicate).await,
         Command::Part(part) => {

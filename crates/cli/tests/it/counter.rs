@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::desk::{Desk, Said};
+use crate::duplicates::statuses;
 
 /// Every write names its paper. Only a first registration needs one of its own.
 const PAPER: &str = "--office CA.40 --document QD-7";
@@ -235,18 +236,25 @@ fn two_records_become_one_and_two_again(
     registrar.enters(report, &both);
     let versions = "--expected-version 2 --other-version 2";
     let merge = format!("duplicate merge - - {versions} --reason 'one face'");
+    assert_eq!(statuses(centre.desk, LAN, ""), ["reported"]);
     centre.enters(&merge, &both);
+    assert!(statuses(centre.desk, LAN, "--include-dismissed").is_empty());
     let read = centre.reads("person", LAN_AGAIN);
     assert_eq!(read["person"]["pin"], LAN, "{read}");
 
     let part = "duplicate part - - --reason 'cousins of one name'";
     reviewer.enters(part, &both);
+    assert!(statuses(centre.desk, LAN, "").is_empty());
     let read = centre.reads("person", LAN_AGAIN);
     assert_eq!(read["person"]["pin"], LAN_AGAIN, "{read}");
     registrar.enters(report, &both);
     let dismiss = "duplicate dismiss - - --reason 'cousins of one name'";
     let dismissed = centre.enters(dismiss, &both);
     assert_eq!(dismissed["version"], 6, "{dismissed}");
+    assert_eq!(
+        statuses(centre.desk, LAN, "--include-dismissed"),
+        ["dismissed"]
+    );
 }
 
 /// Nobody changes the own record, not even the telephone number.

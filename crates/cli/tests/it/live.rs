@@ -32,6 +32,7 @@ async fn a_day_at_the_command_line() {
     two_persons_marry(&desk);
     let resident = a_family_is_registered(&desk);
     a_day_at_the_counter(&desk);
+    crate::duplicates::a_scan_finds_and_explains_duplicates(&desk);
     provinces_become_one(&desk, &resident);
     units_change_one_by_one(&desk);
     an_operator_looks_after_the_cluster(&desk);

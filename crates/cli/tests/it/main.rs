@@ -6,6 +6,7 @@ mod compatibility;
 mod counter;
 mod desk;
 mod drills;
+mod duplicates;
 mod live;
 mod lost_majority;
 mod offline;

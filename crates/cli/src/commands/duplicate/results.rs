@@ -1,0 +1,164 @@
+//! The text and JSON output of a duplicate scan.
+
+use banyan_matching::{Duplicates, Level, Pair};
+use banyan_wire::json::AsOf;
+use serde::Serialize;
+
+use super::records::{Identity, Records, Status};
+use crate::output::{table, text_of};
+
+#[derive(Serialize)]
+pub(super) struct Results<'a> {
+    records: u32,
+    compared: usize,
+    pairs: Vec<ExplainedPair<'a>>,
+    /// The number of dismissed pairs left out of `pairs`.
+    dismissed: usize,
+    skipped: Vec<SkippedBlocks<'a>>,
+    pub(super) as_of: Option<AsOf>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) due_as_of: Option<AsOf>,
+}
+
+#[derive(Serialize)]
+struct ExplainedPair<'a> {
+    persons: [&'a Identity; 2],
+    status: Status,
+    probability: f64,
+    weight: f64,
+    prior_weight: f64,
+    fields: Vec<FieldWeight<'a>>,
+    alternative: &'static str,
+    alternative_weight: f64,
+}
+
+#[derive(Serialize)]
+struct FieldWeight<'a> {
+    field: &'static str,
+    values: [&'a str; 2],
+    agreement: &'static str,
+    weight: f64,
+}
+
+#[derive(Serialize)]
+struct SkippedBlocks<'a> {
+    key: &'a [&'static str],
+    blocks: usize,
+    records: usize,
+}
+
+impl<'a> Results<'a> {
+    pub(super) fn new(
+        records: &'a Records,
+        found: &'a Duplicates,
+        include_dismissed: bool,
+    ) -> Self {
+        let pairs: Vec<_> = found
+            .pairs
+            .iter()
+            .map(|pair| ExplainedPair::new(records, pair))
+            .filter(|pair| include_dismissed || pair.status != Status::Dismissed)
+            .collect();
+        let skipped = found.skipped.iter().map(|skipped| SkippedBlocks {
+            key: &skipped.key,
+            blocks: skipped.blocks,
+            records: skipped.records,
+        });
+        Self {
+            records: records.table().records(),
+            compared: found.compared,
+            dismissed: found.pairs.len() - pairs.len(),
+            pairs,
+            skipped: skipped.collect(),
+            as_of: None,
+            due_as_of: None,
+        }
+    }
+
+    pub(super) fn text(&self) -> String {
+        let mut lines: Vec<String> = self.pairs.iter().map(ExplainedPair::text).collect();
+        lines.push(format!(
+            "Records: {}. Pairs compared: {}. Probable duplicates: {}.",
+            self.records,
+            self.compared,
+            self.pairs.len()
+        ));
+        if self.dismissed > 0 {
+            lines.push(format!(
+                "Dismissed pairs: {}. List them with --include-dismissed.",
+                self.dismissed
+            ));
+        }
+        for skipped in &self.skipped {
+            lines.push(format!(
+                "Incomplete: too many records share {}. Blocks skipped: {}, with {} records.",
+                skipped.key.join(" + "),
+                skipped.blocks,
+                skipped.records
+            ));
+        }
+        if self.pairs.iter().any(|pair| pair.status == Status::New) {
+            lines.push("To request a review: banyan duplicate report PIN OTHER".to_owned());
+        }
+        lines.join("\n")
+    }
+}
+
+impl<'a> ExplainedPair<'a> {
+    fn new(records: &'a Records, pair: &Pair) -> Self {
+        let score = &pair.score;
+        let [left, right] = pair.records.map(|record| records.table().values(record));
+        let fields = score
+            .evidence
+            .iter()
+            .enumerate()
+            .map(|(index, evidence)| FieldWeight {
+                field: evidence.field,
+                values: [left[index], right[index]],
+                agreement: evidence.level.map_or("missing", Level::as_str),
+                weight: evidence.weight,
+            });
+        Self {
+            persons: records.identities(pair.records),
+            status: records.status(pair.records),
+            probability: score.probability,
+            weight: score.weight,
+            prior_weight: score.prior_weight,
+            fields: fields.collect(),
+            alternative: score.alternative,
+            alternative_weight: score.alternative_weight,
+        }
+    }
+
+    fn text(&self) -> String {
+        let [left, right] = self.persons.map(|person| match person.pin.as_str() {
+            "" => format!("R{}", person.person_id),
+            pin => pin.to_owned(),
+        });
+        let mut table = table(["", &left, &right, "agreement", "weight"]);
+        let mut row = |label: &str, [left, right]: [&str; 2], agreement: &str, weight: f64| {
+            table.add_row([label, left, right, agreement, &format!("{weight:+6.1}")]);
+        };
+        for field in self.fields.iter().filter(|field| field.values != ["", ""]) {
+            row(field.field, field.values, field.agreement, field.weight);
+        }
+        row("prior", ["", ""], "", self.prior_weight);
+        row(
+            "alternative",
+            ["", ""],
+            self.alternative,
+            self.alternative_weight,
+        );
+        row("total", ["", ""], "", self.weight);
+        let status = match self.status {
+            Status::New => "not reported",
+            Status::Reported => "reported",
+            Status::Dismissed => "dismissed",
+        };
+        format!(
+            "Probability {:.3}, {status}\n{}\n",
+            self.probability,
+            text_of(&table)
+        )
+    }
+}
