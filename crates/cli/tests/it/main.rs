@@ -7,6 +7,7 @@ mod counter;
 mod desk;
 mod drills;
 mod http_api;
+mod duplicates;
 mod live;
 mod lost_majority;
 mod offline;
