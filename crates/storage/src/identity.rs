@@ -35,7 +35,7 @@ pub(crate) fn unsupported(format: u32) -> String {
 /// Written for earlier releases, which read it. A cluster's incarnation is counted from its memberships (ADR 0038).
 const FIRST_INCARNATION: u64 = 1;
 
-const FILE: &str = "identity.json";
+pub(crate) const FILE: &str = "identity.json";
 const FORMING: &str = "identity.forming";
 
 /// Whether a data directory without identity may be formed.
@@ -184,7 +184,8 @@ pub(crate) fn begin(
     for entry in fs::read_dir(directory).map_err(io_error)? {
         names.push(entry.map_err(io_error)?.file_name());
     }
-    names.retain(|name| name != "lock" && name != "identity.new");
+    // A new ext4 volume has a `lost+found`.
+    names.retain(|name| name != "lock" && name != "identity.new" && name != "lost+found");
     let unfinished = names.iter().any(|name| name == FORMING);
     if !names.is_empty() && !unfinished {
         return Err(IdentityError::Missing {

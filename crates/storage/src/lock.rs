@@ -5,6 +5,7 @@
 //! their feet: [`Closed`] is what it waits for.
 
 use std::fs::{File, TryLockError};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::time::Duration;
@@ -49,6 +50,9 @@ impl Closed {
 impl Hold {
     /// Takes the directory for this process. RocksDB has locks of its own; this one covers what lies beside its databases.
     pub(crate) fn take(directory: &Path) -> Result<Self, OpenError> {
+        if nix::unistd::geteuid().is_root() {
+            check_owned_by_root(directory)?;
+        }
         let path = directory.join("lock");
         let io_error = |source| OpenError::Io {
             path: path.clone(),
@@ -84,6 +88,21 @@ impl Hold {
     }
 }
 
+/// Opening a database always creates files. The identity file shows which user runs the node; the
+/// directory itself may be a mount point with another owner.
+fn check_owned_by_root(directory: &Path) -> Result<(), OpenError> {
+    let path = directory.to_owned();
+    let identity = directory.join(crate::identity::FILE).metadata();
+    match identity
+        .or_else(|_| directory.metadata())
+        .map(|found| found.uid())
+    {
+        Ok(0) => Ok(()),
+        Ok(owner) => Err(OpenError::OtherOwner { path, owner }),
+        Err(source) => Err(OpenError::Io { path, source }),
+    }
+}
+
 /// Takes part in the lock only while it is needed. Whoever keeps a checkpoint has one: that alone keeps no directory open.
 #[derive(Clone, Debug)]
 pub(crate) struct WeakHold(Weak<Lock>);
@@ -100,5 +119,25 @@ impl Drop for Lock {
         // Unlocked first: whoever waits may open the directory again at once.
         drop(self.file.take());
         self.closed.set();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn root_is_refused_in_another_users_directory_before_it_writes() {
+        let directory = tempfile::tempdir().unwrap();
+        let identity = directory.path().join(crate::identity::FILE);
+        File::create(&identity).unwrap();
+        let refused = if nix::unistd::geteuid().is_root() {
+            std::os::unix::fs::chown(identity, Some(65_534), None).unwrap();
+            Hold::take(directory.path()).map(drop)
+        } else {
+            check_owned_by_root(directory.path())
+        };
+        assert!(matches!(refused, Err(OpenError::OtherOwner { .. })));
+        assert_eq!(directory.path().read_dir().unwrap().count(), 1);
     }
 }

@@ -32,6 +32,14 @@ pub enum OpenError {
         /// The data directory.
         path: PathBuf,
     },
+    /// The process runs as root, and would create files that the owner cannot open.
+    #[error("data directory {} belongs to user {owner}: run this command as that user, not as root", path.display())]
+    OtherOwner {
+        /// The data directory.
+        path: PathBuf,
+        /// The owner's user ID.
+        owner: u32,
+    },
     /// A file could not be read or written.
     #[error("data directory could not be prepared at {}", path.display())]
     Io {
