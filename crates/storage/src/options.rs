@@ -223,7 +223,9 @@ impl StoreOptions {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&shared.cache);
         table.set_block_size(8 * KIB);
-        table.set_format_version(5);
+        // Format 6 checksums the footer and detects misplaced blocks. Snapshots carry table files,
+        // so every supported release must read it: RocksDB has since 8.6, and 0.1 links 11.8.
+        table.set_format_version(6);
         table.set_cache_index_and_filter_blocks(true);
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
         // The filter of a file of 64 MiB is one block of more than a megabyte otherwise. What does not fit into the cache is read and
