@@ -38,6 +38,8 @@ impl Channels {
     /// Checks that the context's certificate, key and authority can be used; connects to nothing.
     pub(crate) fn new(context: &Context, options: &Options) -> Result<Self, Error> {
         let tls = ClientTlsConfig::new()
+            // `Endpoint::connect_timeout` covers TCP only.
+            .timeout(options.connect_timeout)
             .ca_certificate(Certificate::from_pem(context.authority_pem()))
             .identity(Identity::from_pem(
                 context.certificate_pem(),

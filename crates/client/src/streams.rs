@@ -12,7 +12,7 @@ use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::registry_client::RegistryClient;
 use banyan_wire::v1::{Call, CallAnswer};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
@@ -21,6 +21,8 @@ use crate::link::Link;
 
 /// Calls that wait for the connection to take them. A caller past them waits, within its own time.
 const QUEUE: usize = 256;
+/// The protocol's limit on unanswered calls per connection (`registry.proto`).
+const UNANSWERED_MAX: usize = 4096;
 
 type Waiting = oneshot::Sender<Result<Answer, Status>>;
 
@@ -28,6 +30,7 @@ type Waiting = oneshot::Sender<Result<Answer, Status>>;
 pub(crate) struct CallStream {
     calls: mpsc::Sender<Call>,
     desk: Arc<Desk>,
+    unanswered: Semaphore,
     /// Until the first call: operators, who make none, have no stream.
     unopened: Mutex<Option<Unopened>>,
 }
@@ -59,6 +62,7 @@ impl CallStream {
         Arc::new(Self {
             calls,
             desk,
+            unanswered: Semaphore::new(UNANSWERED_MAX),
             unopened: Mutex::new(Some(Unopened {
                 registry: link.registry(),
                 outgoing,
@@ -104,6 +108,7 @@ impl CallStream {
 
     pub(crate) async fn call(&self, method: Method, time: Duration) -> Result<Answer, Status> {
         self.open();
+        let _permit = self.unanswered.acquire().await;
         let (waiting, answer) = oneshot::channel();
         let id = self.desk.enter(waiting)?;
         // Leaves the desk also when the caller stops waiting.

@@ -89,3 +89,19 @@ async fn material_that_is_not_usable_is_told_when_the_client_is_made() {
         "{error}"
     );
 }
+
+#[tokio::test]
+async fn a_stalled_handshake_is_abandoned_for_a_new_connection() {
+    let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://{}", silent.local_addr().unwrap());
+    let context = context_of(&Authority::new(), vec![("a-1".to_owned(), url)], None);
+    let options = Options {
+        connect_timeout: Duration::from_millis(50),
+        ..options()
+    };
+    let client = Client::with_options(context, options).unwrap();
+    tokio::select! {
+        _ = async { (silent.accept().await, silent.accept().await) } => {}
+        result = client.submit(new_key(), Command::default()) => panic!("connected only once: {result:?}"),
+    }
+}
