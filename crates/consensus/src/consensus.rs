@@ -165,14 +165,12 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             raw_values,
         } = options;
         tls::check_own(&tls, &cluster, node.node.get())?;
-        // The key as well, which the peer server would find out about on a task of its own: the node would look ready and be cut off.
-        drop(tls::server_config(&tls)?);
         let state = StateMachine::new(stores.state.clone()).with_raw_values(raw_values);
         let admission = Admission::new(cluster.clone(), state.retired());
         let (name, links, voters) = (cluster.clone(), admission.links(), state.voters());
-        let network = PeerNetwork::new(name, tls.clone(), timing, links, snapshot_rate, voters);
+        let network = PeerNetwork::new(name, tls, timing, links, snapshot_rate, voters);
         let inbox = SnapshotInbox::new(stores.state.clone());
-        let peers = Peers::new(tls, network.clone(), admission, inbox);
+        let peers = Peers::new(network.tls()?, network.clone(), admission, inbox);
         let log = LogAdapter::new(stores.clone());
         let written = stores.log.clone();
         let parts = Parts {

@@ -6,6 +6,7 @@
 //!
 //! Deliberately absent: REST, subscriptions.
 
+pub mod certificates;
 mod compat;
 pub mod config;
 pub mod edge;

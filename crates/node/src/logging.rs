@@ -4,12 +4,13 @@
 //! library are capped, whatever level is asked for: at their lower levels they print what they carry.
 
 use std::io;
+use std::sync::OnceLock;
 
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
-use tracing_subscriber::{EnvFilter, Layer, Registry};
+use tracing_subscriber::{EnvFilter, Layer, Registry, reload};
 
 use crate::config::{LogFormat, LogSettings};
 
@@ -33,6 +34,11 @@ const CAPS: [(&str, LevelFilter); 12] = [
     ),
 ];
 
+type FilterHandle = reload::Handle<EnvFilter, Registry>;
+
+/// The filter of the global subscriber.
+static FILTER: OnceLock<FilterHandle> = OnceLock::new();
+
 /// The filter for a level: everything at that level, the capped libraries no lower than their cap.
 #[must_use]
 pub fn filter(level: LevelFilter) -> EnvFilter {
@@ -52,6 +58,16 @@ pub fn subscriber<W>(settings: &LogSettings, writer: W) -> impl tracing::Subscri
 where
     W: for<'a> MakeWriter<'a> + Send + Sync + 'static,
 {
+    reloadable(settings, writer).0
+}
+
+fn reloadable<W>(
+    settings: &LogSettings,
+    writer: W,
+) -> (impl tracing::Subscriber + Send + Sync, FilterHandle)
+where
+    W: for<'a> MakeWriter<'a> + Send + Sync + 'static,
+{
     let lines = tracing_subscriber::fmt::layer()
         .with_writer(writer)
         .with_target(true);
@@ -59,7 +75,11 @@ where
         LogFormat::Human => lines.with_ansi(false).boxed(),
         LogFormat::Json => lines.json().flatten_event(true).boxed(),
     };
-    tracing_subscriber::registry().with(lines.with_filter(filter(settings.level())))
+    let (filter, handle) = reload::Layer::new(filter(settings.level()));
+    (
+        tracing_subscriber::registry().with(lines.with_filter(filter)),
+        handle,
+    )
 }
 
 /// Sends this process's log lines to standard error.
@@ -67,7 +87,17 @@ where
 /// # Errors
 /// A subscriber is set already.
 pub fn start(settings: &LogSettings) -> Result<(), TryInitError> {
-    subscriber(settings, io::stderr).try_init()
+    let (subscriber, handle) = reloadable(settings, io::stderr);
+    subscriber.try_init()?;
+    FILTER.get_or_init(|| handle);
+    Ok(())
+}
+
+/// Changes the level of the logging that [`start`] set up.
+pub(crate) fn set_level(level: LevelFilter) {
+    if let Some(Err(error)) = FILTER.get().map(|handle| handle.reload(filter(level))) {
+        tracing::error!(%error, "cannot change the log level");
+    }
 }
 
 /// An error and all that caused it, on one line.

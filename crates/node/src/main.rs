@@ -8,9 +8,9 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use banyan_node::config::{Loaded, NodeConfig, check_file};
+use banyan_node::config::{Loaded, NodeConfig, check_file, check_keys};
 use banyan_node::program::{self, RawValues, exit};
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, Parser, Subcommand};
 use serde::Serialize;
 
 /// For Rust's code and RocksDB's alike. With glibc's, malloc and free took a sixth of a node's CPU under load: what one thread allocates,
@@ -61,11 +61,16 @@ enum Command {
     Recover(recover::Recover),
     /// Check the integrity of a stopped node's data; use `banyan verify` for a running node
     Verify(verify::Verify),
+    /// Print a completion script for a shell
+    Completions { shell: clap_complete::Shell },
+    /// Write the man pages into a directory
+    #[command(hide = true)]
+    Manual { directory: PathBuf },
 }
 
 #[derive(Subcommand)]
 enum ConfigCommand {
-    /// Validate node configuration and topology files, reporting all errors and unknown keys
+    /// Validate configuration and topology files, certificates and keys, reporting all errors
     Check {
         /// Files to check
         #[arg(required = true, value_name = "FILE")]
@@ -94,6 +99,8 @@ fn main() -> ExitCode {
         (Some(Command::Load(arguments)), _) => load::run(&arguments),
         (Some(Command::Recover(arguments)), _) => recover::run(&arguments),
         (Some(Command::Verify(arguments)), _) => verify::run(&arguments),
+        (Some(Command::Completions { shell }), _) => completions(shell),
+        (Some(Command::Manual { directory }), _) => manual(&directory),
         (None, Some(config)) => {
             let first_start = program::first_start(arguments.first_start);
             program::run(&config, first_start, RawValues::Refused)
@@ -112,6 +119,7 @@ struct Checked {
     #[serde(skip_serializing_if = "Option::is_none")]
     kind: Option<&'static str>,
     faults: Vec<String>,
+    warnings: Vec<String>,
 }
 
 impl Checked {
@@ -120,10 +128,13 @@ impl Checked {
             Ok(report) => (Some(report.kind), report.faults),
             Err(error) => (None, vec![format!("{:#}", anyhow::Error::new(error))]),
         };
+        let keys = NodeConfig::load(file).map(|loaded| check_keys(&loaded.config));
+        let keys = keys.unwrap_or_default();
         Self {
             file: file.display().to_string(),
             kind,
-            faults,
+            faults: [faults, keys.faults].concat(),
+            warnings: keys.warnings,
         }
     }
 
@@ -150,6 +161,9 @@ fn check(files: &[PathBuf], json: bool) -> anyhow::Result<ExitCode> {
     } else {
         for file in &checked {
             file.print(&mut out)?;
+            for warning in &file.warnings {
+                writeln!(io::stderr(), "  warning: {warning}")?;
+            }
         }
     }
     Ok(if good {
@@ -157,6 +171,18 @@ fn check(files: &[PathBuf], json: bool) -> anyhow::Result<ExitCode> {
     } else {
         ExitCode::from(exit::CONFIGURATION)
     })
+}
+
+fn completions(shell: clap_complete::Shell) -> anyhow::Result<ExitCode> {
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Arguments::command(), "banyand", &mut script);
+    io::stdout().write_all(&script)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn manual(directory: &Path) -> anyhow::Result<ExitCode> {
+    clap_mangen::generate_to(Arguments::command(), directory)?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn show(file: &Path, json: bool) -> anyhow::Result<ExitCode> {

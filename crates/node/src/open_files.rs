@@ -4,11 +4,11 @@
 //! it cannot open: without enough of them, whoever may connect to a node could stop it.
 
 use banyan_consensus::network;
-use banyan_storage::StoreOptions;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use crate::config::NodeConfig;
 use crate::edge::acceptor::HANDSHAKES_MAX;
+use crate::node::store_options;
 
 /// Edges that accept up to `connections_max` each.
 const EDGES: usize = 2;
@@ -21,7 +21,7 @@ pub enum OpenFilesError {
     /// The system allows fewer, and only its administrator can change that.
     #[error(
         "the system allows this process {allowed} open files, and it may need {needed}: raise the limit (LimitNOFILE= in systemd, ulimit -Hn), or \
-         lower limits.connections_max"
+         lower limits.connections_max or storage.open_files_max"
     )]
     TooFew {
         /// The hard limit.
@@ -39,7 +39,7 @@ pub enum OpenFilesError {
 pub fn needed(config: &NodeConfig) -> u64 {
     let clients = EDGES * (config.limits().connections_max() + HANDSHAKES_MAX);
     let peers = network::connections_max(config.topology().nodes().len());
-    (StoreOptions::default().files_open_max() + clients + peers + OTHERS) as u64
+    (store_options(config).files_open_max() + clients + peers + OTHERS) as u64
 }
 
 /// Raises the limit of this process as far as the system lets it.

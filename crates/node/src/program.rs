@@ -105,6 +105,7 @@ fn code_of(error: &anyhow::Error) -> u8 {
 /// What the main thread waits for.
 enum Wake {
     Signal,
+    Reload,
     Ended(Ended),
 }
 
@@ -136,22 +137,37 @@ pub fn run(
     node.on_ended(move |ended| {
         let _ = wake.send(Wake::Ended(ended));
     });
-    match woken
-        .recv()
-        .context("nothing is left that could end the process")?
-    {
-        Wake::Signal => {
-            if !node.stop() {
-                exit_at_once(0);
+    loop {
+        match woken
+            .recv()
+            .context("nothing is left that could end the process")?
+        {
+            Wake::Reload => reload(file, &node),
+            Wake::Signal => {
+                if !node.stop() {
+                    exit_at_once(0);
+                }
+                return Ok(ExitCode::SUCCESS);
             }
-            Ok(ExitCode::SUCCESS)
-        }
-        Wake::Ended(ended) => {
-            // Everything durable is durable already, and a faulty store is not to be touched again.
-            let _ = writeln!(io::stderr(), "stopped by a fault: {ended}");
-            exit_at_once(exit::FAULT);
+            Wake::Ended(ended) => {
+                // Everything durable is durable already, and a faulty store is not to be touched again.
+                let _ = writeln!(io::stderr(), "stopped by a fault: {ended}");
+                exit_at_once(exit::FAULT);
+            }
         }
     }
+}
+
+/// Reloads the log level and the certificates. Other settings need a restart.
+fn reload(file: &Path, node: &Node) {
+    match NodeConfig::load(file) {
+        Ok(loaded) => logging::set_level(loaded.config.log().level()),
+        Err(error) => tracing::error!(
+            error = logging::chain(&error),
+            "keeping the previous log level"
+        ),
+    }
+    let _logged = node.certificates().reload();
 }
 
 /// Ends the process without running anything more. An ordinary exit would tear RocksDB down while other threads are in it, and the process
@@ -161,6 +177,7 @@ fn exit_at_once(code: u8) -> ! {
 }
 
 /// The first SIGTERM or SIGINT asks for an orderly stop; the second ends the process at once.
+/// SIGHUP asks for a reload.
 fn watch_signals(wake: mpsc::Sender<Wake>) -> anyhow::Result<()> {
     use tokio::signal::unix::{SignalKind, signal};
 
@@ -168,23 +185,29 @@ fn watch_signals(wake: mpsc::Sender<Wake>) -> anyhow::Result<()> {
         .enable_io()
         .build()
         .context("cannot make the runtime for signals")?;
-    let (mut terminate, mut interrupt) = {
+    let (mut terminate, mut interrupt, mut hangup) = {
         let _in_runtime = runtime.enter();
         (
             signal(SignalKind::terminate()).context("cannot watch SIGTERM")?,
             signal(SignalKind::interrupt()).context("cannot watch SIGINT")?,
+            signal(SignalKind::hangup()).context("cannot watch SIGHUP")?,
         )
     };
     std::thread::Builder::new()
         .name("signals".to_owned())
         .spawn(move || {
             runtime.block_on(async move {
-                for count in 1_u32.. {
+                let mut stopping = false;
+                loop {
                     tokio::select! {
                         _ = terminate.recv() => {}
                         _ = interrupt.recv() => {}
+                        _ = hangup.recv() => {
+                            let _ = wake.send(Wake::Reload);
+                            continue;
+                        }
                     }
-                    if count > 1 {
+                    if std::mem::replace(&mut stopping, true) {
                         exit_at_once(exit::SECOND_SIGNAL);
                     }
                     let _ = wake.send(Wake::Signal);

@@ -11,8 +11,8 @@ use crate::{
     cluster::member::Member,
     consensus::Consensus,
     network::{
-        Admission, ForwardError, ForwardHandler, Links, PeerNetwork, PeerService, PeerTls,
-        PeerVersion, ServeError,
+        Admission, ForwardError, ForwardHandler, Links, PeerConfig, PeerNetwork, PeerService,
+        PeerVersion, Reloadable, ServeError,
     },
     reads::barrier::{BarrierWire as _, Urgency},
     state::{SnapshotHandle, SnapshotInbox},
@@ -27,7 +27,7 @@ const ALONE_AFTER: Duration = Duration::from_secs(5);
 
 /// The real wire of one node.
 pub(crate) struct Peers<R> {
-    tls: PeerTls,
+    tls: Reloadable<PeerConfig>,
     network: PeerNetwork<R>,
     admission: Admission,
     inbox: SnapshotInbox,
@@ -35,7 +35,7 @@ pub(crate) struct Peers<R> {
 
 impl<R> Peers<R> {
     pub(crate) fn new(
-        tls: PeerTls,
+        tls: Reloadable<PeerConfig>,
         network: PeerNetwork<R>,
         admission: Admission,
         inbox: SnapshotInbox,
@@ -160,6 +160,12 @@ where
             .map_or(0, |peers| peers.network.outgoing().sent())
     }
 
+    /// The certificates of peer connections, for reloading; none on a simulated network.
+    #[must_use]
+    pub fn peer_tls(&self) -> Option<Reloadable<PeerConfig>> {
+        Some(self.peers()?.tls.clone())
+    }
+
     /// The links that a drill or a test may cut; none under a simulated wire, which cuts its own.
     #[must_use]
     pub fn links(&self) -> Option<Links> {
@@ -200,7 +206,9 @@ where
     ) -> Result<(), ServeError> {
         match (self.peer_service(), self.peers()) {
             (Some(service), Some(peers)) => {
-                service.serve(&peers.tls, listener, forwarded, stop).await
+                service
+                    .serve_reloadable(peers.tls.clone(), listener, forwarded, stop)
+                    .await
             }
             _ => Ok(()),
         }

@@ -1,7 +1,7 @@
-//! A TLS connection that was accepted: what each of its requests carries, and its place among those that may be open.
+//! An established TLS connection that ends when the other side's certificate is revoked.
 
 use std::{
-    io,
+    fmt, io,
     pin::Pin,
     task::{Context, Poll},
 };
@@ -14,18 +14,26 @@ use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
 
 /// An open connection. `I` is what is known of it, for every request on it; `P` its place, which it keeps until it is closed.
-#[derive(Debug)]
-pub struct Accepted<I, P> {
-    stream: TlsStream<TcpStream>,
+pub struct Accepted<I, P, S = TlsStream<TcpStream>> {
+    stream: S,
+    /// `None` once it has resolved.
+    revoked: Option<Pin<Box<dyn Future<Output = ()> + Send + Sync>>>,
     info: I,
     _place: P,
 }
 
-impl<I: Clone, P> Accepted<I, P> {
+impl<I: fmt::Debug, P, S> fmt::Debug for Accepted<I, P, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Accepted").field(&self.info).finish()
+    }
+}
+
+impl<I, P, S> Accepted<I, P, S> {
     /// A connection whose handshake is done.
-    pub fn new(stream: TlsStream<TcpStream>, info: I, place: P) -> Self {
+    pub fn new(stream: S, info: I, place: P) -> Self {
         Self {
             stream,
+            revoked: Some(Box::pin(std::future::pending())),
             info,
             _place: place,
         }
@@ -33,8 +41,29 @@ impl<I: Clone, P> Accepted<I, P> {
 
     /// What is known of it.
     #[must_use]
-    pub fn info(&self) -> I {
+    pub fn info(&self) -> I
+    where
+        I: Clone,
+    {
         self.info.clone()
+    }
+
+    /// Makes reads and writes fail once `revoked` resolves, including those already waiting.
+    #[must_use]
+    pub fn until(mut self, revoked: impl Future<Output = ()> + Send + Sync + 'static) -> Self {
+        self.revoked = Some(Box::pin(revoked));
+        self
+    }
+
+    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        if let Some(revoked) = &mut self.revoked {
+            if revoked.as_mut().poll(context).is_pending() {
+                return Ok(());
+            }
+            self.revoked = None;
+            tracing::warn!("closing a connection whose certificate is no longer trusted");
+        }
+        Err(io::ErrorKind::ConnectionAborted.into())
     }
 }
 
@@ -46,22 +75,24 @@ impl<I: Clone + Send + Sync + 'static, P> Connected for Accepted<I, P> {
     }
 }
 
-impl<I: Unpin, P: Unpin> AsyncRead for Accepted<I, P> {
+impl<I: Unpin, P: Unpin, S: AsyncRead + Unpin> AsyncRead for Accepted<I, P, S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        self.check(context)?;
         Pin::new(&mut self.stream).poll_read(context, buffer)
     }
 }
 
-impl<I: Unpin, P: Unpin> AsyncWrite for Accepted<I, P> {
+impl<I: Unpin, P: Unpin, S: AsyncWrite + Unpin> AsyncWrite for Accepted<I, P, S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        self.check(context)?;
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
@@ -78,6 +109,7 @@ impl<I: Unpin, P: Unpin> AsyncWrite for Accepted<I, P> {
         context: &mut Context<'_>,
         bytes: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
+        self.check(context)?;
         Pin::new(&mut self.stream).poll_write_vectored(context, bytes)
     }
 

@@ -42,7 +42,7 @@ use crate::{
         snapshot_send::{self, Route},
         span::Span,
         taken_out::TakenOut,
-        tls::PeerTls,
+        tls::{PeerConfig, PeerTls, TlsError},
     },
     settings::Timing,
     state::donors::{Donors, Sender, SnapshotRequest},
@@ -109,6 +109,10 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             shared: Arc::new(shared),
             runtime: PhantomData,
         }
+    }
+
+    pub(crate) fn tls(&self) -> Result<super::Reloadable<PeerConfig>, TlsError> {
+        self.shared.connections.tls.clone()
     }
 
     /// What of this node's log is given up.

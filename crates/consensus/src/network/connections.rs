@@ -8,12 +8,21 @@ use std::{
 };
 
 use banyan_wire::internal_v1::peer_client;
-use tonic::transport::{Channel, Endpoint};
+use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
+use rustls::pki_types::ServerName;
+use tokio::net::TcpStream;
+use tokio_rustls::{TlsConnector, client::TlsStream};
+use tonic::transport::{Channel, Endpoint, Uri};
+use tower::{BoxError, ServiceExt as _};
 
 use crate::network::{
-    CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES,
-    tls::{self, PeerTls, PeerVerifier, TlsError},
+    Accepted, CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, Reloadable, STREAM_WINDOW_BYTES,
+    tls::{self, PeerConfig, PeerTls, TlsError},
 };
+
+const TCP_TIMEOUT: Duration = Duration::from_secs(2);
+/// Includes the TLS handshake.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The generated client over one connection.
 pub(crate) type Client = peer_client::PeerClient<Channel>;
@@ -34,7 +43,7 @@ pub(crate) enum Purpose {
 /// The connections of one node.
 pub(crate) struct Connections {
     cluster: String,
-    tls: PeerTls,
+    pub(crate) tls: Result<Reloadable<PeerConfig>, TlsError>,
     channels: Mutex<BTreeMap<(u64, Purpose), (String, Channel)>>,
 }
 
@@ -57,7 +66,7 @@ impl Connections {
     pub(crate) fn new(cluster: String, tls: PeerTls) -> Self {
         Self {
             cluster,
-            tls,
+            tls: PeerConfig::new(&tls).map(Reloadable::from),
             channels: Mutex::default(),
         }
     }
@@ -84,27 +93,41 @@ impl Connections {
     }
 
     fn open(&self, target: u64, endpoint: &str) -> Result<Channel, AddressError> {
-        let uri = format!("https://{endpoint}");
-        let builder = Endpoint::from_shared(uri).map_err(AddressError::Endpoint)?;
-        let host = builder
-            .uri()
-            .host()
-            .unwrap_or_default()
-            .trim_matches(['[', ']'])
-            .to_owned();
-        let verifier = PeerVerifier::new(&self.tls, &self.cluster, target)?;
-        let builder = builder
-            .tcp_nodelay(true)
-            .connect_timeout(Duration::from_secs(2))
+        let url = |scheme| {
+            Endpoint::from_shared(format!("{scheme}://{endpoint}")).map_err(AddressError::Endpoint)
+        };
+        // `connect` does the TLS, because tonic's cannot be reloaded. Given an `https` URL, tonic
+        // would add its own on top.
+        let builder = url("http")?
+            .origin(url("https")?.uri().clone())
+            .connect_timeout(CONNECT_TIMEOUT)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .http2_keep_alive_interval(Duration::from_secs(5))
             .keep_alive_timeout(Duration::from_secs(10))
-            .keep_alive_while_idle(true)
-            .tls_config_with_verifier(tls::client_config(&self.tls, &host), Arc::new(verifier))
-            .map_err(AddressError::Endpoint)?;
-        Ok(builder.connect_lazy())
+            .keep_alive_while_idle(true);
+        let (tls, cluster) = (self.tls.clone()?, self.cluster.clone());
+        let connector = move |uri| connect(uri, tls.clone(), cluster.clone(), target);
+        Ok(builder.connect_with_connector_lazy(tower::service_fn(connector)))
     }
+}
+
+async fn connect(
+    uri: Uri,
+    tls: Reloadable<PeerConfig>,
+    cluster: String,
+    target: u64,
+) -> Result<TokioIo<Accepted<(), (), TlsStream<TcpStream>>>, BoxError> {
+    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+    let host = ServerName::try_from(host.to_owned())?;
+    let mut tcp = HttpConnector::new();
+    tcp.set_nodelay(true);
+    tcp.set_connect_timeout(Some(TCP_TIMEOUT));
+    let stream = tcp.oneshot(uri).await?.into_inner();
+    let config = Arc::new(tls.current().client(&cluster, target)?);
+    let stream = TlsConnector::from(config).connect(host, stream).await?;
+    let revoked = tls.until(tls::rejects(stream.get_ref().1));
+    Ok(TokioIo::new(Accepted::new(stream, (), ()).until(revoked)))
 }
 
 #[derive(Debug, thiserror::Error)]

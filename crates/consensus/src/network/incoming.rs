@@ -5,7 +5,6 @@ use std::{io, sync::Arc, time::Duration};
 use banyan_wire::identity::Subject;
 use futures::{Stream, StreamExt as _};
 use openraft_rt::AsyncRuntime;
-use rustls::ServerConfig;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::OwnedSemaphorePermit,
@@ -13,7 +12,12 @@ use tokio::{
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 use tonic::transport::server::Connected;
 
-use crate::network::{accepted::Accepted, shares::Shares, tls::identity_of_certificate};
+use crate::network::{
+    Reloadable,
+    accepted::Accepted,
+    shares::Shares,
+    tls::{PeerConfig, identity_of_certificate, rejects},
+};
 
 /// The longest that a handshake may take.
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(5);
@@ -37,10 +41,10 @@ pub fn connections_max(nodes: usize) -> usize {
 /// logged and dropped. Peers of `cluster` have a share of their own, each.
 pub(crate) fn connections<R: AsyncRuntime>(
     listener: TcpListener,
-    config: Arc<ServerConfig>,
+    config: Reloadable<PeerConfig>,
     cluster: String,
 ) -> impl Stream<Item = io::Result<Accepted<Info, OwnedSemaphorePermit>>> + Send {
-    let acceptor = TlsAcceptor::from(config);
+    let trust = config.clone();
     let shares = Shares::new(PER_NODE_MAX);
     let addresses = Arc::new(Shares::new(HANDSHAKES_PER_ADDRESS_MAX));
     futures::stream::unfold(listener, |listener| async move {
@@ -56,11 +60,14 @@ pub(crate) fn connections<R: AsyncRuntime>(
     })
     .map(move |(stream, from)| {
         let place = addresses.of(from).try_acquire_owned();
-        handshake::<R>(acceptor.clone(), stream, place.ok())
+        handshake::<R>(config.current().server().into(), stream, place.ok())
     })
     .buffer_unordered(HANDSHAKES_MAX)
     .filter_map(move |shaken| {
-        let connection = shaken.and_then(|stream| admitted(stream, &shares, &cluster));
+        let connection = shaken.and_then(|stream| {
+            let revoked = trust.clone().until(rejects(stream.get_ref().1));
+            Some(admitted(stream, &shares, &cluster)?.until(revoked))
+        });
         std::future::ready(connection.map(Ok))
     })
 }

@@ -26,6 +26,7 @@ pub(crate) mod messages;
 mod outgoing;
 pub(crate) mod pings;
 pub(crate) mod pipeline;
+mod reloadable;
 pub(crate) mod server;
 pub(crate) mod shares;
 pub(crate) mod snapshot_receive;
@@ -33,6 +34,7 @@ pub(crate) mod snapshot_send;
 mod span;
 pub(crate) mod taken_out;
 pub(crate) mod tls;
+mod trust;
 
 pub use accepted::Accepted;
 pub use admission::{Admission, Peer, Refusals};
@@ -41,8 +43,10 @@ pub use forwards::{ForwardError, ForwardHandler};
 pub use incoming::connections_max;
 pub use links::Links;
 pub use pings::PeerVersion;
+pub use reloadable::Reloadable;
 pub use server::{PeerService, ServeError};
-pub use tls::{PeerTls, TlsError, identity_of_certificate};
+pub use tls::{PeerConfig, PeerTls, TlsError, check_own, identity_of_certificate};
+pub use trust::Trust;
 
 /// Largest message between peers, in bytes. An append carries at most `READ_BYTES_MAX` of entries, or one entry, whose
 /// bound is `ENTRY_BYTES_MAX`.
@@ -51,6 +55,10 @@ pub(crate) const FRAME_BYTES_MAX: usize = 8 << 20;
 /// Streams that a peer may have open on one connection. Each purpose has a connection of its own; Raft's need two or three, each
 /// forwarded call one.
 pub(crate) const STREAMS_MAX: u32 = 256;
+
+/// Cancelled requests that may be waiting unread on one connection. A node that resumes from a
+/// pause finds every request that timed out meanwhile; h2 by default disconnects after 20.
+pub const PENDING_RESETS_MAX: usize = 1024;
 
 /// HTTP/2 windows: what may be under way on one stream and on one connection before the receiver has read it.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;

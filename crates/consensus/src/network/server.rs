@@ -29,7 +29,8 @@ use tower::util::MapResponseLayer;
 use crate::{
     clock::Clock,
     network::{
-        CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES, STREAMS_MAX,
+        CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, PENDING_RESETS_MAX, Reloadable,
+        STREAM_WINDOW_BYTES, STREAMS_MAX,
         admission::{Admission, Peer},
         barriers,
         client::PeerNetwork,
@@ -38,7 +39,7 @@ use crate::{
         incoming,
         messages::{self, MessageFault},
         snapshot_receive,
-        tls::{self, PeerTls, TlsError},
+        tls::{PeerConfig, PeerTls, TlsError},
     },
     reads::barrier::LeaderBarriers,
     state::{SnapshotHandle, SnapshotInbox},
@@ -140,6 +141,17 @@ where
         forwarded: Option<Arc<dyn ForwardHandler>>,
         stop: impl Future<Output = ()> + Send,
     ) -> Result<(), ServeError> {
+        self.serve_reloadable(PeerConfig::new(tls)?.into(), listener, forwarded, stop)
+            .await
+    }
+
+    pub(crate) async fn serve_reloadable(
+        self,
+        tls: Reloadable<PeerConfig>,
+        listener: tokio::net::TcpListener,
+        forwarded: Option<Arc<dyn ForwardHandler>>,
+        stop: impl Future<Output = ()> + Send,
+    ) -> Result<(), ServeError> {
         let gate = Arc::clone(&self.inner);
         let cluster = gate.admission.cluster().to_owned();
         let reads = barriers::service(
@@ -165,6 +177,7 @@ where
         let (asked, ask) = tokio::sync::oneshot::channel::<()>();
         let server = Server::builder()
             .max_concurrent_streams(STREAMS_MAX)
+            .http2_max_pending_accept_reset_streams(Some(PENDING_RESETS_MAX))
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .http2_keepalive_interval(Some(Duration::from_secs(5)))
@@ -175,11 +188,7 @@ where
             .add_service(donations)
             .add_optional_service(forwards)
             .serve_with_incoming_shutdown(
-                Box::pin(incoming::connections::<R>(
-                    listener,
-                    tls::server_config(tls)?,
-                    cluster,
-                )),
+                Box::pin(incoming::connections::<R>(listener, tls, cluster)),
                 async {
                     let _ = ask.await;
                 },

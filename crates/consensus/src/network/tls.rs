@@ -4,22 +4,27 @@ use std::{fmt, sync::Arc};
 
 use banyan_wire::identity::{Identity, Subject};
 use rustls::{
-    RootCertStore, ServerConfig,
+    ClientConfig, ServerConfig,
     client::{
         WebPkiServerVerifier,
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
     },
     crypto::CryptoProvider,
-    pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject as _},
-    server::WebPkiClientVerifier,
+    pki_types::{
+        CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime,
+        pem::PemObject as _,
+    },
+    server::danger::ClientCertVerifier,
+    sign::{CertifiedKey, SingleCertAndKey},
 };
-use tonic::transport::ClientTlsConfig;
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
+
+use crate::network::trust::Trust;
 
 /// A node's certificate, its key, and the authority of peers. All PEM.
 #[derive(Clone)]
 pub struct PeerTls {
-    /// Certificates of the peers' authority. Nothing else is trusted, and this authority is trusted for nothing else.
+    /// Certificates of the peer CA, optionally followed by revocation lists.
     pub authority_pem: Vec<u8>,
     /// This node's certificate, with intermediates if there are any.
     pub certificate_pem: Vec<u8>,
@@ -34,7 +39,7 @@ impl fmt::Debug for PeerTls {
 }
 
 /// Certificates or keys that cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum TlsError {
     /// A PEM file without a readable certificate.
     #[error("{what} holds no readable certificate")]
@@ -88,7 +93,10 @@ pub fn identity_of_certificate(certificate: &[u8]) -> Result<Identity, TlsError>
 }
 
 /// Checks that the node's own certificate says what the configuration says, before anything is started with it.
-pub(crate) fn check_own(tls: &PeerTls, cluster: &str, node: u64) -> Result<(), TlsError> {
+///
+/// # Errors
+/// The certificate is unreadable or names another node.
+pub fn check_own(tls: &PeerTls, cluster: &str, node: u64) -> Result<(), TlsError> {
     let what = "peer certificate";
     let first = CertificateDer::pem_slice_iter(&tls.certificate_pem)
         .next()
@@ -110,81 +118,114 @@ fn is_peer(identity: &Identity, cluster: &str, node: u64) -> bool {
         && matches!(&identity.subject, Subject::Peer { node: id, .. } if id.get() == node)
 }
 
-/// The server's side: TLS 1.3, and peers must show a certificate of the peers' authority.
-///
-/// # Errors
-/// [`TlsError`] when authority, certificate and key do not make a configuration.
-pub(crate) fn server_config(tls: &PeerTls) -> Result<Arc<ServerConfig>, TlsError> {
-    let own_key = |error: &dyn fmt::Display| TlsError::OwnKey(error.to_string());
-    let provider = provider();
-    let verifier =
-        WebPkiClientVerifier::builder_with_provider(roots(tls)?.into(), Arc::clone(&provider))
-            .build()
-            .map_err(|error| TlsError::Authority(error.to_string()))?;
-    let chain = CertificateDer::pem_slice_iter(&tls.certificate_pem)
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(|error| own_key(&error))?;
-    let key = PrivateKeyDer::from_pem_slice(&tls.key_pem).map_err(|error| own_key(&error))?;
-    let mut config = ServerConfig::builder_with_provider(provider)
-        .with_protocol_versions(&[&rustls::version::TLS13])
-        .map_err(|error| own_key(&error))?
-        .with_client_cert_verifier(verifier)
-        .with_single_cert(chain, key)
-        .map_err(|error| own_key(&error))?;
-    config.alpn_protocols = vec![b"h2".to_vec()];
-    Ok(Arc::new(config))
+/// A parsed [`PeerTls`], for both sides of a connection.
+#[derive(Debug)]
+pub struct PeerConfig {
+    identity: Arc<SingleCertAndKey>,
+    server: Arc<ServerConfig>,
+    clients: Arc<dyn ClientCertVerifier>,
+    servers: Arc<WebPkiServerVerifier>,
 }
 
-fn provider() -> Arc<CryptoProvider> {
+impl PeerConfig {
+    /// Parses the certificates, key and revocation lists.
+    ///
+    /// # Errors
+    /// One of them is unusable, or the key does not match the certificate.
+    pub fn new(tls: &PeerTls) -> Result<Arc<Self>, TlsError> {
+        let roots: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&tls.authority_pem).collect();
+        let crls: Result<Vec<_>, _> =
+            CertificateRevocationListDer::pem_slice_iter(&tls.authority_pem).collect();
+        let trust = Trust::new(
+            &roots.map_err(bad_authority)?,
+            &crls.map_err(bad_authority)?,
+        )
+        .map_err(bad_authority)?;
+        let clients = trust.clients().build().map_err(bad_authority)?;
+
+        let chain: Result<_, _> = CertificateDer::pem_slice_iter(&tls.certificate_pem).collect();
+        let key = PrivateKeyDer::from_pem_slice(&tls.key_pem).map_err(bad_key)?;
+        let key = CertifiedKey::from_der(chain.map_err(bad_key)?, key, &provider());
+        let identity = Arc::new(SingleCertAndKey::from(key.map_err(bad_key)?));
+        let mut server = ServerConfig::builder_with_provider(provider())
+            .with_protocol_versions(&[&rustls::version::TLS13])
+            .map_err(bad_key)?
+            .with_client_cert_verifier(Arc::clone(&clients))
+            .with_cert_resolver(identity.clone());
+        server.alpn_protocols = vec![b"h2".to_vec()];
+        Ok(Arc::new(Self {
+            identity,
+            server: Arc::new(server),
+            clients,
+            servers: trust.servers().map_err(bad_authority)?,
+        }))
+    }
+
+    /// Verifies the chain of a connecting peer, leaf first.
+    ///
+    /// # Errors
+    /// The chain is revoked, is not from the peer CA, or is not valid at that time.
+    pub fn verify(&self, chain: &[CertificateDer<'_>], at: UnixTime) -> Result<(), rustls::Error> {
+        let (leaf, rest) = chain
+            .split_first()
+            .ok_or(rustls::Error::NoCertificatesPresented)?;
+        self.clients.verify_client_cert(leaf, rest, at).map(drop)
+    }
+
+    pub(crate) fn server(&self) -> Arc<ServerConfig> {
+        Arc::clone(&self.server)
+    }
+
+    /// The configuration for connecting to `node`.
+    pub(crate) fn client(&self, cluster: &str, node: u64) -> Result<ClientConfig, rustls::Error> {
+        let mut client = ClientConfig::builder_with_provider(provider())
+            .with_protocol_versions(&[&rustls::version::TLS13])?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(self.verifier(cluster, node)))
+            .with_client_cert_resolver(self.identity.clone());
+        client.alpn_protocols = vec![b"h2".to_vec()];
+        Ok(client)
+    }
+
+    fn verifier(&self, cluster: &str, node: u64) -> PeerVerifier {
+        PeerVerifier {
+            chain: Arc::clone(&self.servers),
+            cluster: cluster.to_owned(),
+            node,
+        }
+    }
+}
+
+/// Returns a test of whether a configuration rejects the other side of this new connection. It
+/// uses the time of the handshake: a peer that has since renewed must not lose its connection.
+pub(crate) fn rejects(connection: &rustls::CommonState) -> impl Fn(&PeerConfig) -> bool + use<> {
+    let chain = connection.peer_certificates().unwrap_or_default().to_vec();
+    let connected = UnixTime::now();
+    move |config| config.verify(&chain, connected).is_err()
+}
+
+pub(crate) fn provider() -> Arc<CryptoProvider> {
     CryptoProvider::get_default()
         .cloned()
         .unwrap_or_else(|| Arc::new(rustls::crypto::ring::default_provider()))
 }
 
-/// The peers' authority, and nothing else.
-fn roots(tls: &PeerTls) -> Result<RootCertStore, TlsError> {
-    let mut roots = RootCertStore::empty();
-    for certificate in CertificateDer::pem_slice_iter(&tls.authority_pem) {
-        let certificate = certificate.map_err(|error| TlsError::Authority(error.to_string()))?;
-        roots
-            .add(certificate)
-            .map_err(|error| TlsError::Authority(error.to_string()))?;
-    }
-    Ok(roots)
+fn bad_authority(error: impl fmt::Display) -> TlsError {
+    TlsError::Authority(error.to_string())
 }
 
-/// The client's side; the verifier is set for each target.
-pub(crate) fn client_config(tls: &PeerTls, host: &str) -> ClientTlsConfig {
-    ClientTlsConfig::new()
-        .identity(tonic::transport::Identity::from_pem(
-            &tls.certificate_pem,
-            &tls.key_pem,
-        ))
-        .domain_name(host)
-        .timeout(std::time::Duration::from_secs(5))
+fn bad_key(error: impl fmt::Display) -> TlsError {
+    TlsError::OwnKey(error.to_string())
 }
 
 /// Verifies the chain and the host name as rustls does, then that the certificate names the node that was meant. A peer
 /// that answers at another's address (a swapped port, a stale topology) must not be taken for it: its votes and
 /// acknowledgements would be counted as the other's.
 #[derive(Debug)]
-pub(crate) struct PeerVerifier {
+struct PeerVerifier {
     chain: Arc<WebPkiServerVerifier>,
     cluster: String,
     node: u64,
-}
-
-impl PeerVerifier {
-    pub(crate) fn new(tls: &PeerTls, cluster: &str, node: u64) -> Result<Self, TlsError> {
-        let chain = WebPkiServerVerifier::builder_with_provider(roots(tls)?.into(), provider())
-            .build()
-            .map_err(|error| TlsError::Authority(error.to_string()))?;
-        Ok(Self {
-            chain,
-            cluster: cluster.to_owned(),
-            node,
-        })
-    }
 }
 
 impl ServerCertVerifier for PeerVerifier {
@@ -220,7 +261,6 @@ impl ServerCertVerifier for PeerVerifier {
         _certificate: &CertificateDer<'_>,
         _signature: &rustls::DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        // The transport offers 1.2 as well, and cannot be told not to.
         Err(rustls::Error::General(
             "peers speak TLS 1.3 only".to_owned(),
         ))
@@ -244,7 +284,7 @@ impl ServerCertVerifier for PeerVerifier {
 #[cfg(test)]
 mod tests {
     use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, SanType};
-    use rustls::{ClientConfig, ClientConnection, ServerConnection, SupportedProtocolVersion};
+    use rustls::{ClientConnection, ServerConnection, SupportedProtocolVersion};
 
     use super::*;
 
@@ -303,7 +343,9 @@ mod tests {
             .with_protocol_versions(versions)
             .unwrap()
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(PeerVerifier::new(tls, "c", 2).unwrap()))
+            .with_custom_certificate_verifier(Arc::new(
+                PeerConfig::new(tls).unwrap().verifier("c", 2),
+            ))
             .with_client_auth_cert(chain, key)
             .unwrap()
     }
@@ -329,7 +371,7 @@ mod tests {
     #[test]
     fn the_peer_port_speaks_tls_1_3_only() {
         let tls = node_2();
-        let server = || server_config(&tls).unwrap();
+        let server = || PeerConfig::new(&tls).unwrap().server();
         shake(client(&tls, V13), server()).unwrap();
         shake(client(&tls, rustls::ALL_VERSIONS), server()).unwrap();
         let mut client = client(&tls, V12);

@@ -7,6 +7,7 @@
 mod check;
 mod fault;
 mod images;
+mod keys;
 mod node_config;
 mod raw;
 mod read;
@@ -15,6 +16,7 @@ mod show;
 
 pub use check::{CheckReport, check_file};
 pub use fault::{ConfigFault, ConfigFaults, LoadError};
+pub use keys::{KeyReport, check_keys};
 pub use node_config::{Loaded, NodeConfig};
 pub use read::ByteCount;
 pub use sections::{

@@ -61,6 +61,8 @@ pub(super) struct RawLog {
 pub(super) struct RawStorage {
     pub(super) memory_budget: Option<Value>,
     pub(super) block_cache: Option<Value>,
+    pub(super) background_threads: Option<Value>,
+    pub(super) open_files_max: Option<Value>,
     pub(super) memtable: Option<Value>,
     pub(super) log_tail: Option<Value>,
     pub(super) journal_max: Option<Value>,

@@ -121,6 +121,17 @@ impl TlsFiles {
     pub fn operator_ca(&self) -> &Path {
         &self.operator_ca
     }
+
+    /// The revocation lists of all CAs; optional.
+    #[must_use]
+    pub fn crl(&self) -> PathBuf {
+        self.dir.join("crl.pem")
+    }
+
+    /// The server CA; optional, and read only to keep it from issuing clients or operators.
+    pub(crate) fn server_ca(&self) -> PathBuf {
+        self.dir.join("server-ca.pem")
+    }
 }
 
 /// Where a node listens: `host:port` each.
@@ -162,6 +173,8 @@ impl Endpoints {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StorageSettings {
     block_cache: ByteCount,
+    background_threads: u32,
+    open_files_max: i32,
     memtable: ByteCount,
     log_tail: ByteCount,
     journal_max: ByteCount,
@@ -172,6 +185,18 @@ impl StorageSettings {
     #[must_use]
     pub fn block_cache(&self) -> ByteCount {
         self.block_cache
+    }
+
+    /// Compaction threads.
+    #[must_use]
+    pub fn background_threads(&self) -> u32 {
+        self.background_threads
+    }
+
+    /// Table files that each database keeps open.
+    #[must_use]
+    pub fn open_files_max(&self) -> i32 {
+        self.open_files_max
     }
 
     /// The memtable of the state's indexes; the memtables of its other families take up to 1.4 times as much beside it.
@@ -360,6 +385,18 @@ pub(super) fn storage(raw: &RawStorage, reader: &mut Reader<'_>) -> StorageSetti
             share(4, 64, cache_max),
             mib(8)..=mib(cache_max),
         ),
+        background_threads: reader.count(
+            "storage.background_threads",
+            raw.background_threads.as_ref(),
+            1,
+            1..=64,
+        ) as u32,
+        open_files_max: reader.count(
+            "storage.open_files_max",
+            raw.open_files_max.as_ref(),
+            256,
+            64..=65_536,
+        ) as i32,
         memtable: reader.bytes(
             "storage.memtable",
             raw.memtable.as_ref(),

@@ -31,6 +31,7 @@ impl NodeConfig {
                 "peer_ca": path(self.tls().peer_ca()),
                 "server_certificate": path(self.tls().server_certificate()),
                 "server_key": hidden(self.tls().server_key()),
+                "crl": path(&self.tls().crl()),
                 "client_ca": path(self.tls().client_ca()),
                 "operator_ca": path(self.tls().operator_ca()),
             },
@@ -49,6 +50,8 @@ impl NodeConfig {
             },
             "storage": {
                 "block_cache": self.storage().block_cache().to_string(),
+                "background_threads": self.storage().background_threads(),
+                "open_files_max": self.storage().open_files_max(),
                 "memtable": self.storage().memtable().to_string(),
                 "log_tail": self.storage().log_tail().to_string(),
                 "journal_max": self.storage().journal_max().to_string(),

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use banyan_consensus::network::Accepted;
+use banyan_consensus::network::{Accepted, Reloadable};
 use banyan_domain::Principal;
 use banyan_service::metrics::Metrics;
 use banyan_service::pipeline::limiter::{ConcurrencyLimiter, Permit};
@@ -43,13 +43,13 @@ type Owner = Option<Principal>;
 
 /// What an acceptor needs.
 #[derive(Debug)]
-pub struct AcceptorOptions {
+pub struct AcceptorOptions<T = Arc<ServerConfig>> {
     /// The name of the edge in metrics and logs: `client` or `http`.
     pub edge: &'static str,
     /// Where connections arrive.
     pub listener: TcpListener,
     /// How they are encrypted.
-    pub tls: Arc<ServerConfig>,
+    pub tls: T,
     /// Who may be behind them.
     pub authorities: Arc<Authorities>,
     /// Open connections at one time.
@@ -60,7 +60,7 @@ pub struct AcceptorOptions {
 
 /// The loop that accepts until `stop`, to be run on a task, and the connections that it hands out.
 pub fn accept_connections(
-    options: AcceptorOptions,
+    options: AcceptorOptions<impl Into<Reloadable<ServerConfig>> + Send>,
     stop: CancellationToken,
 ) -> (impl Future<Output = ()> + Send, mpsc::Receiver<Connection>) {
     let (ready, connections) = mpsc::channel(READY_CONNECTIONS_MAX);
@@ -68,11 +68,11 @@ pub fn accept_connections(
 }
 
 async fn accept_loop(
-    options: AcceptorOptions,
+    options: AcceptorOptions<impl Into<Reloadable<ServerConfig>>>,
     stop: CancellationToken,
     ready: mpsc::Sender<Connection>,
 ) {
-    let acceptor = TlsAcceptor::from(options.tls);
+    let tls = options.tls.into();
     let places = Arc::new(ConcurrencyLimiter::new(options.connections_max));
     let turns = ConcurrencyLimiter::new(HANDSHAKES_MAX);
     // Those not done when the loop ends are dropped with it.
@@ -99,7 +99,7 @@ async fn accept_loop(
         };
         let handshake = Handshake {
             edge: options.edge,
-            acceptor: acceptor.clone(),
+            acceptor: tls.current().into(),
             authorities: Arc::clone(&options.authorities),
             metrics: Arc::clone(&options.metrics),
             ready: ready.clone(),
@@ -159,7 +159,14 @@ impl Handshake {
             return;
         };
         drop(self.turn);
-        let connection = Connection::new(stream, Peer(peer.map(Arc::new)), place);
+        let revoked = peer
+            .as_ref()
+            .ok()
+            .map(|peer| self.authorities.revoked(peer));
+        let mut connection = Connection::new(stream, Peer(peer.map(Arc::new)), place);
+        if let Some(revoked) = revoked {
+            connection = connection.until(revoked);
+        }
         // Closed only when the edge is stopping.
         let _ = self.ready.send(connection).await;
     }
@@ -178,6 +185,7 @@ fn refusal_reason(error: &io::Error) -> &'static str {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::UnknownIssuer)) => {
             "unknown_authority"
         }
+        Some(rustls::Error::InvalidCertificate(rustls::CertificateError::Revoked)) => "revoked",
         Some(rustls::Error::InvalidCertificate(_)) => "invalid_certificate",
         Some(rustls::Error::NoCertificatesPresented) => "no_certificate",
         Some(rustls::Error::PeerIncompatible(_)) => "incompatible",

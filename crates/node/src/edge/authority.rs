@@ -1,17 +1,20 @@
-//! Who stands behind a certificate: which authority signed it, and which identity it carries.
+//! Turns a client's certificate chain into an authenticated caller.
 //!
-//! The TLS layer has already checked the chain and the validity. Here the rule is stricter: the certificate must be signed
-//! by a root of ours directly, carry exactly one `banyan://` URI, name this cluster, and be of a kind that its authority
-//! may issue. An operator's URI under the clients' authority is refused, and the other way round.
+//! The certificate must carry exactly one `banyan://` URI, name this cluster, and be of a kind that
+//! its CA may issue: the client CA cannot make an operator, nor the reverse.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use banyan_domain::{Actor, NodeId};
+use banyan_consensus::network::Reloadable;
+use banyan_domain::{Actor, NodeId, Role};
 pub use banyan_service::Authenticated;
 use banyan_wire::identity::{Authority, Identity};
 use bytes::Bytes;
-use rustls_pki_types::CertificateDer;
+use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
+
+use super::issuers::Issuers;
 
 /// Why a certificate that TLS accepted is not accepted here. Holds nothing of the certificate but its kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -22,8 +25,8 @@ pub enum IdentityFault {
     /// The certificate could not be parsed.
     #[error("the certificate cannot be parsed")]
     Malformed,
-    /// Neither authority signed it directly.
-    #[error("the certificate is not signed directly by the clients' or the operators' authority")]
+    /// The chain leads to neither CA.
+    #[error("the certificate was not issued by the client CA or the operator CA")]
     UnknownAuthority,
     /// There is no `banyan://` URI, or more than one, or one that does not parse.
     #[error("the certificate does not carry exactly one well-formed banyan:// identity")]
@@ -37,6 +40,9 @@ pub enum IdentityFault {
     /// The authority that signed it may not issue this kind of identity.
     #[error("the authority that signed the certificate may not issue this kind of identity")]
     WrongAuthority,
+    /// The certificate or an intermediate CA is on a revocation list.
+    #[error("the certificate has been revoked")]
+    Revoked,
 }
 
 impl IdentityFault {
@@ -51,6 +57,7 @@ impl IdentityFault {
             Self::OtherCluster => "other_cluster",
             Self::NotValid => "not_valid",
             Self::WrongAuthority => "wrong_authority",
+            Self::Revoked => "revoked",
         }
     }
 }
@@ -60,8 +67,7 @@ impl IdentityFault {
 pub struct Authorities {
     cluster: String,
     node: NodeId,
-    client_roots: Vec<CertificateDer<'static>>,
-    operator_roots: Vec<CertificateDer<'static>>,
+    pub(crate) issuers: Reloadable<Issuers>,
 }
 
 impl Authorities {
@@ -73,12 +79,28 @@ impl Authorities {
         client_roots: Vec<CertificateDer<'static>>,
         operator_roots: Vec<CertificateDer<'static>>,
     ) -> Arc<Self> {
+        let issuers = Issuers::new(&client_roots, &operator_roots, &[], &[]);
+        Self::with_issuers(cluster, node, issuers)
+    }
+
+    pub(super) fn with_issuers(cluster: String, node: NodeId, issuers: Arc<Issuers>) -> Arc<Self> {
         Arc::new(Self {
             cluster,
             node,
-            client_roots,
-            operator_roots,
+            issuers: issuers.into(),
         })
+    }
+
+    /// Resolves when a reload revokes this caller's certificate or removes its CA.
+    pub(super) fn revoked(&self, caller: &Authenticated) -> impl Future<Output = ()> + use<> {
+        let (chain, connected) = (caller.certificate.clone(), UnixTime::now());
+        let authority = match caller.actor.role {
+            Role::Operator => Authority::Operators,
+            _ => Authority::Clients,
+        };
+        self.issuers
+            .clone()
+            .until(move |issuers| issuers.verify(&chain, connected) != Ok(authority))
     }
 
     /// The identity behind the leaf certificate of a connection. Costs one or two signature checks: once for a connection.
@@ -89,9 +111,8 @@ impl Authorities {
         &self,
         chain: Option<&[CertificateDer<'_>]>,
     ) -> Result<Authenticated, IdentityFault> {
-        let leaf = chain.and_then(<[_]>::first).ok_or(IdentityFault::Missing)?;
-        let leaf = Bytes::copy_from_slice(leaf);
-        self.identify(leaf, self.node, |_| Ok(()))
+        let chain = chain.unwrap_or_default().iter().flat_map(|der| der.iter());
+        self.identify(chain.copied().collect(), self.node, UnixTime::now())
     }
 
     /// The identity behind a certificate that another node says that its caller has shown. That node's TLS has seen the proof that the caller
@@ -105,36 +126,20 @@ impl Authorities {
         admitted_by: NodeId,
         now: i64,
     ) -> Result<Authenticated, IdentityFault> {
-        if certificate.is_empty() {
-            return Err(IdentityFault::Missing);
-        }
-        self.identify(certificate.clone(), admitted_by, |certificate| {
-            let validity = certificate.validity();
-            let in_time =
-                (validity.not_before.timestamp()..=validity.not_after.timestamp()).contains(&now);
-            // What TLS asks of a client's certificate: where uses are named, this is one of them.
-            let for_clients = certificate
-                .extended_key_usage()
-                .map_err(|_| IdentityFault::Malformed)?
-                .is_none_or(|usage| usage.value.client_auth);
-            if in_time && for_clients {
-                Ok(())
-            } else {
-                Err(IdentityFault::NotValid)
-            }
-        })
+        let now = UnixTime::since_unix_epoch(Duration::from_secs(now.try_into().unwrap_or(0)));
+        self.identify(certificate.clone(), admitted_by, now)
     }
 
+    /// `chain` is concatenated DER, leaf first. A leader of release 0.1 reads only the leaf.
     fn identify(
         &self,
-        leaf: Bytes,
+        chain: Bytes,
         admitted_by: NodeId,
-        check: impl FnOnce(&X509Certificate<'_>) -> Result<(), IdentityFault>,
+        now: UnixTime,
     ) -> Result<Authenticated, IdentityFault> {
+        let authority = self.issuers.current().verify(&chain, now)?;
         let (_, certificate) =
-            X509Certificate::from_der(&leaf).map_err(|_| IdentityFault::Malformed)?;
-        check(&certificate)?;
-        let authority = self.signer(&certificate)?;
+            X509Certificate::from_der(&chain).map_err(|_| IdentityFault::Malformed)?;
         let identity = banyan_identity(&certificate)?;
         if identity.cluster.as_str() != self.cluster {
             return Err(IdentityFault::OtherCluster);
@@ -155,26 +160,9 @@ impl Authorities {
         Ok(Authenticated {
             actor,
             not_after,
-            certificate: leaf,
+            certificate: chain,
         })
     }
-
-    fn signer(&self, leaf: &X509Certificate<'_>) -> Result<Authority, IdentityFault> {
-        if self.operator_roots.iter().any(|root| signed_by(leaf, root)) {
-            return Ok(Authority::Operators);
-        }
-        if self.client_roots.iter().any(|root| signed_by(leaf, root)) {
-            return Ok(Authority::Clients);
-        }
-        Err(IdentityFault::UnknownAuthority)
-    }
-}
-
-fn signed_by(leaf: &X509Certificate<'_>, root: &CertificateDer<'_>) -> bool {
-    let Ok((_, root)) = X509Certificate::from_der(root) else {
-        return false;
-    };
-    leaf.issuer() == root.subject() && leaf.verify_signature(Some(root.public_key())).is_ok()
 }
 
 /// The one `banyan://` URI among the subject's alternative names.

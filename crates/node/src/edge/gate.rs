@@ -142,6 +142,7 @@ pub fn identity_detail(fault: IdentityFault) -> ErrorDetail {
         IdentityFault::Missing
         | IdentityFault::Malformed
         | IdentityFault::NoIdentity
+        | IdentityFault::Revoked
         | IdentityFault::NotValid => Code::IdentityMissing,
         IdentityFault::OtherCluster => Code::IdentityOtherCluster,
         IdentityFault::UnknownAuthority | IdentityFault::WrongAuthority => Code::AuthorityMismatch,
@@ -154,7 +155,8 @@ fn error_of(response: &Response<Body>) -> Option<ErrorDetail> {
     let status = Status::from_header_map(response.headers())
         .filter(|status| status.code() != tonic::Code::Ok)?;
     let ours = errors::from_status(&status).filter(|detail| detail.known_code().is_some());
-    Some(ours.unwrap_or_else(|| foreign_detail(&status)))
+    // The health protocol requires a plain NOT_FOUND for an unknown service.
+    ours.or_else(|| (status.code() != tonic::Code::NotFound).then(|| foreign_detail(&status)))
 }
 
 /// An error that tonic made by itself. Its text is not passed on: it may quote the request.
@@ -168,7 +170,6 @@ fn foreign_detail(status: &Status) -> ErrorDetail {
             Code::MethodUnknown,
             "this node does not serve the method or encoding",
         ),
-        tonic::Code::NotFound => ErrorDetail::new(Code::MethodUnknown, "no such service"),
         tonic::Code::DeadlineExceeded | tonic::Code::Cancelled => {
             ErrorDetail::new(Code::DeadlineExceeded, "the deadline expired")
         }

@@ -7,6 +7,7 @@ mod services;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_consensus::network::PENDING_RESETS_MAX;
 pub use banyan_service::MESSAGE_BYTES_MAX;
 use banyan_wire::internal_v1::raw_values_server::RawValuesServer;
 use banyan_wire::v1::cards_server::CardsServer;
@@ -101,6 +102,7 @@ pub async fn serve<H: Health>(
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
+        .http2_max_pending_accept_reset_streams(Some(PENDING_RESETS_MAX))
         .http2_max_header_list_size(HEADER_BYTES_MAX)
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))

@@ -7,6 +7,7 @@ pub mod forwarded;
 pub mod gate;
 pub mod grpc;
 pub mod http;
+mod issuers;
 pub mod tls;
 
 pub use crate::compat::places;

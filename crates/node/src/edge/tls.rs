@@ -3,13 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use banyan_consensus::network::{self, Trust};
 use banyan_domain::NodeId;
-use rustls::server::WebPkiClientVerifier;
-use rustls::{RootCertStore, ServerConfig};
-use rustls_pki_types::pem::PemObject as _;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::ServerConfig;
+use rustls_pki_types::{CertificateDer, CertificateRevocationListDer};
 
 use super::authority::Authorities;
+use super::issuers::Issuers;
+use crate::certificates::PemFiles;
 use crate::config::TlsFiles;
 
 /// Why the certificates of a node could not be used.
@@ -50,6 +51,31 @@ pub enum TlsError {
         #[source]
         source: rustls::server::VerifierBuilderError,
     },
+    /// The peer certificate, its key or its CA is not usable.
+    #[error("cannot set up peer TLS from {path}")]
+    Peer {
+        /// The certificate directory.
+        path: PathBuf,
+        /// The cause.
+        #[source]
+        source: network::TlsError,
+    },
+    /// One of the node's own certificates has expired.
+    #[error("{path} expired on {date}: renew it, or check the clock")]
+    Expired {
+        /// The file.
+        path: PathBuf,
+        /// The end of its validity.
+        date: String,
+    },
+    /// One of the node's own certificates is not valid yet.
+    #[error("{path} is not valid before {date}: check the clock")]
+    NotYetValid {
+        /// The file.
+        path: PathBuf,
+        /// The start of its validity.
+        date: String,
+    },
 }
 
 /// Whether a connection without a client certificate is let in.
@@ -64,9 +90,10 @@ pub enum ClientCertificate {
 /// What the client and HTTP edges need of the certificate folder.
 #[derive(Debug)]
 pub struct EdgeTls {
-    files: TlsFiles,
-    client_roots: Vec<CertificateDer<'static>>,
-    operator_roots: Vec<CertificateDer<'static>>,
+    files: PemFiles,
+    roots: Vec<CertificateDer<'static>>,
+    crls: Vec<CertificateRevocationListDer<'static>>,
+    pub(crate) issuers: Arc<Issuers>,
 }
 
 impl EdgeTls {
@@ -75,22 +102,32 @@ impl EdgeTls {
     /// # Errors
     /// [`TlsError`] when a file is missing, is not PEM or holds no certificate.
     pub fn load(files: &TlsFiles) -> Result<Self, TlsError> {
+        Self::parse(&PemFiles::read(files))
+    }
+
+    pub(crate) fn parse(files: &PemFiles) -> Result<Self, TlsError> {
+        let paths = &files.paths;
+        let crls = files.crls()?;
+        let roots = |path: &Path| {
+            let roots = files.certificates(path)?;
+            Trust::new(&roots, &[]).map_err(refused(path))?;
+            Ok::<_, TlsError>(roots)
+        };
+        let (clients, operators) = (roots(paths.client_ca())?, roots(paths.operator_ca())?);
+        let others = [paths.peer_ca(), &paths.server_ca()]
+            .map(|path| files.certificates(path).unwrap_or_default());
         Ok(Self {
             files: files.clone(),
-            client_roots: read_certificates("the clients' authority", files.client_ca())?,
-            operator_roots: read_certificates("the operators' authority", files.operator_ca())?,
+            issuers: Issuers::new(&clients, &operators, &others.concat(), &crls),
+            roots: [clients, operators].concat(),
+            crls,
         })
     }
 
     /// Who may be behind a certificate of these authorities, for actors that this node admits.
     #[must_use]
     pub fn authorities(&self, cluster: &str, node: NodeId) -> Arc<Authorities> {
-        Authorities::new(
-            cluster.to_owned(),
-            node,
-            self.client_roots.clone(),
-            self.operator_roots.clone(),
-        )
+        Authorities::with_issuers(cluster.to_owned(), node, Arc::clone(&self.issuers))
     }
 
     /// A server configuration: TLS 1.3, the node's server certificate, client certificates checked against both authorities.
@@ -103,37 +140,22 @@ impl EdgeTls {
         protocol: &[u8],
     ) -> Result<Arc<ServerConfig>, TlsError> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let mut roots = RootCertStore::empty();
-        for (path, list) in [
-            (self.files.client_ca(), &self.client_roots),
-            (self.files.operator_ca(), &self.operator_roots),
-        ] {
-            for root in list {
-                roots
-                    .add(root.clone())
-                    .map_err(|source| TlsError::Refused {
-                        path: path.to_owned(),
-                        source,
-                    })?;
-            }
-        }
-        let verifier =
-            WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
+        let paths = &self.files.paths;
+        let verifier = Trust::new(&self.roots, &self.crls)
+            .map_err(refused(&paths.crl()))?
+            .clients();
         let verifier = match certificate {
             ClientCertificate::Required => verifier,
             ClientCertificate::Optional => verifier.allow_unauthenticated(),
         }
         .build()
         .map_err(|source| TlsError::Roots {
-            path: self.files.client_ca().to_owned(),
+            path: paths.crl(),
             source,
         })?;
-        let refused = |source| TlsError::Refused {
-            path: self.files.server_certificate().to_owned(),
-            source,
-        };
-        let chain = read_certificates("the server certificate", self.files.server_certificate())?;
-        let key = read_key(self.files.server_key())?;
+        let refused = &refused(paths.server_certificate());
+        let chain = self.files.certificates(paths.server_certificate())?;
+        let key = self.files.key(paths.server_key())?;
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&rustls::version::TLS13])
             .map_err(refused)?
@@ -145,31 +167,9 @@ impl EdgeTls {
     }
 }
 
-fn read_certificates(
-    what: &'static str,
-    path: &Path,
-) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    let unreadable = |source| TlsError::Unreadable {
-        what,
+pub(crate) fn refused(path: &Path) -> impl Fn(rustls::Error) -> TlsError {
+    move |source| TlsError::Refused {
         path: path.to_owned(),
         source,
-    };
-    let list = CertificateDer::pem_file_iter(path)
-        .map_err(unreadable)?
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(unreadable)?;
-    if list.is_empty() {
-        return Err(TlsError::Empty {
-            path: path.to_owned(),
-        });
     }
-    Ok(list)
-}
-
-fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
-    PrivateKeyDer::from_pem_file(path).map_err(|source| TlsError::Unreadable {
-        what: "the server key",
-        path: path.to_owned(),
-        source,
-    })
 }

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use banyan_consensus::network::Links;
+use banyan_consensus::network::{Links, Reloadable};
 use banyan_consensus::{Consensus, Preference, RawValues, StartOptions};
 use banyan_consensus::{loading, production};
 use banyan_domain::{NodeId, Timestamp};
@@ -25,16 +25,15 @@ use tokio_util::task::TaskTracker;
 
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
-use super::opening::{log_policy, open_stores, peer_tls, runtime, timing};
+use super::opening::{log_policy, open_stores, runtime, timing};
 use super::{examining, readings, watch as watching};
+use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
 use crate::edge::acceptor::{AcceptorOptions, accept_connections};
 use crate::edge::authorisation::RAW_VALUES;
-use crate::edge::authority::Authorities;
 use crate::edge::forwarded::Forwarded;
 use crate::edge::grpc::{self, AdminService, GrpcParts, RawValuesService, RegistryService};
 use crate::edge::http::{self, HttpParts};
-use crate::edge::tls::{ClientCertificate, EdgeTls};
 use crate::readiness::Readiness;
 
 /// Consensus as a node runs it: on tokio, over the real stores.
@@ -49,6 +48,7 @@ const RUNTIME_STOP_MAX: Duration = Duration::from_secs(2);
 
 /// A running node. Dropping it stops it without hand-over or drain; [`Node::stop`] is the orderly way.
 pub struct Node {
+    certificates: Arc<Certificates>,
     config: NodeConfig,
     readiness: Arc<Readiness>,
     consensus: NodeConsensus,
@@ -103,13 +103,13 @@ impl Node {
                 "the configuration holds a key that this version does not know"
             );
         }
-        let edge_tls = EdgeTls::load(config.tls())?;
+        let credentials = Credentials::at_start(&config, clock.now_ms() / 1000)?;
         let images = config
             .images
             .as_ref()
             .map(|images| images.open())
             .transpose()?;
-        let peer_tls = peer_tls(&config)?;
+        let peer_tls = credentials.files.peer_tls()?;
 
         tracing::info!(
             node = node.name(),
@@ -140,6 +140,7 @@ impl Node {
             clock_offset_max: banyan_consensus::OFFSET_MAX,
             raw_values,
         }))?;
+        let certificates = Certificates::new(credentials, &config, &clock, consensus.peer_tls());
         let edge = runtime("edge", config.runtime().edge_threads())?;
         let (ended_sender, ended) = watch::channel(None);
         let started = Self {
@@ -154,11 +155,11 @@ impl Node {
             edge,
             raft,
             config,
+            certificates,
         };
         let parts = Edges {
             clock,
             metrics,
-            tls: edge_tls,
             raw_values,
         };
         let services = Arc::new(started.service_parts(&parts));
@@ -167,7 +168,7 @@ impl Node {
         let forwarded = Arc::new(Forwarded {
             parts: service.clone(),
             gate: Arc::clone(&gate),
-            authorities: started.authorities(&parts),
+            authorities: Arc::clone(&started.certificates.authorities),
             runtime: started.edge.handle().clone(),
         });
         started.serve_peers(listeners.peer, forwarded)?;
@@ -203,6 +204,12 @@ impl Node {
     #[must_use]
     pub fn readiness(&self) -> &Readiness {
         &self.readiness
+    }
+
+    /// The certificates in use.
+    #[must_use]
+    pub fn certificates(&self) -> &Certificates {
+        &self.certificates
     }
 
     /// The node's stores, for tests that look behind the services.
@@ -313,7 +320,9 @@ impl Node {
             health: health_service,
             gate,
         };
-        let client_tls = parts.tls.server(ClientCertificate::Required, b"h2")?;
+        self.edge_tasks
+            .spawn(Arc::clone(&self.certificates).watch(self.edge_stop.clone()));
+        let client_tls = self.certificates.grpc.clone();
         let connections = self.accept(parts, "client", asynchronous("client", client)?, client_tls);
         let stop = self.edge_stop.clone();
         self.edge_tasks.spawn(async move {
@@ -323,7 +332,7 @@ impl Node {
         });
 
         let http_parts = self.http_parts(parts);
-        let http_tls = parts.tls.server(ClientCertificate::Optional, b"http/1.1")?;
+        let http_tls = self.certificates.http.clone();
         let connections = self.accept(parts, "http", asynchronous("http", http)?, http_tls);
         let stop = self.edge_stop.clone();
         let tls_parts = http_parts.clone();
@@ -353,26 +362,19 @@ impl Node {
         parts: &Edges,
         edge: &'static str,
         listener: tokio::net::TcpListener,
-        tls: Arc<rustls::ServerConfig>,
+        tls: Reloadable<rustls::ServerConfig>,
     ) -> tokio::sync::mpsc::Receiver<crate::edge::acceptor::Connection> {
         let options = AcceptorOptions {
             edge,
             listener,
             tls,
-            authorities: self.authorities(parts),
+            authorities: Arc::clone(&self.certificates.authorities),
             connections_max: self.config.limits().connections_max(),
             metrics: Arc::clone(&parts.metrics),
         };
         let (accepting, connections) = accept_connections(options, self.edge_stop.clone());
         self.edge_tasks.spawn(accepting);
         connections
-    }
-
-    fn authorities(&self, parts: &Edges) -> Arc<Authorities> {
-        let node = NodeId(self.config.node().id().get());
-        parts
-            .tls
-            .authorities(self.config.topology().cluster(), node)
     }
 
     fn gate(&self, parts: &Edges) -> Arc<Gate> {
@@ -465,6 +467,5 @@ struct Services {
 struct Edges {
     clock: SharedClock,
     metrics: Arc<Metrics>,
-    tls: EdgeTls,
     raw_values: RawValues,
 }

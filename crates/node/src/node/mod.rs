@@ -17,4 +17,5 @@ pub use error::{Ended, StartError};
 pub use examining::{ExamineError, examine};
 pub use listeners::Listeners;
 pub use loading::{Added, Loading, LoadingError};
+pub(crate) use opening::store_options;
 pub use recovering::{Survivor, SurvivorError};

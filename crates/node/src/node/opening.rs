@@ -1,15 +1,11 @@
 //! What the parts of a node are opened with, out of its configuration.
 
-use std::fs;
-use std::path::Path;
-
-use banyan_consensus::{LogPolicy, PeerTls, Timing};
+use banyan_consensus::{LogPolicy, Timing};
 use banyan_storage::{FirstStart, Identity, IdentityError, OpenError, StoreOptions, Stores};
 use tokio::runtime::{Builder, Runtime};
 
 use super::error::StartError;
 use crate::config::NodeConfig;
-use crate::edge::tls::TlsError;
 
 pub(super) fn open_stores(
     config: &NodeConfig,
@@ -18,13 +14,15 @@ pub(super) fn open_stores(
     open_stores_with(config, first_start, &store_options(config))
 }
 
-pub(super) fn store_options(config: &NodeConfig) -> StoreOptions {
+pub(crate) fn store_options(config: &NodeConfig) -> StoreOptions {
     let settings = config.storage();
     StoreOptions {
         block_cache_bytes: settings.block_cache().as_usize(),
         state_write_buffer_bytes: settings.memtable().as_usize(),
         log_tail_bytes: settings.log_tail().as_usize(),
         journal_budget_bytes: settings.journal_max().0,
+        background_threads: settings.background_threads(),
+        open_files_max: settings.open_files_max(),
         feature_level_max: config.feature_level_max(),
         ..StoreOptions::default()
     }
@@ -73,23 +71,6 @@ pub(super) fn timing(config: &NodeConfig) -> Timing {
         election_min: timing.election_min,
         election_max: timing.election_max,
     }
-}
-
-pub(super) fn peer_tls(config: &NodeConfig) -> Result<PeerTls, TlsError> {
-    let files = config.tls();
-    Ok(PeerTls {
-        authority_pem: read("the peers' authority", files.peer_ca())?,
-        certificate_pem: read("the peer certificate", files.peer_certificate())?,
-        key_pem: read("the peer key", files.peer_key())?,
-    })
-}
-
-fn read(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsError> {
-    fs::read(path).map_err(|error| TlsError::Unreadable {
-        what,
-        path: path.to_owned(),
-        source: rustls_pki_types::pem::Error::Io(error),
-    })
 }
 
 pub(super) fn runtime(name: &'static str, threads: usize) -> Result<Runtime, StartError> {

@@ -42,7 +42,13 @@ pub(super) fn serves(
 }
 
 /// The names under which health is asked for: the service's, and none, which is the whole node's.
-const HEALTH_NAMES: [&str; 2] = [<RegistryServer<RegistryService> as NamedService>::NAME, ""];
+const HEALTH_NAMES: [&str; 5] = [
+    <RegistryServer<RegistryService> as NamedService>::NAME,
+    banyan_wire::v1::cards_server::SERVICE_NAME,
+    banyan_wire::v1::cluster_admin_server::SERVICE_NAME,
+    banyan_wire::v1::cluster_upgrade_server::SERVICE_NAME,
+    "",
+];
 
 /// Keeps gRPC health in step with readiness until `stop`, then says "not serving" and ends the streams of those who watch: a stop would wait for them.
 pub(super) async fn report_health(

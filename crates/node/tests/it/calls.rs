@@ -17,7 +17,7 @@ use super::cluster::{PATIENCE, TestCluster};
 use super::many::{accepted_pins, asking};
 use super::people::{self, HA_NOI, NGHE_AN};
 
-async fn open(
+pub(crate) async fn open(
     mut registry: RegistryClient<Channel>,
 ) -> (mpsc::Sender<Call>, Streaming<CallAnswer>) {
     let (calls, outgoing) = mpsc::channel(512);
@@ -29,6 +29,14 @@ async fn answer(answers: &mut Streaming<CallAnswer>) -> (u64, Answer) {
     let next = tokio::time::timeout(PATIENCE, answers.message()).await;
     let next = next.expect("an answer in time").unwrap().unwrap();
     (next.id, next.answer.unwrap())
+}
+
+/// Checks that a stream, and so its connection, is still open.
+pub(crate) async fn assert_serves(
+    (calls, answers): &mut (mpsc::Sender<Call>, Streaming<CallAnswer>),
+) {
+    calls.send(call(7, by_pin("12"))).await.unwrap();
+    assert_eq!(answer(answers).await.0, 7);
 }
 
 fn call(id: u64, method: Method) -> Call {
@@ -211,4 +219,26 @@ fn a_node_that_stops_answers_what_it_took_and_ends_the_stream() {
     // Ended, or cut with the connection, but not left hanging.
     let end = cluster.run(async { tokio::time::timeout(PATIENCE, answers.message()).await });
     assert!(!matches!(end.unwrap(), Ok(Some(_))));
+}
+
+#[test]
+fn the_documented_number_of_unanswered_calls_waits_without_a_disconnect() {
+    let cluster = TestCluster::start(1);
+    cluster.run(async {
+        // With a small window, unread answers soon stop the node from reading calls.
+        let endpoint = cluster.endpoint(0, Some(cluster.pki.centre()));
+        let channel = endpoint.initial_stream_window_size(1024).connect().await;
+        let (sent, all_sent) = tokio::sync::oneshot::channel::<()>();
+        let calls = futures::stream::unfold((0, sent), async |(id, sent)| {
+            // One frame for each call.
+            tokio::task::yield_now().await;
+            (id < 4096).then(|| (call(id, by_pin("12")), (id + 1, sent)))
+        });
+        let answers = RegistryClient::new(channel.unwrap()).calls(calls).await;
+        let mut answers = answers.unwrap().into_inner();
+        let _ = all_sent.await;
+        for _ in 0..4096 {
+            answer(&mut answers).await;
+        }
+    });
 }

@@ -13,14 +13,18 @@ use tonic::transport::Identity;
 
 pub(crate) const CLUSTER: &str = "banyan-test";
 
+const VALID: (Duration, Duration) = (Duration::minutes(-10), Duration::days(1));
+pub(crate) const EXPIRED: (Duration, Duration) = (Duration::days(-2), Duration::days(-1));
+
 type Authority = CertifiedIssuer<'static, KeyPair>;
 
 /// The authorities of a test cluster.
 pub(crate) struct Pki {
-    peer: Authority,
+    pub(crate) nodes_valid: (Duration, Duration),
+    pub(crate) peer: Authority,
     server: Authority,
-    client: Authority,
-    operator: Authority,
+    pub(crate) client: Authority,
+    pub(crate) operator: Authority,
     /// An authority that nobody trusts.
     stranger: Authority,
 }
@@ -47,22 +51,59 @@ impl Leaf {
         Self {
             uris,
             signer,
-            valid: (Duration::minutes(-10), Duration::days(1)),
+            valid: VALID,
         }
     }
 
     pub(crate) fn expired(mut self) -> Self {
-        self.valid = (Duration::days(-2), Duration::days(-1));
+        self.valid = EXPIRED;
         self
     }
 }
 
 fn authority(name: &str) -> Authority {
+    CertifiedIssuer::self_signed(authority_params(name), KeyPair::generate().unwrap()).unwrap()
+}
+
+pub(crate) fn intermediate(name: &str, parent: &Authority) -> Authority {
+    CertifiedIssuer::signed_by(authority_params(name), KeyPair::generate().unwrap(), parent)
+        .unwrap()
+}
+
+/// A client certificate followed by its issuer's.
+pub(crate) fn chained(issuer: &Authority, identity: &str) -> Identity {
+    let names = vec![uri(&format!("banyan://{CLUSTER}/{identity}"))];
+    let (leaf, key) = sign(issuer, names, &[ExtendedKeyUsagePurpose::ClientAuth], VALID);
+    Identity::from_pem(leaf + &issuer.pem(), key)
+}
+
+/// A revocation list with one certificate.
+pub(crate) fn crl(issuer: &Authority, certificate: &str) -> String {
+    let (_, pem) = x509_parser::pem::parse_x509_pem(certificate.as_bytes()).unwrap();
+    let now = OffsetDateTime::now_utc();
+    let params = rcgen::CertificateRevocationListParams {
+        this_update: now + EXPIRED.0,
+        // An outdated list must stay in force.
+        next_update: now + EXPIRED.1,
+        crl_number: 1.into(),
+        issuing_distribution_point: None,
+        revoked_certs: vec![rcgen::RevokedCertParams {
+            serial_number: pem.parse_x509().unwrap().raw_serial().to_vec().into(),
+            revocation_time: now,
+            reason_code: None,
+            invalidity_date: None,
+        }],
+        key_identifier_method: rcgen::KeyIdMethod::Sha256,
+    };
+    params.signed_by(issuer).unwrap().pem().unwrap()
+}
+
+fn authority_params(name: &str) -> CertificateParams {
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, name);
-    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-    CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap()
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    params
 }
 
 fn uri(text: &str) -> SanType {
@@ -91,6 +132,7 @@ fn sign(
 impl Pki {
     pub(crate) fn new() -> Self {
         Self {
+            nodes_valid: VALID,
             peer: authority("test peers"),
             server: authority("test servers"),
             client: authority("test clients"),
@@ -102,7 +144,7 @@ impl Pki {
     /// Writes what `[tls] dir` of a node holds.
     pub(crate) fn write_node(&self, folder: &Path, id: u64, name: &str, role: &str) {
         use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
-        let valid = (Duration::minutes(-10), Duration::days(1));
+        let valid = self.nodes_valid;
         let host = || {
             vec![
                 SanType::IpAddress([127, 0, 0, 1].into()),

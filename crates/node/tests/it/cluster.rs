@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use banyan_drill::cluster::free_port;
+use banyan_node::certificates::Certificates;
 use banyan_node::config::NodeConfig;
 use banyan_node::node::{Listeners, Node, RawValues};
 use banyan_storage::FirstStart;
@@ -159,10 +160,7 @@ impl TestCluster {
         };
         for (index, ports) in ports.into_iter().enumerate() {
             let name = format!("{}-1", SITES[index].0);
-            let tls = cluster.folder.path().join("tls").join(&name);
-            cluster
-                .pki
-                .write_node(&tls, index as u64 + 1, &name, standing(index));
+            cluster.renew(index);
             let config = cluster.folder.path().join(format!("{name}.toml"));
             let text = format!(
                 "{extra}\n[node]\nname = \"{name}\"\ntopology = \"topology.toml\"\n\
@@ -211,6 +209,33 @@ impl TestCluster {
 
     pub(crate) fn stop(&mut self, index: usize) {
         self.nodes[index].take().unwrap().stop();
+    }
+
+    pub(crate) fn tls_dir(&self, index: usize) -> PathBuf {
+        self.folder.path().join(format!("tls/{}-1", SITES[index].0))
+    }
+
+    /// Writes new keys and certificates for a node.
+    pub(crate) fn renew(&self, index: usize) {
+        let name = format!("{}-1", SITES[index].0);
+        self.pki.write_node(
+            &self.tls_dir(index),
+            index as u64 + 1,
+            &name,
+            standing(index),
+        );
+    }
+
+    pub(crate) fn certificates(&self, index: usize) -> &Certificates {
+        self.nodes[index].as_ref().unwrap().certificates()
+    }
+
+    /// Writes one file of a node's certificate directory and reloads it.
+    pub(crate) fn install(&self, index: usize, file: &str, pem: &str) -> Result<(), String> {
+        fs::write(self.tls_dir(index).join(file), pem).unwrap();
+        self.certificates(index)
+            .reload()
+            .map_err(|error| banyan_node::logging::chain(&error))
     }
 
     /// An endpoint of a node's client port that shows this certificate, or none.

@@ -205,3 +205,26 @@ fn refused_handshakes_and_unknown_keys_show_in_the_metrics() {
         assert!(scrape.contains("banyan_config_unknown_keys 1"), "{scrape}");
     });
 }
+
+#[test]
+fn grpc_health_knows_every_service_and_reports_others_as_not_found() {
+    let cluster = TestCluster::start(1);
+    cluster.run(async {
+        let channel = cluster.channel(0, cluster.pki.operator()).await;
+        let mut health = tonic_health::pb::health_client::HealthClient::new(channel);
+        let mut check = async |service: &str| {
+            let service = service.to_owned();
+            health
+                .check(tonic_health::pb::HealthCheckRequest { service })
+                .await
+        };
+        let paths = banyan_service::operation::ROWS.iter();
+        for service in paths.filter_map(|row| row.path.split('/').nth(1)) {
+            check(service).await.expect(service);
+        }
+        assert_eq!(
+            check("other").await.unwrap_err().code(),
+            tonic::Code::NotFound
+        );
+    });
+}

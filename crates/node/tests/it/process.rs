@@ -8,6 +8,7 @@ use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use banyan_drill::wait_for;
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{
@@ -16,6 +17,8 @@ use banyan_wire::v1::{
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
+use super::calls::{assert_serves, open};
+use super::certificates::EXPIRED;
 use super::cluster::{PATIENCE, TestCluster};
 use super::lifecycle::born;
 use super::people::{self, HA_NOI};
@@ -105,6 +108,18 @@ impl Process {
         .unwrap();
     }
 
+    fn wait_for_log(&self, text: &str) {
+        let logged = async || {
+            self.log()
+                .contains(text)
+                .then_some(())
+                .ok_or_else(|| self.log())
+        };
+        self.cluster
+            .run(wait_for::condition("a log line", PATIENCE, logged))
+            .unwrap();
+    }
+
     fn ended(&mut self) -> ExitStatus {
         let begun = Instant::now();
         loop {
@@ -130,13 +145,17 @@ impl Drop for Process {
 
 /// Runs the node's program until it ends by itself, which it must; its exit code and what it said.
 fn refused(cluster: &TestCluster, more: &[&str]) -> (Option<i32>, String) {
+    banyand(cluster, &[more, &["--config"]].concat())
+}
+
+/// Runs `banyand ARGUMENTS CONFIG_FILE`.
+fn banyand(cluster: &TestCluster, arguments: &[&str]) -> (Option<i32>, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_banyand"))
-        .arg("--config")
+        .args(arguments)
         .arg(cluster.folder.path().join("central-1.toml"))
-        .args(more)
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
+    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     (output.status.code(), said)
 }
 
@@ -209,6 +228,87 @@ fn a_node_whose_data_directory_was_wiped_does_not_come_back_by_itself() {
         assert_eq!(code, Some(4), "{more:?}: {said}");
         assert!(said.contains("is gone"), "{more:?}: {said}");
     }
+}
+
+#[test]
+fn sighup_reloads_the_log_level_and_the_certificates() {
+    let mut cluster = TestCluster::start_unformed(1, "[log]\nlevel = 'error'");
+    cluster.stop(0);
+    let mut process = Process::spawn(cluster, "", "");
+    let file = process.cluster.folder.path().join("central-1.toml");
+    let config = fs::read_to_string(&file).unwrap();
+    for (level, line) in [
+        ("loud", "previous log level"),
+        ("info", "reloaded certificates"),
+    ] {
+        fs::write(&file, config.replace("error", level)).unwrap();
+        process.signal(Signal::SIGHUP);
+        process.wait_for_log(line);
+    }
+    assert!(!process.log().contains("listening"));
+    process.signal(Signal::SIGTERM);
+    assert_eq!(process.ended().code(), Some(0), "{}", process.log());
+}
+
+#[test]
+fn expired_certificates_fail_the_check_and_the_start() {
+    let mut cluster = TestCluster::start_unformed(1, "");
+    cluster.stop(0);
+    let (code, said) = banyand(&cluster, &["config", "check"]);
+    assert!(
+        code == Some(0) && said.contains("peer.pem is valid only until"),
+        "{said}"
+    );
+    cluster.pki.nodes_valid = EXPIRED;
+    cluster.renew(0);
+    for (arguments, exit) in [(&["config", "check"][..], 3), (&["--config"], 6)] {
+        let (code, said) = banyand(&cluster, arguments);
+        assert!(
+            code == Some(exit) && said.contains("peer.pem expired on"),
+            "{said}"
+        );
+    }
+}
+
+#[test]
+fn a_first_start_accepts_a_new_volume_and_applies_the_storage_settings() {
+    let mut cluster =
+        TestCluster::start_unformed(1, "[storage]\nbackground_threads = 3\nopen_files_max = 300");
+    cluster.stop(0);
+    let data = cluster.folder.path().join("data/central-1");
+    fs::remove_dir_all(&data).unwrap();
+    fs::create_dir_all(data.join("lost+found")).unwrap();
+    let process = Process::spawn(cluster, "", "--first-start");
+    process.wait_for_log("listening");
+    assert!(data.join("lost+found").is_dir());
+    let files = fs::read_dir(data.join("log")).unwrap().map(Result::unwrap);
+    let files = files.filter(|file| file.file_name().to_string_lossy().starts_with("OPTIONS"));
+    let options: String = files
+        .flat_map(|file| fs::read_to_string(file.path()))
+        .collect();
+    for line in [
+        "max_open_files=300",
+        "max_background_jobs=4",
+        "format_version=6",
+    ] {
+        assert!(options.contains(line), "{line}");
+    }
+}
+
+#[test]
+fn a_connection_survives_the_requests_that_timed_out_during_a_pause() {
+    let process = Process::start("");
+    process.cluster.run(async {
+        let mut registry = process.cluster.centre(0).await;
+        let mut stream = open(registry.clone()).await;
+        process.signal(Signal::SIGSTOP);
+        for _ in 0..100 {
+            let call = registry.get_person(GetPersonRequest::default());
+            let _ = tokio::time::timeout(Duration::from_millis(5), call).await;
+        }
+        process.signal(Signal::SIGCONT);
+        assert_serves(&mut stream).await;
+    });
 }
 
 #[test]

@@ -11,7 +11,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("card", ""),
     ("objects", ""),
     ("wire", "domain"),
-    ("pki", "topology"),
+    ("pki", "topology wire"),
     ("client", "domain wire"),
     ("import", "client domain wire"),
     ("issuance", "card client wire"),

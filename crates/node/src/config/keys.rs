@@ -1,0 +1,47 @@
+//! `config check` for the certificates and keys that a configuration refers to.
+
+use banyan_service::clock::{Clock as _, SystemClock};
+
+use super::NodeConfig;
+use crate::certificates::{Credentials, PemFiles};
+use crate::logging::chain;
+
+/// The result of [`check_keys`].
+#[derive(Debug, Default)]
+pub struct KeyReport {
+    /// Problems that fail the check.
+    pub faults: Vec<String>,
+    /// Problems that do not.
+    pub warnings: Vec<String>,
+}
+
+/// Opens the certificates and the image key as a starting node does.
+#[must_use]
+pub fn check_keys(config: &NodeConfig) -> KeyReport {
+    let mut report = KeyReport::default();
+    if let Some(Err(error)) = config.images.as_ref().map(|images| images.open()) {
+        report.faults.push(format!("images: {}", chain(&error)));
+    }
+    let directory = config.tls().dir();
+    // Configuration files are also checked on machines that must not have the node's keys.
+    if matches!(directory.try_exists(), Ok(false)) {
+        let directory = directory.display();
+        report.warnings.push(format!(
+            "certificates not checked: {directory} does not exist"
+        ));
+        return report;
+    }
+    let now = SystemClock.now_ms() / 1000;
+    let errors = match Credentials::parse(PemFiles::read(config.tls()), config) {
+        Ok(credentials) => {
+            report.warnings = credentials.warnings(now);
+            credentials.errors(now)
+        }
+        Err(error) => vec![error],
+    };
+    let faults = errors
+        .iter()
+        .map(|error| format!("tls.dir: {}", chain(error)));
+    report.faults.extend(faults);
+    report
+}
