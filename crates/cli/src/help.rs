@@ -18,9 +18,9 @@ const GROUPS: &[(&str, &str)] = &[
     ),
     (
         "For cluster operators",
-        "cluster leader member upgrade recover digest verify drill",
+        "cluster leader member upgrade recover digest verify drill pki",
     ),
-    ("For developers", "demo synth pki"),
+    ("For developers", "demo synth"),
     ("For everyone", "explain completions help"),
 ];
 

@@ -122,7 +122,7 @@ enum Noun {
     /// Failure drills: list, plan, run, all, recover, report, verify
     #[command(subcommand)]
     Drill(drill::Command),
-    /// Development certificates: init, add
+    /// Certificates: init, add, issue, renew, revoke
     #[command(subcommand)]
     Pki(pki::Command),
     /// Run an end-to-end demo and check the system's guarantees
@@ -131,6 +131,9 @@ enum Noun {
     Explain(explain::Explain),
     /// Print a completion script for a shell
     Completions(completions::Completions),
+    /// Write the man pages into a directory
+    #[command(hide = true)]
+    Manual { directory: std::path::PathBuf },
 }
 
 fn main() -> ExitCode {
@@ -224,6 +227,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Demo(command) => demo::run(global, command).await,
         Noun::Explain(command) => explain::run(global, &command),
         Noun::Completions(command) => completions::run(global, &command),
+        Noun::Manual { directory } => completions::manual(&directory),
     }
 }
 
@@ -382,6 +386,9 @@ mod tests {
             "demo",
             "pki init",
             "pki add",
+            "pki issue",
+            "pki renew",
+            "pki revoke",
         ] {
             let line = grammar
                 .lines()

@@ -26,7 +26,7 @@ pub struct Principal {
 /// What a principal may do, as far as its certificate says it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PrincipalRole {
-    /// Of the province with this two-digit code.
+    /// Of the province, district or ward with this code.
     Registrar {
         province: String,
     },
@@ -125,30 +125,48 @@ pub fn endpoints<'a>(topology: &'a Topology, principal: &Principal) -> Vec<&'a N
 pub fn render_contexts(topology: &Topology, principals: &[Principal], folder: &str) -> String {
     let mut text =
         String::from("# Whom `banyan --as NAME` may act as. Paths are relative to this file.\n");
-    for principal in principals {
-        let name = &principal.name;
-        let _ = write!(
+    text.extend(
+        principals
+            .iter()
+            .map(|principal| render_context(topology, principal, folder)),
+    );
+    text
+}
+
+pub(crate) fn render_context(topology: &Topology, principal: &Principal, folder: &str) -> String {
+    let name = &principal.name;
+    let mut text = format!(
+        "\n[contexts.\"{name}\"]\n\
+         cert = \"{folder}clients/{name}.pem\"\n\
+         key = \"{folder}clients/{name}.key\"\n\
+         ca = \"{folder}server-ca.pem\"\n\
+         cluster = \"{}\"\n",
+        topology.cluster(),
+    );
+    let nodes = endpoints(topology, principal);
+    if let Some(home) = home(&nodes, &principal.home) {
+        let _ = writeln!(text, "home = \"{home}\"");
+    }
+    let _ = writeln!(text, "[contexts.\"{name}\".endpoints]");
+    for node in nodes {
+        let _ = writeln!(
             text,
-            "\n[contexts.\"{name}\"]\n\
-             cert = \"{folder}clients/{name}.pem\"\n\
-             key = \"{folder}clients/{name}.key\"\n\
-             ca = \"{folder}server-ca.pem\"\n\
-             cluster = \"{}\"\n\
-             home = \"{}\"\n\
-             [contexts.\"{name}\".endpoints]\n",
-            topology.cluster(),
-            principal.home,
+            "{} = \"https://{}\"",
+            node.name(),
+            node.client_endpoint()
         );
-        for node in endpoints(topology, principal) {
-            let _ = writeln!(
-                text,
-                "{} = \"https://{}\"",
-                node.name(),
-                node.client_endpoint()
-            );
-        }
     }
     text
+}
+
+/// A context's `home` for a site. Clients recognise a site only in names of the form `SITE-N`,
+/// so for other names this is the site's first node.
+pub fn home<'a>(nodes: &[&'a Node], site: &'a str) -> Option<&'a str> {
+    let first = nodes.iter().find(|node| node.site() == site)?.name();
+    let named_after_site = first
+        .rsplit_once('-')
+        .is_some_and(|(prefix, number)| prefix == site && number.parse::<u64>().is_ok());
+    Some(if named_after_site { site } else { first })
 }
 
 #[cfg(test)]
@@ -192,6 +210,15 @@ mod tests {
         let contexts =
             banyan_client::Contexts::parse(&text, std::path::Path::new("contexts.toml")).unwrap();
         assert!(contexts.names().any(|name| name == "registrar@nghe-an"));
+    }
+
+    #[test]
+    fn nodes_need_not_be_named_after_their_sites() {
+        let text = TOPOLOGY.replace("\"central-", "\"n");
+        let topology = Topology::parse(&text).unwrap().topology;
+        let text = render_contexts(&topology, &principals(&topology), "");
+        banyan_client::Contexts::parse(&text, std::path::Path::new("contexts.toml")).unwrap();
+        assert!(text.contains("home = \"n1\"") && text.contains("home = \"recovery\""));
     }
 
     #[test]

@@ -1,25 +1,29 @@
-//! A development public key infrastructure: four authorities, a certificate for each node, client and operator.
+//! File-based certificate authorities (CAs) for peers, servers, clients and operators.
 //!
-//! Separate authorities are the point: what the client authority signs can never pass for a peer or an operator, whatever it says of itself.
-//! Servers have an authority of their own, so that a client which trusts servers does not thereby trust peers.
-//! Production brings its own certificates; the layout below is the contract.
+//! The CAs are separate so that a certificate of one kind can never pass for another.
 //!
 //! ```text
 //! peer-ca.{pem,key}  client-ca.{pem,key}  operator-ca.{pem,key}  server-ca.{pem,key}
 //! nodes/<node>/  peer.{pem,key} server.{pem,key} peer-ca.pem client-ca.pem operator-ca.pem server-ca.pem
 //! clients/<principal>.{pem,key}
 //! contexts.toml
+//! <ca>-crl.pem   one CA's revocation list; crl.pem, here and for each node, holds them all
+//! *.superseded   beside a certificate: the ones it replaced, kept so that they can be revoked
 //! ```
 
 #[cfg(test)]
 mod tests;
 
+mod certificate;
+mod directory;
+mod files;
 pub mod identities;
+mod revocation;
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::net::IpAddr;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use banyan_topology::{Node, Topology};
@@ -30,8 +34,14 @@ use rcgen::{
 };
 use time::{Duration, OffsetDateTime};
 
-/// Days that development certificates are valid unless told otherwise.
+pub use certificate::Certificate;
+pub use directory::Directory;
+use files::{make_directory, refuse_if_used, write_file, write_pair};
+
+/// The default validity of a certificate, in days.
 pub const VALID_DAYS: u32 = 365;
+/// CAs outlive their certificates, so that a renewal needs no new CA.
+const AUTHORITY_DAYS: u32 = 3650;
 /// Certificates are valid from a little in the past, so that a clock that is behind accepts them.
 const BACKDATED: Duration = Duration::minutes(10);
 
@@ -44,7 +54,7 @@ pub struct Options<'a> {
     /// For [`create`]: made if missing, must hold nothing. For [`add_node`]: what [`create`] has made.
     pub directory: &'a Path,
     pub topology: &'a Topology,
-    /// Validity of every certificate, from now; 1 to 3650.
+    /// Validity of node and client certificates, from now; 1 to 3650.
     pub valid_days: u32,
 }
 
@@ -81,6 +91,16 @@ pub enum PkiError {
     NodeExists { path: PathBuf },
     #[error("the topology names no node {name}; it has {known}")]
     NoNode { name: String, known: String },
+    #[error("{name} already has a certificate: renew it, or revoke it before issuing another")]
+    NameTaken { name: String },
+    #[error("{path} has no certificate for {name}")]
+    NoCertificate { name: String, path: PathBuf },
+    #[error("{path} is not from this directory's CA: revoke it at the CA that issued it")]
+    OtherIssuer { path: PathBuf },
+    #[error(transparent)]
+    Identity(#[from] banyan_wire::identity::IdentityFault),
+    #[error("{path} is damaged: {cause}")]
+    Damaged { path: PathBuf, cause: String },
     #[error("cannot read {path}")]
     Read {
         path: PathBuf,
@@ -201,18 +221,8 @@ fn to_be_added<'a>(
     name: &str,
 ) -> Result<(&'a Node, PathBuf, Authorities), PkiError> {
     options.check()?;
-    let Options {
-        directory,
-        topology,
-        ..
-    } = *options;
-    let node = topology.node(name).ok_or_else(|| {
-        let known: Vec<&str> = topology.nodes().iter().map(Node::name).collect();
-        PkiError::NoNode {
-            name: name.to_owned(),
-            known: known.join(", "),
-        }
-    })?;
+    let directory = options.directory;
+    let node = find_node(options.topology, name)?;
     let folder = node_directory(directory, name);
     if folder.exists() {
         return Err(PkiError::NodeExists { path: folder });
@@ -224,6 +234,16 @@ fn to_be_added<'a>(
         server: Authority::read(directory, "server")?,
     };
     Ok((node, folder, authorities))
+}
+
+fn find_node<'a>(topology: &'a Topology, name: &str) -> Result<&'a Node, PkiError> {
+    topology.node(name).ok_or_else(|| {
+        let known: Vec<&str> = topology.nodes().iter().map(Node::name).collect();
+        PkiError::NoNode {
+            name: name.to_owned(),
+            known: known.join(", "),
+        }
+    })
 }
 
 struct Authority {
@@ -281,6 +301,9 @@ impl Validity {
     }
 }
 
+/// A certificate in PEM and its key.
+type Leaf = (String, KeyPair);
+
 struct Maker<'a> {
     topology: &'a Topology,
     validity: Validity,
@@ -302,13 +325,17 @@ impl Maker<'_> {
     }
 
     fn authority(&self, name: &str) -> Result<Authority, PkiError> {
-        let subject = format!("development {name} authority");
-        let mut params = self.params(&subject);
-        // No authority below this one.
-        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-        params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+        let subject = format!("{name} CA");
         let make = || {
             let key = generate_key()?;
+            // Revocation lists are matched by name, so a CA's successor needs a different one.
+            let bytes = key.public_key_raw().iter().rev().take(4);
+            let suffix: String = bytes.map(|byte| format!("{byte:02x}")).collect();
+            let mut params = self.params(&format!("{subject} {suffix}"));
+            params.not_after = Validity::days(AUTHORITY_DAYS).until;
+            // No authority below this one.
+            params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+            params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
             let pem = params.self_signed(&key)?.pem();
             let issuer = Issuer::new(params, key);
             Ok(Authority { pem, issuer })
@@ -322,7 +349,7 @@ impl Maker<'_> {
         names: Result<Vec<SanType>, rcgen::Error>,
         usages: &[ExtendedKeyUsagePurpose],
         authority: &Authority,
-    ) -> Result<(String, KeyPair), PkiError> {
+    ) -> Result<Leaf, PkiError> {
         let make = || {
             let mut params = self.params(subject);
             params.subject_alt_names = names?;
@@ -339,36 +366,53 @@ impl Maker<'_> {
         })
     }
 
+    fn node_leaves(
+        &self,
+        node: &Node,
+        peers: &Authority,
+        servers: &Authority,
+    ) -> Result<[(&'static str, Leaf); 2], PkiError> {
+        use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
+        let identity = identities::of_node(self.topology, node);
+        let peer_names = host_names(node).and_then(|mut names| {
+            names.push(uri(&identity)?);
+            Ok(names)
+        });
+        let peer = self.leaf(node.name(), peer_names, &[ServerAuth, ClientAuth], peers)?;
+        let server = self.leaf(node.name(), host_names(node), &[ServerAuth], servers)?;
+        Ok([("peer", peer), ("server", server)])
+    }
+
+    fn client_leaf(
+        &self,
+        name: &str,
+        identity: &str,
+        authority: &Authority,
+    ) -> Result<Leaf, PkiError> {
+        let names = uri(identity).map(|name| vec![name]);
+        self.leaf(
+            name,
+            names,
+            &[ExtendedKeyUsagePurpose::ClientAuth],
+            authority,
+        )
+    }
+
     fn write_node(
         &self,
         directory: &Path,
         authorities: &Authorities,
         node: &Node,
     ) -> Result<(), PkiError> {
-        use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
         let folder = node_directory(directory, node.name());
         make_directory(&folder)?;
-
-        let identity = identities::of_node(self.topology, node);
-        let peer_names = host_names(node).and_then(|mut names| {
-            names.push(uri(&identity)?);
-            Ok(names)
-        });
-        let (peer, key) = self.leaf(
-            node.name(),
-            peer_names,
-            &[ServerAuth, ClientAuth],
-            &authorities.peer,
-        )?;
-        write_pair(&folder, "peer", &peer, &key)?;
-
-        let (server, key) = self.leaf(
-            node.name(),
-            host_names(node),
-            &[ServerAuth],
-            &authorities.server,
-        )?;
-        write_pair(&folder, "server", &server, &key)?;
+        for (name, (pem, key)) in self.node_leaves(node, &authorities.peer, &authorities.server)? {
+            write_pair(&folder, name, &pem, &key)?;
+        }
+        let crls = files::read_optional(&directory.join(revocation::BUNDLE))?;
+        if !crls.is_empty() {
+            write_file(&folder.join(revocation::BUNDLE), crls.as_bytes(), 0o644)?;
+        }
         for (name, authority) in authorities.each() {
             let path = folder.join(format!("{name}-ca.pem"));
             write_file(&path, authority.pem.as_bytes(), 0o644)?;
@@ -387,13 +431,8 @@ impl Maker<'_> {
         } else {
             &authorities.client
         };
-        let names = uri(&principal.uri(self.topology)).map(|name| vec![name]);
-        let (pem, key) = self.leaf(
-            &principal.name,
-            names,
-            &[ExtendedKeyUsagePurpose::ClientAuth],
-            authority,
-        )?;
+        let (pem, key) =
+            self.client_leaf(&principal.name, &principal.uri(self.topology), authority)?;
         write_pair(&directory.join("clients"), &principal.name, &pem, &key)
     }
 }
@@ -416,56 +455,4 @@ fn host_names(node: &Node) -> Result<Vec<SanType>, rcgen::Error> {
         host,
         SanType::DnsName(Ia5String::try_from(node.name().to_owned())?),
     ])
-}
-
-fn refuse_if_used(directory: &Path) -> Result<(), PkiError> {
-    match fs::read_dir(directory) {
-        Ok(mut entries) => match entries.next() {
-            None => Ok(()),
-            Some(_) => Err(PkiError::NotEmpty {
-                path: directory.to_owned(),
-            }),
-        },
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(source) => Err(PkiError::Write {
-            path: directory.to_owned(),
-            source,
-        }),
-    }
-}
-
-/// Makes a directory that only its owner may enter; one that is there already is made so.
-fn make_directory(path: &Path) -> Result<(), PkiError> {
-    fs::DirBuilder::new()
-        .recursive(true)
-        .mode(DIRECTORY_MODE)
-        .create(path)
-        .and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(DIRECTORY_MODE)))
-        .map_err(|source| PkiError::Write {
-            path: path.to_owned(),
-            source,
-        })
-}
-
-fn write_pair(folder: &Path, name: &str, pem: &str, key: &KeyPair) -> Result<(), PkiError> {
-    write_file(&folder.join(format!("{name}.pem")), pem.as_bytes(), 0o644)?;
-    write_file(
-        &folder.join(format!("{name}.key")),
-        key.serialize_pem().as_bytes(),
-        0o600,
-    )
-}
-
-/// Writes a file that must not exist yet, with its final permissions from the first byte.
-fn write_file(path: &Path, bytes: &[u8], mode: u32) -> Result<(), PkiError> {
-    fs::OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(mode)
-        .open(path)
-        .and_then(|mut file| file.write_all(bytes))
-        .map_err(|source| PkiError::Write {
-            path: path.to_owned(),
-            source,
-        })
 }

@@ -1,5 +1,7 @@
 //! Who signs whom, and that no key is ever lost.
 
+use std::os::unix::fs::PermissionsExt as _;
+
 use banyan_wire::identity::Identity;
 use x509_parser::extensions::GeneralName;
 use x509_parser::pem::Pem;
@@ -165,4 +167,30 @@ fn validity_has_bounds() {
         valid_days: 0,
     });
     assert!(matches!(made, Err(PkiError::Validity { days: 0 })));
+}
+
+#[test]
+fn revocation_covers_renewed_certificates_and_keeps_earlier_entries() {
+    let (folder, topology) = made();
+    let pki = Directory::open(folder.path(), false).unwrap();
+    let names = ["centre@central".to_owned(), "nghe-an-1".to_owned()];
+    let is_revoked = |one: &Certificate| revocation::is_revoked(folder.path(), one).unwrap();
+    let renewed = pki.renew(&names, &topology, 30).unwrap();
+    let old = pki.revoke(&names, true).unwrap();
+    assert_eq!((old.len(), renewed.len()), (3, 3));
+    assert_eq!(old[0].identity, renewed[0].identity);
+    assert!(old.iter().all(is_revoked) && !renewed.iter().any(is_revoked));
+
+    let newest = pki.renew(&names, &topology, 30).unwrap();
+    pki.revoke(&names, false).unwrap();
+    pki.revoke(&["reviewer@central".to_owned()], false).unwrap();
+    assert!([old, renewed, newest].iter().flatten().all(is_revoked));
+    let active = pki.active_names(&topology).unwrap();
+    assert!(active.contains(&"central-1".to_owned()));
+    assert!(!names.iter().any(|name| active.contains(name)));
+
+    // Starting a damaged list afresh would silently undo its revocations.
+    fs::write(folder.path().join("client-crl.pem"), "").unwrap();
+    let refused = pki.revoke(&names, false);
+    assert!(matches!(refused, Err(PkiError::Damaged { .. })));
 }

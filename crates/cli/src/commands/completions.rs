@@ -1,4 +1,6 @@
-//! `banyan completions`: what a shell needs to complete commands.
+//! Files generated from the command grammar: shell completions and man pages.
+
+use std::path::Path;
 
 use clap::{Args, CommandFactory};
 use clap_complete::Shell;
@@ -29,5 +31,15 @@ pub(crate) fn run(global: &Global, completions: &Completions) -> Result<Exit, Fa
         &mut script,
     );
     put(&String::from_utf8_lossy(&script));
+    Ok(Exit::Done)
+}
+
+pub(crate) fn manual(directory: &Path) -> Result<Exit, Failure> {
+    clap_mangen::generate_to(crate::Cli::command(), directory).map_err(|error| {
+        Failure::new(
+            Exit::Fault,
+            format!("cannot write to {}: {error}", directory.display()),
+        )
+    })?;
     Ok(Exit::Done)
 }

@@ -1,4 +1,6 @@
-//! `banyan pki`: a development public key infrastructure for a topology.
+//! `banyan pki`: file-based certificate authorities for a topology.
+
+mod lifecycle;
 
 use std::path::{Path, PathBuf};
 
@@ -14,11 +16,16 @@ use crate::global::Global;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Generate CAs, certificates and contexts for a topology (development only; use your own CAs
-    /// in production)
+    /// Generate CAs, certificates and contexts for a topology
     Init(Init),
     /// Issue certificates for a new node, using the CAs created by `init`
     Add(Add),
+    /// Issue a certificate and a context for a registrar, an officer of the centre or an operator
+    Issue(lifecycle::Issue),
+    /// Replace the keys and certificates of nodes or principals; the old ones stay valid
+    Renew(lifecycle::Renew),
+    /// Revoke the certificates of nodes or principals
+    Revoke(lifecycle::Revoke),
 }
 
 #[derive(Debug, Args)]
@@ -78,6 +85,26 @@ pub(crate) fn run(global: &Global, command: &Command) -> Result<Exit, Failure> {
     match command {
         Command::Init(init) => run_init(global, init),
         Command::Add(add) => run_add(global, add),
+        Command::Issue(issue) => issue.run(global),
+        Command::Renew(renew) => renew.run(global),
+        Command::Revoke(revoke) => revoke.run(global),
+    }
+}
+
+impl From<PkiError> for Failure {
+    fn from(error: PkiError) -> Self {
+        let exit = match error {
+            PkiError::NotEmpty { .. }
+            | PkiError::NodeExists { .. }
+            | PkiError::NameTaken { .. }
+            | PkiError::OtherIssuer { .. }
+            | PkiError::Identity(_) => Exit::Usage,
+            PkiError::NoNode { .. } | PkiError::NoCertificate { .. } | PkiError::Read { .. } => {
+                Exit::NotFound
+            }
+            _ => Exit::Fault,
+        };
+        Self::because(exit, &error)
     }
 }
 
@@ -93,14 +120,7 @@ fn run_add(global: &Global, add: &Add) -> Result<Exit, Failure> {
     } else {
         pki::add_node(&options, &add.new)
     };
-    let folder = made.map_err(|error| {
-        let exit = match error {
-            PkiError::NodeExists { .. } => Exit::Usage,
-            PkiError::NoNode { .. } | PkiError::Read { .. } => Exit::NotFound,
-            _ => Exit::Fault,
-        };
-        Failure::because(exit, &error)
-    })?;
+    let folder = made?;
     let endpoint = topology.node(&add.new).map(Node::client_endpoint);
     let shape = AddShape {
         dry_run: add.dry_run,
@@ -138,14 +158,7 @@ fn run_init(global: &Global, init: &Init) -> Result<Exit, Failure> {
             topology: &topology,
             valid_days: init.days,
         };
-        let made = pki::create(&options).map_err(|error| {
-            let exit = if matches!(error, PkiError::NotEmpty { .. }) {
-                Exit::Usage
-            } else {
-                Exit::Fault
-            };
-            Failure::because(exit, &error)
-        })?;
+        let made = pki::create(&options)?;
         Shape {
             dry_run: false,
             directory: made.directory.display().to_string(),

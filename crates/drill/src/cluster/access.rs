@@ -79,10 +79,7 @@ pub fn connect(
     let read =
         |path: PathBuf| std::fs::read(&path).map_err(|source| AccessError::Read { path, source });
     let clients = pki.join("clients");
-    let home = nodes
-        .iter()
-        .any(|node| node.site() == found.home)
-        .then(|| found.home.clone());
+    let home = identities::home(nodes, &found.home).map(str::to_owned);
     let context = Context::new(ContextParts {
         name: principal.to_owned(),
         cluster: Some(topology.cluster().to_owned()),

@@ -92,15 +92,15 @@ pub fn verify(
         path: path.clone(),
         source,
     };
-    let root = certificate(authority)?;
-    let anchors = [anchor_from_trusted_cert(&root).map_err(signer)?];
-    let leaf = certificate(&path)?;
-    let leaf = EndEntityCert::try_from(&leaf).map_err(signer)?;
+    let roots = certificates(authority)?;
+    let anchors: Result<Vec<_>, _> = roots.iter().map(anchor_from_trusted_cert).collect();
+    let chain = certificates(&path)?;
+    let leaf = EndEntityCert::try_from(&chain[0]).map_err(signer)?;
     let since_epoch = Duration::from_secs(u64::try_from(at.unix_timestamp()).unwrap_or(0));
     leaf.verify_for_usage(
         webpki::ALL_VERIFICATION_ALGS,
-        &anchors,
-        &[],
+        &anchors.map_err(signer)?,
+        &chain[1..],
         UnixTime::since_unix_epoch(since_epoch),
         KeyUsage::client_auth(),
         None,
@@ -124,10 +124,14 @@ pub fn verify(
     Ok(principal.as_str().to_owned())
 }
 
-fn certificate(path: &Path) -> Result<CertificateDer<'static>, EvidenceError> {
-    CertificateDer::from_pem_slice(&read(path)?).map_err(|_| EvidenceError::Pem {
-        path: path.to_owned(),
-    })
+/// Returns at least one certificate.
+fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, EvidenceError> {
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
+    all.ok()
+        .filter(|all| !all.is_empty())
+        .ok_or_else(|| EvidenceError::Pem {
+            path: path.to_owned(),
+        })
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, EvidenceError> {

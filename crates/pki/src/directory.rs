@@ -1,0 +1,206 @@
+//! Issues, renews and revokes certificates in a directory made by [`create`](crate::create).
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use banyan_topology::Topology;
+use banyan_wire::identity::{Identity, principal_of};
+
+use crate::certificate::{authority_of, damaged};
+use crate::identities::{self, Principal};
+use crate::{Authority, Certificate, Leaf, Maker, Options, PkiError, Validity};
+use crate::{contexts_file, files, find_node, node_directory, revocation};
+
+/// An open PKI directory. It is locked, so that concurrent revocations cannot lose each other.
+#[derive(Debug)]
+pub struct Directory {
+    path: PathBuf,
+    dry_run: bool,
+    _lock: File,
+}
+
+impl Directory {
+    /// Waits for the lock. With `dry_run`, no method writes anything.
+    pub fn open(path: &Path, dry_run: bool) -> Result<Self, PkiError> {
+        let lock = File::open(path).map_err(files::unreadable(path))?;
+        lock.lock().map_err(files::unreadable(path))?;
+        Ok(Self {
+            path: path.to_owned(),
+            dry_run,
+            _lock: lock,
+        })
+    }
+
+    /// The file to copy to every node after a revocation.
+    pub fn crl_file(&self) -> PathBuf {
+        self.path.join(revocation::BUNDLE)
+    }
+
+    /// The topology's nodes and all principals, except those that are revoked.
+    pub fn active_names(&self, topology: &Topology) -> Result<Vec<String>, PkiError> {
+        let clients = files::list(&self.path.join("clients"))?;
+        let clients = clients.iter().filter_map(|file| file.strip_suffix(".pem"));
+        let mut names = Vec::new();
+        for name in topology
+            .nodes()
+            .iter()
+            .map(|node| node.name())
+            .chain(clients)
+        {
+            if self.is_active(name)? {
+                names.push(name.to_owned());
+            }
+        }
+        Ok(names)
+    }
+
+    /// Issues a certificate for a new or revoked principal, and adds its context.
+    pub fn issue(
+        &self,
+        principal: &Principal,
+        topology: &Topology,
+        days: u32,
+    ) -> Result<Certificate, PkiError> {
+        let name = &principal.name;
+        if self.is_active(name)? || self.is_node(name) {
+            return Err(PkiError::NameTaken { name: name.clone() });
+        }
+        let identity = Identity::parse(&principal.uri(topology))?;
+        let contexts = files::read_optional(&contexts_file(&self.path))?;
+        let certificate = self.sign_client(name, &identity, &self.maker(topology, days)?)?;
+        if !self.dry_run && !contexts.contains(&format!("[contexts.\"{name}\"]")) {
+            let contexts = contexts + &identities::render_context(topology, principal, "");
+            files::replace(&self.path, &[("contexts.toml", &contexts)])?;
+        }
+        Ok(certificate)
+    }
+
+    /// Replaces the keys and certificates of these nodes and principals; the old ones stay valid.
+    /// A principal keeps its identity. A node's identity and address come from the topology.
+    pub fn renew(
+        &self,
+        names: &[String],
+        topology: &Topology,
+        days: u32,
+    ) -> Result<Vec<Certificate>, PkiError> {
+        let maker = self.maker(topology, days)?;
+        // Look up every name before changing anything.
+        let current: Result<Vec<_>, _> = names.iter().map(|name| self.current(name)).collect();
+        let mut renewed = Vec::new();
+        for (name, current) in names.iter().zip(current?) {
+            if let [client] = current.as_slice() {
+                let identity = client
+                    .identity
+                    .as_ref()
+                    .ok_or("it has no banyan:// identity");
+                renewed.push(self.sign_client(
+                    name,
+                    identity.map_err(damaged(&client.path))?,
+                    &maker,
+                )?);
+                continue;
+            }
+            let [peers, servers] = ["peer", "server"].map(|ca| Authority::read(&self.path, ca));
+            for (stem, leaf) in maker.node_leaves(find_node(topology, name)?, &peers?, &servers?)? {
+                renewed.push(self.store(&node_directory(&self.path, name), stem, &leaf)?);
+            }
+        }
+        Ok(renewed)
+    }
+
+    /// Revokes every certificate ever issued to these names, or only those that were replaced.
+    pub fn revoke(
+        &self,
+        names: &[String],
+        superseded_only: bool,
+    ) -> Result<Vec<Certificate>, PkiError> {
+        let mut revoked = Vec::new();
+        for name in names {
+            for current in self.current(name)? {
+                let path = current.path.with_extension("superseded");
+                let earlier = Certificate::parse(&path, &files::read_optional(&path)?)?;
+                // An interrupted renewal may have listed the current certificate.
+                revoked.extend(
+                    earlier
+                        .into_iter()
+                        .filter(|one| one.serial != current.serial),
+                );
+                revoked.extend((!superseded_only).then_some(current));
+            }
+        }
+        revocation::revoke(&self.path, &revoked, self.dry_run)?;
+        Ok(revoked)
+    }
+
+    fn maker<'a>(&self, topology: &'a Topology, valid_days: u32) -> Result<Maker<'a>, PkiError> {
+        let options = Options {
+            directory: &self.path,
+            topology,
+            valid_days,
+        };
+        options.check()?;
+        Ok(Maker {
+            topology,
+            validity: Validity::days(valid_days),
+        })
+    }
+
+    fn is_node(&self, name: &str) -> bool {
+        node_directory(&self.path, name).join("peer.pem").exists()
+    }
+
+    fn is_active(&self, name: &str) -> Result<bool, PkiError> {
+        match self.current(name) {
+            Err(PkiError::NoCertificate { .. }) => Ok(false),
+            current => Ok(!revocation::is_revoked(&self.path, &current?[0])?),
+        }
+    }
+
+    /// A principal's certificate, or a node's peer and server certificates.
+    fn current(&self, name: &str) -> Result<Vec<Certificate>, PkiError> {
+        // This also keeps the name from leaving the directory.
+        principal_of(name)?;
+        let client = self.path.join(format!("clients/{name}.pem"));
+        let paths = if self.is_node(name) {
+            let node = node_directory(&self.path, name);
+            vec![node.join("peer.pem"), node.join("server.pem")]
+        } else if client.exists() {
+            vec![client]
+        } else {
+            return Err(PkiError::NoCertificate {
+                name: name.to_owned(),
+                path: self.path.clone(),
+            });
+        };
+        let read = |path: &PathBuf| Certificate::first(path, &files::read_optional(path)?);
+        paths.iter().map(read).collect()
+    }
+
+    fn sign_client(
+        &self,
+        name: &str,
+        identity: &Identity,
+        maker: &Maker<'_>,
+    ) -> Result<Certificate, PkiError> {
+        let authority = Authority::read(&self.path, authority_of(Some(identity)))?;
+        let leaf = maker.client_leaf(name, &identity.to_string(), &authority)?;
+        self.store(&self.path.join("clients"), name, &leaf)
+    }
+
+    fn store(&self, folder: &Path, stem: &str, (pem, key): &Leaf) -> Result<Certificate, PkiError> {
+        let [history_file, key_file, pem_file] =
+            ["superseded", "key", "pem"].map(|extension| format!("{stem}.{extension}"));
+        if !self.dry_run {
+            let read = |file| files::read_optional(&folder.join(file));
+            let history = read(&history_file)? + &read(&pem_file)?;
+            if !history.is_empty() {
+                files::replace(folder, &[(&history_file, &history)])?;
+            }
+            files::replace(
+                folder,
+                &[(&key_file, &key.serialize_pem()), (&pem_file, pem)],
+            )?;
+        }
+        Certificate::first(&folder.join(pem_file), pem)
+    }
+}

@@ -1,0 +1,120 @@
+//! The certificate revocation lists (CRLs) of a PKI directory.
+
+use std::path::{Path, PathBuf};
+
+use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
+use time::OffsetDateTime;
+use x509_parser::parse_x509_crl;
+use x509_parser::pem::parse_x509_pem;
+
+use crate::certificate::{authority_of, damaged};
+use crate::{AUTHORITY_DAYS, Authority, Certificate, PkiError, Validity, files, node_directory};
+
+/// The file that nodes read: the CRLs of all CAs.
+pub(crate) const BUNDLE: &str = "crl.pem";
+const AUTHORITIES: [&str; 4] = ["peer", "server", "client", "operator"];
+
+pub(crate) fn is_revoked(directory: &Path, certificate: &Certificate) -> Result<bool, PkiError> {
+    let entries = entries(directory, authority_of(certificate.identity.as_ref()))?;
+    Ok(entries
+        .iter()
+        .any(|entry| entry.serial_number == certificate.serial))
+}
+
+/// Adds the certificates to their CAs' lists and copies the bundle to each node's directory.
+/// Repeating an interrupted call completes it.
+pub(crate) fn revoke(
+    directory: &Path,
+    certificates: &[Certificate],
+    dry_run: bool,
+) -> Result<(), PkiError> {
+    let mut lists = Vec::new();
+    for authority in AUTHORITIES {
+        let issued = |one: &&Certificate| authority_of(one.identity.as_ref()) == authority;
+        let revoked: Vec<_> = certificates.iter().filter(issued).collect();
+        let pem = if revoked.is_empty() {
+            files::read_optional(&list_file(directory, authority))?
+        } else {
+            extend(directory, authority, &revoked)?
+        };
+        if !pem.is_empty() {
+            lists.push((format!("{authority}-crl.pem"), pem));
+        }
+    }
+    if dry_run || lists.is_empty() {
+        return Ok(());
+    }
+    let bundle: String = lists.iter().map(|(_, pem)| pem.as_str()).collect();
+    let mut all: Vec<_> = lists.iter().map(|(name, pem)| (&**name, &**pem)).collect();
+    all.push((BUNDLE, &bundle));
+    files::replace(directory, &all)?;
+    let nodes = files::list(&directory.join("nodes"))?;
+    let nodes = nodes.iter().map(|node| node_directory(directory, node));
+    nodes
+        .filter(|node| node.is_dir())
+        .try_for_each(|node| files::replace(&node, &[(BUNDLE, &bundle)]))
+}
+
+/// Returns the CA's list with these certificates added, in PEM.
+fn extend(directory: &Path, name: &str, certificates: &[&Certificate]) -> Result<String, PkiError> {
+    let authority = Authority::read(directory, name)?;
+    let path = directory.join(format!("{name}-ca.pem"));
+    let (_, pem) = parse_x509_pem(authority.pem.as_bytes()).map_err(damaged(&path))?;
+    let issuer = pem.parse_x509().map_err(damaged(&path))?;
+    let mut revoked_certs = entries(directory, name)?;
+    for certificate in certificates {
+        if certificate.issuer != issuer.subject().as_raw() {
+            return Err(PkiError::OtherIssuer {
+                path: certificate.path.clone(),
+            });
+        }
+        let serial = &certificate.serial;
+        if !revoked_certs.iter().any(|one| one.serial_number == *serial) {
+            revoked_certs.push(entry(serial.clone(), OffsetDateTime::now_utc()));
+        }
+    }
+    let validity = Validity::days(AUTHORITY_DAYS);
+    let params = CertificateRevocationListParams {
+        this_update: validity.from,
+        next_update: validity.until,
+        // Entries are never removed, so this grows with every change.
+        crl_number: (revoked_certs.len() as u64).into(),
+        issuing_distribution_point: None,
+        revoked_certs,
+        key_identifier_method: KeyIdMethod::Sha256,
+    };
+    let signed = params
+        .signed_by(&authority.issuer)
+        .and_then(|crl| crl.pem());
+    signed.map_err(damaged(&path))
+}
+
+fn list_file(directory: &Path, authority: &str) -> PathBuf {
+    directory.join(format!("{authority}-crl.pem"))
+}
+
+fn entries(directory: &Path, authority: &str) -> Result<Vec<RevokedCertParams>, PkiError> {
+    let path = list_file(directory, authority);
+    if !path.try_exists().map_err(files::unreadable(&path))? {
+        return Ok(Vec::new());
+    }
+    let text = files::read_optional(&path)?;
+    let (_, pem) = parse_x509_pem(text.as_bytes()).map_err(damaged(&path))?;
+    let (_, crl) = parse_x509_crl(&pem.contents).map_err(damaged(&path))?;
+    let entries = crl.iter_revoked_certificates().map(|one| {
+        entry(
+            SerialNumber::from_slice(one.raw_serial()),
+            one.revocation_date.to_datetime(),
+        )
+    });
+    Ok(entries.collect())
+}
+
+fn entry(serial_number: SerialNumber, revocation_time: OffsetDateTime) -> RevokedCertParams {
+    RevokedCertParams {
+        serial_number,
+        revocation_time,
+        reason_code: None,
+        invalidity_date: None,
+    }
+}
