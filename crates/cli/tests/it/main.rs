@@ -4,11 +4,13 @@
 mod cards;
 mod compatibility;
 mod counter;
+mod dashboard;
 mod desk;
 mod drills;
 mod live;
 mod lost_majority;
 mod offline;
+mod pki;
 mod units;
 mod upgrade;
 

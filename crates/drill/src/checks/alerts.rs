@@ -138,7 +138,10 @@ impl Alerts {
     }
 
     /// The only value of an expression, if it has any.
-    async fn ask(&self, expression: &str) -> Result<Option<f64>, AlertsError> {
+    ///
+    /// # Errors
+    /// [`AlertsError::Promtool`].
+    pub async fn ask(&self, expression: &str) -> Result<Option<f64>, AlertsError> {
         let unusable = |error: &dyn std::fmt::Display| AlertsError::Promtool(error.to_string());
         let output = Command::new(&self.promtool)
             .args(["query", "instant", "-o", "json", &self.url, expression])
