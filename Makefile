@@ -44,7 +44,7 @@ MEMORY_GIB := 6
 MOUNTS := $(filter test-full verify-full,$(MAKECMDGOALS))
 
 # Tests that are slow or need FUSE, by part of their name. make test skips them; make test-full runs them.
-FULL_TESTS := chaos:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
+FULL_TESTS := chaos:: dashboard:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
 
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 
@@ -52,7 +52,7 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1 BANYAN_TOOLS="$(TOOLS)"
 endef
 
-.PHONY: help deps openraft rocksdb programs build install demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards
+.PHONY: help deps openraft rocksdb programs build install package check-package demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards
 
 help: ## List the targets
 	@echo "Banyan. Two commands do everything from a fresh clone: make demo, make test"
@@ -94,6 +94,15 @@ install: rocksdb ## Build banyan and banyand for release and install them under 
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand
 	install -D -m 755 -t "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)/bin" "$(TARGET)/$(PROFILE:dev=debug)"/{banyan,banyand}
+
+package: rocksdb ## Build a Debian package and a tarball in target/package
+	@$(build_env)
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand
+	rm -rf target/package
+	cluster/package/build.sh "$(TARGET)/$(PROFILE:dev=debug)" target/package
+
+check-package: programs
+	@cluster/package/test.sh "$(BIN)"
 
 demo: programs ## Seven nodes, 100,000 citizens, births, the loss of the central site, a report
 	@"$(BIN)/banyan" demo --citizens $(CITIZENS) --births $(BIRTHS) --report target/demo/report.json --dir target/demo $(if $(KEEP),--keep)
@@ -172,7 +181,7 @@ test: rocksdb test-tools ## Run the tests, a short simulation, a kill test and a
 test-domain: openraft ## Run only the tests of the registry's rules; needs no RocksDB
 	@cargo test --locked --quiet -p banyan-domain --tests
 
-test-full: rocksdb ## Run the tests that make test leaves out: slow ones and those that need FUSE
+test-full: rocksdb prometheus ## Run the tests that make test leaves out: slow ones and those that need FUSE
 	@$(build_env)
 	cargo test --locked --workspace --tests --no-fail-fast -- --test-threads 1 $(FULL_TESTS)
 
@@ -225,7 +234,7 @@ check-scale: build
 
 verify: STEPS := lint test
 verify: deps ## The gate for every change: make lint and make test
-verify-full: STEPS := lint test check-topologies alerts check-docs test-full check-scale sim mutations chaos
+verify-full: STEPS := lint test check-topologies check-package alerts check-docs test-full check-scale sim mutations chaos
 verify-full: deps ## The gate for consensus and storage changes: adds power loss, scale, 300 seeds, seeded bugs and chaos
 verify verify-full:
 	@MAKE="$(AGAIN)" $(SCRIPTS)/verify.sh $@ $(STEPS)
