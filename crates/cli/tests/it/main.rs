@@ -4,6 +4,7 @@
 mod cards;
 mod compatibility;
 mod counter;
+mod dashboard;
 mod desk;
 mod drills;
 mod http_api;
@@ -12,6 +13,7 @@ mod live;
 mod lost_majority;
 mod offline;
 mod quality;
+mod pki;
 mod units;
 mod upgrade;
 

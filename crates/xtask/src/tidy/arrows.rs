@@ -12,7 +12,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("matching", ""),
     ("objects", ""),
     ("wire", "domain"),
-    ("pki", "topology"),
+    ("pki", "topology wire"),
     ("client", "domain wire"),
     ("import", "client domain wire"),
     ("issuance", "card client wire"),
