@@ -44,7 +44,7 @@ MEMORY_GIB := 6
 MOUNTS := $(filter test-full verify-full,$(MAKECMDGOALS))
 
 # Tests that are slow or need FUSE, by part of their name. make test skips them; make test-full runs them.
-FULL_TESTS := chaos:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
+FULL_TESTS := a_filling_disk chaos:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
 
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 

@@ -26,4 +26,5 @@ pub mod runtime;
 mod snapshots;
 pub mod sometimes;
 pub mod sweep;
+mod time_changes;
 mod upgrade;

@@ -29,7 +29,8 @@ pub(super) async fn run(nation: Nation, seed: u64, until: Duration) {
         };
         let features = leader.machine.state().view().features().unwrap_or_default();
         if features.level == FeatureLevel::LATEST {
-            return nation.observer().sometimes("an upgrade was finalized");
+            nation.observer().sometimes("an upgrade was finalized");
+            return super::time_changes::run(&nation, rng, until).await;
         }
         if features.migration.is_some() {
             nation.observer().sometimes("a migration was in progress");

@@ -101,13 +101,13 @@ enum Noun {
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),
-    /// Cluster status and local clusters: prepare, up, status, down
+    /// Clusters: init, status, set-time; local clusters: prepare, up, down
     #[command(subcommand)]
     Cluster(cluster::Command),
     /// Leadership: transfer
     #[command(subcommand)]
     Leader(leader::Command),
-    /// Members: add, promote, demote, replace, remove
+    /// Members: add, promote, demote, update, replace, remove
     #[command(subcommand)]
     Member(member::Command),
     /// Upgrades: status, finalize
@@ -359,6 +359,8 @@ mod tests {
             "import",
             "synth",
             "synth live",
+            "cluster init",
+            "cluster set-time",
             "cluster up",
             "cluster down",
             "leader transfer",
@@ -366,6 +368,7 @@ mod tests {
             "member add",
             "member promote",
             "member demote",
+            "member update",
             "member replace",
             "member remove",
             "drill run node-down",

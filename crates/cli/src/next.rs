@@ -109,6 +109,8 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::TransferFailed
         | Code::JournalFull
         | Code::ClockSkewed
+        | Code::DiskLow
+        | Code::TimeUnconfirmed
         | Code::MembersNotChanged
         | Code::NodeFault
         | Code::StorageFault

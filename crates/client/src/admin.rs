@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use banyan_wire::v1;
 use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
+use banyan_wire::v1::cluster_time_client::ClusterTimeClient;
 use banyan_wire::v1::cluster_upgrade_client::ClusterUpgradeClient;
 use tonic::Status;
 use tonic::transport::Channel;
@@ -191,9 +192,33 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::BootstrapResponse>, CallError> {
-        change(self.at(endpoint)?, |link, time| async move {
-            Ok(admin(link.channel)
-                .bootstrap(timed(v1::BootstrapRequest {}, time))
+        bootstrap(self.at(endpoint)?).await
+    }
+
+    /// Like [`Client::bootstrap`], but follows hints to the first voter or the leader.
+    ///
+    /// # Errors
+    /// As [`Client::bootstrap`].
+    pub async fn init_cluster(
+        &self,
+        endpoint: &str,
+    ) -> Result<Read<v1::BootstrapResponse>, CallError> {
+        bootstrap(self.to_the_leader(endpoint)?).await
+    }
+
+    /// Sets the registry's time to the leader's clock. Follows leader hints.
+    ///
+    /// # Errors
+    /// [`CallError`]. Safe to retry.
+    pub async fn set_time(
+        &self,
+        endpoint: &str,
+        request: &v1::SetTimeRequest,
+    ) -> Result<Read<v1::SetTimeResponse>, CallError> {
+        change(self.to_the_leader(endpoint)?, |link, time| async move {
+            let mut client = ClusterTimeClient::new(link.channel);
+            Ok(client
+                .set_time(timed(request.clone(), time))
                 .await?
                 .into_inner())
         })
@@ -344,6 +369,14 @@ impl Client {
     fn journey(&self, route: Vec<Target>, roaming: Roaming) -> Journey<'_> {
         Journey::new(&self.shared, route, roaming, self.shared.options.deadline)
     }
+}
+
+async fn bootstrap(journey: Journey<'_>) -> Result<Read<v1::BootstrapResponse>, CallError> {
+    change(journey, |link, time| async move {
+        let request = timed(v1::BootstrapRequest {}, time);
+        Ok(admin(link.channel).bootstrap(request).await?.into_inner())
+    })
+    .await
 }
 
 async fn transfer(

@@ -12,7 +12,7 @@ use std::{
 };
 
 use banyan_domain::{Envelope, NodeId, Outcome, Position};
-use banyan_storage::UpgradeStep;
+use banyan_storage::{TimeChange, UpgradeStep};
 use banyan_wire::internal_v1::RawValue;
 use openraft::{
     Raft, RaftNetworkFactory,
@@ -35,7 +35,7 @@ use crate::{
     leader::election_priority,
     leader::voter_clocks::{ClockVerdict, VoterClocks},
     log::LogAdapter,
-    log::compaction,
+    log::{compaction, payload},
     network::{Admission, PeerNetwork, TlsError, tls},
     parts::{Parts, RawValues, StartOptions},
     reads::barrier::{Barriers, Freshness, LeaderBarriers},
@@ -237,6 +237,9 @@ where
         )
         .await
         .map_err(|fatal| StartError::Recovery(fatal.to_string()))?;
+        if let Some(peers) = &peers {
+            peers.network().follow_addresses(&raft);
+        }
         let clocks = VoterClocks::new(parts.clock_offset_max);
         let proposer = Proposer::start(
             raft.clone(),
@@ -379,7 +382,8 @@ where
     pub fn successor(&self, status: &Status) -> Option<NodeId> {
         let clock = &self.inner.clock;
         let (wall, now) = (clock.now(), clock.boot_time());
-        let trusted = |node| self.inner.clocks.most_agree_with(node, wall, now);
+        let trusted =
+            |node| self.inner.clocks.most_agree_with(node, wall, now) && !self.disk_low(node);
         status.successor(self.timing().election_max, trusted)
     }
 
@@ -514,6 +518,7 @@ where
         within: Duration,
     ) -> Result<Vec<Outcome>, ProposeError> {
         self.check_leads()?;
+        self.check_space()?;
         self.inner.proposer.propose(&envelopes, within).await
     }
 
@@ -562,7 +567,24 @@ where
     /// See [`ProposeError`]. A step is safe to repeat.
     pub async fn upgrade(&self, step: UpgradeStep, within: Duration) -> Result<(), ProposeError> {
         self.check_leads()?;
-        self.inner.proposer.upgrade(step, within).await
+        self.check_space()?;
+        self.inner
+            .proposer
+            .control(payload::upgrade(step), within)
+            .await
+    }
+
+    /// Proposes a time change and waits until it is applied on this node. The first release stops
+    /// at this entry, so check the feature level first.
+    ///
+    /// # Errors
+    /// See [`ProposeError`]. A change is safe to repeat.
+    pub async fn set_time(&self, change: TimeChange, within: Duration) -> Result<(), ProposeError> {
+        self.check_leads()?;
+        self.inner
+            .proposer
+            .control(payload::time(change), within)
+            .await
     }
 
     /// Refuses early, before anything is encoded or queued.

@@ -30,6 +30,7 @@ mod types;
 mod writes;
 
 pub use clock::{Clock, SystemClock};
+pub use cluster::disk_space::DiskSpace;
 pub use cluster::member::Member;
 pub use cluster::membership::{MemberChange, MemberChangeError};
 pub use cluster::pings::PingWire;

@@ -59,7 +59,7 @@ pub use residence::household::{
 pub use residence::short_stay::{MadeStay, ShortStay};
 pub use state::audit::{AuditRecord, Decision};
 pub use state::event::{Event, EventKind};
-pub use state::features::{FeatureLevel, Features, Migration, VERSION_TEXT};
+pub use state::features::{FeatureLevel, Features, Migration, TimeGuard, VERSION_TEXT};
 pub use state::memory::MemoryView;
 pub use state::overlay::OverlayView;
 pub use state::transition::{Mutation, Transition};

@@ -195,6 +195,7 @@ impl LocalCluster {
         }
         let topology = prepare(&layout, options)?;
         let mut cluster = LocalCluster::of(layout, topology, banyand, Starter::new()?);
+        cluster.lifetime = options.lifetime;
         cluster.unformed = cluster.node_names().into_iter().collect();
         cluster.write_state()?;
         Ok(cluster)
@@ -464,7 +465,7 @@ impl LocalCluster {
 
 impl Drop for LocalCluster {
     fn drop(&mut self) {
-        if self.lifetime == Lifetime::WithStarter {
+        if self.lifetime == Lifetime::WithStarter && !self.processes.is_empty() {
             self.end_all();
         }
     }

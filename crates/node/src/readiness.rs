@@ -1,6 +1,6 @@
 //! Whether the node is alive, and whether it serves.
 //!
-//! Alive: no fault has stopped it. Ready: it has applied a membership that it belongs to, and it is not stopping. Whether
+//! Alive: no fault has stopped it. Ready: no health condition blocks readiness, and it is not stopping. Whether
 //! a leader is reachable does not count: a province that is cut off still answers local reads, and says how old they are.
 //! What else it can do at the moment is told apart ([`Serves`]).
 
@@ -15,7 +15,7 @@ pub struct Serves {
     pub role: &'static str,
     /// Whether a leader that a majority follows has lately confirmed this node's state.
     pub linearizable_reads: bool,
-    /// Whether this node leads, and a majority has lately answered it. Others name the leader to whoever writes.
+    /// Whether this node leads, and no health condition blocks writes. Others name the leader to whoever writes.
     pub writes: bool,
 }
 

@@ -8,6 +8,7 @@ mod cards;
 pub mod clock;
 pub mod cluster;
 pub mod commands;
+pub mod health;
 pub mod metrics;
 pub mod operation;
 mod persons;

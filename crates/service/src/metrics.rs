@@ -1,6 +1,9 @@
 //! What a node counts and measures. Labels are names of methods, codes and reasons: never data about a person.
 
-use std::sync::atomic::AtomicU64;
+mod health;
+mod stores;
+
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use prometheus_client::encoding::EncodeLabelSet;
@@ -11,6 +14,10 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
+
+use self::health::HealthMetrics;
+use self::stores::StoreMetrics;
+use crate::health::Health;
 
 /// A gauge of unsigned 64-bit values: positions and sizes do not fit a signed one.
 type Unsigned = Gauge<u64, AtomicU64>;
@@ -113,6 +120,10 @@ pub struct Metrics {
     raft_purged: Unsigned,
     quorum_age: Gauge<f64, AtomicU64>,
     peer_calls_refused: Unsigned,
+    peer_refusals: Counter,
+    commit_timestamp: Gauge,
+    stores: StoreMetrics,
+    pub(crate) health: HealthMetrics,
     voter_clock_offset: Family<VoterLabel, Gauge<f64, AtomicU64>>,
     applied_position: Unsigned,
     commit_time: Gauge,
@@ -147,6 +158,10 @@ impl Metrics {
             raft_purged: Unsigned::default(),
             quorum_age: Gauge::default(),
             peer_calls_refused: Unsigned::default(),
+            peer_refusals: Counter::default(),
+            commit_timestamp: Gauge::default(),
+            stores: StoreMetrics::default(),
+            health: HealthMetrics::default(),
             voter_clock_offset: Family::default(),
             applied_position: Unsigned::default(),
             commit_time: Gauge::default(),
@@ -163,6 +178,16 @@ impl Metrics {
     fn registered(mut self, cluster: &str, node: &str, site: &str) -> Self {
         let owned = |text: &str| text.to_owned();
         let r = &mut self.registry;
+        self.health.register(r);
+        self.stores.register(r);
+        let help = "Peer calls refused because of a certificate or the membership";
+        r.register("peer_refusals", help, self.peer_refusals.clone());
+        let help = "Replicated time of the newest applied entry";
+        r.register(
+            "commit_timestamp_seconds",
+            help,
+            self.commit_timestamp.clone(),
+        );
         r.register(
             "build",
             "Version of the program, and which node of which cluster this is",
@@ -254,7 +279,7 @@ impl Metrics {
         );
         r.register(
             "peer_calls_refused",
-            "Calls of peers refused since the start, for their certificate or their place in the membership",
+            "Deprecated: use banyan_peer_refusals_total",
             self.peer_calls_refused.clone(),
         );
         r.register_with_unit(
@@ -270,7 +295,7 @@ impl Metrics {
         );
         r.register(
             "commit_time_ms",
-            "Replicated time of the newest applied entry, milliseconds since 1970-01-01 UTC",
+            "Deprecated: use banyan_commit_timestamp_seconds",
             self.commit_time.clone(),
         );
         r.register_with_unit(
@@ -297,7 +322,7 @@ impl Metrics {
         );
         r.register(
             "store",
-            "Readings of the stores, by store and property",
+            "Deprecated: use banyan_log_*, banyan_state_* and banyan_journal_*",
             self.store.clone(),
         );
         self
@@ -363,6 +388,14 @@ impl Metrics {
         self.quorum_age
             .set(age.map_or(f64::NAN, |age| age.as_secs_f64()));
         self.peer_calls_refused.set(reading.peer_calls_refused);
+        self.peer_refusals
+            .inner()
+            .fetch_max(reading.peer_calls_refused, Ordering::Relaxed);
+    }
+
+    /// Records the node's health conditions.
+    pub fn set_health(&self, health: &Health) {
+        self.health.set(health);
     }
 
     /// Takes over by how many milliseconds each voter's clock is ahead of this node's. Voters that are not named are not heard.
@@ -387,6 +420,7 @@ impl Metrics {
     /// Takes over what the state says.
     pub fn set_state(&self, commit_time_ms: i64, persons: u64) {
         self.commit_time.set(commit_time_ms);
+        self.commit_timestamp.set(commit_time_ms / 1000);
         self.persons.set(persons);
     }
 
@@ -402,6 +436,7 @@ impl Metrics {
             property: reading.property,
         };
         self.store.get_or_create(&labels).set(reading.value);
+        self.stores.set(reading);
     }
 
     /// The text that a scrape gets, in the OpenMetrics format.
@@ -437,7 +472,13 @@ mod tests {
             role: "leader",
             term: 3,
             applied: 7,
+            peer_calls_refused: 2,
             ..RaftReading::default()
+        });
+        metrics.set_store(&StoreReading {
+            store: "log",
+            property: "sync_sum_us",
+            value: 1_500_000,
         });
         let text = metrics.encode().unwrap();
         for expected in [
@@ -445,6 +486,9 @@ mod tests {
             "banyan_raft_role{role=\"leader\"} 1",
             "banyan_raft_role{role=\"learner\"} 0",
             "banyan_applied_index 7",
+            "banyan_peer_calls_refused 2",
+            "banyan_peer_refusals_total 2",
+            "# TYPE banyan_log_sync_seconds counter\nbanyan_log_sync_seconds_total 1.5",
             "banyan_quorum_age_seconds NaN",
             "banyan_request_seconds_bucket",
         ] {

@@ -22,6 +22,7 @@ use crate::clock::SharedClock;
 use crate::cluster::drills::Drills;
 use crate::cluster::verification::Verifications;
 use crate::commands::quota::RegistrationQuota;
+use crate::health::Observations;
 use crate::metrics::Metrics;
 use crate::operation::Operation;
 use crate::persons::scan::HeldScans;
@@ -77,6 +78,7 @@ pub struct ServiceParts {
 #[derive(Clone)]
 pub struct Service {
     parts: Arc<ServiceParts>,
+    pub(crate) observations: Arc<Mutex<Observations>>,
     pub(crate) images: Option<Arc<Objects>>,
 }
 
@@ -100,6 +102,7 @@ impl Service {
     pub fn new(parts: Arc<ServiceParts>, images: Option<Objects>) -> Self {
         Self {
             parts,
+            observations: Arc::default(),
             images: images.map(Arc::new),
         }
     }

@@ -18,6 +18,7 @@
 //!           /loaded.txt          what was loaded last
 //!           /verification.notes  only where `banyand verify` was interrupted: where it goes on
 //!           /taken-out.txt       only where a voter said that the node was taken out of the cluster: likewise
+//!           /rolled-back.txt     only if the directory was found to be an older copy: likewise
 //! ```
 //!
 //! Rules that hold everywhere in this crate:
@@ -43,6 +44,7 @@ mod mark;
 mod metrics;
 mod options;
 mod pending;
+mod rolled_back;
 mod state;
 mod stores;
 mod taken_out;
@@ -61,7 +63,7 @@ pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EntryKind, EntryResult, Found, GroupBounds, Incoming, InstallError, InstallStep,
     IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, RawValue, ReadView,
-    ReadersBusy, Records, Snapshot, StateEntry, StateStore, StateView, UpgradeStep,
-    VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
+    ReadersBusy, Records, Rewind, Snapshot, StateEntry, StateStore, StateView, TimeChange,
+    UpgradeStep, VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};

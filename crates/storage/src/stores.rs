@@ -17,6 +17,7 @@ use crate::lock::{Closed, Hold};
 use crate::log::{LogDone, LogStore};
 use crate::metrics::Metrics;
 use crate::options::StoreOptions;
+use crate::rolled_back;
 use crate::state::StateStore;
 use crate::taken_out;
 
@@ -97,6 +98,12 @@ pub enum OpenError {
         /// The data directory.
         path: PathBuf,
     },
+    /// The directory lacks log entries that its node had acknowledged.
+    #[error("data directory {} was rolled back to an older copy: replace the node with `banyan member replace`", path.display())]
+    RolledBack {
+        /// The data directory.
+        path: PathBuf,
+    },
     /// A population was to be loaded, and not all of it was: a cluster that began with the rest would miss people.
     #[error("data directory {} holds a partial import: `banyan import --offline` was not finished", path.display())]
     HalfLoaded {
@@ -174,6 +181,10 @@ impl Stores {
             let path = directory.to_owned();
             return Err(OpenError::TakenOut { path });
         }
+        if rolled_back::is(directory).map_err(io_error(directory))? {
+            let path = directory.to_owned();
+            return Err(OpenError::RolledBack { path });
+        }
         let half_loaded = loading::unfinished(directory).map_err(io_error(directory))?;
         if !options.loading && half_loaded.is_some() {
             let path = directory.to_owned();
@@ -238,6 +249,14 @@ impl Stores {
     /// Has the directory refused from now on: its node was taken out of the cluster for good, and learned of it late.
     pub fn refuse_from_now_on(&self) {
         taken_out::mark(&self.directory);
+    }
+
+    /// Marks the directory as an older copy, so that it is not opened again. Blocks.
+    ///
+    /// # Errors
+    /// The marker cannot be written.
+    pub fn mark_rolled_back(&self) -> io::Result<()> {
+        rolled_back::mark(&self.directory)
     }
 
     /// What [`begin_loading`](Self::begin_loading) was told of a load that is not finished.

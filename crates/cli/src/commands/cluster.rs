@@ -1,5 +1,7 @@
-//! `banyan cluster`: a whole cluster on this machine, and what its nodes say of themselves.
+//! `banyan cluster`: forms and inspects clusters, and runs one on this machine.
 
+mod init;
+mod set_time;
 mod status;
 
 use std::path::{Path, PathBuf};
@@ -22,6 +24,10 @@ pub(crate) enum Command {
     Prepare(Prepare),
     /// Start a local cluster from a topology, or start the missing nodes of a running one
     Up(Up),
+    /// Form a cluster from nodes that were started with `--first-start`; safe to repeat
+    Init(init::Init),
+    /// Set the registry's time to the voters' clocks, after a clock jump or a long shutdown
+    SetTime(set_time::SetTime),
     /// Show the status reported by each node
     Status,
     /// Stop the nodes started by `cluster up`, keeping their data
@@ -74,6 +80,8 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     match command {
         Command::Prepare(arguments) => prepare(global, arguments),
         Command::Up(up) => start(global, up).await,
+        Command::Init(arguments) => init::run(global, &arguments).await,
+        Command::SetTime(arguments) => set_time::run(global, arguments).await,
         Command::Status => status::run(global).await,
         Command::Down(down) => stop(global, &down).await,
     }

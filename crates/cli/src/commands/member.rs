@@ -28,6 +28,8 @@ pub(crate) enum Command {
     Promote(Voters),
     /// Demote voters to learners
     Demote(Voters),
+    /// Change a member's endpoints to those in a topology file
+    Update(Add),
     /// Replace a member: add the new node, promote it if the old one was a voter, remove the old
     /// one
     Replace(Replace),
@@ -53,7 +55,7 @@ pub(crate) struct Add {
     /// Name of the node in the topology file
     #[arg(value_name = "NODE")]
     new: String,
-    /// Topology file that defines the new node
+    /// Topology file that defines the node
     #[arg(long, value_name = "FILE")]
     topology: PathBuf,
     #[command(flatten)]
@@ -121,6 +123,7 @@ impl Command {
     fn how(&self) -> &How {
         match self {
             Self::Add(Add { how, .. })
+            | Self::Update(Add { how, .. })
             | Self::Promote(Voters { how, .. })
             | Self::Demote(Voters { how, .. })
             | Self::Replace(Replace { how, .. })
@@ -134,6 +137,13 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
     let status = first_status(&session).await?;
     let plan = match command {
         Command::Add(Add { new, topology, .. }) => vec![add(&new_node(topology, new)?)],
+        Command::Update(Add { new, topology, .. }) => {
+            vec![from_topology(
+                "update",
+                Change::Update,
+                &new_node(topology, new)?,
+            )]
+        }
         Command::Promote(Voters { nodes, .. }) => vec![voters("promote", &status, nodes, &[])?],
         Command::Demote(Voters { nodes, .. }) => vec![voters("demote", &status, &[], nodes)?],
         Command::Remove(Remove { old, .. }) => vec![remove(&status, old)?],
@@ -216,10 +226,14 @@ fn new_node(topology: &Path, name: &str) -> Result<Node, Failure> {
 }
 
 fn add(node: &Node) -> Planned {
+    from_topology("add", Change::Add, node)
+}
+
+fn from_topology(step: &'static str, change: fn(v1::NewMember) -> Change, node: &Node) -> Planned {
     Planned {
-        step: "add",
+        step,
         nodes: vec![node.name().to_owned()],
-        change: Change::Add(v1::NewMember {
+        change: change(v1::NewMember {
             node_id: node.id().get(),
             node: node.name().to_owned(),
             site: node.site().to_owned(),
@@ -317,6 +331,8 @@ fn words(shape: &Shape) -> String {
         let done = match (step.step, shape.dry_run) {
             ("add", false) => format!("Added {what} as a member."),
             ("add", true) => format!("Would add {what} as a member."),
+            ("update", false) => format!("Updated the endpoints of {what}."),
+            ("update", true) => format!("Would update the endpoints of {what}."),
             ("promote", false) => format!("Promoted to voter: {what}."),
             ("promote", true) => format!("Would promote to voter: {what}."),
             ("demote", false) => format!("Demoted to learner: {what}."),

@@ -27,16 +27,23 @@ pub(crate) async fn cluster() -> (LocalCluster, Desk) {
 
 /// The same, with a chance to edit the prepared files before the first start.
 pub(crate) async fn cluster_with(edit: impl FnOnce(&LocalCluster)) -> (LocalCluster, Desk) {
+    let (prepared, options, desk) = prepared();
+    edit(&prepared);
+    drop(prepared);
+    (LocalCluster::start(options).await.unwrap(), desk)
+}
+
+/// The same cluster before its first start, with the options that start it.
+pub(crate) fn prepared() -> (LocalCluster, Options, Desk) {
     let folder = tempfile::tempdir().unwrap().keep();
     let topology = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/live.toml");
     let options = Options {
         ports: PortPolicy::Free,
         ..Options::new(topology, folder.join("cluster"))
     };
-    edit(&LocalCluster::prepare(&options).unwrap());
-    let cluster = LocalCluster::start(options).await.unwrap();
+    let cluster = LocalCluster::prepare(&options).unwrap();
     let contexts = cluster.layout().contexts();
-    (cluster, Desk { folder, contexts })
+    (cluster, options, Desk { folder, contexts })
 }
 
 impl Desk {

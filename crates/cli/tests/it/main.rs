@@ -9,6 +9,7 @@ mod drills;
 mod live;
 mod lost_majority;
 mod offline;
+mod operations;
 mod units;
 mod upgrade;
 

@@ -47,6 +47,8 @@ pub enum MemberChange {
     },
     /// A learner is taken out, for good: its id never comes back.
     Remove(NodeId),
+    /// A member gets new endpoints. Its name and site must match, and `voter` is ignored.
+    Update(Member),
 }
 
 /// Why the membership was not changed. Asking for the same again is safe after every one of them.
@@ -353,6 +355,11 @@ fn plan(
     may_change(status)?;
     match change {
         MemberChange::Add(member) => add(status, retired, member),
+        // Safe only because peers check the node id in each other's certificates: a wrong address
+        // cannot make one node vote for two.
+        MemberChange::Update(wanted) => Ok(status
+            .updated_member(wanted)?
+            .map(|member| ChangeMembers::SetNodes([(member.node.get(), member)].into()))),
         MemberChange::Voters { promote, demote } => voters(status, promote, demote, silent_after),
         MemberChange::Remove(node) => match status.members.get(node) {
             Some(member) if member.votes => Err(MemberChangeError::Votes(*node)),
@@ -360,6 +367,37 @@ fn plan(
             None if retired.contains(*node) => Ok(None),
             None => Err(MemberChangeError::NotAMember(*node)),
         },
+    }
+}
+
+impl Status {
+    /// Validates a [`MemberChange::Update`]. Returns the new record, or `None` if nothing changes.
+    ///
+    /// # Errors
+    /// The member is unknown or has another name or site, or another member has an endpoint.
+    pub fn updated_member(&self, wanted: &Member) -> Result<Option<Member>, MemberChangeError> {
+        let node = wanted.node;
+        let known = self
+            .members
+            .get(&node)
+            .ok_or(MemberChangeError::NotAMember(node))?;
+        let known = &known.member;
+        if known.name != wanted.name || known.site != wanted.site {
+            let what = "name or site";
+            return Err(MemberChangeError::Differs { node, what });
+        }
+        for (&node, other) in self.members.iter().filter(|(id, _)| **id != node) {
+            let taken = [&other.member.peer_endpoint, &other.member.client_endpoint];
+            if taken.contains(&&wanted.peer_endpoint) || taken.contains(&&wanted.client_endpoint) {
+                let what = "endpoint";
+                return Err(MemberChangeError::Taken { node, what });
+            }
+        }
+        let updated = Member {
+            voter: known.voter,
+            ..wanted.clone()
+        };
+        Ok((updated != *known).then_some(updated))
     }
 }
 

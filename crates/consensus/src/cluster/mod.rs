@@ -1,7 +1,9 @@
 //! Members, membership changes and cluster status.
 
+pub(crate) mod disk_space;
 pub(crate) mod member;
 pub(crate) mod membership;
 pub(crate) mod peers;
 pub(crate) mod pings;
+pub(crate) mod rollback;
 pub(crate) mod status;

@@ -48,6 +48,10 @@ impl<R> Peers<R> {
         }
     }
 
+    pub(crate) fn network(&self) -> &PeerNetwork<R> {
+        &self.network
+    }
+
     pub(crate) fn admission(&self) -> &Admission {
         &self.admission
     }

@@ -1,5 +1,5 @@
-//! Automatic leader transfer: away from a stalled disk, a wrong clock or a demoted node, and
-//! back to a preferred site.
+//! Automatic leader transfer: away from a stalled or full disk, a wrong clock or a demoted node,
+//! and back to a preferred site.
 //!
 //! A leader whose disk hangs acknowledges nothing and yet keeps its followers from electing another, for its heartbeats need no disk. etcd and TiKV
 //! wait for the operator there. This task notices that one write of the log has lasted a second and hands leadership over.
@@ -29,6 +29,7 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 
 use crate::{
     clock::Clock,
+    cluster::disk_space::DiskSpace,
     cluster::status::{Role, Status},
     consensus::WeakConsensus,
     leader::transfer,
@@ -235,7 +236,13 @@ where
         let wall = steward.clock.now();
         let busy = (steward.busy_for)();
         let outvoted = steward.clocks.verdict(wall, now) == ClockVerdict::Outvoted;
-        let unfit = unfit(&status, busy, outvoted);
+        // If the successor is low on space too, it would only hand leadership back.
+        let low = status.role == Role::Leader
+            && consensus.disk_space() != DiskSpace::Enough
+            && consensus
+                .successor(&status)
+                .is_some_and(|node| !consensus.disk_low(node));
+        let unfit = unfit(&status, busy, outvoted).or(low.then_some("disk space is low"));
         if let Some(why) = unfit.filter(|_| memory.due(now)) {
             // Where no clock is trusted, leadership would go round for ever.
             let able = |node: &NodeId| {
@@ -266,6 +273,7 @@ where
         let fit = |node| {
             transfer::check_target(&status, node, timing).is_ok()
                 && !steward.clocks.differs(node, wall, now)
+                && !consensus.disk_low(node)
         };
         let home = memory.homeward(&status, &steward.preference, fit, now);
         if let Some(target) = home.filter(|_| !steward.stay.holds(now)) {

@@ -15,6 +15,7 @@ use openraft::storage::RaftStateMachine;
 use openraft_rt::{AsyncRuntime, Instant as _};
 
 use crate::{
+    cluster::disk_space::DiskSpace,
     cluster::status::{Role, Status},
     consensus::WeakConsensus,
     leader::auto_transfer::AutoTransfer,
@@ -92,7 +93,7 @@ where
                 let turn = first.max(again);
                 if turn > R::Instant::now() {
                     wake = turn;
-                } else if !unfit(&steward, timing) {
+                } else if !unfit(&steward, timing) && consensus.disk_space() == DiskSpace::Enough {
                     if first == turn {
                         let silent = status.leader.map(NodeId::get);
                         tracing::info!(

@@ -7,11 +7,12 @@
 //! membership   0x1a length JSON
 //! values       0x22 length { 0x0a length value, 0x0a length value, ... }
 //! upgrade      0x2a length { 0x08 level, 0x10 records }
+//! time         0x32 length { 0x08 time, 0x10 incarnation, 0x1a length rewind }
 //! ```
 //! The layout is protobuf's own (`proto/banyan/internal/v1/command.proto`); a test decodes it with the generated code.
 
 use banyan_domain::{COMMAND_VERSION, Envelope, FeatureLevel, Timestamp};
-use banyan_storage::UpgradeStep;
+use banyan_storage::{Rewind, TimeChange, UpgradeStep};
 use banyan_wire::internal_v1::{self, RawValue, log_payload};
 use banyan_wire::record::{self, EncodedData};
 use bytes::{BufMut, Bytes, BytesMut};
@@ -94,6 +95,7 @@ pub(crate) fn kind(bytes: &[u8]) -> &'static str {
         Some(0x1a) => "membership",
         Some(0x22) => "values",
         Some(0x2a) => "upgrade",
+        Some(0x32) => "time",
         Some(_) => "unknown",
     }
 }
@@ -190,6 +192,18 @@ pub(crate) fn upgrade(step: UpgradeStep) -> Payload {
     }))
 }
 
+/// The payload of a time change.
+pub(crate) fn time(change: TimeChange) -> Payload {
+    encode(log_payload::Kind::Time(internal_v1::TimeChange {
+        time_ms: change.time.get(),
+        incarnation: change.incarnation,
+        rewind: change.rewind.map(|rewind| internal_v1::TimeRewind {
+            from_ms: rewind.from.get(),
+            key_floor_ms: rewind.key_floor.get(),
+        }),
+    }))
+}
+
 fn encode(kind: log_payload::Kind) -> Payload {
     Payload::new(
         internal_v1::LogPayload { kind: Some(kind) }
@@ -216,6 +230,8 @@ pub(crate) enum Content {
     DigestMark,
     /// Migrate records towards a feature level.
     Upgrade(UpgradeStep),
+    /// Move the replicated time.
+    Time(TimeChange),
 }
 
 /// Decodes the payload of a committed entry. Raw values are an unknown kind to a node that carries none.
@@ -251,6 +267,14 @@ pub(crate) fn decode(
         Some(log_payload::Kind::Upgrade(step)) => Ok(Content::Upgrade(UpgradeStep {
             target: FeatureLevel(step.target_level),
             records: step.records,
+        })),
+        Some(log_payload::Kind::Time(change)) => Ok(Content::Time(TimeChange {
+            time: Timestamp(change.time_ms),
+            incarnation: change.incarnation,
+            rewind: change.rewind.map(|rewind| Rewind {
+                from: Timestamp(rewind.from_ms),
+                key_floor: Timestamp(rewind.key_floor_ms),
+            }),
         })),
         Some(log_payload::Kind::Values(batch)) if raw_values == RawValues::Carried => {
             Ok(Content::Values(batch.values))

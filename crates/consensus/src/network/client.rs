@@ -9,28 +9,33 @@ use std::{
     marker::PhantomData,
     num::NonZeroU64,
     pin::Pin,
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
 use banyan_wire::internal_v1::{self as wire, peer_client};
 use futures::{Stream, StreamExt as _, stream};
 use openraft::{
-    OptionalSend, RaftNetworkFactory, RaftNetworkV2,
+    OptionalSend, Raft, RaftNetworkFactory, RaftNetworkV2,
+    async_runtime::watch::WatchReceiver as _,
     base::{BoxFuture, BoxStream},
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::{RPCOption, stream_append_sequential},
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
+        StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+        VoteResponse,
     },
+    storage::RaftStateMachine,
     type_config::alias::SnapshotOf,
 };
 use openraft_rt::AsyncRuntime;
-use tonic::{Status, transport::Channel};
+use tonic::{Code, Status, transport::Channel};
 
 use crate::{
+    cluster::disk_space::Disks,
     cluster::member::Member,
+    cluster::rollback::{ROLLED_BACK, Rollbacks},
     log::LogFloor,
     network::{
         connections::{self, Client, Connections, Purpose},
@@ -66,7 +71,13 @@ struct Shared {
     taken_out: TakenOut,
     outgoing: Outgoing,
     donors: Donors,
+    disks: Disks,
+    rollbacks: Rollbacks,
+    moved: OnceLock<Moved>,
 }
+
+/// Returns a member's current record if its peer endpoint differs from the given one.
+type Moved = Box<dyn Fn(u64, &str) -> Option<Member> + Send + Sync>;
 
 impl<R> Clone for PeerNetwork<R> {
     fn clone(&self) -> Self {
@@ -104,6 +115,9 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             taken_out: TakenOut::default(),
             outgoing: Outgoing::new(snapshot_rate),
             donors: Donors::among(voters),
+            disks: Disks::default(),
+            rollbacks: Rollbacks::default(),
+            moved: OnceLock::new(),
         };
         Self {
             shared: Arc::new(shared),
@@ -114,6 +128,27 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
     /// What of this node's log is given up.
     pub fn log_floor(&self) -> LogFloor {
         self.shared.floor.clone()
+    }
+
+    pub(crate) fn disks(&self) -> &Disks {
+        &self.shared.disks
+    }
+
+    pub(crate) fn rollbacks(&self) -> &Rollbacks {
+        &self.shared.rollbacks
+    }
+
+    /// Makes clients follow address changes. openraft keeps a client for a leader's whole term.
+    pub(crate) fn follow_addresses<SM>(&self, raft: &Raft<TypeConfig<R>, SM>)
+    where
+        SM: RaftStateMachine<TypeConfig<R>>,
+    {
+        let metrics = raft.server_metrics();
+        let _ = self.shared.moved.set(Box::new(move |node, endpoint| {
+            let metrics = metrics.borrow_watched();
+            let member = metrics.membership_config.get_node(&node)?;
+            (member.peer_endpoint != endpoint).then(|| member.clone())
+        }));
     }
 
     /// Whether a voter has said that this node was taken out.
@@ -193,6 +228,7 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             client,
             network: self.clone(),
             unanswered: Unanswered::default(),
+            acknowledged: None,
         }
     }
 }
@@ -221,6 +257,8 @@ pub struct PeerClient<R> {
     client: Result<Client, String>,
     network: PeerNetwork<R>,
     unanswered: Unanswered,
+    /// The highest index that the peer has acknowledged on this client's streams.
+    acknowledged: Option<u64>,
 }
 
 impl<R> fmt::Debug for PeerClient<R> {
@@ -235,7 +273,19 @@ impl<R> fmt::Debug for PeerClient<R> {
 type Rpc<R> = RPCError<TypeConfig<R>>;
 
 impl<R: AsyncRuntime> PeerClient<R> {
-    fn client(&self) -> Result<Client, Rpc<R>> {
+    fn follow_address(&mut self) {
+        let moved = self.network.shared.moved.get();
+        if let Some(member) = moved.and_then(|it| it(self.target, &self.member.peer_endpoint)) {
+            self.client = self
+                .network
+                .client(self.target, &member, self.purpose)
+                .client;
+            self.member = member;
+        }
+    }
+
+    fn client(&mut self) -> Result<Client, Rpc<R>> {
+        self.follow_address();
         reached(&self.network.shared.links, self.target, &self.client)
     }
 
@@ -256,11 +306,17 @@ impl<R: AsyncRuntime> PeerClient<R> {
         let Shared {
             taken_out,
             outgoing,
+            rollbacks,
             ..
         } = &*self.network.shared;
         let heard = async {
             let answer = call.await;
-            answer.inspect_err(|refusal| taken_out.hear(refusal, self.votes()))
+            answer.inspect_err(|refusal| {
+                taken_out.hear(refusal, self.votes());
+                if refusal.code() == Code::DataLoss {
+                    rollbacks.set_member(self.target, true);
+                }
+            })
         };
         let answer = within::<R, _>(option.soft_ttl(), heard).await;
         // openraft asks for each vote through a new client, which has seen nothing before.
@@ -320,7 +376,17 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         let reply = self
             .call(&option, client.append(messages::append_to_wire(request)))
             .await?;
-        messages::append_response_from_wire(reply, asked, self.votes()).map_err(unreachable)
+        let response =
+            messages::append_response_from_wire(reply, asked, self.votes()).map_err(unreachable)?;
+        if self.purpose == Purpose::Heartbeat {
+            // The first release reports a rollback as a conflict, which openraft counts as contact.
+            let lost = matches!(response, AppendEntriesResponse::Conflict);
+            self.network.rollbacks().set_member(self.target, lost);
+            if lost {
+                return Err(unreachable(ROLLED_BACK));
+            }
+        }
+        Ok(response)
     }
 
     fn stream_append<'s, S>(
@@ -338,6 +404,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         if self.purpose == Purpose::Heartbeat {
             return stream_append_sequential(self, input, option);
         }
+        self.follow_address();
         let shared = Arc::clone(&self.network.shared);
         let silence = pipeline::silence_max(shared.timing, &option);
         let (target, client, votes) = (self.target, self.client.clone(), self.votes());
@@ -355,6 +422,18 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
             }
         };
         let answers = stream::once(answers).flatten();
+        // openraft asserts that acknowledged entries never conflict.
+        let acknowledged = &mut self.acknowledged;
+        let answers = answers.map(move |answer| match answer {
+            Ok(Err(StreamAppendError::Conflict(at))) if Some(at.index) <= *acknowledged => {
+                Err(unreachable(ROLLED_BACK))
+            }
+            Ok(Ok(Some(matched))) => {
+                *acknowledged = Some(matched.index).max(*acknowledged);
+                Ok(Ok(Some(matched)))
+            }
+            other => other,
+        });
         let failed = move |error: &Rpc<R>| {
             seldom.warn::<R>(target, Matter::Entries, error);
         };

@@ -42,10 +42,14 @@ impl<R: AsyncRuntime> PingWire for PeerNetwork<R> {
     fn ping(&self, node: u64, member: &Member) -> BoxFuture<'static, Result<Timestamp, String>> {
         let clients = self.election_clients(node, member);
         let within = self.ping_time();
+        let network = self.clone();
         async move {
             let [votes, heartbeats] = clients?;
             // At once: one that stays silent costs the other one no time.
             let (_, answer) = join!(ask::<R>(votes, within), ask::<R>(heartbeats, within));
+            if let Ok(reply) = &answer {
+                network.disks().set_voter(node, reply.disk_low);
+            }
             // The connection of heartbeats waits behind no bulk data: its clock is the more exact one.
             answer.map(|reply| Timestamp(reply.unix_time_ms))
         }

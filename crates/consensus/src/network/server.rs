@@ -15,7 +15,10 @@ use banyan_wire::{
 };
 use futures::{Stream, StreamExt as _};
 use openraft::{
-    Raft, async_runtime::watch::WatchReceiver as _, base::BoxStream, raft::AppendEntriesRequest,
+    Raft,
+    async_runtime::watch::WatchReceiver as _,
+    base::BoxStream,
+    raft::{AppendEntriesRequest, AppendEntriesResponse},
     storage::RaftStateMachine,
 };
 use openraft_rt::AsyncRuntime;
@@ -28,6 +31,7 @@ use tower::util::MapResponseLayer;
 
 use crate::{
     clock::Clock,
+    cluster::disk_space::DiskSpace,
     network::{
         CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES, STREAMS_MAX,
         admission::{Admission, Peer},
@@ -211,6 +215,7 @@ where
         let peer = caller(&call)?;
         let request = decode(call.into_inner()).map_err(malformed)?;
         self.admission.admit(peer, vote(&request))?;
+        self.network.rollbacks().admit()?;
         Ok(request)
     }
 }
@@ -258,8 +263,12 @@ where
         let admitted = received
             .and_then(|message| messages::append_from_wire::<R>(message).map_err(malformed))
             .and_then(|request| {
-                let admitted = this.inner.admission.admit(this.peer, &request.vote);
-                admitted.map(|()| request)
+                this.inner.admission.admit(this.peer, &request.vote)?;
+                this.inner.network.rollbacks().admit()?;
+                if !request.entries.is_empty() {
+                    this.inner.network.disks().admit_data()?;
+                }
+                Ok(request)
             });
         match admitted {
             Ok(request) => Poll::Ready(Some(request)),
@@ -329,6 +338,7 @@ where
             unix_time_ms,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             feature_level_max: self.inner.inbox.state.feature_level_max().0,
+            disk_low: self.inner.network.disks().own() != DiskSpace::Enough,
         }))
     }
 
@@ -345,6 +355,11 @@ where
             .map(|entry| entry.log_id)
             .or(previous);
         let response = inner.raft.append_entries(request).await.map_err(stopped)?;
+        // Only heartbeats arrive here without entries; probes use the stream.
+        if last == previous && matches!(response, AppendEntriesResponse::Conflict) {
+            inner.network.rollbacks().set_own();
+            inner.network.rollbacks().admit()?;
+        }
         Ok(Response::new(messages::append_response_to_wire::<R>(
             response, previous, last,
         )))
@@ -389,6 +404,7 @@ where
         call: Request<Streaming<wire::SnapshotFrame>>,
     ) -> Result<Response<Self::SnapshotStream>, Status> {
         let peer = caller(&call)?;
+        self.inner.network.disks().admit_data()?;
         let (admission, raft) = (self.inner.admission.clone(), self.inner.raft.clone());
         let admit = move |vote: &Vote| {
             let followed = raft.server_metrics().borrow_watched().vote;

@@ -203,6 +203,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
                     EntryKind::Values(values.into_iter().map(stored).collect())
                 }
                 Content::Upgrade(step) => EntryKind::Upgrade(step),
+                Content::Time(change) => EntryKind::Time(change),
                 Content::DigestMark => EntryKind::DigestMark,
             },
         };
@@ -244,7 +245,10 @@ impl<R: AsyncRuntime> UnderWay<R> {
 
 fn shape(kind: &EntryKind) -> Shape {
     match kind {
-        EntryKind::Blank | EntryKind::Membership(_) | EntryKind::Upgrade(_) => Shape::Nothing,
+        EntryKind::Blank
+        | EntryKind::Membership(_)
+        | EntryKind::Upgrade(_)
+        | EntryKind::Time(_) => Shape::Nothing,
         EntryKind::Commands { .. } => Shape::Outcomes,
         EntryKind::Values(_) => Shape::Values,
         EntryKind::DigestMark => Shape::DigestMark,

@@ -39,6 +39,9 @@ pub enum ProposeError {
         /// How long to wait before the next try.
         retry_after: Duration,
     },
+    /// The leader, or so many voters that the rest are no majority, is low on space. Not proposed.
+    #[error("the leader or too many voters are low on disk space")]
+    DiskLow,
     /// Too many proposals wait, or these waited too long. Not proposed.
     #[error("too many proposals are waiting")]
     Overloaded {

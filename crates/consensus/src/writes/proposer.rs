@@ -11,7 +11,6 @@ use std::{marker::PhantomData, sync::Arc, time::Duration};
 
 use banyan_domain::{Envelope, Outcome, Position, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
-use banyan_storage::UpgradeStep;
 use banyan_wire::internal_v1::RawValue;
 use openraft::{
     Raft, ServerState, async_runtime::watch::WatchReceiver as _, errors::Fatal,
@@ -187,13 +186,13 @@ impl<R: AsyncRuntime> Proposer<R> {
         }
     }
 
-    /// Proposes an upgrade step and waits until it is applied on this node.
-    pub(crate) async fn upgrade(
+    /// Proposes an entry without a result and waits until it is applied on this node.
+    pub(crate) async fn control(
         &self,
-        step: UpgradeStep,
+        payload: Payload,
         within: Duration,
     ) -> Result<(), ProposeError> {
-        self.submit(&self.single, Ask::Upgrade(step), None, within)
+        self.submit(&self.single, Ask::Control(payload), None, within)
             .await
             .map(drop)
     }
@@ -367,10 +366,10 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
                     });
                 }
             }
-            Ask::Upgrade(step) if callers.is_empty() => {
+            Ask::Control(payload) if callers.is_empty() => {
                 if job.ticket.take() {
                     return Some(Batch {
-                        payload: payload::upgrade(*step),
+                        payload: payload.clone(),
                         callers: vec![(0, job.caller)],
                     });
                 }
@@ -389,7 +388,7 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
                     callers.push((encoded.count, job.caller));
                 }
             }
-            Ask::DigestMark | Ask::Upgrade(_) | Ask::Batch(_) => {
+            Ask::DigestMark | Ask::Control(_) | Ask::Batch(_) => {
                 jobs.put_back(job);
                 break;
             }

@@ -6,11 +6,11 @@ use std::sync::{
 };
 
 use banyan_domain::{Outcome, Position};
-use banyan_storage::UpgradeStep;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::{
     log::payload::EncodedBatch,
+    types::Payload,
     writes::backpressure::{Admitted, Class},
     writes::error::ProposeError,
 };
@@ -21,8 +21,8 @@ pub(crate) enum Ask {
     Batch(EncodedBatch),
     /// A digest mark goes alone into its entry.
     DigestMark,
-    /// So does an upgrade step.
-    Upgrade(UpgradeStep),
+    /// So does an upgrade step or a time change.
+    Control(Payload),
 }
 
 pub(crate) enum Answer {
@@ -144,7 +144,7 @@ impl Jobs {
     pub(crate) fn put_back(&mut self, job: Job) {
         let bulk = match &job.ask {
             Ask::Batch(encoded) => Class::of(encoded.count) == Class::Bulk,
-            Ask::DigestMark | Ask::Upgrade(_) => false,
+            Ask::DigestMark | Ask::Control(_) => false,
         };
         if bulk {
             self.next_bulk = Some(job);

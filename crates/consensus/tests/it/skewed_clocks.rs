@@ -92,7 +92,7 @@ async fn started(voters: u64, learners: u64) -> (Cluster, Clocks) {
     (cluster, clocks)
 }
 
-async fn until(what: &str, holds: impl Fn() -> bool) {
+pub(crate) async fn until(what: &str, holds: impl Fn() -> bool) {
     let deadline = Instant::now() + PATIENCE;
     while !holds() {
         assert!(Instant::now() < deadline, "never: {what}");
@@ -101,7 +101,7 @@ async fn until(what: &str, holds: impl Fn() -> bool) {
 }
 
 /// What a leader answers to one more command.
-async fn refusal(cluster: &Cluster, leader: u64, number: u64) -> ProposeError {
+pub(crate) async fn refusal(cluster: &Cluster, leader: u64, number: u64) -> ProposeError {
     let envelopes = fixtures::envelopes(number..number + 1);
     let asked = cluster.consensus(leader);
     asked

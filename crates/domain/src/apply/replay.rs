@@ -33,13 +33,20 @@ pub(super) enum Known {
 pub(super) fn look_up<V: View>(work: &Work<'_, V>) -> Result<Known, ViewFault> {
     let (principal, key) = (&work.envelope.actor.principal, &work.envelope.key);
     // By the key's own age, not by what is stored: how far dropping has come changes no answer.
-    match key.standing(work.time) {
+    let (standing, guard) = (key.standing(work.time), work.features.time);
+    match standing {
         KeyValidity::Expired => return Ok(Known::Refused(Rejection::KeyExpired)),
+        // The key may have been used before the time was rewound.
+        KeyValidity::Ahead if key.standing(guard.rewound_from) != KeyValidity::Ahead => {}
         KeyValidity::Ahead => return Ok(Known::Refused(Rejection::KeyAhead)),
         KeyValidity::Current => {}
     }
     let Some(stored) = work.view.outcome(principal, key)? else {
-        return Ok(if work.counters.keys < KEYS_STORED_MAX {
+        return Ok(if standing == KeyValidity::Ahead {
+            Known::Refused(Rejection::KeyAhead)
+        } else if key.made() < guard.key_floor {
+            Known::Refused(Rejection::KeyExpired)
+        } else if work.counters.keys < KEYS_STORED_MAX {
             Known::Nothing
         } else {
             Known::Refused(Rejection::KeysFull)

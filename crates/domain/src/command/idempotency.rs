@@ -6,7 +6,7 @@
 //!
 //! A key carries the time at which it was made, so that the registry can forget what it answered and still never carry out a
 //! command twice: a key older than the window is refused for what it is, whether or not anything was ever stored under it
-//! (ADR 0022). All is judged by replicated time, which never goes back.
+//! (ADR 0022). All is judged by replicated time, which only an operator can move back (ADR 0062).
 
 use std::fmt;
 

@@ -6,7 +6,7 @@
 use std::fmt;
 use std::sync::LazyLock;
 
-use crate::values::ids::PersonId;
+use crate::values::ids::{PersonId, Timestamp};
 
 /// A set of commands, indexes and rules. Each release adds at most one level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,6 +60,17 @@ pub struct Migration {
     pub migrated: u64,
 }
 
+/// What the state records about changes to its time (ADR 0062). All zero at the first level.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct TimeGuard {
+    /// The incarnation of the cluster in which the time was last set.
+    pub incarnation: u64,
+    /// Outcomes of keys created before this time may have been dropped before a rewind.
+    pub key_floor: Timestamp,
+    /// The latest time from which the registry was rewound.
+    pub rewound_from: Timestamp,
+}
+
 /// The upgrade state of a cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Features {
@@ -67,6 +78,8 @@ pub struct Features {
     pub level: FeatureLevel,
     /// The migration in progress, if any.
     pub migration: Option<Migration>,
+    /// The effects of setting the time.
+    pub time: TimeGuard,
 }
 
 impl Features {

@@ -59,6 +59,7 @@ pub(super) struct RawLog {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct RawStorage {
+    pub(super) disk_reserve: Option<Value>,
     pub(super) memory_budget: Option<Value>,
     pub(super) block_cache: Option<Value>,
     pub(super) memtable: Option<Value>,

@@ -161,6 +161,7 @@ impl Endpoints {
 /// Memory and disk budgets of the stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StorageSettings {
+    disk_reserve: Option<ByteCount>,
     block_cache: ByteCount,
     memtable: ByteCount,
     log_tail: ByteCount,
@@ -168,6 +169,12 @@ pub struct StorageSettings {
 }
 
 impl StorageSettings {
+    /// Free space below which the node refuses writes. The default depends on the disk's size.
+    #[must_use]
+    pub fn disk_reserve(&self) -> Option<ByteCount> {
+        self.disk_reserve
+    }
+
     /// Cache of decompressed blocks, shared by the stores of a node.
     #[must_use]
     pub fn block_cache(&self) -> ByteCount {
@@ -354,6 +361,14 @@ pub(super) fn storage(raw: &RawStorage, reader: &mut Reader<'_>) -> StorageSetti
     };
     let (cache_max, memtable_max, tail_max) = (1 << 20, 1024, 4096);
     StorageSettings {
+        disk_reserve: raw.disk_reserve.as_ref().map(|value| {
+            reader.bytes(
+                "storage.disk_reserve",
+                Some(value),
+                mib(1),
+                mib(1)..=mib(1 << 30),
+            )
+        }),
         block_cache: reader.bytes(
             "storage.block_cache",
             raw.block_cache.as_ref(),

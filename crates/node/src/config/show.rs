@@ -48,6 +48,7 @@ impl NodeConfig {
                 "level": self.log().level().to_string(),
             },
             "storage": {
+                "disk_reserve": self.storage().disk_reserve().map(|bytes| bytes.to_string()),
                 "block_cache": self.storage().block_cache().to_string(),
                 "memtable": self.storage().memtable().to_string(),
                 "log_tail": self.storage().log_tail().to_string(),

@@ -38,7 +38,7 @@ const PLAIN_CONNECTIONS_MAX: usize = 64;
 const ACCEPT_RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 const NOT_CONFIRMED: &str = "no leader with a quorum has recently confirmed this node's state";
-const NOT_LEADING: &str = "this node does not lead, or no majority answers it";
+const NOT_LEADING: &str = "this node does not lead, or cannot write: see `banyan cluster status`";
 
 /// What the routes need.
 #[derive(Clone)]

@@ -1,6 +1,6 @@
 //! The parts of a node in the order of their start, and their stop in the opposite order.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use banyan_consensus::network::Links;
@@ -26,7 +26,7 @@ use tokio_util::task::TaskTracker;
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
 use super::opening::{log_policy, open_stores, peer_tls, runtime, timing};
-use super::{examining, readings, watch as watching};
+use super::{examining, monitor, readings, watch as watching};
 use crate::config::NodeConfig;
 use crate::edge::acceptor::{AcceptorOptions, accept_connections};
 use crate::edge::authorisation::RAW_VALUES;
@@ -53,6 +53,7 @@ pub struct Node {
     readiness: Arc<Readiness>,
     consensus: NodeConsensus,
     stores: Stores,
+    service: OnceLock<Service>,
     ended: watch::Receiver<Option<Ended>>,
     /// Stops the edges: first of all.
     edge_stop: CancellationToken,
@@ -146,6 +147,7 @@ impl Node {
             readiness: Arc::new(Readiness::default()),
             consensus,
             stores,
+            service: OnceLock::new(),
             ended,
             edge_stop: CancellationToken::new(),
             edge_tasks: TaskTracker::new(),
@@ -163,6 +165,9 @@ impl Node {
         };
         let services = Arc::new(started.service_parts(&parts));
         let service = Service::new(Arc::clone(&services), images);
+        let monitor = monitor::start(service.clone(), &started.config, started.edge_stop.clone());
+        started.edge_tasks.spawn_on(monitor, started.edge.handle());
+        let _ = started.service.set(service.clone());
         let gate = started.gate(&parts);
         let forwarded = Arc::new(Forwarded {
             parts: service.clone(),
@@ -211,6 +216,12 @@ impl Node {
         &self.stores
     }
 
+    /// The node's service, which holds its health model. Present once the node has started.
+    #[must_use]
+    pub fn service(&self) -> Option<&Service> {
+        self.service.get()
+    }
+
     /// The links to other nodes, for tests that cut them.
     #[must_use]
     pub fn links(&self) -> Option<Links> {
@@ -251,6 +262,7 @@ impl Node {
         let closed = self.stores.closed();
         drop(self.consensus);
         drop(self.stores);
+        drop(self.service);
         // Its probe asks consensus.
         drop(self.readiness);
         self.raft.shutdown_timeout(RUNTIME_STOP_MAX);
@@ -309,7 +321,7 @@ impl Node {
             registry: RegistryService::new(service.clone()),
             raw_values: (parts.raw_values == RawValues::Carried)
                 .then(|| RawValuesService::new(Arc::clone(&services))),
-            admin: AdminService::new(service),
+            admin: AdminService::new(service.clone()),
             health: health_service,
             gate,
         };
@@ -322,7 +334,7 @@ impl Node {
             }
         });
 
-        let http_parts = self.http_parts(parts);
+        let http_parts = self.http_parts(parts, service.clone());
         let http_tls = parts.tls.server(ClientCertificate::Optional, b"http/1.1")?;
         let connections = self.accept(parts, "http", asynchronous("http", http)?, http_tls);
         let stop = self.edge_stop.clone();
@@ -336,10 +348,8 @@ impl Node {
                 tracing::error!(%error, "the health listener ended");
             }
         });
-        let consensus = self.consensus.clone();
-        let election_max = timing(&self.config).election_max;
         self.readiness
-            .set_probe(move || watching::serves(&consensus, election_max));
+            .set_probe(move || watching::serves(&service.health()));
         self.edge_tasks.spawn(watching::report_health(
             Arc::clone(&self.readiness),
             reporter,
@@ -422,7 +432,7 @@ impl Node {
         }
     }
 
-    fn http_parts(&self, parts: &Edges) -> HttpParts {
+    fn http_parts(&self, parts: &Edges, service: Service) -> HttpParts {
         let (metrics, consensus, stores, policy) = (
             Arc::clone(&parts.metrics),
             self.consensus.clone(),
@@ -431,7 +441,10 @@ impl Node {
         );
         HttpParts {
             metrics: Arc::clone(&parts.metrics),
-            refresh: Arc::new(move || readings::refresh(&metrics, &consensus, &stores, &policy)),
+            refresh: Arc::new(move || {
+                metrics.set_health(&service.health());
+                readings::refresh(&metrics, &consensus, &stores, &policy);
+            }),
             readiness: Arc::clone(&self.readiness),
             clock: Arc::clone(&parts.clock),
         }

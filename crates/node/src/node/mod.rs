@@ -5,6 +5,7 @@ mod error;
 mod examining;
 mod listeners;
 mod loading;
+mod monitor;
 mod opening;
 mod readings;
 mod recovering;

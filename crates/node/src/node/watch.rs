@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::Role;
+use banyan_service::health::{Blocks, Health};
 use banyan_storage::Stores;
 use banyan_wire::v1::registry_server::RegistryServer;
 use tokio_util::sync::CancellationToken;
@@ -19,25 +20,21 @@ use crate::readiness::{Readiness, Serves};
 /// How often gRPC health is brought up to date. Readiness changes rarely, and a load balancer asks less often than this.
 const HEALTH_INTERVAL: Duration = Duration::from_millis(100);
 
-const NOT_FORMED: &str = "the cluster is not formed, or this node is not part of it yet";
+/// How long a rolled-back node keeps its peer port open, so that the leader learns why it stops.
+const ROLLBACK_NOTICE: Duration = Duration::from_secs(1);
 
-/// What this node serves, as consensus sees it. `election_max`: after this time without an answer, another node may lead.
-pub(super) fn serves(
-    consensus: &NodeConsensus,
-    election_max: Duration,
-) -> Result<Serves, &'static str> {
-    let status = consensus.status();
-    if !status.initialized || !status.members.contains_key(&status.node) {
-        return Err(NOT_FORMED);
+const ROLLED_BACK: &str = "this node was rolled back to an older copy of its data directory and \
+    lacks entries that it had acknowledged: replace it (docs/runbooks/rolled-back.md)";
+
+/// What a node with this health serves.
+pub(super) fn serves(health: &Health) -> Result<Serves, &'static str> {
+    if let Some(reason) = health.blocker(Blocks::Readiness) {
+        return Err(reason);
     }
-    let answered = status.quorum_acked.is_some_and(|ago| ago < election_max);
-    let alone = status.voter_sets.iter().all(|voters| voters.len() == 1);
-    let staleness = consensus.staleness();
     Ok(Serves {
-        role: status.role.name(),
-        // A node has its state confirmed every two heartbeats, also when nobody reads.
-        linearizable_reads: staleness.is_some_and(|staleness| staleness < election_max),
-        writes: status.role == Role::Leader && (answered || alone),
+        role: health.role.name(),
+        linearizable_reads: health.blocker(Blocks::Consistency).is_none(),
+        writes: health.role == Role::Leader && health.blocker(Blocks::Writes).is_none(),
     })
 }
 
@@ -86,6 +83,14 @@ pub(super) async fn fault(consensus: NodeConsensus, stores: Stores) -> Ended {
     let cause = tokio::select! {
         fault = cell.occurred() => fault.to_string(),
         failure = consensus.watch_fatal() => crate::logging::chain(&failure),
+        () = consensus.rolled_back() => {
+            if let Err(error) = stores.mark_rolled_back() {
+                tracing::error!(%error, "cannot record the rollback in the data directory");
+            }
+            consensus.shutdown(None).await;
+            tokio::time::sleep(ROLLBACK_NOTICE).await;
+            ROLLED_BACK.to_owned()
+        }
         () = consensus.taken_out() => {
             stores.refuse_from_now_on();
             TAKEN_OUT.to_owned()

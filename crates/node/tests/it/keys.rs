@@ -13,7 +13,7 @@ use super::cluster::{PATIENCE, TestCluster};
 use super::people::{self, HA_NOI, NGHE_AN};
 
 /// Submits through the first of these nodes that leads, as the library would; waits for a leader.
-fn submit(cluster: &TestCluster, nodes: &[usize], request: &SubmitRequest) -> Outcome {
+pub(crate) fn submit(cluster: &TestCluster, nodes: &[usize], request: &SubmitRequest) -> Outcome {
     let begun = Instant::now();
     loop {
         for node in nodes {

@@ -13,6 +13,7 @@ mod connections;
 mod consistency;
 mod drills;
 mod forwarding;
+mod health;
 mod http_edge;
 mod keys;
 mod lifecycle;

@@ -416,5 +416,6 @@ fn a_full_journal_refuses_reads_and_nothing_else() {
         assert_eq!(status.code(), tonic::Code::Unavailable);
         assert!(stores.fault().get().is_none());
         accepted_pin(&mut registry, 2, people::register(2, HA_NOI)).await;
+        crate::health::assert_reported(&cluster, "journal_full", "/readyz", 503).await;
     });
 }

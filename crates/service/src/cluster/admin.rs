@@ -40,6 +40,7 @@ pub(crate) async fn bootstrap(
     let formed = service.consensus.bootstrap(&members, context.remaining());
     formed.await.map_err(|error| bootstrap_detail(&error))?;
     upgrade_new_cluster(service, context).await?;
+    super::time::start(service, context).await?;
     Ok(BootstrapResponse {
         already_formed,
         cluster_nodes: members.len() as u64,
@@ -129,6 +130,13 @@ pub(crate) async fn status(
         uptime_ms: millis(uptime),
         last_log_term: last_log_term(service)?,
         incarnation: service.consensus.incarnation(),
+        conditions: service
+            .health()
+            .conditions
+            .into_iter()
+            .map(Into::into)
+            .collect(),
+        clock_ms: service.clock.now_ms(),
     })
 }
 
@@ -165,14 +173,19 @@ pub(crate) async fn take_snapshot(
         })
 }
 
-/// Whether the survival goal holds with the voters that answer. Only the leader hears all of them.
+/// Whether the survival goal holds with the voters that replicate. Only the leader hears all of them.
 fn survival_now(service: &Service, status: &RaftStatus) -> String {
     if status.leader != Some(status.node) {
         return "unknown: only the leader hears all voters".to_owned();
     }
+    assess_survival(service, status).to_string()
+}
+
+/// Assesses the survival goal on a leader's status.
+pub(crate) fn assess_survival(service: &Service, status: &RaftStatus) -> survival::Survival {
     let silent_after = service.facts.topology.timing().election_max;
-    let halves = voters(status, silent_after);
-    survival::assess(service.facts.topology.survival_goal(), &halves).to_string()
+    let halves = voters(&service.without_stalled_voters(status), silent_after);
+    survival::assess(service.facts.topology.survival_goal(), &halves)
 }
 
 pub(crate) async fn transfer_leader(

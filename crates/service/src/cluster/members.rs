@@ -46,7 +46,7 @@ pub(crate) async fn change_members(
     }?;
     let during = match change {
         MemberChange::Voters { .. } => judged.during.to_string(),
-        MemberChange::Add(_) | MemberChange::Remove(_) => String::new(),
+        MemberChange::Add(_) | MemberChange::Remove(_) | MemberChange::Update(_) => String::new(),
     };
     Ok(ChangeMembersResponse {
         changed: !request.dry_run,
@@ -66,8 +66,32 @@ fn judge_change(
 ) -> Result<ChangeOfVoters, ErrorDetail> {
     let topology = &service.facts.topology;
     let silent_after = topology.timing().election_max;
+    let status = &service.without_stalled_voters(status);
     let halves = voters(status, silent_after);
     let judge = |wanted: &[_]| ChangeOfVoters::judge(topology.survival_goal(), &halves, wanted);
+    if let MemberChange::Update(member) = change {
+        status
+            .updated_member(member)
+            .map_err(|error| change_detail(&error))?;
+        // The leader dials the new address at once. If that broke the majority, the change could
+        // neither commit nor be undone.
+        let known = status.members.get(&member.node);
+        let moves = member.node != status.node
+            && known.is_some_and(|known| known.member.peer_endpoint != member.peer_endpoint);
+        let mut after = halves.last().cloned().unwrap_or_default();
+        for voter in &mut after {
+            voter.live &= !(moves && voter.node == member.name);
+        }
+        let judged = judge(&after);
+        if judged.impossible().is_some() {
+            let text = format!(
+                "the other voters are no majority while {} moves",
+                member.name
+            );
+            return Err(ErrorDetail::new(Code::SurvivalAtRisk, text));
+        }
+        return Ok(judged);
+    }
     let MemberChange::Voters { promote, demote } = change else {
         // A dry run has to know it, too: nothing else would tell it.
         if let MemberChange::Remove(node) = change
@@ -116,7 +140,10 @@ fn may_vote(status: &RaftStatus, promote: &BTreeSet<NodeId>) -> Result<(), Error
 fn parsed(change: Option<Change>) -> Result<MemberChange, ErrorDetail> {
     let mut faults = Faults::default();
     let change = match change {
-        Some(Change::Add(member)) => MemberChange::Add(added(member, &mut faults)),
+        Some(Change::Add(member)) => MemberChange::Add(parse_member("add", member, &mut faults)),
+        Some(Change::Update(member)) => {
+            MemberChange::Update(parse_member("update", member, &mut faults))
+        }
         Some(Change::Voters(ChangeVoters {
             promote_node_ids,
             demote_node_ids,
@@ -141,7 +168,7 @@ fn parsed(change: Option<Change>) -> Result<MemberChange, ErrorDetail> {
     faults.none(change)
 }
 
-fn added(member: NewMember, faults: &mut Faults) -> Member {
+fn parse_member(change: &str, member: NewMember, faults: &mut Faults) -> Member {
     let NewMember {
         node_id,
         node,
@@ -151,23 +178,21 @@ fn added(member: NewMember, faults: &mut Faults) -> Member {
         will_vote,
     } = member;
     let checks = [
-        ("add.node_id", node_id > 0, "must be 1 or more"),
-        ("add.node", is_slug(&node), SLUG_RULE),
-        ("add.site", is_slug(&site), SLUG_RULE),
+        ("node_id", node_id > 0, "must be 1 or more"),
+        ("node", is_slug(&node), SLUG_RULE),
+        ("site", is_slug(&site), SLUG_RULE),
+        ("peer_endpoint", is_endpoint(&peer_endpoint), ENDPOINT_RULE),
         (
-            "add.peer_endpoint",
-            is_endpoint(&peer_endpoint),
-            ENDPOINT_RULE,
-        ),
-        (
-            "add.client_endpoint",
+            "client_endpoint",
             is_endpoint(&client_endpoint),
             ENDPOINT_RULE,
         ),
     ];
     for (field, holds, rule) in checks {
         if !holds {
-            faults.0.push(FieldFault::new(field, rule));
+            faults
+                .0
+                .push(FieldFault::new(format!("{change}.{field}"), rule));
         }
     }
     Member {

@@ -4,5 +4,6 @@ pub(crate) mod admin;
 pub(crate) mod drills;
 pub(crate) mod members;
 pub mod plan;
+pub(crate) mod time;
 pub(crate) mod upgrade;
 pub(crate) mod verification;

@@ -117,7 +117,7 @@ async fn upgrade_step(
 }
 
 /// The progress at the leader, including everything committed before the call.
-async fn confirmed_progress(
+pub(super) async fn confirmed_progress(
     service: &Service,
     context: &CallContext,
 ) -> Result<UpgradeProgress, ErrorDetail> {

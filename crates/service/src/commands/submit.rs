@@ -20,6 +20,7 @@ use banyan_wire::v1::{
 use super::batch::{Batch, check, check_size, prepare, prepare_all};
 use super::quota::Registration;
 use crate::cards::images::require_images;
+use crate::cluster::time::require_confirmed;
 use crate::cluster::upgrade::{check_enabled, require_level};
 use crate::pipeline::access_log::Access;
 use crate::pipeline::errors;
@@ -154,6 +155,7 @@ async fn propose(
         .map(|one| one.command.feature_level())
         .max();
     require_level(service, context, needed.unwrap_or_default()).await?;
+    require_confirmed(service, &envelopes)?;
     // Another node's leader counts there.
     let area = context.actor().role.area();
     let area = area.filter(|_| service.consensus.leads());

@@ -82,6 +82,10 @@ macro_rules! operation_table {
                     DisturbDisk(DisturbDiskRequest) -> DisturbDiskResponse
                         = disturb_disk in cluster::drills: ADMINISTER, Reads;
                 }
+                ClusterTime {
+                    SetTime(SetTimeRequest) -> SetTimeResponse
+                        = set_time in cluster::time: ADMINISTER, Writes;
+                }
                 ClusterUpgrade {
                     UpgradeStatus(UpgradeStatusRequest) -> UpgradeStatusResponse
                         = upgrade_status in cluster::upgrade: ADMINISTER, Reads;

@@ -3,8 +3,10 @@
 //! The operation table requires a [`Logged`] response from each handler of personal data, and only
 //! this module can create one.
 
+use banyan_consensus::DiskSpace;
 use banyan_domain::limits::PURPOSE_CHARS_MAX;
 use banyan_domain::{PersonId, Text};
+use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::{AsOf, ErrorDetail};
 use prost::Message as _;
@@ -71,6 +73,14 @@ impl ServiceParts {
         access: Access,
         as_of: &AsOf,
     ) -> Result<Logged<()>, ErrorDetail> {
+        if self.consensus.disk_space() == DiskSpace::Full {
+            let text = "this node has no disk space for access records";
+            return Err(ErrorDetail::new(Code::DiskLow, text));
+        }
+        if self.consensus.is_rolled_back(self.facts.id) {
+            let text = "this node was rolled back and is stopping";
+            return Err(ErrorDetail::new(Code::ShuttingDown, text));
+        }
         let begun = self.clock.monotonic();
         let actor = context.actor();
         let record = StoredAccess {

@@ -52,6 +52,9 @@ pub fn propose_detail(error: &ProposeError) -> ErrorDetail {
         ProposeError::ClockSkewed { retry_after } => {
             ErrorDetail::new(Code::ClockSkewed, text).with_retry_after(*retry_after)
         }
+        ProposeError::DiskLow => {
+            ErrorDetail::new(Code::DiskLow, text).with_retry_after(NO_LEADER_RETRY)
+        }
         ProposeError::Overloaded { retry_after } => {
             ErrorDetail::new(Code::Overloaded, text).with_retry_after(*retry_after)
         }

@@ -16,6 +16,7 @@ use super::decide::decide;
 use super::digest::DigestJob;
 use super::generation::OwnedReader;
 use super::install::{self, InstallError, VerifiedCheckpoint};
+use super::time::TimeChange;
 use super::upgrade::{self, UpgradeStep};
 use super::view::{Applied, ReadView};
 use crate::fault::Fault;
@@ -54,6 +55,8 @@ pub enum EntryKind {
     DigestMark,
     /// Migrates records towards a higher feature level.
     Upgrade(UpgradeStep),
+    /// Moves the replicated time.
+    Time(TimeChange),
 }
 
 /// Bytes under a key, which no rule has judged.

@@ -69,8 +69,8 @@ pub fn decide<S: Records>(
     let mut marked = false;
     for entry in entries {
         // An upgrade step is a group of its own: it reads the stored state, not the overlay, and
-        // the next entry must see the level that it stores.
-        let alone = matches!(entry.kind, EntryKind::Upgrade(_));
+        // the next entry must see the level that it stores. The same holds for a time change.
+        let alone = matches!(entry.kind, EntryKind::Upgrade(_) | EntryKind::Time(_));
         if alone && !results.is_empty() {
             break;
         }
@@ -168,6 +168,11 @@ impl<S: Records> Group<'_, S> {
             EntryKind::Upgrade(step) => step
                 .stage(self.view, &mut self.changes)
                 .map_err(cannot_read)?,
+            EntryKind::Time(change) => {
+                time = change
+                    .stage(self.view, time, &mut self.changes)
+                    .map_err(cannot_read)?;
+            }
             EntryKind::Values(values) => {
                 for value in values {
                     let key = schema::raw_value_key(&value.key);

@@ -1,7 +1,8 @@
 //! The markers of the state: how far it has come, and its counters.
 
 use banyan_domain::{
-    Counters, FeatureLevel, Features, IdempotencyKey, Migration, Position, Timestamp, ViewFault,
+    Counters, FeatureLevel, Features, IdempotencyKey, Migration, Position, TimeGuard, Timestamp,
+    ViewFault,
 };
 
 use super::view::{Applied, fault};
@@ -67,24 +68,35 @@ pub(super) fn decode_counters(plain: &[u8]) -> Result<Counters, ViewFault> {
     })
 }
 
-pub(super) fn encode_features(features: Features) -> [u8; 16] {
-    let mut bytes = [0; 16];
+pub(super) fn encode_features(features: Features) -> Vec<u8> {
+    let mut bytes = vec![0; 16];
     bytes[..4].copy_from_slice(&features.level.0.to_be_bytes());
     if let Some(Migration { target, migrated }) = features.migration {
         bytes[4..8].copy_from_slice(&target.0.to_be_bytes());
         bytes[8..].copy_from_slice(&migrated.to_be_bytes());
     }
+    if features.time != TimeGuard::default() {
+        bytes.extend(features.time.incarnation.to_be_bytes());
+        bytes.extend(features.time.key_floor.get().to_be_bytes());
+        bytes.extend(features.time.rewound_from.get().to_be_bytes());
+    }
     bytes
 }
 
 pub(super) fn decode_features(plain: &[u8]) -> Result<Features, ViewFault> {
-    let [[level @ .., a, b, c, d], migrated] =
-        words(plain).ok_or_else(|| fault("the feature level has a wrong length"))?;
+    let [[level @ .., a, b, c, d], migrated, incarnation, floor, from] = words(plain)
+        .or_else(|| words(plain).map(|[levels, done]| [levels, done, [0; 8], [0; 8], [0; 8]]))
+        .ok_or_else(|| fault("the feature level has a wrong length"))?;
     let target = FeatureLevel(u32::from_be_bytes([a, b, c, d]));
     let migrated = u64::from_be_bytes(migrated);
     Ok(Features {
         level: FeatureLevel(u32::from_be_bytes(level)),
         migration: (target.0 != 0).then_some(Migration { target, migrated }),
+        time: TimeGuard {
+            incarnation: u64::from_be_bytes(incarnation),
+            key_floor: Timestamp(i64::from_be_bytes(floor)),
+            rewound_from: Timestamp(i64::from_be_bytes(from)),
+        },
     })
 }
 

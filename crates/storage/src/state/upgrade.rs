@@ -30,7 +30,11 @@ impl UpgradeStep {
         view: &StateView<S>,
         changes: &mut Changes,
     ) -> Result<(), ViewFault> {
-        let Features { level, migration } = view.features()?;
+        let Features {
+            level,
+            migration,
+            time,
+        } = view.features()?;
         if self.target <= level {
             return Ok(());
         }
@@ -45,7 +49,11 @@ impl UpgradeStep {
         })?;
         let migration = (migrated < total).then_some(Migration { target, migrated });
         let level = if migration.is_some() { level } else { target };
-        let features = encode_features(Features { level, migration });
+        let features = encode_features(Features {
+            level,
+            migration,
+            time,
+        });
         changes.put(Family::Markers, &schema::FEATURES_KEY, &features);
         Ok(())
     }

@@ -20,6 +20,7 @@ mod residents;
 mod state;
 mod tail;
 mod taken_over;
+mod time;
 mod transitions;
 mod upgrade;
 mod workload;

@@ -325,6 +325,12 @@ codes! {
     ImageStoreUnavailable 418 "BNY-0418" "IMAGE_STORE_UNAVAILABLE" Unavailable Unavailable 503
         "the image store is unavailable or not configured"
         => "Retry; ask an operator to check the leader's `[images]` configuration and its sites.";
+    DiskLow 419 "BNY-0419" "DISK_LOW" Unavailable Unavailable 503
+        "there is too little free disk space"
+        => "Retry with the same key; ask an operator to free disk space.";
+    TimeUnconfirmed 420 "BNY-0420" "TIME_UNCONFIRMED" Unavailable Unavailable 503
+        "the voters' clocks are far from the registry's time"
+        => "Ask an operator to correct the clocks or run `banyan cluster set-time`, then retry.";
 
     NodeFault 501 "BNY-0501" "NODE_FAULT" Fault Internal 500
         "the node is stopping after a fatal error"

@@ -31,6 +31,8 @@ struct Node {
     /// `voter`, `learner`, or `none`: it runs and was taken out, or was not let in yet. Unknown of nodes that are silent and no members.
     #[serde(skip_serializing_if = "Option::is_none")]
     membership: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    site: Option<String>,
     #[serde(flatten)]
     status: Option<NodeStatus>,
 }
@@ -38,7 +40,6 @@ struct Node {
 #[derive(Serialize)]
 struct NodeStatus {
     node_id: u64,
-    site: String,
     role: String,
     term: u64,
     last_log_index: u64,
@@ -54,6 +55,16 @@ struct NodeStatus {
     test_persons: u64,
     version: String,
     uptime_ms: u64,
+    ready: bool,
+    conditions: Vec<Condition>,
+}
+
+#[derive(Serialize)]
+struct Condition {
+    name: String,
+    blocks: String,
+    message: String,
+    runbook: String,
 }
 
 /// Of a node that runs and is no member.
@@ -122,6 +133,10 @@ fn shape_of(
                 answers: status.is_some(),
                 reason: answer.as_ref().err().cloned(),
                 membership: member.map(|member| member.membership.clone()).or(none),
+                site: status
+                    .map(|it| &it.site)
+                    .or(member.map(|it| &it.site))
+                    .cloned(),
                 status: status.map(|status| NodeStatus::of(status, furthest)),
             }
         })
@@ -141,6 +156,7 @@ fn shape_of(
         answers: false,
         reason: Some("not queried: no endpoint in the contexts file".to_owned()),
         membership: Some(member.membership.clone()),
+        site: Some(member.site.clone()),
         status: None,
     }));
     Shape {
@@ -162,7 +178,6 @@ impl NodeStatus {
     fn of(status: &v1::StatusResponse, furthest: u64) -> Self {
         Self {
             node_id: status.node_id,
-            site: status.site.clone(),
             role: status.role.clone(),
             term: status.term,
             last_log_index: status.last_log_index,
@@ -176,6 +191,19 @@ impl NodeStatus {
             test_persons: status.test_persons,
             version: status.version.clone(),
             uptime_ms: status.uptime_ms,
+            ready: !status.members.is_empty()
+                && status.conditions.iter().all(|it| it.blocks != "readiness"),
+            conditions: status
+                .conditions
+                .iter()
+                .cloned()
+                .map(|it| Condition {
+                    name: it.name,
+                    blocks: it.blocks,
+                    message: it.message,
+                    runbook: it.runbook,
+                })
+                .collect(),
         }
     }
 }
@@ -184,13 +212,27 @@ fn status_words(shape: &Shape) -> String {
     let mut rows = table([
         "node", "site", "member", "role", "term", "applied", "behind", "persons", "up",
     ]);
-    let mut silent = Vec::new();
+    let mut notes = Vec::new();
     for node in &shape.nodes {
         let member = node.membership.clone().unwrap_or_default();
+        let site = node.site.clone().unwrap_or_default();
+        let conditions = node.status.iter().flat_map(|status| &status.conditions);
+        // The last line reports the survival goal.
+        for it in conditions.filter(|it| it.name != "survival_at_risk") {
+            let effect = match it.blocks.as_str() {
+                "readiness" => "not ready: ",
+                "writes" => "refuses writes: ",
+                _ => "",
+            };
+            notes.push(format!(
+                "\n{}: {effect}{} ({})",
+                node.node, it.message, it.runbook
+            ));
+        }
         match &node.status {
             Some(status) => rows.add_row([
                 node.node.clone(),
-                status.site.clone(),
+                site,
                 member,
                 status.role.clone(),
                 status.term.to_string(),
@@ -202,20 +244,15 @@ fn status_words(shape: &Shape) -> String {
             None => {
                 // Below the table, which a sentence would make wide.
                 let reason = node.reason.as_deref().unwrap_or_default();
-                silent.push(format!("\n{}: {reason}", node.node));
-                rows.add_row([
-                    node.node.clone(),
-                    String::new(),
-                    member,
-                    "no answer".to_owned(),
-                ])
+                notes.push(format!("\n{}: {reason}", node.node));
+                rows.add_row([node.node.clone(), site, member, "no answer".to_owned()])
             }
         };
     }
-    if !silent.is_empty() {
-        silent.push("\n".to_owned());
+    if !notes.is_empty() {
+        notes.push("\n".to_owned());
     }
-    let silent = silent.concat();
+    let notes = notes.concat();
     let leader = shape.leader.as_deref().unwrap_or("nobody");
     // Others go on naming the one that they heard last.
     let is_silent = |node: &Node| node.node == leader && !node.answers;
@@ -224,7 +261,7 @@ fn status_words(shape: &Shape) -> String {
         false => "",
     };
     format!(
-        "cluster {}, led by {leader}{doubt}\n{}\n{silent}\nsurvival goal {}: {}",
+        "cluster {}, led by {leader}{doubt}\n{}\n{notes}\nsurvival goal {}: {}",
         shape.cluster,
         text_of(&rows),
         shape.survival_goal,

@@ -1,0 +1,150 @@
+//! Status, readiness and metrics report the same conditions.
+
+use std::fs;
+
+use banyan_domain::Timestamp;
+use banyan_service::Service;
+use banyan_storage::TimeChange;
+use banyan_wire::errors;
+use banyan_wire::v1::{StatusRequest, StatusResponse, SubmitRequest};
+
+use super::certificates::{CLUSTER, Leaf, Signer};
+use super::cluster::{PATIENCE, TestCluster};
+use super::http_edge::get_tls;
+use super::keys::submit;
+use super::people::{self, HA_NOI};
+
+const DAY_MS: i64 = 86_400_000;
+
+fn service(cluster: &TestCluster, index: usize) -> &Service {
+    cluster.nodes[index].as_ref().unwrap().service().unwrap()
+}
+
+fn has(status: &StatusResponse, name: &str) -> bool {
+    status.conditions.iter().any(|it| it.name == name)
+}
+
+/// Checks that the first node reports a condition, and the code of a probe. Returns the metrics.
+pub(crate) async fn assert_reported(
+    cluster: &TestCluster,
+    name: &str,
+    probe: &str,
+    code: u16,
+) -> String {
+    let status = cluster
+        .admin(0)
+        .await
+        .status(StatusRequest {})
+        .await
+        .unwrap();
+    assert!(has(status.get_ref(), name), "{status:?}");
+    let page = get_tls(cluster, None, probe).await;
+    assert!(page.starts_with(&format!("HTTP/1.1 {code}")), "{page}");
+    let operator = format!("banyan://{CLUSTER}/operator/operator@central");
+    let scrape = get_tls(
+        cluster,
+        Some(Leaf::new(&[&operator], Signer::Operator)),
+        "/metrics",
+    )
+    .await;
+    let series = format!("banyan_health_condition{{condition=\"{name}\"");
+    assert!(
+        scrape
+            .lines()
+            .any(|line| line.starts_with(&series) && line.ends_with(" 1")),
+        "{scrape}"
+    );
+    scrape
+}
+
+#[test]
+fn a_node_with_an_expired_certificate_is_not_ready_until_it_is_renewed() {
+    let cluster = TestCluster::start(1);
+    let service = service(&cluster, 0);
+    let now = service.clock.now_ms() / 1000;
+    for (expiry, name, code) in [
+        (now - 1, "certificate_expired", 503),
+        (now + 3_600, "certificate_expiring", 200),
+    ] {
+        service.set_certificate_expiry("peer", expiry);
+        let scrape = cluster.run(assert_reported(&cluster, name, "/readyz", code));
+        let sample =
+            format!("banyan_certificate_expiry_timestamp_seconds{{certificate=\"peer\"}} {expiry}");
+        assert!(scrape.contains(&sample), "{scrape}");
+    }
+}
+
+#[test]
+fn a_voter_that_does_not_replicate_does_not_count_and_a_lone_restart_has_unknown_staleness() {
+    let mut cluster = TestCluster::start(3);
+    cluster.stop(0);
+    submit(
+        &cluster,
+        &[1, 2],
+        &people::submission(1, people::register(1, HA_NOI)),
+    );
+    let path = cluster.folder.path().join("central-1.toml");
+    let config = fs::read_to_string(&path).unwrap();
+    fs::write(
+        &path,
+        format!("{config}[storage]\ndisk_reserve = \"1000000 GiB\""),
+    )
+    .unwrap();
+    cluster.restart(0);
+    cluster.run(assert_reported(&cluster, "disk_full", "/readyz", 503));
+    cluster.wait_until(0, "the leader reports the voter", |_| {
+        let mut others = (1..3).map(|index| cluster.status(index));
+        others.any(|it| has(&it, "voter_stalled") && it.survival_now.starts_with("not held"))
+    });
+
+    (0..3).for_each(|index| cluster.stop(index));
+    fs::write(&path, config).unwrap();
+    cluster.restart(0);
+    cluster.run(assert_reported(
+        &cluster,
+        "staleness_unknown",
+        "/readyz/linearizable-reads",
+        503,
+    ));
+}
+
+#[test]
+fn idle_and_restored_clusters_need_no_confirmation_of_their_time() {
+    let cluster = TestCluster::start(1);
+    let service = service(&cluster, 0);
+    let now = service.clock.now_ms();
+    let last_active = async |days_ago: i64, incarnation| {
+        let time = Timestamp(now - days_ago * DAY_MS);
+        let rewind = service.stores.state.view().unwrap().plan_rewind(time).ok();
+        let change = TimeChange {
+            time,
+            incarnation,
+            rewind,
+        };
+        service.consensus.set_time(change, PATIENCE).await.unwrap();
+        service.track_time().await;
+        service.stores.state.applied().unwrap().time.get()
+    };
+    let write = async |made| {
+        let request = SubmitRequest {
+            idempotency_key: people::key_made(Timestamp(made), 1).into(),
+            ..people::submission(1, people::register(1, HA_NOI))
+        };
+        let result = cluster.centre(0).await.submit(request).await;
+        result
+            .map(drop)
+            .map_err(|status| errors::from_status(&status).unwrap().name)
+    };
+    cluster.run(async {
+        assert!(last_active(2, 1).await >= now, "an idle leader keeps time");
+
+        assert!(last_active(60, 1).await < now);
+        assert_eq!(write(now).await.unwrap_err(), "TIME_UNCONFIRMED");
+        assert_reported(&cluster, "time_unconfirmed", "/readyz/writes", 503).await;
+
+        // State from another incarnation needs only a client that agrees with the clock.
+        let then = last_active(60, 0).await;
+        assert_eq!(write(then).await.unwrap_err(), "TIME_UNCONFIRMED");
+        write(now).await.unwrap();
+    });
+}

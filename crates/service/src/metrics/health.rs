@@ -1,0 +1,52 @@
+//! The metrics of the health model.
+
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+
+use super::Unsigned;
+use crate::health::{Check, DiskReading, Health};
+
+#[derive(Debug, Default)]
+pub(crate) struct HealthMetrics {
+    conditions: Family<[(&'static str, &'static str); 2], Gauge>,
+    certificates: Family<[(&'static str, String); 1], Gauge>,
+    disk_available: Unsigned,
+    disk_reserve: Unsigned,
+}
+
+impl HealthMetrics {
+    pub(super) fn register(&self, registry: &mut Registry) {
+        let help = "1 while this node reports the condition";
+        registry.register("health_condition", help, self.conditions.clone());
+        let help = "When a certificate in use expires";
+        registry.register(
+            "certificate_expiry_timestamp_seconds",
+            help,
+            self.certificates.clone(),
+        );
+        let help = "Free space on the file system of the data directory";
+        registry.register("disk_available_bytes", help, self.disk_available.clone());
+        let help = "Free space below which this node refuses writes";
+        registry.register("disk_reserve_bytes", help, self.disk_reserve.clone());
+    }
+
+    pub(super) fn set(&self, health: &Health) {
+        for check in Check::ALL {
+            let labels = [("condition", check.name), ("blocks", check.blocks.name())];
+            self.conditions
+                .get_or_create(&labels)
+                .set(health.has(*check).into());
+        }
+    }
+
+    pub(crate) fn set_certificate_expiry(&self, certificate: &str, not_after: i64) {
+        let labels = [("certificate", certificate.to_owned())];
+        self.certificates.get_or_create(&labels).set(not_after);
+    }
+
+    pub(crate) fn set_disk(&self, disk: DiskReading) {
+        self.disk_available.set(disk.available_bytes);
+        self.disk_reserve.set(disk.reserve_bytes);
+    }
+}

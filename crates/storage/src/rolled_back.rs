@@ -1,0 +1,20 @@
+//! The marker in a data directory that turned out to be an older copy.
+//!
+//! Only the leader at the time knows what the node had acknowledged. The marker keeps the node
+//! from voting after that leader is gone.
+
+use std::io;
+use std::path::Path;
+
+use crate::files;
+
+const FILE: &str = "rolled-back.txt";
+
+pub(crate) fn is(directory: &Path) -> io::Result<bool> {
+    directory.join(FILE).try_exists()
+}
+
+pub(crate) fn mark(directory: &Path) -> io::Result<()> {
+    let why = b"This directory lacks log entries that its node had acknowledged.\n";
+    files::write_atomically(&directory.join(FILE), why)
+}
