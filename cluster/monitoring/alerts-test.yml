@@ -45,7 +45,7 @@ tests:
         exp_samples:
           - { labels: 'ALERTS{alertname="BanyanSiteDown",alertstate="firing",severity="critical",site="c"}', value: 1 }
 
-  - name: a province that is cut off, one that was never let in, a leader alone, and one that follows
+  - name: a province that is cut off, one that restarted while cut off, a leader alone, and one that follows
     interval: 15s
     input_series:
       - { series: 'banyan_staleness_seconds{node="p-1",site="p"}', values: "0.1 0.1 5+15x6" }
@@ -59,7 +59,33 @@ tests:
         eval_time: 75s
         exp_samples:
           - { labels: 'ALERTS{alertname="BanyanCutOff",alertstate="firing",severity="critical",node="p-1",site="p"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanStalenessUnknown",alertstate="firing",severity="critical",node="q-1",site="q"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanLeaderAlone",alertstate="firing",severity="critical",node="c-1",site="c"}', value: 1 }
+
+  - name: health conditions, disk space and certificates
+    interval: 15s
+    input_series:
+      - { series: 'banyan_health_condition{condition="journal_full",blocks="readiness"}', values: "1x12" }
+      - { series: 'banyan_health_condition{condition="time_unconfirmed",blocks="writes"}', values: "1x12" }
+      - { series: 'banyan_health_condition{condition="member_rolled_back",blocks="nothing"}', values: "1x12" }
+      - { series: 'banyan_health_condition{condition="disk_low",blocks="writes"}', values: "0x12" }
+      - { series: 'banyan_disk_available_bytes{node="a"}', values: "150x12" }
+      - { series: 'banyan_disk_reserve_bytes{node="a"}', values: "100x12" }
+      - { series: 'banyan_disk_available_bytes{node="b"}', values: "250x12" }
+      - { series: 'banyan_disk_reserve_bytes{node="b"}', values: "100x12" }
+      - { series: 'banyan_certificate_expiry_timestamp_seconds{certificate="peer"}', values: "30x12" }
+      - { series: 'banyan_certificate_expiry_timestamp_seconds{certificate="server"}', values: "2500000x12" }
+      - { series: 'banyan_certificate_expiry_timestamp_seconds{certificate="peer-ca"}', values: "2700000x12" }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="BanyanNotReady",alertstate="firing",severity="critical",condition="journal_full",blocks="readiness"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanWritesRefused",alertstate="firing",severity="critical",condition="time_unconfirmed",blocks="writes"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanDegraded",alertstate="firing",severity="warning",condition="member_rolled_back",blocks="nothing"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanDiskFilling",alertstate="firing",severity="warning",node="a"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanCertificateExpired",alertstate="firing",severity="critical",certificate="peer"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanCertificateExpiring",alertstate="firing",severity="warning",certificate="server"}', value: 1 }
 
   - name: an election, and some minutes later a roll-out
     interval: 15s

@@ -22,7 +22,7 @@ groups:
 
       # A node that hears no leader whom a majority follows cannot say that its state is fresh. Cut off, or without a majority: the same to its readers.
       - alert: BanyanCutOff
-        # Infinite on a node that has just started, is catching up or was never let in: then its answers are refused, not old.
+        # BanyanStalenessUnknown covers +Inf, which is normal for a moment after a start.
         # One that has not applied all that it knows is not cut off but slow.
         expr: banyan_staleness_seconds > 5 and banyan_staleness_seconds < +Inf and banyan_raft_committed_index == banyan_applied_index
         for: 2s
@@ -30,6 +30,62 @@ groups:
         annotations:
           summary: "answers of {{ $labels.node }} grow old: it hears no leader that a majority follows"
           runbook: docs/runbooks/partition.md
+
+      - alert: BanyanStalenessUnknown
+        expr: banyan_staleness_seconds == +Inf
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.node }} cannot confirm its state: its local reads may be of any age"
+          runbook: docs/runbooks/partition.md
+
+      - alert: BanyanNotReady
+        expr: banyan_health_condition{blocks="readiness",condition!="certificate_expired"} == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.node }} is not ready: {{ $labels.condition }}"
+          runbook: docs/operations.md#health
+
+      - alert: BanyanWritesRefused
+        expr: banyan_health_condition{blocks="writes",condition!="no_quorum"} == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.node }} refuses writes: {{ $labels.condition }}"
+          runbook: docs/operations.md#health
+
+      - alert: BanyanDegraded
+        expr: banyan_health_condition{blocks="nothing",condition!="certificate_expiring"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.node }} reports {{ $labels.condition }}"
+          runbook: docs/operations.md#health
+
+      - alert: BanyanDiskFilling
+        expr: banyan_disk_available_bytes < 2 * banyan_disk_reserve_bytes
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.node }} has {{ $value | humanize1024 }}B of disk space left"
+          runbook: docs/runbooks/disk-full.md
+
+      - alert: BanyanCertificateExpiring
+        expr: (banyan_certificate_expiry_timestamp_seconds - time() >= 0) < 30 * 86400
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}"
+          runbook: docs/certificates.md
+
+      - alert: BanyanCertificateExpired
+        expr: banyan_certificate_expiry_timestamp_seconds < time()
+        for: 5s
+        labels: { severity: critical }
+        annotations:
+          summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} has expired"
+          runbook: docs/certificates.md
 
       # The leader on the lost side of a partition, or the only one of a cluster without a majority: what is written there is not acknowledged.
       - alert: BanyanLeaderAlone
