@@ -14,6 +14,7 @@ mod lost_majority;
 mod offline;
 mod quality;
 mod pki;
+mod operations;
 mod units;
 mod upgrade;
 

@@ -53,12 +53,12 @@ pub fn migrate(
         return Ok(mutations);
     }
     let features = Features {
-        level: FeatureLevel::FIRST,
         migration: Some(Migration {
             target,
             migrated: persons.end - 1,
         }),
-    };
+..view.features()?
+};
     let mut view = OverlayView::new(view);
     view.absorb(mutations.clone());
     for (ordinal, person) in (0..).zip(misread) {

@@ -49,6 +49,7 @@ impl NodeConfig {
                 "level": self.log().level().to_string(),
             },
             "storage": {
+                "disk_reserve": self.storage().disk_reserve().map(|bytes| bytes.to_string()),
                 "block_cache": self.storage().block_cache().to_string(),
                 "background_threads": self.storage().background_threads(),
                 "open_files_max": self.storage().open_files_max(),

@@ -1,6 +1,6 @@
 //! The parts of a node in the order of their start, and their stop in the opposite order.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use banyan_consensus::network::{Links, Reloadable};
@@ -26,7 +26,7 @@ use tokio_util::task::TaskTracker;
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
 use super::opening::{log_policy, open_stores, runtime, timing};
-use super::{examining, readings, watch as watching};
+use super::{examining, monitor, readings, watch as watching};
 use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
 use crate::edge::acceptor::{AcceptorOptions, accept_connections};
@@ -53,6 +53,7 @@ pub struct Node {
     readiness: Arc<Readiness>,
     consensus: NodeConsensus,
     stores: Stores,
+    service: OnceLock<Service>,
     ended: watch::Receiver<Option<Ended>>,
     /// Stops the edges: first of all.
     edge_stop: CancellationToken,
@@ -147,6 +148,7 @@ impl Node {
             readiness: Arc::new(Readiness::default()),
             consensus,
             stores,
+            service: OnceLock::new(),
             ended,
             edge_stop: CancellationToken::new(),
             edge_tasks: TaskTracker::new(),
@@ -164,6 +166,9 @@ impl Node {
         };
         let services = Arc::new(started.service_parts(&parts));
         let service = Service::new(Arc::clone(&services), images);
+        let monitor = monitor::start(service.clone(), &started.config, Arc::clone(&started.certificates), started.edge_stop.clone());
+        started.edge_tasks.spawn_on(monitor, started.edge.handle());
+        let _ = started.service.set(service.clone());
         let gate = started.gate(&parts);
         let forwarded = Arc::new(Forwarded {
             parts: service.clone(),
@@ -218,6 +223,12 @@ impl Node {
         &self.stores
     }
 
+    /// The node's service, which holds its health model. Present once the node has started.
+    #[must_use]
+    pub fn service(&self) -> Option<&Service> {
+        self.service.get()
+    }
+
     /// The links to other nodes, for tests that cut them.
     #[must_use]
     pub fn links(&self) -> Option<Links> {
@@ -258,6 +269,7 @@ impl Node {
         let closed = self.stores.closed();
         drop(self.consensus);
         drop(self.stores);
+        drop(self.service);
         // Its probe asks consensus.
         drop(self.readiness);
         self.raft.shutdown_timeout(RUNTIME_STOP_MAX);
@@ -317,7 +329,7 @@ impl Node {
             registry: RegistryService::new(service.clone()),
             raw_values: (parts.raw_values == RawValues::Carried)
                 .then(|| RawValuesService::new(Arc::clone(&services))),
-            admin: AdminService::new(service),
+            admin: AdminService::new(service.clone()),
             health: health_service,
             gate,
         };
@@ -332,7 +344,7 @@ impl Node {
             }
         });
 
-        let http_parts = self.http_parts(parts);
+        let http_parts = self.http_parts(parts, service.clone());
         let http_tls = self.certificates.http.clone();
         let connections = self.accept(parts, "http", asynchronous("http", http)?, http_tls);
         let stop = self.edge_stop.clone();
@@ -346,10 +358,8 @@ impl Node {
                 tracing::error!(%error, "the health listener ended");
             }
         });
-        let consensus = self.consensus.clone();
-        let election_max = timing(&self.config).election_max;
         self.readiness
-            .set_probe(move || watching::serves(&consensus, election_max));
+            .set_probe(move || watching::serves(&service.health()));
         self.edge_tasks.spawn(watching::report_health(
             Arc::clone(&self.readiness),
             reporter,
@@ -425,7 +435,7 @@ impl Node {
         }
     }
 
-    fn http_parts(&self, parts: &Edges) -> HttpParts {
+    fn http_parts(&self, parts: &Edges, service: Service) -> HttpParts {
         let (metrics, consensus, stores, policy) = (
             Arc::clone(&parts.metrics),
             self.consensus.clone(),
@@ -434,7 +444,10 @@ impl Node {
         );
         HttpParts {
             metrics: Arc::clone(&parts.metrics),
-            refresh: Arc::new(move || readings::refresh(&metrics, &consensus, &stores, &policy)),
+            refresh: Arc::new(move || {
+                metrics.set_health(&service.health());
+                readings::refresh(&metrics, &consensus, &stores, &policy);
+            }),
             readiness: Arc::clone(&self.readiness),
             clock: Arc::clone(&parts.clock),
         }
