@@ -14,9 +14,11 @@ mod name;
 mod objects;
 mod s3;
 mod site;
+mod store;
 
 pub use config::{Location, SiteConfig};
 pub use error::{Error, OpenError};
 pub use keys::Keys;
 pub use objects::{Listing, Objects};
 pub use s3::parse_endpoint;
+pub use store::Store;

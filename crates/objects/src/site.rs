@@ -21,6 +21,7 @@ pub(crate) struct Site {
     pub(crate) name: String,
     /// The normalised location, used to detect sites that share storage.
     pub(crate) address: String,
+    pub(crate) timeout: Duration,
     backend: Backend,
     demoted_at: Mutex<Option<Instant>>,
 }
@@ -58,6 +59,7 @@ impl Site {
         Ok(Self {
             name: config.site.clone(),
             address,
+            timeout: REQUEST_TIMEOUT,
             backend,
             demoted_at: Mutex::default(),
         })
@@ -128,7 +130,7 @@ impl Site {
         &self,
         request: impl Future<Output = Result<T, SiteError>>,
     ) -> Result<T, SiteError> {
-        let result = timeout(REQUEST_TIMEOUT, request)
+        let result = timeout(self.timeout, request)
             .await
             .unwrap_or_else(|_| Err(SiteError::Unreachable("timed out".into())));
         if matches!(result, Err(SiteError::Unreachable(_))) {

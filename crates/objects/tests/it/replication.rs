@@ -21,6 +21,7 @@ async fn directories_store_objects() {
 async fn s3_stores_objects() {
     let mut fixture = Fixture::seaweed().await;
     scenario(&fixture).await;
+    a_store_stays_below_its_prefix(&fixture).await;
 
     fixture.set_secret("wrong-secret");
     let objects = fixture.open_pair();
@@ -156,4 +157,18 @@ async fn north_is_down(objects: &Objects) {
 fn assert_unavailable<T: std::fmt::Debug>(result: Result<T, Error>) {
     let named = matches!(&result, Err(Error::Unavailable { causes }) if causes.contains("north: "));
     assert!(named, "{result:?}");
+}
+
+async fn a_store_stays_below_its_prefix(fixture: &Fixture) {
+    let [store, neighbour] = ["backups/a/", "backups/ab"].map(|prefix| {
+        let location = fixture.sites[0].location.clone();
+        banyan_objects::Store::open(location, prefix, fixture.keys("a")).unwrap()
+    });
+    neighbour.put("log/other", DATA).await.unwrap();
+    store.put("log/head", b"old").await.unwrap();
+    store.put("log/head", DATA).await.unwrap();
+    assert_eq!(store.get("log/head").await.unwrap(), DATA);
+    assert_eq!(store.list("log").await.unwrap(), ["log/head"]);
+    store.delete("log/head").await.unwrap();
+    assert_eq!(store.contains("log/head").await, Ok(false));
 }

@@ -1,0 +1,117 @@
+//! Encrypted objects at a single location.
+
+use std::time::Duration;
+
+use object_store::path::Path;
+
+use crate::error::SiteError;
+use crate::name::parse_name;
+use crate::site::Site;
+use crate::{Error, Keys, Location, SiteConfig};
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+const LIST_TIMEOUT: Duration = Duration::from_secs(600);
+const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
+
+/// Like [`Objects`](crate::Objects), but with one copy, so an object may be overwritten.
+pub struct Store {
+    site: Site,
+    /// The same location with a longer timeout.
+    lister: Site,
+    /// Empty or ending in `/`. It is not authenticated, so the objects can be moved together.
+    prefix: String,
+    keys: Keys,
+}
+
+impl Store {
+    /// Configures a store below `prefix`, which may be empty. The location need not be reachable.
+    pub fn open(location: Location, prefix: &str, keys: Keys) -> Result<Self, String> {
+        let prefix = match prefix.trim_end_matches('/') {
+            "" => String::new(),
+            prefix if parse_name(prefix).is_ok() => format!("{prefix}/"),
+            _ => return Err("a prefix consists of letters, digits, `-`, `_`, `.` and `/`".into()),
+        };
+        let config = SiteConfig {
+            site: String::new(),
+            location,
+        };
+        let (mut site, mut lister) = (Site::open(&config)?, Site::open(&config)?);
+        (site.timeout, lister.timeout) = (REQUEST_TIMEOUT, LIST_TIMEOUT);
+        Ok(Self {
+            site,
+            lister,
+            prefix,
+            keys,
+        })
+    }
+
+    /// Stores an object atomically and durably.
+    pub async fn put(&self, name: &str, data: &[u8]) -> Result<(), Error> {
+        let path = self.path(name)?;
+        let failed = |_| Error::Unavailable {
+            causes: "encryption failed".into(),
+        };
+        let object = self.keys.encrypt(name, data).map_err(failed)?;
+        retry(|| self.site.put(&path, object.clone())).await
+    }
+
+    /// Returns an object's authenticated data.
+    pub async fn get(&self, name: &str) -> Result<Vec<u8>, Error> {
+        let path = self.path(name)?;
+        retry(|| async { self.keys.decrypt(name, &self.site.get(&path).await?) }).await
+    }
+
+    /// Returns whether an object exists, without verifying it.
+    pub async fn contains(&self, name: &str) -> Result<bool, Error> {
+        let path = self.path(name)?;
+        found(retry(|| self.site.head(&path)).await)
+    }
+
+    /// Returns the sorted full names of the objects at any depth below a directory.
+    pub async fn list(&self, directory: &str) -> Result<Vec<String>, Error> {
+        let path = self.path(directory)?;
+        let paths = retry(|| self.lister.list(&path)).await?.into_iter();
+        let names = paths.filter_map(|path| Some(path.strip_prefix(&self.prefix)?.to_owned()));
+        let mut names = Vec::from_iter(names.filter(|name| parse_name(name).is_ok()));
+        names.sort_unstable();
+        Ok(names)
+    }
+
+    /// Deletes an object if it exists.
+    pub async fn delete(&self, name: &str) -> Result<(), Error> {
+        let path = self.path(name)?;
+        found(retry(|| self.site.delete(&path)).await).map(drop)
+    }
+
+    fn path(&self, name: &str) -> Result<Path, Error> {
+        Ok(format!("{}{}", self.prefix, parse_name(name)?).into())
+    }
+}
+
+fn found(result: Result<(), Error>) -> Result<bool, Error> {
+    match result {
+        Err(Error::NotFound) => Ok(false),
+        result => result.map(|()| true),
+    }
+}
+
+async fn retry<T, F: Future<Output = Result<T, SiteError>>>(
+    request: impl Fn() -> F,
+) -> Result<T, Error> {
+    let mut delays = RETRY_DELAYS.into_iter();
+    loop {
+        let delay = match request().await {
+            Ok(value) => return Ok(value),
+            Err(SiteError::Missing) => return Err(Error::NotFound),
+            Err(SiteError::Corrupt(cause)) => {
+                return Err(Error::Corrupt {
+                    causes: cause.into(),
+                });
+            }
+            Err(SiteError::Unreachable(causes)) => {
+                delays.next().ok_or(Error::Unavailable { causes })?
+            }
+        };
+        tokio::time::sleep(delay).await;
+    }
+}
