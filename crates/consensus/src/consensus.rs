@@ -168,9 +168,13 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
         // The key as well, which the peer server would find out about on a task of its own: the node would look ready and be cut off.
         drop(tls::server_config(&tls)?);
         let state = StateMachine::new(stores.state.clone()).with_raw_values(raw_values);
-        let admission = Admission::new(cluster.clone(), state.retired());
+        let mut admission = Admission::new(cluster.clone(), state.retired());
         let (name, links, voters) = (cluster.clone(), admission.links(), state.voters());
         let network = PeerNetwork::new(name, tls.clone(), timing, links, snapshot_rate, voters);
+        let fence = crate::network::fence::Fence::open(stores.clone())
+            .map_err(|error| StartError::Recovery(error.to_string()))?;
+        network.set_fence(Arc::clone(&fence));
+        admission.fence = Some(fence);
         let inbox = SnapshotInbox::new(stores.state.clone());
         let peers = Peers::new(tls, network.clone(), admission, inbox);
         let log = LogAdapter::new(stores.clone());

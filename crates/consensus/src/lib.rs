@@ -23,6 +23,7 @@ mod parts;
 pub mod production;
 mod reads;
 pub mod recovery;
+pub mod restore;
 pub mod settings;
 mod state;
 mod throttle;

@@ -109,6 +109,26 @@ pub async fn begin_with(
     members: &BTreeMap<NodeId, Member>,
 ) -> Result<Position, LoadError> {
     never_ran(log, node)?;
+    begin_at(
+        log,
+        state,
+        node,
+        members,
+        next_position(state),
+        &Past::default(),
+    )
+    .await
+}
+
+/// Sets the first membership of a loaded or restored state.
+pub(crate) async fn begin_at(
+    log: &impl LogDisk,
+    state: &impl StateDisk,
+    node: NodeId,
+    members: &BTreeMap<NodeId, Member>,
+    position: Position,
+    past: &Past,
+) -> Result<Position, LoadError> {
     let voters = members.iter().filter(|(_, member)| member.voter);
     let voters: BTreeSet<u64> = voters.map(|(id, _)| id.get()).collect();
     if !voters.contains(&node.get()) {
@@ -118,10 +138,9 @@ pub async fn begin_with(
     let nodes: BTreeMap<u64, Member> = nodes
         .map(|(id, member)| (id.get(), member.clone()))
         .collect();
-    let position = next_position(state);
     let membership = Membership::new(vec![voters], nodes).map_err(io::Error::other)?;
     let membership = StoredMembership::new(Some(log_id(position)), membership);
-    let membership = membership_to_bytes(&membership, &Past::default())?;
+    let membership = membership_to_bytes(&membership, past)?;
     let entry = StateEntry {
         position,
         kind: EntryKind::Membership(membership),
@@ -132,7 +151,7 @@ pub async fn begin_with(
         state.checkpoint().await?;
     }
     // A state of a later term than the vote would be refused at the start.
-    let vote = Vote::new(TERM, node.get());
+    let vote = Vote::new(position.term, node.get());
     let (done, saved) = waiter();
     log.save_vote(ballot_to_wire(&vote).encode_to_vec().into(), done)?;
     saved.await?;

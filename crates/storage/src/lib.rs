@@ -17,6 +17,8 @@
 //!           /loading.txt         only while a population is loaded before the first start: likewise
 //!           /loaded.txt          what was loaded last
 //!           /verification.notes  only where `banyand verify` was interrupted: where it goes on
+//!           /timeline.json       only after a restore: which restore the data descends from
+//!           /backup-target.json  the repository that the node archives to
 //!           /taken-out.txt       only where a voter said that the node was taken out of the cluster: likewise
 //! ```
 //!
@@ -43,6 +45,8 @@ mod mark;
 mod metrics;
 mod options;
 mod pending;
+mod settings;
+mod staging;
 mod state;
 mod stores;
 mod taken_out;
@@ -57,6 +61,8 @@ pub use log::{LogBounds, LogDone, LogRecord, LogStore, Watermark};
 pub use metrics::{Histogram, JournalMetrics, LatencyCounter, LogMetrics, Metrics, StateMetrics};
 pub use options::StoreOptions;
 pub use pending::Pending;
+pub use settings::Setting;
+pub use staging::Staging;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EntryKind, EntryResult, Found, GroupBounds, Incoming, InstallError, InstallStep,

@@ -120,7 +120,7 @@ pub struct Stores {
     fault: FaultCell,
     disk: DiskFaultInjector,
     hold: Hold,
-    directory: PathBuf,
+    pub(crate) directory: PathBuf,
 }
 
 impl Clone for Stores {

@@ -10,7 +10,7 @@ use banyan_wire::identity::{PermittedRole, Subject};
 use tonic::{Request, Status};
 
 use crate::{
-    network::{links::Links, tls::identity_of_certificate},
+    network::{fence::Fence, links::Links, tls::identity_of_certificate},
     state::Retired,
     types::{Membership, Vote},
 };
@@ -57,6 +57,7 @@ pub struct Admission {
     retired: Retired,
     refusals: Refusals,
     links: Links,
+    pub(crate) fence: Option<Arc<Fence>>,
 }
 
 impl Admission {
@@ -67,6 +68,7 @@ impl Admission {
             retired,
             refusals: Refusals::default(),
             links: Links::default(),
+            fence: None,
         }
     }
 
@@ -100,6 +102,11 @@ impl Admission {
         };
         match identity.subject {
             Subject::Peer { node, standing } if identity.cluster.as_str() == self.cluster => {
+                if let Some(fence) = &self.fence {
+                    let voter = standing == PermittedRole::Voter && !self.retired.contains(node);
+                    let checked = fence.check(request.metadata(), voter);
+                    checked.map_err(|reason| self.refuse(reason))?;
+                }
                 Ok(Peer {
                     node: node.get(),
                     standing,

@@ -111,6 +111,11 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
         }
     }
 
+    /// Names this node's timeline on the connections opened from now on.
+    pub(crate) fn set_fence(&self, fence: Arc<super::fence::Fence>) {
+        self.shared.connections.fence.get_or_init(|| fence);
+    }
+
     /// What of this node's log is given up.
     pub fn log_floor(&self) -> LogFloor {
         self.shared.floor.clone()

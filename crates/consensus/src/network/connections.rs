@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fmt,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -36,6 +36,7 @@ pub(crate) struct Connections {
     cluster: String,
     tls: PeerTls,
     channels: Mutex<BTreeMap<(u64, Purpose), (String, Channel)>>,
+    pub(super) fence: OnceLock<Arc<super::fence::Fence>>,
 }
 
 impl fmt::Debug for Connections {
@@ -59,6 +60,7 @@ impl Connections {
             cluster,
             tls,
             channels: Mutex::default(),
+            fence: OnceLock::new(),
         }
     }
 
@@ -86,6 +88,9 @@ impl Connections {
     fn open(&self, target: u64, endpoint: &str) -> Result<Channel, AddressError> {
         let uri = format!("https://{endpoint}");
         let builder = Endpoint::from_shared(uri).map_err(AddressError::Endpoint)?;
+        let agent = self.fence.get().map(|fence| fence.user_agent());
+        let builder = builder.user_agent(agent.unwrap_or_else(|| "banyan".into()));
+        let builder = builder.map_err(AddressError::Endpoint)?;
         let host = builder
             .uri()
             .host()

@@ -19,6 +19,7 @@ pub(crate) mod barriers;
 pub(crate) mod client;
 mod connections;
 mod donations;
+pub(crate) mod fence;
 pub(crate) mod forwards;
 pub(crate) mod incoming;
 pub(crate) mod links;

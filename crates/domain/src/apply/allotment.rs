@@ -1,5 +1,7 @@
 //! Allotment of a number, and the counts that keep it short (ADR 0006, ADR 0018).
 
+use std::ops::Range;
+
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::change::Change;
@@ -46,7 +48,9 @@ pub(super) fn allot<V: View>(
     let mut last = 0;
     for serial in bucket.serials(work.envelope.salt).take(PIN_TRIES_MAX) {
         let pin = Pin::in_bucket(bucket, serial);
-        if planted(SeededBug::NumberNotLookedUp) || view.person_by_pin(&pin)?.is_none() {
+        if planted(SeededBug::NumberNotLookedUp)
+            || (view.person_by_pin(&pin)?.is_none() && !view.is_reserved(&pin)?)
+        {
             return Ok(Ok(pin));
         }
         last = serial;
@@ -110,18 +114,32 @@ fn next_free(view: &impl View, bucket: PinBucket, from: u32) -> Result<Option<u3
     };
     let serials = first.serials();
     let room_at_first = room(&first)?;
-    if room_at_first && let Some(serial) = view.first_free_serial(&bucket, from..serials.end)? {
+    if room_at_first && let Some(serial) = first_unreserved(view, bucket, from..serials.end)? {
         return Ok(Some(serial));
     }
     for page in first.others() {
         if room(&page)?
-            && let Some(serial) = view.first_free_serial(&bucket, page.serials())?
+            && let Some(serial) = first_unreserved(view, bucket, page.serials())?
         {
             return Ok(Some(serial));
         }
     }
     if room_at_first {
-        return view.first_free_serial(&bucket, serials.start..from);
+        return first_unreserved(view, bucket, serials.start..from);
+    }
+    Ok(None)
+}
+
+fn first_unreserved(
+    view: &impl View,
+    bucket: PinBucket,
+    mut serials: Range<u32>,
+) -> Result<Option<u32>, ViewFault> {
+    while let Some(serial) = view.first_free_serial(&bucket, serials.clone())? {
+        if !view.is_reserved(&Pin::in_bucket(bucket, serial))? {
+            return Ok(Some(serial));
+        }
+        serials.start = serial + 1;
     }
     Ok(None)
 }

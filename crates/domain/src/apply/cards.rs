@@ -53,6 +53,10 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         }));
     }
     let mut card = before.clone();
+    if matches!(command.step, CardStep::Lease(_)) {
+        let reserved = work.view.card_number(&CardKey::ReservedPrints(card.id))?;
+        card.prints = card.prints.max(reserved as u32);
+    }
     card.state = match advance(work, command, &person, &mut card) {
         Ok(state) => state,
         Err(rule) => return refuse(rule, Some(&before)),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Card, CardEvent, CardId, CardState};
+use super::{Capture, Card, CardEvent, CardId, CardState};
 use crate::{CalendarDate, Office, PersonId, ProvinceCode, VersionNumber, View, ViewFault};
 
 /// A work queue. Each file is in its province's and in its office's.
@@ -33,6 +33,8 @@ pub enum CardKey {
     Holidays(u16),
     /// A province's campaign target.
     Target(ProvinceCode),
+    /// The number of serials that a file number used in history that a restore discarded.
+    ReservedPrints(CardId),
 }
 
 /// The value of an entry.
@@ -89,6 +91,17 @@ pub trait CardView: View {
                 "version {version} of card file {id} is missing"
             ))),
         }
+    }
+
+    /// Every capture of a file, including superseded ones.
+    fn captures(&self, card: &Card) -> Result<Vec<Capture>, ViewFault> {
+        let mut all = Vec::from_iter(card.capture.clone());
+        if card.round() > 1 {
+            for version in 1..=card.version.get() {
+                all.extend(self.card_event(card.id, VersionNumber(version))?.superseded);
+            }
+        }
+        Ok(all)
     }
 
     /// A person's latest file.

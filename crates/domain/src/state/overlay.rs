@@ -204,6 +204,10 @@ impl<V: View> View for OverlayView<'_, V> {
         }
     }
 
+    fn is_reserved(&self, pin: &Pin) -> Result<bool, ViewFault> {
+        self.base.is_reserved(pin)
+    }
+
     fn features(&self) -> Result<Features, ViewFault> {
         self.base.features()
     }

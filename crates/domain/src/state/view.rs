@@ -190,6 +190,14 @@ pub trait View {
     /// The state could not be read.
     fn residents(&self, locality: &Locality) -> Result<u32, ViewFault>;
 
+    /// Whether a PIN was issued in history that a restore discarded. It is never allotted again.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn is_reserved(&self, _pin: &Pin) -> Result<bool, ViewFault> {
+        Ok(false)
+    }
+
     /// An entry of the card system; [`CardView`](crate::cards::CardView) has typed reads.
     ///
     /// # Errors

@@ -68,6 +68,20 @@ fn a_nearly_full_bucket_is_given_out_to_the_last_number_and_then_refused() {
     assert_eq!(view.counters().unwrap().persons, free.len() as u64);
 }
 
+#[test]
+fn neither_the_random_tries_nor_the_scan_allot_a_reserved_pin() {
+    let empty = MemoryView::new();
+    let mut view = Watched::over(&empty);
+    view.reserved = |pin| pin.serial() % 50_000 != 7;
+    let birth = registration(
+        1,
+        1,
+        person("Trần Thị Lan", "2026", Sex::Female, &province("40")),
+    );
+    let transition = apply(&OverlayView::new(&view), &context(1, 0), &birth).unwrap();
+    assert_eq!(made(&transition.outcome).pin.unwrap().serial() % 50_000, 7);
+}
+
 /// Every kind of place for the scan: some whole pages, and some numbers around the edges of pages and of the bucket.
 fn crowded() -> impl Strategy<Value = (Vec<u8>, Vec<u32>)> {
     let edge = prop_oneof![

@@ -13,6 +13,7 @@ pub(crate) struct Watched<'a> {
     view: &'a MemoryView,
     look_ups: RefCell<Vec<LookUp>>,
     passed: Cell<u32>,
+    pub(crate) reserved: fn(&Pin) -> bool,
 }
 
 impl<'a> Watched<'a> {
@@ -21,6 +22,7 @@ impl<'a> Watched<'a> {
             view,
             look_ups: RefCell::default(),
             passed: Cell::new(0),
+            reserved: |_| false,
         }
     }
 
@@ -40,6 +42,10 @@ impl<'a> Watched<'a> {
 }
 
 impl View for Watched<'_> {
+    fn is_reserved(&self, pin: &Pin) -> Result<bool, ViewFault> {
+        Ok((self.reserved)(pin))
+    }
+
     fn features(&self) -> Result<Features, ViewFault> {
         self.view.features()
     }

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use banyan_domain::{FeatureLevel, Position, View as _, ViewFault};
+use banyan_domain::{FeatureLevel, Position, Timestamp, View as _, ViewFault};
 use bytes::Bytes;
 use nix::fcntl::{PosixFadviseAdvice, posix_fadvise};
 use rocksdb::DB;
@@ -212,6 +212,17 @@ impl Checkpoint {
             let _ = posix_fadvise(&file, next, READ_AHEAD, ahead);
         }
         Ok(bytes.into())
+    }
+
+    /// The replicated time and the number of persons. Blocks.
+    ///
+    /// # Errors
+    /// The checkpoint cannot be read.
+    pub fn statistics(&self) -> Result<(Timestamp, u64), ViewFault> {
+        self.0.apart.read(&self.0.directory, |view| {
+            let time = view.applied()?.map_or(Timestamp(0), |applied| applied.time);
+            Ok((time, view.count_persons()?))
+        })
     }
 
     /// Compares every file with the manifest, and reads every record. Blocks.

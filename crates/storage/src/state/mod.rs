@@ -24,6 +24,7 @@ mod markers;
 mod merge;
 mod readers;
 mod records;
+mod reservations;
 pub mod schema;
 mod store;
 mod upgrade;

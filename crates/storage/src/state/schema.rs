@@ -29,7 +29,8 @@
 //! | 0x2d | indexes | TASK | province 1, district 2, ward 3, as above; the last day of what ends: year 2, month 1, day 1 (zero: to be done now); kind 1; person 8 | empty |
 //! | 0x2e | indexes | OFFICER | the name under which a person acts in the registry | person 8 |
 //! | 0x2f | indexes | RAW_VALUE | the caller's key | the caller's value; in clusters of the bench only |
-//! | 0x40 to 0x47 | indexes | the card system | see [`cards`] | |
+//! | 0x40 to 0x48 | indexes | the card system | see [`cards`] | |
+//! | 0x4f | indexes | RESERVED_PIN, set by a restore | as for PIN | empty |
 //!
 //! Reserved: 0x03 to 0x0f further markers (roles); 0x13 cards, 0x14 requests,
 //! 0x17 subscriptions; 0x25 residence file numbers, 0x26 card numbers; 0x30 to 0x3f sealing keys' epochs.

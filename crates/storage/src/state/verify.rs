@@ -93,6 +93,18 @@ impl Apart {
             hold: shared.hold().downgrade(),
         }
     }
+
+    /// Reads from the checkpoint in `directory`. Blocks.
+    pub(super) fn read<T>(
+        &self,
+        directory: &Path,
+        read: impl FnOnce(&ReadView) -> Result<T, ViewFault>,
+    ) -> Result<T, ViewFault> {
+        let closed = || ViewFault::Unreadable("the store has been closed".to_owned());
+        let shared = self.options.share(self.hold.upgrade().ok_or_else(closed)?);
+        let shared = shared.map_err(|error| ViewFault::Unreadable(error.to_string()))?;
+        read_apart(&self.options, &shared, directory, read)
+    }
 }
 
 /// Compares the files in `directory` with `manifest`, up to the first that differs, then reads every record. Blocks.
@@ -116,12 +128,7 @@ pub(super) fn verify_records(
     manifest: &CheckpointManifest,
     apart: &Apart,
 ) -> Result<(), VerifyError> {
-    let unreadable = |text: String| VerifyError::Record(ViewFault::Unreadable(text));
-    let hold = apart.hold.upgrade();
-    let hold = hold.ok_or_else(|| unreadable("the store has been closed".to_owned()))?;
-    let shared = apart.options.share(hold);
-    let shared = shared.map_err(|error| unreadable(error.to_string()))?;
-    let read = read_apart(&apart.options, &shared, directory, ReadView::digest);
+    let read = apart.read(directory, ReadView::digest);
     let (blake3, entries) = read.map_err(VerifyError::Record)?;
     match manifest.digest {
         Some(known)

@@ -332,6 +332,10 @@ impl<S: Records> View for StateView<S> {
             })
     }
 
+    fn is_reserved(&self, pin: &Pin) -> Result<bool, ViewFault> {
+        self.has_index_key(&super::reservations::reserved(&schema::pin_key(pin)))
+    }
+
     fn features(&self) -> Result<Features, ViewFault> {
         if let Some(features) = self.features.get() {
             return Ok(*features);

@@ -16,6 +16,7 @@ mod journal;
 mod log;
 mod pages;
 mod raw_values;
+mod reservations;
 mod residents;
 mod state;
 mod tail;

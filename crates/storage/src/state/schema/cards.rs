@@ -11,6 +11,7 @@
 //! | 0x45 | | number of files |
 //! | 0x46 | year 2 | `banyan.v1.HolidayYear` |
 //! | 0x47 | province 2 | target |
+//! | 0x48 | file 8 | serials reserved by a restore |
 //!
 //! A province is two ASCII digits, or `--` for none. Numeric values are protobuf `UInt64Value`.
 
@@ -21,6 +22,7 @@ pub(in crate::state) const CARD: u8 = 0x40;
 pub(in crate::state) const EVENT: u8 = 0x41;
 pub(in crate::state) const QUEUED: u8 = 0x43;
 pub(in crate::state) const COUNT: u8 = 0x44;
+pub(in crate::state) const RESERVED: u8 = 0x48;
 
 /// The stored key of a card entry.
 #[must_use]
@@ -43,6 +45,7 @@ pub fn key(key: &CardKey) -> Vec<u8> {
         CardKey::Total => tagged(0x45, &[]),
         CardKey::Holidays(year) => tagged(0x46, &[&year.to_be_bytes()]),
         CardKey::Target(code) => tagged(0x47, &[province(Some(code))]),
+        CardKey::ReservedPrints(id) => tagged(RESERVED, &[&id.0.to_be_bytes()]),
     }
 }
 

@@ -1,0 +1,84 @@
+//! Keeps nodes from before a restore away from the restored cluster (ADR 0063).
+//!
+//! Both have the same ids and certificates, so each peer request names the sender's timeline. It
+//! travels in the user agent, which a channel adds to the requests of every service. A request
+//! without one is from timeline 0.
+
+use std::cmp::Ordering;
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use banyan_storage::{Fault, Stores};
+use tonic::metadata::MetadataMap;
+
+use super::admission::TAKEN_OUT;
+
+const PRODUCT: &str = "banyan-timeline/";
+const FENCED: &str =
+    "the cluster was restored from a backup, and this node's data predates the restore";
+
+#[derive(Debug)]
+pub(crate) struct Fence {
+    stores: Stores,
+    state: Mutex<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    timeline: i64,
+    /// A voter's request was admitted, and may write to the log at any moment.
+    joined: bool,
+}
+
+impl Fence {
+    pub(crate) fn open(stores: Stores) -> io::Result<Arc<Self>> {
+        let timeline = stores.timeline().read()?;
+        let state = Mutex::new(State {
+            timeline,
+            joined: false,
+        });
+        Ok(Arc::new(Self { stores, state }))
+    }
+
+    pub(crate) fn user_agent(&self) -> String {
+        format!("{PRODUCT}{}", self.state().timeline)
+    }
+
+    /// Admits requests of this node's timeline. When a voter has a newer one, an empty node adopts
+    /// it and any other node stops.
+    pub(crate) fn check(&self, request: &MetadataMap, voter: bool) -> Result<(), &'static str> {
+        let theirs = timeline_of(request).unwrap_or(0);
+        let mut state = self.state();
+        match theirs.cmp(&state.timeline) {
+            Ordering::Equal => {}
+            Ordering::Less => return Err(TAKEN_OUT),
+            Ordering::Greater if !voter => return Err(FENCED),
+            Ordering::Greater => {
+                let has_data = self.stores.log.read_vote().is_some();
+                if has_data {
+                    self.stores.refuse_from_now_on();
+                }
+                if has_data || state.joined {
+                    self.stores.fault().set(Fault::new("log", FENCED));
+                    return Err(FENCED);
+                }
+                let stored = self.stores.timeline().write(&theirs);
+                stored.map_err(|_| "the receiver cannot store the cluster's timeline")?;
+                state.timeline = theirs;
+            }
+        }
+        state.joined |= voter;
+        Ok(())
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn timeline_of(request: &MetadataMap) -> Option<i64> {
+    let agent = request.get("user-agent")?.to_str().ok()?;
+    agent
+        .split(' ')
+        .find_map(|word| word.strip_prefix(PRODUCT)?.parse().ok())
+}

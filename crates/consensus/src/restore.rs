@@ -1,0 +1,56 @@
+//! Replays archived entries, and makes the result the first state of a cluster (ADR 0063).
+
+use std::{collections::BTreeMap, io};
+
+use banyan_domain::{NodeId, Position};
+use banyan_storage::{LogRecord, StateStore, Stores};
+use openraft::storage::RaftStateMachine as _;
+
+use crate::loading::{LoadError, begin_at};
+use crate::state::past_from_bytes;
+use crate::{Member, StateMachine, TokioRuntime, log::payload};
+
+/// Applies committed entries as a running node does.
+///
+/// # Errors
+/// An entry is out of order or unreadable, or the store fails.
+pub async fn replay(state: &StateStore, records: Vec<LogRecord>) -> io::Result<()> {
+    let mut machine = StateMachine::<TokioRuntime>::new(state.clone());
+    machine.applied_state().await?;
+    let entries = records.into_iter().map(|LogRecord { index, term, bytes }| {
+        Ok((payload::entry_from_bytes(term, index, bytes)?, None))
+    });
+    machine.apply(futures::stream::iter(entries)).await
+}
+
+/// The incarnation in a stored membership.
+///
+/// # Errors
+/// The membership is unreadable.
+pub fn incarnation_of(membership: &[u8]) -> io::Result<u64> {
+    Ok(past_from_bytes(membership)?.incarnation)
+}
+
+/// Replaces the membership and the incarnation, durably. As after an offline import, only this
+/// node can be elected, and the others receive a snapshot.
+///
+/// # Errors
+/// [`LoadError`].
+pub async fn begin(
+    stores: &Stores,
+    node: NodeId,
+    members: &BTreeMap<NodeId, Member>,
+    incarnation: u64,
+) -> Result<Position, LoadError> {
+    let state = &stores.state;
+    let mut past = past_from_bytes(&state.membership().unwrap_or_default())?;
+    past.incarnation = incarnation;
+    past.retired
+        .retain(|id| !members.contains_key(&NodeId(*id)));
+    let last = state.applied().map(|it| it.position).unwrap_or_default();
+    let position = Position {
+        term: last.term + 1,
+        index: last.index + 1,
+    };
+    begin_at(stores, state, node, members, position, &past).await
+}

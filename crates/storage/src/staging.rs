@@ -1,0 +1,101 @@
+//! Builds new content for a data directory and swaps it in. Everything stays inside the
+//! directory, which may be a mount point.
+
+use std::ffi::OsString;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use crate::lock::Hold;
+use crate::{OpenError, files};
+
+const STAGED: &str = "restoring";
+const REPLACED: &str = "replaced-";
+
+/// A locked data directory. Dropping it discards what was staged.
+#[derive(Debug)]
+pub struct Staging {
+    directory: PathBuf,
+    _hold: Hold,
+}
+
+impl Staging {
+    /// Locks a data directory, creating it if needed.
+    ///
+    /// # Errors
+    /// It is in use, belongs to another user, or cannot be written.
+    pub fn begin(directory: &Path) -> Result<Self, OpenError> {
+        let failed = |source| OpenError::Io {
+            path: directory.to_owned(),
+            source,
+        };
+        files::create_directory(directory).map_err(failed)?;
+        let owner = fs::metadata(directory).map_err(failed)?.uid();
+        if owner != nix::unistd::geteuid().as_raw() {
+            let cause = format!("it belongs to user {owner}; run the command as that user");
+            return Err(failed(io::Error::other(cause)));
+        }
+        let _hold = Hold::take(directory)?;
+        files::remove_directory(&directory.join(STAGED)).map_err(failed)?;
+        Ok(Self {
+            directory: directory.to_owned(),
+            _hold,
+        })
+    }
+
+    /// Where to build the new content.
+    #[must_use]
+    pub fn path(&self) -> PathBuf {
+        self.directory.join(STAGED)
+    }
+
+    /// Whether a commit would replace anything.
+    ///
+    /// # Errors
+    /// The directory cannot be listed.
+    pub fn has_data(&self) -> io::Result<bool> {
+        Ok(!content(&self.directory)?.is_empty())
+    }
+
+    /// Swaps in the new content, and returns the directory that the old content was moved to. The
+    /// identity leaves first and arrives last, so no node starts on a partial swap.
+    ///
+    /// # Errors
+    /// A file cannot be moved.
+    pub fn commit(self, label: &str) -> io::Result<Option<PathBuf>> {
+        let replaced = self.directory.join(format!("{REPLACED}{label}"));
+        let old = content(&self.directory)?;
+        for name in &old {
+            files::create_directory(&replaced)?;
+            fs::rename(self.directory.join(name), replaced.join(name))?;
+            files::sync_directory(&replaced)?;
+            files::sync_directory(&self.directory)?;
+        }
+        for name in content(&self.path())?.iter().rev() {
+            fs::rename(self.path().join(name), self.directory.join(name))?;
+            files::sync_directory(&self.directory)?;
+        }
+        Ok((!old.is_empty()).then_some(replaced))
+    }
+}
+
+impl Drop for Staging {
+    fn drop(&mut self) {
+        // The next restore removes what is left.
+        let _ = files::remove_directory(&self.path());
+    }
+}
+
+/// The entries that belong to a node, the identity first.
+fn content(directory: &Path) -> io::Result<Vec<OsString>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(directory)? {
+        let name = entry?.file_name();
+        let text = name.to_string_lossy();
+        if !matches!(&*text, "lock" | "lost+found" | STAGED) && !text.starts_with(REPLACED) {
+            names.push(name);
+        }
+    }
+    names.sort_by_key(|name| name != "identity.json");
+    Ok(names)
+}
