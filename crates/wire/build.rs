@@ -10,11 +10,15 @@ const FILES: &[&str] = &[
     "banyan/v1/registry.proto",
     "banyan/v1/cluster.proto",
     "banyan/v1/upgrade.proto",
+    "banyan/v1/backup.proto",
+    "banyan/internal/v1/archive.proto",
     "banyan/internal/v1/command.proto",
     "banyan/internal/v1/record.proto",
     "banyan/internal/v1/peer.proto",
     "banyan/internal/v1/values.proto",
 ];
+
+const SERDE: &str = "#[derive(serde::Serialize, serde::Deserialize)] #[serde(default)]";
 
 /// Messages with fields about people, or with bytes that may hold such fields. Their `Debug`
 /// shows nothing, so that no log line can carry them by accident.
@@ -75,6 +79,7 @@ const WITHOUT_DEBUG: &[&str] = &[
     ".banyan.v1.ListCardsRequest",
     ".banyan.v1.ListCardsResponse",
     ".banyan.v1.GetCardImagesRequest",
+    ".banyan.internal.v1.ArchivedRecord",
     ".banyan.internal.v1.FileChunk",
     ".banyan.internal.v1.LoggedRegistration",
     ".banyan.internal.v1.StoredPerson",
@@ -120,6 +125,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".")
         // A form is some 2.5 KiB as a struct. Without the box every element of a batch would be, an empty one too.
         .boxed(".banyan.v1.Command.kind")
+        .type_attribute(".banyan.v1.BackupTarget", SERDE)
+        .type_attribute(".banyan.v1.BackupSummary", SERDE)
         .skip_debug(WITHOUT_DEBUG)
         .skip_debug([
             ".banyan.v1.GetPersonRequest.number",

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use banyan_wire::v1;
 use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
+use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;
 use banyan_wire::v1::cluster_upgrade_client::ClusterUpgradeClient;
 use tonic::Status;
 use tonic::transport::Channel;
@@ -82,6 +83,23 @@ impl Client {
                 .get_verification(request)
                 .await?
                 .into_inner())
+        })
+        .await
+    }
+
+    /// Starts or polls a backup job on one node. Repeat the request until the job has finished.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn run_backup(
+        &self,
+        endpoint: &str,
+        request: &v1::RunBackupRequest,
+    ) -> Result<Read<v1::RunBackupResponse>, CallError> {
+        read(self.at(endpoint)?, |link, time| async move {
+            let request = timed(request.clone(), time);
+            let mut client = ClusterBackupClient::new(link.channel);
+            Ok(client.run_backup(request).await?.into_inner())
         })
         .await
     }

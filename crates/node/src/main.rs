@@ -57,6 +57,9 @@ enum Command {
     Config(ConfigCommand),
     /// Load a new cluster's first voter before its first start; used by `banyan import --offline`
     Load(load::Load),
+    /// Work on a backup repository; used by `banyan backup`
+    #[command(hide = true)]
+    Backup { request: String },
     /// Recover from permanent quorum loss (last resort)
     Recover(recover::Recover),
     /// Check the integrity of a stopped node's data; use `banyan verify` for a running node
@@ -91,6 +94,7 @@ fn main() -> ExitCode {
     let ended = match (arguments.command, arguments.config) {
         (Some(Command::Config(ConfigCommand::Check { files, json })), _) => check(&files, json),
         (Some(Command::Config(ConfigCommand::Show { config, json })), _) => show(&config, json),
+        (Some(Command::Backup { request }), _) => backup(&request),
         (Some(Command::Load(arguments)), _) => load::run(&arguments),
         (Some(Command::Recover(arguments)), _) => recover::run(&arguments),
         (Some(Command::Verify(arguments)), _) => verify::run(&arguments),
@@ -157,6 +161,11 @@ fn check(files: &[PathBuf], json: bool) -> anyhow::Result<ExitCode> {
     } else {
         ExitCode::from(exit::CONFIGURATION)
     })
+}
+
+fn backup(request: &str) -> anyhow::Result<ExitCode> {
+    serde_json::to_writer(io::stdout(), &banyan_node::node::run_backup_action(request))?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn show(file: &Path, json: bool) -> anyhow::Result<ExitCode> {

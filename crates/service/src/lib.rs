@@ -3,6 +3,7 @@
 //! [`Service::call`] is the entry point. [`operation`] holds the table of operations and
 //! [`pipeline`] the stages that they share. The other folders hold the handlers, by feature.
 
+mod backup;
 mod caller;
 mod cards;
 pub mod clock;

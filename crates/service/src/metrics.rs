@@ -103,6 +103,7 @@ pub struct Metrics {
     access_records: Counter,
     access_record_seconds: Histogram,
     scans_held: Gauge,
+    backup_lag: [Gauge<f64, AtomicU64>; 2],
     config_unknown_keys: Gauge,
     raft_role: Family<RoleLabel, Gauge>,
     raft_term: Unsigned,
@@ -137,6 +138,7 @@ impl Metrics {
             access_records: Counter::default(),
             access_record_seconds: latency(),
             scans_held: Gauge::default(),
+            backup_lag: Default::default(),
             config_unknown_keys: Gauge::default(),
             raft_role: Family::default(),
             raft_term: Unsigned::default(),
@@ -160,9 +162,25 @@ impl Metrics {
         metrics.registered(cluster, node, site)
     }
 
+    /// Sets the lag of the log archive and of the archived access records, in seconds.
+    pub fn set_backup_lag(&self, [log, access]: [f64; 2]) {
+        self.backup_lag[0].set(log);
+        self.backup_lag[1].set(access);
+    }
+
     fn registered(mut self, cluster: &str, node: &str, site: &str) -> Self {
         let owned = |text: &str| text.to_owned();
         let r = &mut self.registry;
+        r.register(
+            "backup_archive_lag_seconds",
+            "Time since the log archive was last complete; +Inf if this node knows of none",
+            self.backup_lag[0].clone(),
+        );
+        r.register(
+            "backup_access_lag_seconds",
+            "Time since this node's access records were last archived; +Inf without a backup key",
+            self.backup_lag[1].clone(),
+        );
         r.register(
             "build",
             "Version of the program, and which node of which cluster this is",

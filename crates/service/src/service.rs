@@ -78,6 +78,7 @@ pub struct ServiceParts {
 pub struct Service {
     parts: Arc<ServiceParts>,
     pub(crate) images: Option<Arc<Objects>>,
+    pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
 }
 
 impl From<Arc<ServiceParts>> for Service {
@@ -101,6 +102,7 @@ impl Service {
         Self {
             parts,
             images: images.map(Arc::new),
+            backups: None,
         }
     }
 

@@ -19,6 +19,24 @@ use crate::v1;
 /// The most image data in one request or response.
 pub const IMAGE_BYTES_PER_CALL: usize = 3 << 20;
 
+/// Files whose images share a directory.
+pub const FILES_PER_PAGE: u64 = 100;
+
+/// The directory of a page's images.
+#[must_use]
+pub fn page_prefix(page: u64) -> String {
+    format!("cards/{}/{}", page / 1_000, page % 1_000)
+}
+
+/// An image's name includes its file and round, so that the replicated state alone decides when
+/// it is an orphan.
+#[must_use]
+pub fn object_name(card: CardId, round: u32, position: ImagePosition, hash: &Hash) -> String {
+    let prefix = page_prefix(card.get() / FILES_PER_PAGE);
+    let hash = blake3::Hash::from(*hash);
+    format!("{prefix}/{card}.{round}.{}.{hash}", position.word())
+}
+
 /// The hash by which a capture names an image.
 #[must_use]
 pub fn image_hash(content: &[u8]) -> Hash {

@@ -12,6 +12,7 @@
 //! - [`unsent`] lets an answer keep its place among those under way until it has been sent.
 #![deny(missing_docs)]
 
+pub mod backup;
 pub mod bounded;
 pub mod cards;
 pub mod command;

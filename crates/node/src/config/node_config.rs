@@ -37,6 +37,7 @@ pub struct NodeConfig {
     cut_links: bool,
     disturb_disk: bool,
     pub(crate) images: Option<ImageSettings>,
+    pub(crate) backup: Option<banyan_backup::Settings>,
 }
 
 /// A configuration and the keys of its files that this version does not know.
@@ -254,6 +255,7 @@ fn build(
         .and_then(|images| ImageSettings::read(&images, &topology, reader));
     Some(NodeConfig {
         images,
+        backup: raw.backup.and_then(|backup| backup.read(reader)),
         file: file.to_owned(),
         topology_file: topology_file?,
         topology,

@@ -6,6 +6,7 @@
 use serde::Deserialize;
 use toml::Value;
 
+use super::backup::RawBackup;
 use super::images::RawImages;
 
 /// A node's configuration file.
@@ -23,6 +24,7 @@ pub(super) struct RawNodeConfig {
     pub(super) registrars: RawRegistrars,
     pub(super) drills: RawDrills,
     pub(super) images: Option<RawImages>,
+    pub(super) backup: Option<RawBackup>,
 }
 
 #[derive(Debug, Default, Deserialize)]

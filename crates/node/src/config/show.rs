@@ -80,6 +80,7 @@ impl NodeConfig {
                 "disturb_disk": self.disturb_disk(),
             },
             "images": self.images.as_ref().map(|images| images.to_json()),
+            "backup": self.backup.as_ref().map(super::backup::to_json),
             "timing": {
                 "heartbeat": time(self.topology().timing().heartbeat),
                 "election_min": time(self.topology().timing().election_min),

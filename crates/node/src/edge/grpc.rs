@@ -11,6 +11,7 @@ pub use banyan_service::MESSAGE_BYTES_MAX;
 use banyan_wire::internal_v1::raw_values_server::RawValuesServer;
 use banyan_wire::v1::cards_server::CardsServer;
 use banyan_wire::v1::cluster_admin_server::ClusterAdminServer;
+use banyan_wire::v1::cluster_backup_server::ClusterBackupServer;
 use banyan_wire::v1::cluster_upgrade_server::ClusterUpgradeServer;
 use banyan_wire::v1::registry_server::RegistryServer;
 use prost::Message as _;
@@ -81,6 +82,7 @@ pub async fn serve<H: Health>(
     let registry = RegistryServer::new(parts.registry)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
+    let backup = ClusterBackupServer::new(parts.admin.clone());
     let upgrade = ClusterUpgradeServer::new(parts.admin.clone());
     let admin = ClusterAdminServer::new(parts.admin)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
@@ -109,6 +111,7 @@ pub async fn serve<H: Health>(
         .add_service(cards)
         .add_service(admin)
         .add_service(upgrade)
+        .add_service(backup)
         .add_optional_service(raw_values)
         .add_service(parts.health)
         .add_service(reflection)

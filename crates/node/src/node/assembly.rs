@@ -23,6 +23,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::backups::Backups;
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
 use super::opening::{log_policy, open_stores, peer_tls, runtime, timing};
@@ -49,6 +50,7 @@ const RUNTIME_STOP_MAX: Duration = Duration::from_secs(2);
 
 /// A running node. Dropping it stops it without hand-over or drain; [`Node::stop`] is the orderly way.
 pub struct Node {
+    backups: Backups,
     config: NodeConfig,
     readiness: Arc<Readiness>,
     consensus: NodeConsensus,
@@ -143,6 +145,7 @@ impl Node {
         let edge = runtime("edge", config.runtime().edge_threads())?;
         let (ended_sender, ended) = watch::channel(None);
         let started = Self {
+            backups: Backups::start(&config, &consensus, &stores, &metrics)?,
             readiness: Arc::new(Readiness::default()),
             consensus,
             stores,
@@ -163,6 +166,7 @@ impl Node {
         };
         let services = Arc::new(started.service_parts(&parts));
         let service = Service::new(Arc::clone(&services), images);
+        let service = service.with_backups(started.backups.agent());
         let gate = started.gate(&parts);
         let forwarded = Arc::new(Forwarded {
             parts: service.clone(),
@@ -235,6 +239,7 @@ impl Node {
             tracing::warn!("requests were still running at the drain deadline and are cut off");
         }
         self.edge.shutdown_timeout(RUNTIME_STOP_MAX);
+        self.backups.stop();
         self.raft.block_on(async {
             // Leadership may have come back while requests were drained.
             self.consensus.shutdown(Some(HAND_OVER_MAX)).await;

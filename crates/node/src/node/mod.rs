@@ -1,6 +1,7 @@
 //! One node put together: start-up order, what it watches, orderly stop.
 
 mod assembly;
+mod backups;
 mod error;
 mod examining;
 mod listeners;
@@ -8,6 +9,7 @@ mod loading;
 mod opening;
 mod readings;
 mod recovering;
+mod repository;
 mod watch;
 
 pub use assembly::{Node, NodeConsensus};
@@ -18,3 +20,4 @@ pub use examining::{ExamineError, examine};
 pub use listeners::Listeners;
 pub use loading::{Added, Loading, LoadingError};
 pub use recovering::{Survivor, SurvivorError};
+pub use repository::run_backup_action;

@@ -10,10 +10,11 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{Role, ViewFault};
 use banyan_objects::{Error, Objects};
 use banyan_storage::ReadView;
+use banyan_wire::cards::{FILES_PER_PAGE, object_name, page_prefix};
 use banyan_wire::v1::{self, ErrorDetail};
 use futures::{StreamExt as _, stream};
 
-use super::images::{FILES_PER_PAGE, captures, object_name, page_prefix, store, store_error};
+use super::images::{store, store_error};
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::incomplete;
 use crate::{CallContext, Service};
@@ -44,7 +45,7 @@ impl Page {
                     u32::MAX
                 },
             );
-            for capture in captures(view, &card)? {
+            for capture in view.captures(&card)? {
                 for (position, hash) in &capture.images {
                     found.referenced.insert(
                         object_name(card.id, capture.round, *position, hash),

@@ -1,15 +1,10 @@
 //! Portraits and fingerprints in object storage. Only their hashes enter the log.
 
 use banyan_card::image::{self, Kind};
-use banyan_domain::cards::{
-    Capture, Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition,
-};
-use banyan_domain::{
-    Command, Envelope, FieldFault, Rejection, Role, ValueFault, VersionNumber, View as _, ViewFault,
-};
+use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
+use banyan_domain::{Command, Envelope, FieldFault, Rejection, Role, ValueFault, View as _};
 use banyan_objects::{Error, Objects};
-use banyan_storage::ReadView;
-use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, given, image_hash};
+use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, given, image_hash, object_name};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 use futures::future::try_join_all;
@@ -21,31 +16,8 @@ use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
-/// Files whose images share a directory.
-pub(super) const FILES_PER_PAGE: u64 = 100;
-
 /// Bounds the CPU and memory that decoding takes from the rest of the process.
 static DECODERS: Semaphore = Semaphore::const_new(4);
-
-pub(super) fn page_prefix(page: u64) -> String {
-    format!("cards/{}/{}", page / 1_000, page % 1_000)
-}
-
-/// An image's name includes its file and round, so that the replicated state alone decides when
-/// it is an orphan.
-pub(super) fn object_name(
-    card: CardId,
-    round: u32,
-    position: ImagePosition,
-    hash: &Hash,
-) -> String {
-    let prefix = page_prefix(card.get() / FILES_PER_PAGE);
-    format!(
-        "{prefix}/{card}.{round}.{}.{}",
-        position.word(),
-        hex::encode(hash)
-    )
-}
 
 pub(super) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
     if !service.consensus.leads() {
@@ -70,17 +42,6 @@ pub(super) fn store_error(subject: &str, error: &Error) -> ErrorDetail {
         _ => Code::ImageStoreUnavailable,
     };
     ErrorDetail::new(code, format!("{subject}: {error}"))
-}
-
-/// Every capture of a file, including superseded ones.
-pub(super) fn captures(view: &ReadView, card: &Card) -> Result<Vec<Capture>, ViewFault> {
-    let mut all = Vec::from_iter(card.capture.clone());
-    if card.round() > 1 {
-        for version in 1..=card.version.get() {
-            all.extend(view.card_event(card.id, VersionNumber(version))?.superseded);
-        }
-    }
-    Ok(all)
 }
 
 /// The latest state of a file that the caller may see.
@@ -238,7 +199,7 @@ pub(crate) async fn get_card_images(
         ));
     }
     let round = given(request.round).unwrap_or(card.round());
-    let captures = viewer.reading.read(|view| captures(view, &card))?;
+    let captures = viewer.reading.read(|view| view.captures(&card))?;
     let capture = captures.into_iter().find(|capture| capture.round == round);
     let mut wanted = capture
         .ok_or_else(|| ErrorDetail::new(Code::ImageNotStored, "the file has no such capture"))?

@@ -82,6 +82,10 @@ macro_rules! operation_table {
                     DisturbDisk(DisturbDiskRequest) -> DisturbDiskResponse
                         = disturb_disk in cluster::drills: ADMINISTER, Reads;
                 }
+                ClusterBackup {
+                    RunBackup(RunBackupRequest) -> RunBackupResponse
+                        = run_backup in backup: ADMINISTER, Reads;
+                }
                 ClusterUpgrade {
                     UpgradeStatus(UpgradeStatusRequest) -> UpgradeStatusResponse
                         = upgrade_status in cluster::upgrade: ADMINISTER, Reads;

@@ -17,13 +17,14 @@ const ARROWS: &[(&str, &str)] = &[
     ("issuance", "card client wire"),
     ("storage", "domain seeded-bugs wire"),
     ("consensus", "domain seeded-bugs storage wire"),
+    ("backup", "consensus domain objects storage wire"),
     (
         "service",
-        "card consensus domain objects storage topology wire",
+        "backup card consensus domain objects storage topology wire",
     ),
     (
         "node",
-        "consensus domain objects service storage topology wire",
+        "backup consensus domain objects service storage topology wire",
     ),
     ("synth", "domain import wire"),
     (

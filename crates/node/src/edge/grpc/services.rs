@@ -6,6 +6,7 @@ use banyan_service::Service;
 use banyan_service::operation::Operation;
 use banyan_wire::v1::cards_server::Cards;
 use banyan_wire::v1::cluster_admin_server::ClusterAdmin;
+use banyan_wire::v1::cluster_backup_server::ClusterBackup;
 use banyan_wire::v1::cluster_upgrade_server::ClusterUpgrade;
 use banyan_wire::v1::registry_server::Registry;
 use banyan_wire::{errors, v1};

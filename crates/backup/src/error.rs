@@ -1,0 +1,25 @@
+//! Conversions to [`BackupError`].
+
+use std::error::Error;
+
+pub(crate) use banyan_wire::backup::BackupError;
+
+pub(crate) type Result<T> = std::result::Result<T, BackupError>;
+
+/// An error and its sources in one line.
+pub(crate) fn chain(error: &dyn Error) -> String {
+    match error.source() {
+        Some(source) => format!("{error}: {}", chain(source)),
+        None => error.to_string(),
+    }
+}
+
+pub(crate) fn local(error: impl Error) -> BackupError {
+    BackupError::Local(chain(&error))
+}
+
+pub(crate) fn damaged(name: &str, cause: impl std::fmt::Display) -> BackupError {
+    BackupError::Damaged(format!(
+        "the backup is damaged or incomplete: {name}: {cause}"
+    ))
+}

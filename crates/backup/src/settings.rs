@@ -1,0 +1,84 @@
+//! A node's backup configuration, and repository URLs.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use banyan_objects::Location;
+use banyan_wire::v1::BackupTarget;
+
+use crate::error::{BackupError, Result};
+
+/// The `[backup]` section.
+#[derive(Debug, Clone, Default)]
+pub struct Settings {
+    /// The encryption keys.
+    pub key_file: PathBuf,
+    /// Defaults for requests. If it has a URL, the node writes to no other repository.
+    pub target: BackupTarget,
+    /// The time between two rounds of archiving.
+    pub interval: Duration,
+}
+
+impl Settings {
+    /// Fills the empty fields of a target with the configured values.
+    #[must_use]
+    pub fn complete(&self, target: &BackupTarget) -> BackupTarget {
+        let or =
+            |given: &str, default: &str| if given.is_empty() { default } else { given }.to_owned();
+        BackupTarget {
+            url: or(&target.url, &self.target.url),
+            endpoint: or(&target.endpoint, &self.target.endpoint),
+            region: or(&target.region, &self.target.region),
+            credentials_file: or(&target.credentials_file, &self.target.credentials_file),
+        }
+    }
+
+    /// Validates the configured repository without contacting it.
+    pub fn check(&self) -> Result<()> {
+        if self.target.url.is_empty() {
+            return Ok(());
+        }
+        locate(&self.target).map(drop)
+    }
+}
+
+/// The location of a repository and its prefix there. Errors do not quote the URL, which may
+/// contain credentials.
+pub(crate) fn locate(target: &BackupTarget) -> Result<(Location, &str)> {
+    let invalid = |cause: &str| Err(BackupError::Invalid(cause.into()));
+    let path = target.url.strip_prefix("file://").unwrap_or(&target.url);
+    if path.starts_with('/') {
+        return Ok((Location::Directory(path.into()), ""));
+    }
+    let Some(path) = target.url.strip_prefix("s3://") else {
+        return invalid("the repository must be a path or s3://BUCKET/PREFIX");
+    };
+    if target.endpoint.is_empty() || target.credentials_file.is_empty() {
+        return invalid("an S3 repository needs an endpoint and a credentials file");
+    }
+    banyan_objects::parse_endpoint(&target.endpoint).map_err(BackupError::Invalid)?;
+    let (bucket, prefix) = path.split_once('/').unwrap_or((path, ""));
+    let region = Some(target.region.as_str()).filter(|region| !region.is_empty());
+    let location = Location::S3 {
+        endpoint: target.endpoint.clone(),
+        bucket: bucket.into(),
+        region: region.unwrap_or("us-east-1").into(),
+        credentials_file: target.credentials_file.as_str().into(),
+    };
+    Ok((location, prefix))
+}
+
+/// A URL in a form for comparing: the existing part of a path has no links and no `..`.
+pub(crate) fn resolved(url: &str) -> PathBuf {
+    let path = Path::new(url.strip_prefix("file://").unwrap_or(url));
+    let resolve = |part: &Path| {
+        Some(
+            part.canonicalize()
+                .ok()?
+                .join(path.strip_prefix(part).ok()?),
+        )
+    };
+    path.ancestors()
+        .find_map(resolve)
+        .unwrap_or_else(|| path.into())
+}

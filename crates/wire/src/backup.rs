@@ -1,0 +1,159 @@
+//! The JSON messages between `banyan backup` and `banyand backup`, which works on a repository
+//! without a running cluster. The response is a serialised `Result`.
+
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::v1::{BackupSummary, BackupTarget};
+
+/// Makes a path absolute, starting at `base`. URLs and empty text are returned unchanged.
+#[must_use]
+pub fn absolute(base: &Path, location: &str) -> String {
+    if location.is_empty() || location.contains("://") {
+        return location.to_owned();
+    }
+    let path = base.join(location);
+    std::path::absolute(&path)
+        .unwrap_or(path)
+        .display()
+        .to_string()
+}
+
+/// Why a backup operation failed. The text holds no personal data and no secret.
+#[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize)]
+pub enum BackupError {
+    /// The request or the configuration is at fault.
+    #[error("{0}")]
+    Invalid(String),
+    /// There is no such repository, backup or point in time.
+    #[error("{0}")]
+    NotFound(String),
+    /// The operation is safe to retry.
+    #[error("{0}")]
+    Unavailable(String),
+    /// An object is missing, altered or encrypted with another key.
+    #[error("{0}")]
+    Damaged(String),
+    /// A local file or store failed.
+    #[error("{0}")]
+    Local(String),
+}
+
+/// The repository and the nodes to work on.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Source {
+    /// The repository.
+    pub target: BackupTarget,
+    /// Overrides the configured key file.
+    pub key_file: Option<PathBuf>,
+    /// The configuration files of the nodes to restore. They also supply defaults.
+    pub configs: Vec<PathBuf>,
+}
+
+/// An operation on a repository.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub enum Action {
+    /// Returns a [`Catalogue`].
+    List,
+    /// Verifies one backup, or all. Returns a [`Catalogue`] of them.
+    Verify(Option<String>),
+    /// Returns [`Restored`].
+    Restore(RestoreOptions),
+    /// Returns [`Pruned`].
+    Prune {
+        /// The number of newest backups to keep.
+        keep: usize,
+        /// Delete nothing.
+        dry_run: bool,
+    },
+}
+
+/// How far a restore replays the log.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub enum Until {
+    /// To the end of the archive; not at all if a backup is named.
+    #[default]
+    End,
+    /// Through this Unix time in milliseconds.
+    Time(i64),
+    /// Through this log index. The result includes the digest of the state.
+    Position(u64),
+}
+
+/// What to restore.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct RestoreOptions {
+    /// The backup to start from; by default the newest that precedes the restore point.
+    pub backup: Option<String>,
+    /// The restore point.
+    pub until: Until,
+    /// The cluster's name, required to replace existing data.
+    pub confirm: Option<String>,
+    /// Tolerate damage in access records, images and the history after the restore point.
+    pub allow_incomplete: bool,
+    /// Build and check the restored data, then discard it.
+    pub dry_run: bool,
+}
+
+/// The content of a repository.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Catalogue {
+    /// Oldest first.
+    pub backups: Vec<BackupSummary>,
+    /// The archive has every write that was acknowledged before this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archived_until: Option<String>,
+}
+
+/// The result of a restore.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Restored {
+    /// Whether the restored data was discarded.
+    pub dry_run: bool,
+    /// The backup that was used.
+    pub backup: String,
+    /// The restored nodes.
+    pub nodes: Vec<String>,
+    /// Absent unless the first voter is among the nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<RestoredState>,
+    /// The number of restored access records.
+    pub access_records: u64,
+    /// The directories that now hold the nodes' previous data.
+    pub replaced: Vec<PathBuf>,
+    /// The damage that was tolerated.
+    pub skipped: Vec<String>,
+}
+
+/// The state at the restore point.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct RestoredState {
+    /// The last replayed log index.
+    pub position: u64,
+    /// The time of the last restored write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_write: Option<String>,
+    /// The number of persons.
+    pub persons: u64,
+    /// The number of later PINs that will not be allotted.
+    pub reserved_pins: u64,
+    /// The number of later card serials that will not be used.
+    pub reserved_serials: u64,
+    /// See [`Until::Position`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub digest: Option<String>,
+}
+
+/// The result of pruning.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Pruned {
+    /// Whether nothing was deleted.
+    pub dry_run: bool,
+    /// The ids of the removed backups.
+    pub removed: Vec<String>,
+    /// The ids of the others.
+    pub kept: Vec<String>,
+    /// The number of removed objects.
+    pub objects: usize,
+}
