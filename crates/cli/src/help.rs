@@ -18,7 +18,7 @@ const GROUPS: &[(&str, &str)] = &[
     ),
     (
         "For cluster operators",
-        "cluster leader member upgrade recover digest verify drill",
+        "cluster leader member upgrade backup recover digest verify drill",
     ),
     ("For developers", "demo synth pki"),
     ("For everyone", "explain completions help"),

@@ -26,9 +26,9 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
-    birth, card, cluster, completions, death, demo, digest, drill, duplicate, explain, household,
-    import, leader, link, member, officer, person, pin, pki, recover, residence, stay, synth, unit,
-    upgrade, verify,
+    backup, birth, card, cluster, completions, death, demo, digest, drill, duplicate, explain,
+    household, import, leader, link, member, officer, person, pin, pki, recover, residence, stay,
+    synth, unit, upgrade, verify,
 };
 use exit::Exit;
 use failure::Failure;
@@ -113,6 +113,9 @@ enum Noun {
     /// Upgrades: status, finalize
     #[command(subcommand)]
     Upgrade(upgrade::Command),
+    /// Backups: create, list, verify, restore, prune
+    #[command(subcommand)]
+    Backup(backup::Command),
     /// Recover from permanent quorum loss (last resort)
     Recover(recover::Recover),
     /// Compare the state of all nodes at the same log position
@@ -216,6 +219,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Leader(command) => leader::run(global, &command).await,
         Noun::Member(command) => member::run(global, &command).await,
         Noun::Upgrade(command) => upgrade::run(global, command).await,
+        Noun::Backup(command) => Box::pin(backup::run(global, command)).await,
         Noun::Recover(command) => recover::run(global, &command).await,
         Noun::Digest(command) => digest::run(global, &command).await,
         Noun::Verify(command) => verify::run(global, &command).await,
@@ -377,6 +381,10 @@ mod tests {
             "drill run slow-disk",
             "drill run disk-stall",
             "drill run disk-full",
+            "drill run restore",
+            "backup create",
+            "backup restore",
+            "backup prune",
             "drill all",
             "drill recover",
             "demo",

@@ -11,6 +11,7 @@
 //! nothing else is ever signalled.
 
 pub mod access;
+mod backups;
 mod clients;
 mod copying;
 mod disks;

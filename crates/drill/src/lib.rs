@@ -3,6 +3,7 @@
 //! A [`rehearsal`] starts real processes ([`cluster`]), puts [`load`] on them, injects a fault, runs
 //! the [`checks`] and writes [`reports`]. [`demo`] uses the same parts. None of this runs in a node.
 
+pub mod backup;
 pub mod checks;
 pub mod cluster;
 mod compat;

@@ -4,6 +4,7 @@ mod fault_injection;
 pub mod lock;
 pub mod plan;
 pub mod recovery;
+pub mod restore;
 pub mod scenario;
 
 use std::time::Duration;

@@ -4,6 +4,7 @@ mod all;
 mod filed;
 mod guard;
 mod recover;
+mod restore;
 mod run;
 
 use std::path::{Path, PathBuf};
@@ -30,14 +31,14 @@ pub(crate) enum Command {
     /// Show which nodes a drill would affect and whether the cluster would tolerate it
     Plan {
         #[command(subcommand)]
-        drill: Drill,
+        drill: AnyDrill,
     },
     /// Run a drill, restore the cluster, verify its data and save a report
     Run {
         #[command(subcommand)]
-        drill: Drill,
+        drill: AnyDrill,
     },
-    /// Run all scenarios in sequence and write a summary
+    /// Run all fault scenarios in sequence and write a summary
     All(all::All),
     /// Test recovery from quorum loss on a copy of one voter's data
     Recover(recover::Recover),
@@ -47,6 +48,14 @@ pub(crate) enum Command {
     Verify(filed::Verify),
     #[command(hide = true)]
     Guard(guard::Watch),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum AnyDrill {
+    #[command(flatten)]
+    Fault(Drill),
+    /// Restore the backup into a scratch cluster and compare its digest with the live cluster's
+    Restore(restore::Restore),
 }
 
 #[derive(Debug, Subcommand)]
@@ -215,9 +224,9 @@ struct Listed {
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     match command {
-        Command::List => Ok(list(global)),
-        Command::Plan { drill } => run::rehearse(global, drill, true).await,
-        Command::Run { drill } => run::rehearse(global, drill, false).await,
+        Command::List => Ok(list(global, Some(restore::LISTED))),
+        Command::Plan { drill } => rehearse(global, drill, true).await,
+        Command::Run { drill } => rehearse(global, drill, false).await,
         Command::All(arguments) => all::every(global, &arguments).await,
         Command::Recover(arguments) => recover::rehearse(global, &arguments).await,
         Command::Report(arguments) => filed::show(global, &arguments),
@@ -226,11 +235,19 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     }
 }
 
-fn list(global: &Global) -> Exit {
+async fn rehearse(global: &Global, drill: AnyDrill, only_plan: bool) -> Result<Exit, Failure> {
+    match drill {
+        AnyDrill::Fault(drill) => run::rehearse(global, drill, only_plan).await,
+        AnyDrill::Restore(drill) => restore::rehearse(global, &drill, only_plan).await,
+    }
+}
+
+fn list(global: &Global, extra: Option<Listed>) -> Exit {
     let all = Kind::ALL.map(|kind| Listed {
         scenario: kind.name(),
         rehearses: kind.rehearses(),
     });
+    let all = Vec::from_iter(all.into_iter().chain(extra));
     global.output().answer(&all, || {
         let mut rows = table(["scenario", "rehearses"]);
         for kind in &all {

@@ -1,5 +1,6 @@
 //! The commands, one noun to a file.
 
+pub(crate) mod backup;
 pub(crate) mod birth;
 pub(crate) mod card;
 pub(crate) mod cluster;

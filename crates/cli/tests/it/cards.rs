@@ -12,7 +12,7 @@ use crate::desk::{self, Desk, Said};
 
 const WITHIN: Duration = Duration::from_secs(60);
 const OFFICE: &str = "env BANYAN_OFFICE=CA.40 banyan --json --as registrar@nghe-an card";
-const CENTRE: &str = "env BANYAN_OFFICE=C06 banyan --json --as centre@central card";
+pub(crate) const CENTRE: &str = "env BANYAN_OFFICE=C06 banyan --json --as centre@central card";
 const FRESH: &str = "--consistency linearizable";
 const PRODUCE: &str = "produce --signer keys/ds.pem";
 
@@ -25,7 +25,7 @@ fn read(desk: &Desk, who: &str, line: &str, exit: i32) -> Value {
     run(desk, who, &format!("{line} {FRESH}"), exit).answer(&format!("card {verb}"))
 }
 
-fn register(desk: &Desk, number: u32) -> String {
+pub(crate) fn register(desk: &Desk, number: u32) -> String {
     let birth = desk.types(&format!(
         "banyan --json --as centre@central birth register --name 'Lô Thị Ánh' --sex female \
          --birth-date 2024-02-29 --birth-registration-place 16681 --native-place 16681 \

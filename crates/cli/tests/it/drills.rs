@@ -96,6 +96,8 @@ fn a_drill_is_measured_and_filed(desk: &Desk) {
     let verify = "banyan drill verify --dir cluster --json";
     let verified = desk.types(verify).ends_with(0).answer("drill verify");
     assert_eq!(verified["signed_by"], "operator@central", "{verified}");
+    let file = ran["report"].as_str().unwrap().replace(".html", ".json");
+    desk.types(&format!("{verify} {file}")).ends_with(0);
     std::fs::write(
         ran["report"].as_str().unwrap(),
         page.replace("Passed", "Perfect"),

@@ -1,6 +1,7 @@
 //! The program as it is typed: exit codes, streams, JSON, files. No cluster is needed here, but in `live`, `drills`, `lost_majority` and `offline`.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod backup;
 mod cards;
 mod compatibility;
 mod counter;

@@ -122,6 +122,11 @@ impl Layout {
         (file("pem"), file("key"))
     }
 
+    /// The key that encrypts the cluster's backups.
+    pub fn backup_key(&self) -> PathBuf {
+        self.directory.join("backup.key")
+    }
+
     pub fn contexts(&self) -> PathBuf {
         self.directory.join("contexts.toml")
     }
@@ -224,21 +229,21 @@ impl Layout {
             section.push_str(&format!("sites.{site}.dir = \"../../images/{site}\"\n"));
         }
         section.push('\n');
-        let key = hex::encode(StdRng::from_os_rng().random::<[u8; 32]>());
+        let backup = "[backup]\nkey_file = \"../../backup.key\"\ninterval = \"1s\"\n\n";
+        section.push_str(backup);
+        let new_key = || hex::encode(StdRng::from_os_rng().random::<[u8; 32]>());
+        // A key that is already here may be needed to restore into this cluster.
+        if !self.backup_key().exists() {
+            write_key(self.backup_key(), &new_key())?;
+        }
+        let key = new_key();
         for node in topology.nodes() {
             if sites.len() < 2 || !sites.contains(&node.site()) {
-                self.write_node_config(node.name(), options, "")?;
+                self.write_node_config(node.name(), options, backup)?;
                 continue;
             }
             self.write_node_config(node.name(), options, &section)?;
-            let path = self.node(node.name()).join("images.key");
-            let file = fs::File::options()
-                .write(true)
-                .create_new(true)
-                .mode(0o600)
-                .open(&path);
-            file.and_then(|mut file| writeln!(file, "{key}").and_then(|()| file.sync_all()))
-                .map_err(|source| ClusterError::File { path, source })?;
+            write_key(self.node(node.name()).join("images.key"), &key)?;
         }
         Ok(())
     }
@@ -247,7 +252,7 @@ impl Layout {
         &self,
         name: &str,
         options: &Options,
-        images: &str,
+        sections: &str,
     ) -> Result<(), ClusterError> {
         let data = match &options.data_root {
             Some(root) => root.join(name),
@@ -262,7 +267,7 @@ impl Layout {
         let text = format!(
             "[node]\nname = {name:?}\ntopology = \"../../topology.toml\"\ndata_dir = {data:?}\n\n\
              [tls]\ndir = \"../../pki/nodes/{name}\"\n\n\
-             {images}[log]\nformat = \"json\"\nlevel = \"info\"\n\n\
+             {sections}[log]\nformat = \"json\"\nlevel = \"info\"\n\n\
              # Loads register in minutes what an area does in a year.\n\
              [registrars]\nnumbers_per_day = 1000000000\n\n[drills]\ncut_links = true\ndisturb_disk = true\n\n{}{}",
             options.extra_config,
@@ -307,6 +312,16 @@ pub(super) fn read_topology(path: &Path) -> Result<Topology, ClusterError> {
             path: path.to_owned(),
             source,
         })
+}
+
+fn write_key(path: PathBuf, key: &str) -> Result<(), ClusterError> {
+    let file = fs::File::options()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(&path);
+    file.and_then(|mut file| writeln!(file, "{key}").and_then(|()| file.sync_all()))
+        .map_err(|source| ClusterError::File { path, source })
 }
 
 fn write(path: &Path, text: &str) -> Result<(), ClusterError> {

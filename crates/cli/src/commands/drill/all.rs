@@ -49,7 +49,7 @@ struct Shape {
 
 pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Failure> {
     if arguments.dry_run {
-        return Ok(super::list(global));
+        return Ok(super::list(global, None));
     }
     let mut cluster = attach(&arguments.load.dir)?;
     let custody = run::custody(&cluster)?;

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_drill::reports::demo_report;
 use banyan_drill::reports::drill_report::{DrillReport, ReportError};
+use banyan_drill::reports::restore_report::RestoreReport;
 use clap::Args;
 use serde::Serialize;
 
@@ -17,7 +18,7 @@ use crate::output::{bare_table, text_of};
 /// Which report is meant.
 #[derive(Debug, Args)]
 pub(crate) struct Filed {
-    /// Report directory [default: the most recent drill's]
+    /// Report directory or file [default: the most recent drill's]
     #[arg(value_name = "PATH")]
     path: Option<PathBuf>,
     /// Directory passed to `cluster up`
@@ -37,7 +38,20 @@ pub(crate) struct Verify {
 impl Filed {
     fn folder(&self) -> Result<PathBuf, Failure> {
         if let Some(path) = &self.path {
-            return Ok(path.clone());
+            if !path.is_file() {
+                return Ok(path.clone());
+            }
+            // Any other file would appear verified because of the report beside it.
+            let folder = path.with_file_name("");
+            let page = path.ends_with("report.html") && DrillReport::read(&folder).is_ok();
+            if !page && !path.ends_with("report.json") {
+                let message = format!(
+                    "{} is not a drill's report.json or report.html",
+                    path.display()
+                );
+                return Err(Failure::usage(message));
+            }
+            return Ok(folder);
         }
         let cluster = attach(&self.dir)?;
         DrillReport::newest(cluster.layout()).map_err(|error| failure(&error))
@@ -65,8 +79,41 @@ struct Verified {
     passed: bool,
 }
 
+impl Verified {
+    fn of(folder: &Path, authority: &Path) -> Result<Self, ReportError> {
+        if let Some(report) = RestoreReport::read(folder) {
+            let signed_by = report.verify(folder, authority)?;
+            let RestoreReport {
+                cluster,
+                scenario,
+                began,
+                passed,
+                ..
+            } = report;
+            return Ok(Self {
+                signed_by,
+                cluster,
+                scenario,
+                began,
+                passed,
+            });
+        }
+        let (report, signed_by) = DrillReport::verify(folder, authority)?;
+        Ok(Self {
+            signed_by,
+            cluster: report.cluster,
+            scenario: report.plan.scenario,
+            began: report.began,
+            passed: report.passed,
+        })
+    }
+}
+
 pub(super) fn show(global: &Global, arguments: &Filed) -> Result<Exit, Failure> {
     let folder = arguments.folder()?;
+    if let Some(report) = RestoreReport::read(&folder) {
+        return Ok(super::restore::show(global, &report, &folder));
+    }
     let report = DrillReport::read(&folder).map_err(|error| failure(&error))?;
     Ok(tell(global, &report, &folder))
 }
@@ -80,15 +127,7 @@ pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failur
             cluster.layout().operator_authority()
         }
     };
-    let verified = DrillReport::verify(&folder, &authority);
-    let (report, signed_by) = verified.map_err(|error| failure(&error))?;
-    let verified = Verified {
-        signed_by,
-        cluster: report.cluster,
-        scenario: report.plan.scenario,
-        began: report.began,
-        passed: report.passed,
-    };
+    let verified = Verified::of(&folder, &authority).map_err(|error| failure(&error))?;
     global.output().answer(&verified, || {
         let passed = if verified.passed {
             "passed"

@@ -1,0 +1,32 @@
+# Tests of backup-alerts.yml, run by `make alerts`.
+rule_files: [backup-alerts.yml]
+evaluation_interval: 30s
+tests:
+  - name: a learner does not archive, and later the repository fails
+    interval: 1m
+    input_series:
+      - { series: 'banyan_backup_archive_lag_seconds{job="banyan",node="voter"}', values: "5 5 5 65 125 5" }
+      - { series: 'banyan_backup_archive_lag_seconds{job="banyan",node="learner"}', values: "+Inf +Inf" }
+      - { series: 'banyan_backup_access_lag_seconds{job="banyan",node="voter"}', values: "5x5" }
+      - { series: 'banyan_backup_access_lag_seconds{job="banyan",node="learner"}', values: "400+60x5" }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: BanyanArchiveLagging }
+      - eval_time: 2m
+        alertname: BanyanAccessRecordsNotArchived
+        exp_alerts:
+          - exp_labels: { severity: warning, job: banyan, node: learner }
+            exp_annotations: { summary: learner does not archive its access records, runbook: docs/backup.md }
+      - &lagging
+        eval_time: 4m
+        alertname: BanyanArchiveLagging
+        exp_alerts:
+          - exp_labels: { severity: critical, job: banyan }
+            exp_annotations: { summary: the log archive is more than 60 seconds behind, runbook: docs/backup.md }
+      - { eval_time: 4m, alertname: BanyanAccessRecordsNotArchived }
+      - { eval_time: 5m, alertname: BanyanArchiveLagging }
+
+  - name: no backup was ever taken
+    interval: 1m
+    input_series:
+      - { series: 'banyan_backup_archive_lag_seconds{job="banyan",node="voter"}', values: "+Inf +Inf" }
+    alert_rule_test: [*lagging]

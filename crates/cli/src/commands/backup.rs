@@ -1,0 +1,200 @@
+//! `banyan backup`: creates, lists, verifies, restores and prunes backups.
+
+mod create;
+mod restore;
+
+use std::path::{Path, PathBuf};
+
+use banyan_drill::backup::execute;
+use banyan_drill::cluster::LocalCluster;
+use banyan_wire::backup::{Action, BackupError, Catalogue, Pruned, Source, absolute};
+use banyan_wire::v1::BackupTarget;
+use clap::{Args, Subcommand};
+use indicatif::HumanBytes;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::output::{table, text_of};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Back up a running cluster, and archive its log to the same repository from then on
+    Create(create::Create),
+    /// List the backups in a repository
+    List(Access),
+    /// Read and authenticate every object that a restore would need
+    Verify {
+        #[command(flatten)]
+        access: Access,
+        /// Backup to verify [default: all]
+        #[arg(long, value_name = "ID")]
+        backup: Option<String>,
+    },
+    /// Restore a stopped node or local cluster
+    Restore(restore::Restore),
+    /// Delete old backups and the log that only they need
+    Prune {
+        #[command(flatten)]
+        access: Access,
+        /// Number of newest backups to keep
+        #[arg(long, value_name = "COUNT", default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..))]
+        keep: u16,
+        /// Only show what would be deleted
+        #[arg(long)]
+        dry_run: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+struct S3 {
+    /// S3 endpoint [default: backup.endpoint]
+    #[arg(long, value_name = "URL")]
+    endpoint: Option<String>,
+    /// S3 region [default: backup.region, or us-east-1]
+    #[arg(long, value_name = "NAME")]
+    region: Option<String>,
+    /// File with S3 credentials [default: backup.credentials_file]
+    #[arg(long, value_name = "FILE")]
+    credentials_file: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Repository {
+    /// Repository: a path or s3://BUCKET/PREFIX [default: backup.url]
+    #[arg(long, value_name = "URL")]
+    from: Option<String>,
+    /// Backup keys [default: backup.key_file, which is backup.key in a local cluster]
+    #[arg(long, value_name = "FILE")]
+    key_file: Option<PathBuf>,
+    #[command(flatten)]
+    s3: S3,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Access {
+    #[command(flatten)]
+    repository: Repository,
+    /// A node's configuration file
+    #[arg(long, value_name = "FILE", conflicts_with = "dir")]
+    config: Vec<PathBuf>,
+    /// Directory of a local cluster [default: that of --contexts, or target/demo]
+    #[arg(long, value_name = "DIRECTORY")]
+    dir: Option<PathBuf>,
+}
+
+impl S3 {
+    fn target(&self, url: Option<&str>) -> BackupTarget {
+        let resolve = |text: Option<&str>| absolute(Path::new(""), text.unwrap_or_default());
+        BackupTarget {
+            url: resolve(url),
+            endpoint: self.endpoint.clone().unwrap_or_default(),
+            region: self.region.clone().unwrap_or_default(),
+            credentials_file: resolve(self.credentials_file.as_deref()),
+        }
+    }
+}
+
+impl Repository {
+    pub(crate) fn source(&self, configs: Vec<PathBuf>) -> Source {
+        Source {
+            target: self.s3.target(self.from.as_deref()),
+            key_file: self.key_file.clone(),
+            configs,
+        }
+    }
+}
+
+impl Access {
+    /// The local cluster that is meant, unless `--config` is given.
+    fn cluster(&self, global: &Global) -> Option<LocalCluster> {
+        let beside = global.contexts.as_deref().and_then(Path::parent);
+        let directory = self
+            .dir
+            .as_deref()
+            .or(beside)
+            .unwrap_or(Path::new("target/demo"))
+            .join(".");
+        let applies = self.config.is_empty() && directory.is_dir();
+        applies.then(|| LocalCluster::attach(&directory).ok())?
+    }
+
+    fn source(&self, global: &Global) -> Source {
+        let local = self.cluster(global).and_then(|cluster| {
+            Some(
+                cluster
+                    .layout()
+                    .node_config(cluster.topology().first_voter()?.name()),
+            )
+        });
+        self.repository
+            .source(self.config.iter().cloned().chain(local).collect())
+    }
+}
+
+impl From<BackupError> for Failure {
+    fn from(error: BackupError) -> Self {
+        let exit = match error {
+            BackupError::Invalid(_) => Exit::Usage,
+            BackupError::NotFound(_) => Exit::NotFound,
+            BackupError::Unavailable(_) => Exit::Unavailable,
+            BackupError::Damaged(_) | BackupError::Local(_) => Exit::Fault,
+        };
+        Self::because(exit, &error)
+    }
+}
+
+pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
+    let output = global.output();
+    match command {
+        Command::Create(arguments) => return create::run(global, &arguments).await,
+        Command::Restore(arguments) => return restore::run(global, arguments).await,
+        Command::List(access) => {
+            let found = execute(&access.source(global), Action::List).await?;
+            output.answer(&found, || describe(&found));
+        }
+        Command::Verify { access, backup } => {
+            let found = execute(&access.source(global), Action::Verify(backup)).await?;
+            output.answer(&found, || describe(&found) + "\nEverything is intact.");
+        }
+        Command::Prune {
+            access,
+            keep,
+            dry_run,
+        } => {
+            let action = Action::Prune {
+                keep: keep.into(),
+                dry_run,
+            };
+            let pruned: Pruned = execute(&access.source(global), action).await?;
+            let verb = if dry_run { "Would delete" } else { "Deleted" };
+            let (removed, objects, kept) =
+                (pruned.removed.len(), pruned.objects, pruned.kept.join(", "));
+            output.answer(&pruned, || {
+                format!("{verb} {removed} backup(s), {objects} object(s) in all. Kept: {kept}.")
+            });
+        }
+    }
+    Ok(Exit::Done)
+}
+
+fn describe(catalogue: &Catalogue) -> String {
+    let Some(until) = &catalogue.archived_until else {
+        return "The repository has no complete backup.".into();
+    };
+    let mut rows = table([
+        "backup", "node", "position", "persons", "images", "state", "uploaded",
+    ]);
+    for backup in &catalogue.backups {
+        rows.add_row([
+            backup.id.clone(),
+            backup.node.clone(),
+            backup.position.to_string(),
+            backup.persons.to_string(),
+            backup.image_count.to_string(),
+            HumanBytes(backup.bytes).to_string(),
+            HumanBytes(backup.uploaded_bytes).to_string(),
+        ]);
+    }
+    format!("{}\nThe log is archived until {until}.", text_of(&rows))
+}

@@ -1,0 +1,86 @@
+//! `drill run restore`.
+
+use std::path::{Path, PathBuf};
+
+use banyan_drill::rehearsal::restore;
+use banyan_drill::reports::restore_report::RestoreReport;
+use clap::Args;
+use serde_json::json;
+
+use super::{Listed, attach, filed, run};
+use crate::commands::backup::Repository;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+
+pub(super) const LISTED: Listed = Listed {
+    scenario: RestoreReport::SCENARIO,
+    rehearses: "restore from a backup into a scratch cluster",
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct Restore {
+    #[command(flatten)]
+    repository: Repository,
+    /// Directory passed to `cluster up`, or a directory for drills at real sites
+    #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
+    dir: PathBuf,
+    /// Only show what would be done, like `drill plan`
+    #[arg(long)]
+    dry_run: bool,
+}
+
+pub(super) async fn rehearse(
+    global: &Global,
+    arguments: &Restore,
+    only_plan: bool,
+) -> Result<Exit, Failure> {
+    let cluster = attach(&arguments.dir)?;
+    if only_plan || arguments.dry_run {
+        let plan = json!({ "dry_run": true, "scenario": LISTED.scenario, "stops_writes": false });
+        global.output().answer(&plan, || {
+            format!("Would {}. No live node is stopped.", LISTED.rehearses)
+        });
+        return Ok(Exit::Done);
+    }
+    let _custody = run::custody(&cluster)?;
+    let mut source = arguments.repository.source(Vec::new());
+    source.key_file.get_or_insert(cluster.layout().backup_key());
+    let drill = Box::pin(async { Ok(restore::run(&cluster, source).await) });
+    let report = run::until_interrupted(drill).await??;
+    let folder = report
+        .file(&cluster)
+        .map_err(|error| filed::failure(&error))?;
+    Ok(show(global, &report, &folder))
+}
+
+pub(super) fn show(global: &Global, report: &RestoreReport, folder: &Path) -> Exit {
+    let path = folder.join(RestoreReport::FILE).display().to_string();
+    let mut shape = json!(report);
+    shape["report"] = json!(path);
+    global.output().answer(&shape, || {
+        let mut lines = Vec::from_iter(report.broken.iter().map(|it| format!("BROKEN: {it}")));
+        if let (true, Some(seconds)) = (report.passed, report.ready_seconds) {
+            let RestoreReport {
+                repository,
+                position,
+                ..
+            } = report;
+            lines.push(format!(
+                "Restored a scratch cluster from {repository} in {seconds:.1} s."
+            ));
+            lines.push(format!(
+                "Its digest equals the live cluster's at position {position}."
+            ));
+        }
+        if report.temporary_backup {
+            lines.push("This cluster has no backups: the drill used a temporary one.".into());
+        }
+        format!("{}\nReport: {path}", lines.join("\n"))
+    });
+    if report.passed {
+        Exit::Done
+    } else {
+        Exit::Fault
+    }
+}

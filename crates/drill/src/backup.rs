@@ -1,0 +1,146 @@
+//! The operator's side of backups: jobs on running nodes, and `banyand backup` for the rest.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+
+use banyan_client::Client;
+use banyan_wire::backup::{Action, BackupError, Source};
+use banyan_wire::v1::{BackupSummary, RunBackupRequest, RunBackupResponse, StatusResponse};
+use futures::future::join_all;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::cluster::{access, find_banyand};
+
+/// A new backup.
+#[derive(Debug, Serialize)]
+pub struct Created {
+    #[serde(flatten)]
+    pub backup: BackupSummary,
+    pub repository: String,
+    /// One line for each member whose archive is not up to date.
+    pub warnings: Vec<String>,
+}
+
+/// The nodes that take part in a backup.
+pub struct Participants {
+    /// The node that uploads the state.
+    pub source: String,
+    /// Each member, and whether it is reachable.
+    members: BTreeMap<String, bool>,
+}
+
+impl Participants {
+    /// Returns `None` if no voter responds. The choice of source is stable, because only backups
+    /// from one node share files.
+    pub async fn find(operator: &Client, nodes: &[String]) -> Option<Self> {
+        let answers = access::status_of_all(operator, nodes).await.into_values();
+        let answers: Vec<StatusResponse> = answers.flatten().collect();
+        let newest = answers.iter().max_by_key(|status| status.applied_index)?;
+        let voters = answers
+            .iter()
+            .filter(|status| matches!(&*status.role, "follower" | "leader"));
+        let source =
+            voters.max_by_key(|status| (status.term, status.role == "follower", status.node_id))?;
+        let members = newest.members.iter().map(|member| {
+            let reachable = answers.iter().any(|status| status.node == member.node);
+            (member.node.clone(), reachable)
+        });
+        Some(Self {
+            source: source.node.clone(),
+            members: members.collect(),
+        })
+    }
+
+    /// Takes a backup on the source, then brings every member's archive up to date.
+    ///
+    /// # Errors
+    /// The source could not complete the backup.
+    pub async fn create(
+        &self,
+        operator: &Client,
+        mut request: RunBackupRequest,
+    ) -> Result<Created, BackupError> {
+        let snapshot = RunBackupRequest {
+            snapshot: true,
+            ..request.clone()
+        };
+        let response = run_job(operator, &self.source, snapshot).await?;
+        let (Some(backup), Some(target)) = (response.backup, response.target) else {
+            return Err(BackupError::Invalid("name the repository with --to".into()));
+        };
+        let repository = target.url.clone();
+        request.target = request
+            .target
+            .filter(|it| !it.url.is_empty())
+            .or(Some(target));
+        let request = &request;
+        let others = self
+            .members
+            .iter()
+            .filter(|(node, _)| **node != self.source);
+        let jobs = others.map(|(node, reachable)| async move {
+            if !reachable {
+                return Some(format!("{node}: unreachable"));
+            }
+            let result = run_job(operator, node, request.clone()).await;
+            result.err().map(|error| error.to_string())
+        });
+        let warnings = join_all(jobs).await.into_iter().flatten().collect();
+        Ok(Created {
+            backup,
+            repository,
+            warnings,
+        })
+    }
+}
+
+/// Runs a job on one node to its end.
+pub(crate) async fn run_job(
+    operator: &Client,
+    node: &str,
+    mut request: RunBackupRequest,
+) -> Result<RunBackupResponse, BackupError> {
+    request.job = rand::random_range(1..u64::MAX);
+    loop {
+        let unreachable =
+            |error| BackupError::Unavailable(format!("{node}: {}", access::reason(&error)));
+        let response = Box::pin(operator.run_backup(node, &request))
+            .await
+            .map_err(unreachable)?
+            .answer;
+        match response.failure.as_str() {
+            "" if response.finished => return Ok(response),
+            "" => {}
+            cause if response.invalid => {
+                return Err(BackupError::Invalid(format!("{node}: {cause}")));
+            }
+            cause => return Err(BackupError::Unavailable(format!("{node}: {cause}"))),
+        }
+    }
+}
+
+/// Runs an action in `banyand`, which has the storage engine.
+///
+/// # Errors
+/// [`BackupError`].
+pub async fn execute<T: DeserializeOwned>(
+    source: &Source,
+    action: Action,
+) -> Result<T, BackupError> {
+    let request = serde_json::to_string(&(source, action)).map_err(local)?;
+    let mut command = tokio::process::Command::new(find_banyand(None).map_err(local)?);
+    command.args(["backup", &request]).kill_on_drop(true);
+    let output = command.output().await.map_err(local)?;
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| {
+        let (status, text) = (output.status, String::from_utf8_lossy(&output.stderr));
+        Err(BackupError::Local(format!(
+            "banyand ended with {status}: {}",
+            text.trim()
+        )))
+    })
+}
+
+pub(crate) fn local(error: impl Error) -> BackupError {
+    BackupError::Local(access::reason(&error))
+}
