@@ -103,7 +103,7 @@ prometheus:
 
 alerts: prometheus ## Test the alert rules: what makes each fire, and what does not
 	@if promtool=$$($(FIND_PROMETHEUS) promtool); then
-	  "$$promtool" test rules cluster/monitoring/alerts-test.yml
+	  "$$promtool" test rules cluster/monitoring/*alerts-test.yml
 	else
 	  echo "alerts: the rules were not tested: promtool is missing, which comes with Prometheus (sudo apt-get install prometheus)."
 	fi
@@ -147,6 +147,13 @@ bench-cards: rocksdb ## Card life cycles per second and the worker's memory; wri
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bins
 	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" cards
+
+.PHONY: bench-backup
+bench-backup: WITHOUT_ETCD := 1
+bench-backup: rocksdb bench-tools ## Backup and restore of 1 M persons beside pg_basebackup; writes target/bench/backup.json
+	@$(build_env)
+	cargo build --locked --workspace --profile $(PROFILE) --bins
+	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" backup
 
 clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	@if [ -x "$(BIN)/banyan" ] && [ -d target/demo ]; then

@@ -2,6 +2,7 @@
 
 mod authority;
 mod away;
+mod backup;
 mod campaign;
 mod cards;
 mod cores;
@@ -60,6 +61,8 @@ enum Command {
     Scale(scale::Scale),
     /// Gives numbers to persons who were registered without, where millions are given out and one bucket is nearly used up.
     Campaign(campaign::Campaign),
+    /// Compares backup and restore with `pg_basebackup`.
+    Backup(backup::Backup),
     /// Measures whole card life cycles and the production worker's memory.
     Cards(cards::Cards),
     /// Writes the page about capacity, and its plot, out of what `scale` measured.
@@ -83,6 +86,7 @@ fn main() -> anyhow::Result<()> {
             Command::Leaders(arguments) => leaders::run(&arguments).await,
             Command::Scale(arguments) => scale::run(&arguments).await,
             Command::Campaign(arguments) => campaign::run(&arguments).await,
+            Command::Backup(arguments) => backup::run(&arguments).await,
             Command::Cards(arguments) => cards::run(&arguments).await,
             Command::Capacity(arguments) => scale::write_page(&arguments),
             Command::Overload(arguments) => overload::run(&arguments).await,

@@ -3,6 +3,7 @@
 //! `initdb` and the server refuse to run as root, so that they run as `postgres` then, in a folder of the bench's own.
 //! Registrations are one call of a function (`postgres.sql`): one round trip, one transaction.
 
+mod backups;
 mod calls;
 mod copying;
 
@@ -81,7 +82,19 @@ struct Place<'a> {
     pair: Pair,
 }
 
-impl Place<'_> {
+impl<'a> Place<'a> {
+    fn new(folder: &'a Path, authority: &Authority) -> anyhow::Result<Self> {
+        fs::create_dir_all(folder)?;
+        let place = Place {
+            folder,
+            user: geteuid().is_root().then(|| USER.to_owned()),
+            authority: authority.certificate(),
+            pair: authority.issue(USER)?,
+        };
+        give_to_user(&place)?;
+        Ok(place)
+    }
+
     fn launch(&self, program: &str, name: &str, arguments: &[String]) -> Launch {
         Launch {
             name: format!("{program} {name}"),
@@ -156,14 +169,7 @@ impl Postgres {
         authority: &Authority,
         asynchronous: usize,
     ) -> anyhow::Result<Postgres> {
-        fs::create_dir_all(folder)?;
-        let place = Place {
-            folder,
-            user: geteuid().is_root().then(|| USER.to_owned()),
-            authority: authority.certificate(),
-            pair: authority.issue(USER)?,
-        };
-        give_to_user(&place)?;
+        let place = Place::new(folder, authority)?;
         let initialise = [
             "-D".to_owned(),
             place.data("primary").display().to_string(),
