@@ -18,7 +18,7 @@ const GROUPS: &[(&str, &str)] = &[
     ),
     (
         "For cluster operators",
-        "cluster leader member upgrade recover digest verify drill pki",
+        "cluster leader member upgrade backup recover digest verify drill pki",
     ),
     ("For developers", "demo synth"),
     ("For everyone", "explain completions help"),

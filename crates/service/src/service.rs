@@ -80,6 +80,7 @@ pub struct Service {
     parts: Arc<ServiceParts>,
     pub(crate) observations: Arc<Mutex<Observations>>,
     pub(crate) images: Option<Arc<Objects>>,
+    pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
 }
 
 impl From<Arc<ServiceParts>> for Service {
@@ -104,6 +105,7 @@ impl Service {
             parts,
             observations: Arc::default(),
             images: images.map(Arc::new),
+            backups: None,
         }
     }
 

@@ -17,6 +17,8 @@
 //!           /loading.txt         only while a population is loaded before the first start: likewise
 //!           /loaded.txt          what was loaded last
 //!           /verification.notes  only where `banyand verify` was interrupted: where it goes on
+//!           /timeline.json       only after a restore: which restore the data descends from
+//!           /backup-target.json  the repository that the node archives to
 //!           /taken-out.txt       only where a voter said that the node was taken out of the cluster: likewise
 //!           /rolled-back.txt     only if the directory was found to be an older copy: likewise
 //! ```
@@ -45,6 +47,8 @@ mod metrics;
 mod options;
 mod pending;
 mod rolled_back;
+mod settings;
+mod staging;
 mod state;
 mod stores;
 mod taken_out;
@@ -59,11 +63,14 @@ pub use log::{LogBounds, LogDone, LogRecord, LogStore, Watermark};
 pub use metrics::{Histogram, JournalMetrics, LatencyCounter, LogMetrics, Metrics, StateMetrics};
 pub use options::StoreOptions;
 pub use pending::Pending;
+pub use settings::Setting;
+pub use staging::Staging;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EntryKind, EntryResult, Found, GroupBounds, Incoming, InstallError, InstallStep,
     IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, NameMatch,
-    NameQuery, RawValue, ReadView, ReadersBusy, Records, Rewind, TimeChange, Snapshot, StateEntry, StateStore,
-    StateView, UpgradeStep, VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
+    NameQuery, RawValue, ReadView, ReadersBusy, Records, Rewind, Snapshot, StateEntry, StateStore,
+    StateView, TimeChange, UpgradeStep, VerifiedCheckpoint, VerifyError, Violation, decide, open,
+    schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};

@@ -1,20 +1,21 @@
 //! The program as it is typed: exit codes, streams, JSON, files. No cluster is needed here, but in `live`, `drills`, `lost_majority` and `offline`.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod backup;
 mod cards;
 mod compatibility;
 mod counter;
 mod dashboard;
 mod desk;
 mod drills;
-mod http_api;
 mod duplicates;
+mod http_api;
 mod live;
 mod lost_majority;
 mod offline;
-mod quality;
-mod pki;
 mod operations;
+mod pki;
+mod quality;
 mod units;
 mod upgrade;
 

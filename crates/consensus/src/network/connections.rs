@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fmt,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -45,6 +45,7 @@ pub(crate) struct Connections {
     cluster: String,
     pub(crate) tls: Result<Reloadable<PeerConfig>, TlsError>,
     channels: Mutex<BTreeMap<(u64, Purpose), (String, Channel)>>,
+    pub(super) fence: OnceLock<Arc<super::fence::Fence>>,
 }
 
 impl fmt::Debug for Connections {
@@ -68,6 +69,7 @@ impl Connections {
             cluster,
             tls: PeerConfig::new(&tls).map(Reloadable::from),
             channels: Mutex::default(),
+            fence: OnceLock::new(),
         }
     }
 
@@ -93,6 +95,7 @@ impl Connections {
     }
 
     fn open(&self, target: u64, endpoint: &str) -> Result<Channel, AddressError> {
+        let agent = self.fence.get().map(|fence| fence.user_agent());
         let url = |scheme| {
             Endpoint::from_shared(format!("{scheme}://{endpoint}")).map_err(AddressError::Endpoint)
         };
@@ -101,6 +104,8 @@ impl Connections {
         let builder = url("http")?
             .origin(url("https")?.uri().clone())
             .connect_timeout(CONNECT_TIMEOUT)
+            .user_agent(agent.unwrap_or_else(|| "banyan".into()))
+            .map_err(AddressError::Endpoint)?
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .http2_keep_alive_interval(Duration::from_secs(5))

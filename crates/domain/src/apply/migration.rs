@@ -57,8 +57,8 @@ pub fn migrate(
             target,
             migrated: persons.end - 1,
         }),
-..view.features()?
-};
+        ..view.features()?
+    };
     let mut view = OverlayView::new(view);
     view.absorb(mutations.clone());
     for (ordinal, person) in (0..).zip(misread) {

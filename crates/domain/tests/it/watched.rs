@@ -14,6 +14,7 @@ pub(crate) struct Watched<'a> {
     view: &'a MemoryView,
     look_ups: RefCell<Vec<LookUp>>,
     passed: Cell<u32>,
+    pub(crate) reserved: fn(&Pin) -> bool,
 }
 
 impl<'a> Watched<'a> {
@@ -22,6 +23,7 @@ impl<'a> Watched<'a> {
             view,
             look_ups: RefCell::default(),
             passed: Cell::new(0),
+            reserved: |_| false,
         }
     }
 
@@ -49,6 +51,10 @@ impl View for Watched<'_> {
     fn quality(&self, locality: &Locality) -> Result<QualityCounts, ViewFault> {
         self.note(LookUp::Quality(*locality));
         self.view.quality(locality)
+    }
+
+    fn is_reserved(&self, pin: &Pin) -> Result<bool, ViewFault> {
+        Ok((self.reserved)(pin))
     }
 
     fn features(&self) -> Result<Features, ViewFault> {

@@ -23,6 +23,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::backups::Backups;
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
 use super::opening::{log_policy, open_stores, runtime, timing};
@@ -48,6 +49,7 @@ const RUNTIME_STOP_MAX: Duration = Duration::from_secs(2);
 
 /// A running node. Dropping it stops it without hand-over or drain; [`Node::stop`] is the orderly way.
 pub struct Node {
+    backups: Backups,
     certificates: Arc<Certificates>,
     config: NodeConfig,
     readiness: Arc<Readiness>,
@@ -145,6 +147,7 @@ impl Node {
         let edge = runtime("edge", config.runtime().edge_threads())?;
         let (ended_sender, ended) = watch::channel(None);
         let started = Self {
+            backups: Backups::start(&config, &consensus, &stores, &metrics)?,
             readiness: Arc::new(Readiness::default()),
             consensus,
             stores,
@@ -166,7 +169,13 @@ impl Node {
         };
         let services = Arc::new(started.service_parts(&parts));
         let service = Service::new(Arc::clone(&services), images);
-        let monitor = monitor::start(service.clone(), &started.config, Arc::clone(&started.certificates), started.edge_stop.clone());
+        let service = service.with_backups(started.backups.agent());
+        let monitor = monitor::start(
+            service.clone(),
+            &started.config,
+            Arc::clone(&started.certificates),
+            started.edge_stop.clone(),
+        );
         started.edge_tasks.spawn_on(monitor, started.edge.handle());
         let _ = started.service.set(service.clone());
         let gate = started.gate(&parts);
@@ -253,6 +262,7 @@ impl Node {
             tracing::warn!("requests were still running at the drain deadline and are cut off");
         }
         self.edge.shutdown_timeout(RUNTIME_STOP_MAX);
+        self.backups.stop();
         self.raft.block_on(async {
             // Leadership may have come back while requests were drained.
             self.consensus.shutdown(Some(HAND_OVER_MAX)).await;

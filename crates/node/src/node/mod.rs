@@ -1,6 +1,7 @@
 //! One node put together: start-up order, what it watches, orderly stop.
 
 mod assembly;
+mod backups;
 mod error;
 mod examining;
 mod listeners;
@@ -9,6 +10,7 @@ mod monitor;
 mod opening;
 mod readings;
 mod recovering;
+mod repository;
 mod watch;
 
 pub use assembly::{Node, NodeConsensus};
@@ -20,3 +22,4 @@ pub use listeners::Listeners;
 pub use loading::{Added, Loading, LoadingError};
 pub(crate) use opening::store_options;
 pub use recovering::{Survivor, SurvivorError};
+pub use repository::run_backup_action;

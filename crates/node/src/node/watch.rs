@@ -39,10 +39,12 @@ pub(super) fn serves(health: &Health) -> Result<Serves, &'static str> {
 }
 
 /// The names under which health is asked for: the service's, and none, which is the whole node's.
-const HEALTH_NAMES: [&str; 5] = [
+const HEALTH_NAMES: [&str; 7] = [
     <RegistryServer<RegistryService> as NamedService>::NAME,
     banyan_wire::v1::cards_server::SERVICE_NAME,
     banyan_wire::v1::cluster_admin_server::SERVICE_NAME,
+    banyan_wire::v1::cluster_backup_server::SERVICE_NAME,
+    banyan_wire::v1::cluster_time_server::SERVICE_NAME,
     banyan_wire::v1::cluster_upgrade_server::SERVICE_NAME,
     "",
 ];

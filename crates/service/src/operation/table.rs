@@ -86,6 +86,10 @@ macro_rules! operation_table {
                     SetTime(SetTimeRequest) -> SetTimeResponse
                         = set_time in cluster::time: ADMINISTER, Writes;
                 }
+                ClusterBackup {
+                    RunBackup(RunBackupRequest) -> RunBackupResponse
+                        = run_backup in backup: ADMINISTER, Reads;
+                }
                 ClusterUpgrade {
                     UpgradeStatus(UpgradeStatusRequest) -> UpgradeStatusResponse
                         = upgrade_status in cluster::upgrade: ADMINISTER, Reads;

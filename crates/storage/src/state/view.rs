@@ -381,6 +381,10 @@ impl<S: Records> View for StateView<S> {
         Ok(counts.unwrap_or_default())
     }
 
+    fn is_reserved(&self, pin: &Pin) -> Result<bool, ViewFault> {
+        self.has_index_key(&super::reservations::reserved(&schema::pin_key(pin)))
+    }
+
     fn features(&self) -> Result<Features, ViewFault> {
         if let Some(features) = self.features.get() {
             return Ok(*features);
