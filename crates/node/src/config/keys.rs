@@ -15,12 +15,19 @@ pub struct KeyReport {
     pub warnings: Vec<String>,
 }
 
-/// Opens the certificates and the image key as a starting node does.
+/// Opens the certificates, the image key and the backup key.
 #[must_use]
 pub fn check_keys(config: &NodeConfig) -> KeyReport {
     let mut report = KeyReport::default();
     if let Some(Err(error)) = config.images.as_ref().map(|images| images.open()) {
         report.faults.push(format!("images: {}", chain(&error)));
+    }
+    if let Some(backup) = &config.backup
+        && let Err(error) = banyan_objects::Keys::load(&backup.key_file)
+    {
+        report
+            .faults
+            .push(format!("backup.key_file: {}", chain(&error)));
     }
     let directory = config.tls().dir();
     // Configuration files are also checked on machines that must not have the node's keys.

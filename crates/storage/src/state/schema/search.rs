@@ -12,6 +12,8 @@ use banyan_domain::{Locality, PersonId};
 
 use super::places::{locality_bytes, parse_locality};
 
+type EncodedLocality = [u8; 6];
+
 /// Tag of the term index.
 pub const TERM: u8 = 0x58;
 /// Tag of the name search index.
@@ -50,7 +52,7 @@ pub(in crate::state) fn value(value: &SearchValue) -> Vec<u8> {
 pub(in crate::state) fn parse<'a>(
     key: &[u8],
     value: &'a [u8],
-) -> Option<(SearchKey, [u8; 2], &'a [[u8; 6]])> {
+) -> Option<(SearchKey, [u8; 2], &'a [EncodedLocality])> {
     let (&[_, name @ .., province], rest) = key.split_first_chunk::<6>()?;
     let (&born, person) = rest.split_first_chunk()?;
     let person = PersonId(u64::from_be_bytes(person.try_into().ok()?));
