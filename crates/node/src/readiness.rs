@@ -15,7 +15,7 @@ pub struct Serves {
     pub role: &'static str,
     /// Whether a leader that a majority follows has lately confirmed this node's state.
     pub linearizable_reads: bool,
-    /// Whether this node leads, and no health condition blocks writes. Others name the leader to whoever writes.
+    /// Whether this node is the leader and no health condition blocks writes.
     pub writes: bool,
 }
 
