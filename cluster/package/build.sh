@@ -18,7 +18,7 @@ share=$usr/share
 mkdir -p "$usr/bin" "$share"/{man/man1,doc/banyan} \
   "$share"/{bash-completion/completions,zsh/site-functions,fish/vendor_completions.d}
 
-for name in banyan banyand; do
+for name in banyan banyand banyan-abis; do
   # Symbols stay, for backtraces.
   strip --strip-debug -o "$usr/bin/$name" "$binaries/$name"
   "$binaries/$name" manual "$share/man/man1"
@@ -27,10 +27,11 @@ for name in banyan banyand; do
   "$binaries/$name" completions fish >"$share/fish/vendor_completions.d/$name.fish"
 done
 gzip -9n "$share"/man/man1/*
-install -Dm644 -t "$usr/lib/systemd/system" "$package/banyand@.service"
+install -Dm644 -t "$usr/lib/systemd/system" "$package"/*.service
 install -Dm644 "$package/sysusers.conf" "$usr/lib/sysusers.d/banyan.conf"
 install -Dm644 "$package/tmpfiles.conf" "$usr/lib/tmpfiles.d/banyan.conf"
 cp -r --parents README.md docs proto cluster/{README.md,*.toml,control,monitoring,reforms} "$share/doc/banyan"
+cp crates/biometrics/face-manifest.toml "$share/doc/banyan"
 cp LICENSE "$share/doc/banyan/copyright"
 chmod -R u=rwX,go=rX "$root"
 

@@ -15,7 +15,8 @@ for prefix in deb/usr tar; do
   test -z "$(find $prefix/* ! -perm -o=r -o -perm -o=w)"
   $prefix/bin/banyand config check $prefix/share/doc/banyan/cluster/*.toml >/dev/null
   zgrep -q superseded $prefix/share/man/man1/banyan-pki-revoke.1.gz
-  for name in banyan banyand; do
+  test -s $prefix/share/doc/banyan/face-manifest.toml
+  for name in banyan banyand banyan-abis; do
     $prefix/bin/$name --version >/dev/null
     zgrep -q 'Exit codes' $prefix/share/man/man1/$name.1.gz
     bash -c "source $prefix/share/bash-completion/completions/$name && complete -p $name" >/dev/null
@@ -23,9 +24,11 @@ for prefix in deb/usr tar; do
 done
 
 if ! command -v systemd-analyze >/dev/null; then
-  echo "test.sh: the systemd unit was not checked: systemd-analyze is missing"
+  echo "test.sh: the systemd units were not checked: systemd-analyze is missing"
   exit 0
 fi
-sed "s|^ExecStart=|&$work/deb/usr/bin/|" deb/usr/lib/systemd/system/banyand@.service >banyand@.service
-systemd-analyze verify --man=no --recursive-errors=no "$work/banyand@n1.service"
-systemd-analyze security --offline=yes --threshold=20 "$work/banyand@n1.service" | tail -1
+for unit in banyand@ banyan-abis; do
+  sed "s|^ExecStart=|&$work/deb/usr/bin/|" deb/usr/lib/systemd/system/$unit.service >$unit.service
+  systemd-analyze verify --man=no --recursive-errors=no "$work/${unit/@/@n1}.service"
+  systemd-analyze security --offline=yes --threshold=20 "$work/${unit/@/@n1}.service" | tail -1
+done

@@ -6,10 +6,12 @@
 //!             contexts.toml   for `banyan --contexts`
 //!             pki/            see crate::pki
 //!             nodes/<name>/   node.toml  data/  banyand.log
+//!             abis/           abis.toml  data/  abis.log, if biometric matching was added
 //! ```
 //! Processes are known by id and start time, so that another program (`banyan cluster status|down`) finds them again and
 //! nothing else is ever signalled.
 
+mod abis;
 pub mod access;
 mod backups;
 mod clients;

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Sourced with the arguments BANYAN and TOOLS_DIR. Installs Schemathesis in $venv, and starts a
-# temporary cluster of 50 persons in $work. $ports gives the first two digits of its ports.
+# temporary cluster of 50 persons in $work. $ports gives the first two digits of its ports, and
+# a non-empty $abis adds banyan-abis.
 
 banyan=$(realpath "${1:?usage: schemathesis.sh BANYAN TOOLS_DIR}")
 version=4.32.5
@@ -22,6 +23,6 @@ trap '"$banyan" cluster down --dir "$work/cluster" >/dev/null; rm -rf "$work"' E
 cd "$work"
 # Other ports than the demo's, so that both can run.
 sed -E "s/ = 7([4-7]00)\$/ = $ports\\1/" "$here/../../cli/tests/it/live.toml" >topology.toml
-"$banyan" cluster up --topology topology.toml --dir cluster
+"$banyan" cluster up --topology topology.toml --dir cluster ${abis:+--abis}
 "$banyan" synth --citizens 50 --out persons.csv
 "$banyan" --contexts cluster/contexts.toml --as centre@central import persons.csv

@@ -9,7 +9,7 @@
 //! apply. The header and the object's name are associated data, and the tag is the checksum.
 
 use std::path::Path;
-use std::{fmt, fs};
+use std::{fmt, fs, io};
 
 use bytes::Bytes;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce};
@@ -49,6 +49,21 @@ impl Keys {
             return Err(invalid("the file contains no key".into()));
         }
         Ok(Self(keys))
+    }
+
+    /// Encrypts data for a caller that stores it by itself. The result opens only under `name`.
+    pub fn seal(&self, name: &str, data: &[u8]) -> io::Result<Bytes> {
+        self.encrypt(name, data).map_err(|_| io::Error::other("encryption failed"))
+    }
+
+    /// Authenticates and decrypts the result of [`Keys::seal`].
+    pub fn unseal(&self, name: &str, object: &[u8]) -> io::Result<Vec<u8>> {
+        self.decrypt(name, object).map_err(io::Error::other)
+    }
+
+    /// Whether an object was encrypted with the first key.
+    pub fn is_current(&self, object: &[u8]) -> bool {
+        object.strip_prefix(MAGIC_AND_VERSION).is_some_and(|rest| rest.starts_with(&self.0[0].id))
     }
 
     pub(crate) fn encrypt(&self, name: &str, data: &[u8]) -> Result<Bytes, Unspecified> {

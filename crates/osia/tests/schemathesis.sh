@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs Schemathesis on the unmodified OSIA files in OSIA_DIR against a temporary cluster, and writes
-# REPORT. VERIFIED_DIR holds the responses that the node's `osia` tests checked through gRPC.
+# REPORT. VERIFIED_DIR holds the responses that the `osia` tests of the node and the ABIS checked.
 set -euo pipefail
 
 here=$(dirname "$(realpath "$0")")
@@ -8,7 +8,7 @@ verified=$(realpath "${3:?usage: schemathesis.sh BANYAN TOOLS_DIR VERIFIED_DIR R
 report=$(realpath -m "${4:?}")
 files=$(realpath "${OSIA_DIR:?}")
 rm -f "$report"
-ports=27
+ports=27 abis=1
 source "$here/../../http/tests/setup.sh"
 
 centre() {

@@ -1,15 +1,17 @@
 //! Issues, renews and revokes certificates in a directory made by [`create`](crate::create).
 
 use std::fs::File;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use banyan_topology::Topology;
 use banyan_wire::identity::{Identity, principal_of};
+use rcgen::ExtendedKeyUsagePurpose::ServerAuth;
 
 use crate::certificate::{authority_of, damaged};
 use crate::identities::{self, Principal};
-use crate::{Authority, Certificate, Leaf, Maker, Options, PkiError, Validity};
-use crate::{contexts_file, files, find_node, node_directory, revocation};
+use crate::{ABIS, Authority, Certificate, Leaf, Maker, Options, PkiError, Validity};
+use crate::{contexts_file, files, find_node, host_names, node_directory, revocation};
 
 /// An open PKI directory. It is locked, so that concurrent revocations cannot lose each other.
 #[derive(Debug)]
@@ -75,6 +77,30 @@ impl Directory {
         Ok(certificate)
     }
 
+    /// Issues or renews the server certificate of the biometric matching service at `host`.
+    pub fn issue_abis(&self, host: &str, topology: &Topology, days: u32) -> Result<Certificate, PkiError> {
+        let is_label = |it: &str| !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
+        if host.parse::<IpAddr>().is_err() && !host.split('.').all(is_label) {
+            return Err(PkiError::AbisHost);
+        }
+        if self.is_node(ABIS) || self.path.join(format!("clients/{ABIS}.pem")).exists() {
+            return Err(PkiError::NameTaken { name: ABIS.into() });
+        }
+        let authority = Authority::read(&self.path, "server")?;
+        let leaf = self.maker(topology, days)?.leaf(ABIS, host_names(host, ABIS), &[ServerAuth], &authority)?;
+        let folder = node_directory(&self.path, ABIS);
+        if !self.dry_run {
+            files::make_directory(&folder)?;
+            for name in ["peer-ca.pem", revocation::BUNDLE] {
+                let text = files::read_optional(&self.path.join(name))?;
+                if !text.is_empty() {
+                    files::replace(&folder, &[(name, &text)])?;
+                }
+            }
+        }
+        self.store(&folder, "server", &leaf)
+    }
+
     /// Replaces the keys and certificates of these nodes and principals; the old ones stay valid.
     /// A principal keeps its identity. A node's identity and address come from the topology.
     pub fn renew(
@@ -89,6 +115,9 @@ impl Directory {
         let mut renewed = Vec::new();
         for (name, current) in names.iter().zip(current?) {
             if let [client] = current.as_slice() {
+                if name == ABIS && client.identity.is_none() {
+                    return Err(PkiError::AbisHost);
+                }
                 let identity = client
                     .identity
                     .as_ref()
@@ -161,11 +190,14 @@ impl Directory {
         // This also keeps the name from leaving the directory.
         principal_of(name)?;
         let client = self.path.join(format!("clients/{name}.pem"));
+        let abis = node_directory(&self.path, ABIS).join("server.pem");
         let paths = if self.is_node(name) {
             let node = node_directory(&self.path, name);
             vec![node.join("peer.pem"), node.join("server.pem")]
         } else if client.exists() {
             vec![client]
+        } else if name == ABIS && abis.exists() {
+            vec![abis]
         } else {
             return Err(PkiError::NoCertificate {
                 name: name.to_owned(),

@@ -5,6 +5,7 @@
 //! ```text
 //! peer-ca.{pem,key}  client-ca.{pem,key}  operator-ca.{pem,key}  server-ca.{pem,key}
 //! nodes/<node>/  peer.{pem,key} server.{pem,key} peer-ca.pem client-ca.pem operator-ca.pem server-ca.pem
+//! nodes/abis/    server.{pem,key} peer-ca.pem, for the biometric matching service
 //! clients/<principal>.{pem,key}
 //! contexts.toml
 //! <ca>-crl.pem   one CA's revocation list; crl.pem, here and for each node, holds them all
@@ -40,6 +41,8 @@ use files::{make_directory, refuse_if_used, write_file, write_pair};
 
 /// The default validity of a certificate, in days.
 pub const VALID_DAYS: u32 = 365;
+/// The name under which the biometric matching service has its certificate.
+pub const ABIS: &str = "abis";
 /// CAs outlive their certificates, so that a renewal needs no new CA.
 const AUTHORITY_DAYS: u32 = 3650;
 /// Certificates are valid from a little in the past, so that a clock that is behind accepts them.
@@ -99,6 +102,8 @@ pub enum PkiError {
     OtherIssuer { path: PathBuf },
     #[error(transparent)]
     Identity(#[from] banyan_wire::identity::IdentityFault),
+    #[error("the ABIS certificate needs an IP address or DNS name, without a port: run `banyan pki abis HOST`")]
+    AbisHost,
     #[error("{path} is damaged: {cause}")]
     Damaged { path: PathBuf, cause: String },
     #[error("cannot read {path}")]
@@ -374,12 +379,12 @@ impl Maker<'_> {
     ) -> Result<[(&'static str, Leaf); 2], PkiError> {
         use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
         let identity = identities::of_node(self.topology, node);
-        let peer_names = host_names(node).and_then(|mut names| {
+        let peer_names = host_names(node.host(), node.name()).and_then(|mut names| {
             names.push(uri(&identity)?);
             Ok(names)
         });
         let peer = self.leaf(node.name(), peer_names, &[ServerAuth, ClientAuth], peers)?;
-        let server = self.leaf(node.name(), host_names(node), &[ServerAuth], servers)?;
+        let server = self.leaf(node.name(), host_names(node.host(), node.name()), &[ServerAuth], servers)?;
         Ok([("peer", peer), ("server", server)])
     }
 
@@ -446,13 +451,13 @@ fn uri(text: &str) -> Result<SanType, rcgen::Error> {
 }
 
 /// The names under which a node is called: its host, and its own name for those who map it.
-fn host_names(node: &Node) -> Result<Vec<SanType>, rcgen::Error> {
-    let host = match node.host().parse::<IpAddr>() {
+fn host_names(host: &str, name: &str) -> Result<Vec<SanType>, rcgen::Error> {
+    let host = match host.parse::<IpAddr>() {
         Ok(address) => SanType::IpAddress(address),
-        Err(_) => SanType::DnsName(Ia5String::try_from(node.host().to_owned())?),
+        Err(_) => SanType::DnsName(Ia5String::try_from(host.to_owned())?),
     };
     Ok(vec![
         host,
-        SanType::DnsName(Ia5String::try_from(node.name().to_owned())?),
+        SanType::DnsName(Ia5String::try_from(name.to_owned())?),
     ])
 }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banyan_drill::cluster::{ClusterError, Lifetime, LocalCluster, Options, default_topology};
+use banyan_pki::ABIS;
 use clap::{Args, Subcommand};
 use serde::Serialize;
 
@@ -55,6 +56,9 @@ pub(crate) struct Up {
     /// Path to the server binary [default: banyand next to this binary]
     #[arg(long, value_name = "FILE")]
     banyand: Option<PathBuf>,
+    /// Add the biometric matching service, banyan-abis; it then starts and stops with the cluster
+    #[arg(long)]
+    abis: bool,
     /// Seconds to wait for all nodes to become ready
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=600))]
     wait: u64,
@@ -142,6 +146,14 @@ struct Started {
 }
 
 async fn start(global: &Global, up: Up) -> Result<Exit, Failure> {
+    let mut options = Options::new(&up.topology, &up.dir);
+    options.banyand = up.banyand.clone();
+    options.lifetime = Lifetime::Detached;
+    options.ready_within = Duration::from_secs(up.wait);
+    if up.abis && !up.dry_run {
+        let cluster = find(&up.dir).map_or_else(|| LocalCluster::prepare(&options), Ok);
+        cluster.and_then(|mut it| it.add_abis()).map_err(|error| cluster_failure(&error))?;
+    }
     let mut here = find(&up.dir);
     if let Some(cluster) = &mut here
         && lacks_some(cluster)
@@ -179,14 +191,11 @@ async fn start(global: &Global, up: Up) -> Result<Exit, Failure> {
             shape.directory
         ));
     }
-    let mut options = Options::new(up.topology, up.dir);
-    options.banyand = up.banyand;
-    options.lifetime = Lifetime::Detached;
-    options.ready_within = Duration::from_secs(up.wait);
     // A detached cluster outlives this value and this program.
-    LocalCluster::start(options)
+    let cluster = LocalCluster::start(options)
         .await
         .map_err(|error| cluster_failure(&error))?;
+    start_abis(global, &up, &cluster).await?;
     global.output().answer(&shape, || {
         let usual = shape.directory == "target/demo";
         let contexts = if usual {
@@ -203,6 +212,14 @@ async fn start(global: &Global, up: Up) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
+async fn start_abis(global: &Global, up: &Up, cluster: &LocalCluster) -> Result<(), Failure> {
+    if cluster.abis_runs() == Some(false) && !global.json {
+        note("starting banyan-abis ...");
+    }
+    let started = cluster.start_abis(Duration::from_secs(up.wait)).await;
+    started.map_err(|error| cluster_failure(&error))
+}
+
 /// The cluster that a directory has already.
 fn find(directory: &Path) -> Option<LocalCluster> {
     // Attaching would make the directory.
@@ -213,7 +230,7 @@ fn find(directory: &Path) -> Option<LocalCluster> {
 fn lacks_some(cluster: &mut LocalCluster) -> bool {
     let running = cluster.running();
     let runs = |name: &String| running.contains(name);
-    !running.is_empty() && !cluster.nodes_left().iter().all(runs)
+    !running.is_empty() && (!cluster.nodes_left().iter().all(runs) || cluster.abis_runs() == Some(false))
 }
 
 /// Starts the nodes that a running cluster lacks.
@@ -221,12 +238,15 @@ async fn complete(global: &Global, up: &Up, cluster: &mut LocalCluster) -> Resul
     let running = cluster.running();
     let mut nodes = cluster.nodes_left();
     nodes.retain(|node| !running.contains(node));
+    let abis = (cluster.abis_runs() == Some(false)).then(|| ABIS.to_owned());
     if !up.dry_run {
         // A drill that has taken them away brings them back itself.
         let _custody = drill::custody(cluster)?;
         let restored = cluster.restore(Duration::from_secs(up.wait)).await;
         nodes = restored.map_err(|error| cluster_failure(&error))?;
+        start_abis(global, up, cluster).await?;
     }
+    nodes.extend(abis);
     let shape = Started {
         dry_run: up.dry_run,
         directory: up.dir.display().to_string(),
@@ -266,8 +286,9 @@ async fn stop(global: &Global, down: &Down) -> Result<Exit, Failure> {
         true => None,
         false => Some(drill::custody(&cluster)?),
     };
-    let running = cluster.running();
-    let killed = if down.dry_run {
+    let mut running = cluster.running();
+    running.extend((cluster.abis_runs() == Some(true)).then(|| ABIS.to_owned()));
+    let mut killed = if down.dry_run {
         Vec::new()
     } else {
         cluster
@@ -276,6 +297,9 @@ async fn stop(global: &Global, down: &Down) -> Result<Exit, Failure> {
             .map_err(|error| cluster_failure(&error))?
             .late
     };
+    if !down.dry_run && cluster.stop_abis(Duration::from_secs(down.grace)).await {
+        killed.push(ABIS.into());
+    }
     let shape = Stopped {
         dry_run: down.dry_run,
         directory: down.dir.display().to_string(),

@@ -26,6 +26,8 @@ pub(crate) enum Command {
     Renew(lifecycle::Renew),
     /// Revoke the certificates of nodes or principals
     Revoke(lifecycle::Revoke),
+    /// Issue or renew the certificate of the biometric matching service
+    Abis(lifecycle::Abis),
 }
 
 #[derive(Debug, Args)]
@@ -86,6 +88,7 @@ pub(crate) fn run(global: &Global, command: &Command) -> Result<Exit, Failure> {
         Command::Init(init) => run_init(global, init),
         Command::Add(add) => run_add(global, add),
         Command::Issue(issue) => issue.run(global),
+        Command::Abis(abis) => abis.run(global),
         Command::Renew(renew) => renew.run(global),
         Command::Revoke(revoke) => revoke.run(global),
     }
@@ -97,6 +100,7 @@ impl From<PkiError> for Failure {
             PkiError::NotEmpty { .. }
             | PkiError::NodeExists { .. }
             | PkiError::NameTaken { .. }
+            | PkiError::AbisHost
             | PkiError::OtherIssuer { .. }
             | PkiError::Identity(_) => Exit::Usage,
             PkiError::NoNode { .. } | PkiError::NoCertificate { .. } | PkiError::Read { .. } => {

@@ -251,7 +251,6 @@ impl Layout {
         section.push('\n');
         let backup = "[backup]\nkey_file = \"../../backup.key\"\ninterval = \"1s\"\n\n";
         section.push_str(backup);
-        let new_key = || hex::encode(StdRng::from_os_rng().random::<[u8; 32]>());
         // A key that is already here may be needed to restore into this cluster.
         if !self.backup_key().exists() {
             write_key(self.backup_key(), &new_key())?;
@@ -334,7 +333,11 @@ pub(super) fn read_topology(path: &Path) -> Result<Topology, ClusterError> {
         })
 }
 
-fn write_key(path: PathBuf, key: &str) -> Result<(), ClusterError> {
+pub(super) fn new_key() -> String {
+    hex::encode(StdRng::from_os_rng().random::<[u8; 32]>())
+}
+
+pub(super) fn write_key(path: PathBuf, key: &str) -> Result<(), ClusterError> {
     let file = fs::File::options()
         .write(true)
         .create_new(true)
@@ -344,7 +347,7 @@ fn write_key(path: PathBuf, key: &str) -> Result<(), ClusterError> {
         .map_err(|source| ClusterError::File { path, source })
 }
 
-fn write(path: &Path, text: &str) -> Result<(), ClusterError> {
+pub(super) fn write(path: &Path, text: &str) -> Result<(), ClusterError> {
     fs::write(path, text).map_err(|source| ClusterError::File {
         path: path.to_owned(),
         source,

@@ -8,7 +8,11 @@ const ARROWS: &[(&str, &str)] = &[
     ("seeded-bugs", ""),
     ("domain", "seeded-bugs"),
     ("topology", ""),
-    ("card", ""),
+    ("fingerprint", ""),
+    ("card", "fingerprint"),
+    ("biometrics", "card fingerprint"),
+    ("abis-client", ""),
+    ("abis", "abis-client biometrics card objects wire"),
     ("matching", ""),
     ("objects", ""),
     ("wire", "domain"),
@@ -21,11 +25,11 @@ const ARROWS: &[(&str, &str)] = &[
     ("backup", "consensus domain objects storage wire"),
     (
         "service",
-        "backup card consensus domain objects storage topology wire",
+        "abis-client backup card consensus domain objects storage topology wire",
     ),
     (
         "node",
-        "backup consensus console domain http objects oidc osia service storage topology wire",
+        "abis-client backup consensus console domain http objects oidc osia service storage topology wire",
     ),
     ("qcvn", "domain wire"),
     ("http", "domain qcvn service wire"),
@@ -55,6 +59,10 @@ const ARROWS: &[(&str, &str)] = &[
 /// Libraries that exactly one crate may name, with those that may besides it. Their own helpers count with them.
 const OWNED: &[(&str, &[&str])] = &[
     ("rocksdb", &["banyan-storage"]),
+    // No arrow leads to banyan-abis, so these keep every matcher out of banyand and banyan.
+    ("banyan-biometrics", &["banyan-abis"]),
+    ("fprint", &["banyan-biometrics"]),
+    ("rten", &["banyan-biometrics"]),
     ("openraft", &["banyan-consensus", "banyan-chaos-tests"]),
 ];
 
@@ -177,6 +185,15 @@ mod tests {
                 "crates/x/Cargo.toml:6: only banyan-consensus, banyan-chaos-tests may name openraft-rt",
             ]
         );
+    }
+
+    #[test]
+    fn no_other_crate_may_link_a_matcher() {
+        for (name, _) in ARROWS.iter().filter(|it| !["abis", "biometrics"].contains(&it.0)) {
+            for matcher in ["banyan-abis", "banyan-biometrics", "fprint-bozorth3", "rten"] {
+                assert!(!faults(&format!("banyan-{name}"), &[matcher]).is_empty(), "{name}: {matcher}");
+            }
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! `banyan pki issue`, `renew` and `revoke`.
+//! `banyan pki issue`, `renew`, `revoke` and `abis`.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -68,6 +68,16 @@ pub(crate) struct Revoke {
     /// Revoke only the certificates that `renew` has replaced
     #[arg(long)]
     superseded: bool,
+    #[command(flatten)]
+    target: Target,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Abis {
+    /// IP address or DNS name at which the voters reach banyan-abis
+    host: String,
+    #[command(flatten)]
+    signing: Signing,
     #[command(flatten)]
     target: Target,
 }
@@ -205,6 +215,15 @@ impl Revoke {
             directory.crl_file().display()
         );
         Ok(self.target.report(global, "revoked", &revoked, &next))
+    }
+}
+
+impl Abis {
+    pub(super) fn run(&self, global: &Global) -> Result<Exit, Failure> {
+        let (directory, topology) = (self.target.open()?, self.signing.topology(&self.target)?);
+        let issued = directory.issue_abis(&self.host, &topology, self.signing.days)?;
+        let next = "Copy the files of that directory to the tls_dir of banyan-abis.";
+        Ok(self.target.report(global, "issued", &[issued], next))
     }
 }
 

@@ -1,0 +1,36 @@
+//! One capture of a person, without its images. The JSON of these types is a stored format.
+
+use banyan_abis_client::Kind;
+use serde::{Deserialize, Serialize};
+
+/// The gallery that holds every encounter.
+pub(crate) const ALL: &str = "ALL";
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Encounter {
+    pub(crate) encounter_type: String,
+    pub(crate) active: bool,
+    pub(crate) galleries: Vec<String>,
+    pub(crate) items: Vec<Item>,
+}
+
+/// What was computed from one image.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Item {
+    pub(crate) kind: Kind,
+    pub(crate) image_bytes: usize,
+    /// The version of the algorithm or models, if any were applied.
+    pub(crate) algorithm: Option<String>,
+    /// The template in Base64, or the reason why there is none.
+    pub(crate) template: Result<String, String>,
+}
+
+impl Encounter {
+    pub(crate) fn is_in(&self, gallery: &str) -> bool {
+        gallery == ALL || self.galleries.iter().any(|it| it == gallery)
+    }
+
+    pub(crate) fn is_active_in(&self, gallery: &str) -> bool {
+        self.active && self.is_in(gallery)
+    }
+}

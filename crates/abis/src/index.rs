@@ -1,0 +1,90 @@
+//! All encounters in memory, including those that cannot be searched.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use banyan_abis_client::Ids;
+use banyan_biometrics::Gallery;
+
+use crate::encounter::Encounter;
+use crate::error::Failure;
+use crate::matcher::Templates;
+
+pub(crate) struct Entry {
+    pub(crate) ids: Ids,
+    pub(crate) encounter: Encounter,
+    /// `None` until outdated templates are rebuilt.
+    pub(crate) templates: Option<Templates>,
+}
+
+#[derive(Default)]
+pub(crate) struct Index {
+    pub(crate) entries: BTreeMap<Ids, Arc<Entry>>,
+    pub(crate) fingers: Gallery<Ids>,
+    /// Entries without current templates.
+    pub(crate) outdated: BTreeSet<Ids>,
+    /// Entries whose file is encrypted with an older key.
+    pub(crate) old_key: BTreeSet<Ids>,
+    /// Unreadable files. They have no entry, so the registry finds them missing and resends them.
+    pub(crate) damaged: BTreeSet<Ids>,
+}
+
+impl Entry {
+    pub(crate) fn templates(&self) -> Result<&Templates, Failure> {
+        self.templates.as_ref().ok_or_else(|| Failure::unavailable("the encounter's templates are being rebuilt"))
+    }
+}
+
+impl Index {
+    pub(crate) fn insert(&mut self, entry: Entry) {
+        let ids = entry.ids.clone();
+        self.remove(&ids);
+        if let Some(templates) = &entry.templates {
+            if !templates.fingers.is_empty() {
+                self.fingers.insert(ids.clone(), templates.fingers.clone());
+            }
+        } else {
+            self.outdated.insert(ids.clone());
+        }
+        self.entries.insert(ids, Arc::new(entry));
+    }
+
+    pub(crate) fn remove(&mut self, ids: &Ids) {
+        self.entries.remove(ids);
+        self.fingers.remove(ids);
+        for set in [&mut self.outdated, &mut self.old_key, &mut self.damaged] {
+            set.remove(ids);
+        }
+    }
+
+    pub(crate) fn get(&self, ids: &Ids) -> Result<Arc<Entry>, Failure> {
+        self.entries.get(ids).cloned().ok_or_else(|| Failure::not_found("encounter"))
+    }
+
+    /// The ids of a person's encounters, including damaged ones.
+    pub(crate) fn ids_of(&self, person: &str) -> Vec<Ids> {
+        let first = Ids { person_id: person.into(), encounter_id: String::new() };
+        let same = |ids: &&Ids| ids.person_id == person;
+        let readable = self.entries.range(&first..).map(|it| it.0).take_while(same);
+        readable.chain(self.damaged.range(&first..).take_while(same)).cloned().collect()
+    }
+
+    /// Returns all of a person's encounters, or fails.
+    pub(crate) fn person(&self, person: &str) -> Result<Vec<Arc<Entry>>, Failure> {
+        let ids = self.ids_of(person);
+        if ids.is_empty() {
+            return Err(Failure::not_found("person"));
+        }
+        let entries = Result::from_iter(ids.iter().map(|it| self.get(it)));
+        entries.map_err(|_| Failure::unavailable("an encounter of the person is damaged"))
+    }
+
+    /// Fails if a search would leave out an encounter.
+    pub(crate) fn check_complete(&self) -> Result<(), Failure> {
+        match (self.damaged.len(), self.outdated.len()) {
+            (0, 0) => Ok(()),
+            (0, count) => Err(Failure::unavailable(format!("the templates of {count} encounter(s) are being rebuilt"))),
+            (count, _) => Err(Failure::unavailable(format!("{count} damaged encounter(s) must be enrolled again or deleted; the log names them"))),
+        }
+    }
+}

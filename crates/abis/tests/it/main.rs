@@ -1,0 +1,11 @@
+//! The service and its client, over real connections, with synthetic fingerprints.
+
+#![cfg(test)]
+
+mod access;
+mod client;
+mod faces;
+mod fixture;
+mod osia;
+mod program;
+mod storage;
