@@ -198,6 +198,8 @@ fn check_kept(
                 }
                 continue;
             }
+            // The client checks that an approval is not used twice.
+            Ok(Accepted::Recorded(..)) if matches!(envelope.command, Command::Approval(_)) => continue,
             Ok(Accepted::Recorded(person, number)) => {
                 // A resolved request may be stored under a record that was merged meanwhile.
                 let resolves =
@@ -341,6 +343,7 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         // Of these there is no version.
         Command::Card(_)
         | Command::SaveDraft(_)
+        | Command::Approval(_)
         | Command::ReservePin(_)
         | Command::ConfigureCards(_)
         | Command::Directory(_)

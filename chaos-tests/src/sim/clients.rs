@@ -25,6 +25,7 @@ use super::{
     runtime::{JoinHandle, Simulated, now, outside},
 };
 
+mod approvals;
 mod book;
 mod cards;
 pub(super) mod directory;
@@ -272,6 +273,7 @@ impl Client {
                 | CommandName::ReestablishPin
         );
         let principal = if decides { "centre-2" } else { "centre-1" };
+        let (principal, role) = approvals::officer(parsed.name()).unwrap_or((principal, Role::Centre));
         let clock_error = self.rng.random_range(-2_000..2_000);
         let made = banyan_domain::Timestamp(true_time(now()).get() + clock_error);
         let mut random = [0; 10];
@@ -279,7 +281,7 @@ impl Client {
         Some(Envelope {
             actor: Actor {
                 principal: Principal::new(principal).ok()?,
-                role: Role::Centre,
+                role,
                 admitted_by: NodeId(1),
             },
             key: IdempotencyKey::new(made, random),

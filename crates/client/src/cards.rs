@@ -69,6 +69,15 @@ methods! {
     /// Deletes orphaned images and restores missing copies, 100 files per call. Centre only.
     collect_card_images: CollectCardImages(CollectCardImagesRequest)
         -> CollectCardImagesResponse, call_unary, true;
+    /// Lists the files with open biometric findings, or one person's findings. Centre only.
+    list_biometric_reviews: ListBiometricReviews(ListBiometricReviewsRequest)
+        -> ListBiometricReviewsResponse, call_unary, false;
+    /// Compares live fingers with a produced card's capture and records the result.
+    verify_card_holder: VerifyCardHolder(VerifyCardHolderRequest)
+        -> VerifyCardHolderResponse, call_unary, true;
+    /// Reports the state of the matcher and the number of files that wait.
+    get_matching_status: GetMatchingStatus(GetMatchingStatusRequest)
+        -> GetMatchingStatusResponse, call_unary, true;
     /// Lists access records, newest first.
     list_access: ListAccess(ListAccessRequest)
         -> ListAccessResponse, call_unary, true;
@@ -87,6 +96,15 @@ methods! {
     /// Returns or verifies the fields that a purpose allows.
     query_person: QueryPerson(QueryPersonRequest)
         -> QueryPersonResponse, call, false;
+    /// Reports whether fingerprints are a person's.
+    verify_biometrics: VerifyBiometrics(VerifyBiometricsRequest)
+        -> VerifyBiometricsResponse, call_unary, true;
+    /// Approves one search. After [`CallError::Unavailable`], repeat the call with the same key.
+    approve_identification: ApproveIdentification(ApproveIdentificationRequest)
+        -> ApproveIdentificationResponse, call_unary, true;
+    /// Runs an approved search. If the response is lost, the search needs a new approval.
+    identify: Identify(IdentifyRequest)
+        -> IdentifyResponse, call_unary, true;
     /// Lists a person's correction requests, or the open ones in the caller's area.
     list_corrections: ListCorrections(ListCorrectionsRequest)
         -> ListCorrectionsResponse, call, false;

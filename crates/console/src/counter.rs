@@ -2,7 +2,7 @@
 
 mod civil_status;
 mod correction;
-mod duplicates;
+pub(crate) mod duplicates;
 mod events;
 mod history;
 mod import;

@@ -1,6 +1,6 @@
 //! Credential Services over the card life cycle. See `docs/osia-enrollment.md`.
 
-mod biometrics;
+pub(crate) mod biometrics;
 mod credentials;
 mod requests;
 

@@ -215,7 +215,7 @@ impl Request {
     }
 
     /// The purpose in the header, or the organisation's only one. The query checks it.
-    async fn granted_purpose(&self) -> Result<v1::DirectoryEntry> {
+    pub(crate) async fn granted_purpose(&self) -> Result<v1::DirectoryEntry> {
         let mut granted = self.call(v1::WhoAmIRequest {}).await?.purposes;
         match self.header("banyan-purpose") {
             Some(id) => Ok(granted
@@ -236,7 +236,7 @@ impl Request {
     }
 
     /// A query with the name and birth date from the header or, without it, from `expressions`.
-    fn agency_query(
+    pub(crate) fn agency_query(
         &self,
         uin: &str,
         purpose: String,

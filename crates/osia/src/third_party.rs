@@ -1,9 +1,11 @@
-//! The Third Party service, for biographic data.
+//! The Third Party service.
 
+use banyan_wire::v1;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::attributes::{self, Attributes};
+use crate::cms::biometrics::{Biometric, probe};
 use crate::error::{Error, Result};
 use crate::expression::Expression;
 use crate::lookup::require_known;
@@ -16,6 +18,7 @@ pub(crate) const ROUTES: &[Route] = routes! { "3rdparty":
     GET "/v1/attributes/{attributeSetName}/{identifier}" "readAttributeSet"
         "id.{attributeSetName}.read" QUERY_PERSON Reads read_set;
     POST "/v1/attributes/{identifier}" "readAttributes" "id.read" READ_OR_QUERY Reads read;
+    POST "/v1/identify" "identify" "id.identify" QUERY_PERSON Reads identify;
 };
 
 /// Other members are refused: a verification must not skip anything that it was given.
@@ -23,6 +26,26 @@ pub(crate) const ROUTES: &[Route] = routes! { "3rdparty":
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct AttributeSet {
     biographic_data: Attributes,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct Prints {
+    biometric_data: Vec<Biometric>,
+}
+
+/// Tells [`Prints`] from an [`AttributeSet`].
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Members {
+    biometric_data: Option<serde::de::IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct Search {
+    attribute_set: Prints,
+    output_attribute_set_name: String,
 }
 
 #[derive(Deserialize)]
@@ -48,15 +71,43 @@ async fn verify(request: &Request) -> Reply {
             "proofs are not issued",
         ));
     }
+    let matched = if request.large_json::<Members>()?.biometric_data.is_some() {
+        verify_prints(request).await?
+    } else {
     let expressions = Expression::equalities(request.json::<AttributeSet>()?.biographic_data)?;
     require_known(&expressions)?;
     let results = request.check(uin(request)?, &expressions).await?;
-    let (code, message) = if results.iter().all(|it| *it == Some(true)) {
+    results.iter().all(|it| *it == Some(true))
+    };
+    let (code, message) = if matched {
         (0, "Match")
     } else {
         (1, "No match")
     };
     reply::json(&json!({"verificationCode": code, "verificationMessage": message}))
+}
+
+async fn verify_prints(request: &Request) -> Result<bool> {
+    let images = probe(&request.large_json::<Prints>()?.biometric_data)?;
+    let purpose = request.granted_purpose().await?.id;
+    let v1::QueryPersonRequest { purpose, pin, name, birth_date, .. } = request.agency_query(uin(request)?, purpose, &[])?;
+    Ok(request.call(v1::VerifyBiometricsRequest { purpose, pin, name, birth_date, images }).await?.matched)
+}
+
+/// OSIA has no operation for the second officer, who approves through another API.
+async fn identify(request: &Request) -> Reply {
+    let search: Search = request.large_json()?;
+    let case = request.header("banyan-case").ok_or_else(|| Error::invalid("Banyan-Case", "must be given"))?;
+    let found = request.call(v1::IdentifyRequest {
+        purpose: search.output_attribute_set_name,
+        case_number: case.into(),
+        images: probe(&search.attribute_set.biometric_data)?,
+    }).await?;
+    let sets = found.candidates.into_iter().map(|it| {
+        let person = v1::PersonVersion { pin: it.pin, data: it.data, life_status: it.life_status, ..Default::default() };
+        json!({"biographicData": attributes::of(&person)})
+    });
+    reply::json(&sets.collect::<Vec<_>>())
 }
 
 /// An attribute set is a purpose.

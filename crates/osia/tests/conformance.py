@@ -5,6 +5,7 @@ import json
 import os
 import re
 import sys
+import tomllib
 import unittest
 import uuid
 from collections import Counter
@@ -19,8 +20,7 @@ from schemathesis.core.failures import FailureGroup
 from schemathesis.specs.openapi import checks
 
 BASE = "https://127.0.1.1:27601/osia"
-SERVICES = ["uin", "dataaccess", "3rdparty", "pr", "notification", "enrollment", "cms"]
-BIOMETRIC = {"identify", "readIdentifyResult"}
+SERVICES = ["uin", "dataaccess", "3rdparty", "pr", "notification", "enrollment", "cms", "abis"]
 EXAMPLES = int(os.environ.get("EXAMPLES", "10"))
 CHECKS = [
     not_a_server_error,
@@ -61,7 +61,11 @@ class Run:
         self.validate(case, Response(int(status.split()[1]), headers, body, request, 0, True))
 
     def fuzz(self, caller: str, mode: GenerationMode) -> None:
-        session = sign_in(caller)
+        session, base_url = sign_in(caller), f"{BASE}/{self.service}"
+        if self.service == "abis":
+            session.cert = tuple(f"cluster/pki/nodes/central-1/peer.{it}" for it in ("pem", "key"))
+            config = tomllib.loads(Path("cluster/abis/abis.toml").read_text("utf-8"))
+            base_url = f"https://{config['listen']}"
 
         @hypothesis.seed(int(os.environ.get("SEED", "1")))
         @hypothesis.settings(
@@ -76,7 +80,7 @@ class Run:
             if self.statuses.total() % 4 != 3:  # A quarter of the requests stay as generated.
                 use_known_ids(case)
             response = case.call(
-                base_url=f"{BASE}/{self.service}",
+                base_url=base_url,
                 session=session,
                 verify=session.verify,
                 cert=session.cert,
@@ -114,20 +118,21 @@ def use_known_ids(case: Case) -> None:
         "personIdTarget": "R12",
     }
     case.path_parameters = {name: known.get(name, "1") for name in case.path_parameters}
+    case.query.pop("callback", None)
     if "transactionId" in case.query:
         case.query["transactionId"] = str(uuid.uuid4())
 
 
 def main(files: Path, verified: Path, manual: Path, report: Path) -> int:
     rows = re.findall(r"^\| (.+?) \| Not implemented: (.+) \|$", manual.read_text("utf-8"), re.M)
-    reasons = {name: why for names, why in rows for name in re.findall(r"`(\w+)`", names)}
+    reasons = {name: why for names, why in rows for name in re.findall(r"`([\w.]+)`", names)}
     results = {}
     for service in SERVICES:
         schema = schemathesis.openapi.from_path(files / f"{service}.yaml")
         for operation in (it.ok() for it in schema.get_all_operations()):
             name = operation.definition.raw["operationId"]
-            if name in BIOMETRIC:
-                continue
+            if service == "abis":  # Other services have operations of the same names.
+                name = f"abis.{name}"
             run, kept = Run(service, operation), verified / f"{name}.json"
             for response in json.loads(kept.read_bytes()) if kept.exists() else []:
                 run.replay(response)
@@ -146,7 +151,6 @@ def main(files: Path, verified: Path, manual: Path, report: Path) -> int:
         "operations": len(results),
         "implemented": sum(it["implemented"] for it in results.values()),
         "unexplained_failures": sum(len(it["failures"]) for it in results.values()),
-        "out_of_scope": sorted(BIOMETRIC),
     }
     report.parent.mkdir(parents=True, exist_ok=True)
     report.write_text(json.dumps(summary | {"results": results}, indent=2) + "\n")

@@ -109,6 +109,7 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
                 Kind::SaveDraft(draft) => drafts::read_draft(draft)
                     .map(Box::new)
                     .map(Command::SaveDraft),
+                Kind::SearchApproval(approval) => directory::read_approval(approval),
                 Kind::ReservePin(reserve) => drafts::read_reservation(reserve),
                 Kind::NameOfficer(name) => officer::read(name),
                 Kind::PartRecords(two) => duplicate::read(DuplicateStep::Part, two),
@@ -393,6 +394,7 @@ fn kind_to_wire(command: &Command) -> Kind {
         Command::Directory(change) => directory::change_to_kind(change),
         Command::CorrectionRequest(step) => directory::step_to_kind(step),
         Command::SaveDraft(draft) => Kind::SaveDraft(Box::new(drafts::draft_to_wire(draft))),
+        Command::Approval(approval) => directory::approval_to_kind(approval),
         Command::ReservePin(reserve) => {
             Kind::ReservePin(Box::new(drafts::reservation_to_wire(reserve)))
         }

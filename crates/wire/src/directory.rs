@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use banyan_domain::cards::Hash;
 use banyan_domain::directory::{
+    ApprovalCommand,
     Correction, CorrectionCommand, CorrectionStep, Details, DirectoryChange, Entry, EntryId,
     EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Title,
 };
@@ -141,6 +143,8 @@ fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
         miss_limit: purpose.miss_limit,
         disclosure_delay_days: purpose.disclosure_delay_days,
         feed,
+        biometric_verify: purpose.biometric_verify,
+        biometric_identify: purpose.biometric_identify,
     }))
 }
 
@@ -180,6 +184,8 @@ pub fn entry_to_wire(entry: &Entry) -> v1::DirectoryEntry {
                 miss_limit: it.miss_limit,
                 disclosure_delay_days: it.disclosure_delay_days,
                 feed: it.feed.as_ref().map(crate::feed::grant_to_wire),
+                biometric_verify: it.biometric_verify,
+                biometric_identify: it.biometric_identify,
             });
         }
     }
@@ -200,6 +206,27 @@ pub(crate) fn change_to_kind(change: &DirectoryChange) -> Kind {
     Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
         entry: Some(entry_to_wire(&change.entry)),
         expected_version: change.expected_version.get(),
+    }))
+}
+
+pub(crate) fn read_search(bytes: &[u8]) -> Result<Hash, Faults> {
+    Hash::try_from(bytes).map_err(|_| vec![FieldFault::new("search", "must be 32 bytes")])
+}
+
+pub(crate) fn read_approval(command: &v1::SearchApproval) -> Result<Command, Faults> {
+    let mut gather = Gather::default();
+    let search = gather.nested("", read_search(&command.search));
+    let officer = gather.optional("officer", &command.officer, entry_id);
+    let search = gather.finish(search)?;
+    Ok(Command::Approval(Box::new(ApprovalCommand { search, officer })))
+}
+
+/// An approval command for the wire.
+#[must_use]
+pub fn approval_to_kind(command: &ApprovalCommand) -> Kind {
+    Kind::SearchApproval(Box::new(v1::SearchApproval {
+        search: command.search.to_vec().into(),
+        officer: command.officer.as_ref().map_or("", EntryId::as_str).into(),
     }))
 }
 

@@ -3,10 +3,12 @@
 
 mod accepted;
 pub mod access;
+pub mod biometrics;
 pub mod cards;
 mod data;
 pub mod directory;
 pub mod feed;
+pub mod identification;
 pub mod residence;
 pub mod statistics;
 pub mod units;

@@ -11,7 +11,7 @@ use rand::Rng as _;
 use super::Client;
 use crate::sim::runtime::{Simulated, now};
 
-const ORGANISATION: &str = "finance";
+pub(super) const ORGANISATION: &str = "finance";
 
 /// The number of a person's latest correction request or, without one, the organisation's version.
 pub(in crate::sim) fn latest(
@@ -50,6 +50,9 @@ impl Client {
                 .unwrap_or(version);
             self.request_correction().await;
             self.save_drafts().await;
+            if self.rng.random_bool(0.3) {
+                self.use_approval_twice().await;
+            }
             Simulated::sleep(Duration::from_secs(1)).await;
         }
     }

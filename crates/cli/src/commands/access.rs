@@ -151,6 +151,15 @@ fn render_access(list: v1::ListAccessResponse) -> String {
         if it.persons > 1 {
             person += &format!(" +{}", it.persons - 1);
         }
+        if !it.case_number.is_empty() {
+            it.purpose += &format!(", case {}", it.case_number);
+        }
+        if !it.other_officer.is_empty() {
+            it.principal += &format!(" with {}", it.other_officer);
+        }
+        if it.mismatch {
+            it.outcome += ", no match";
+        }
         if it.suppressed > 1 {
             it.outcome += &format!(" and {} more refusals", it.suppressed - 1);
         }

@@ -209,6 +209,12 @@ pub(super) fn describe(entry: &DirectoryEntry) -> String {
         line("", &format!("{} ({})", it.title, it.legal_basis));
         line("releases: ", &it.released.join(", "));
         line("verifies: ", &it.verified.join(", "));
+        if it.biometric_verify {
+            line("allows: ", "fingerprint verification");
+        }
+        if it.biometric_identify {
+            line("allows: ", "fingerprint identification");
+        }
         if it.identity_required {
             line("requires: ", "PIN, name and birth date");
         }

@@ -139,12 +139,12 @@ pub(super) fn explain(error: CallError, key: &IdempotencyKey) -> Failure {
 }
 
 /// Reads `--key`: a UUID of version 7, as an earlier try has shown it.
-fn read_key(text: &str) -> Result<IdempotencyKey, String> {
+pub(super) fn read_key(text: &str) -> Result<IdempotencyKey, String> {
     let uuid = Uuid::parse_str(text).map_err(|error| error.to_string())?;
     IdempotencyKey::parse(uuid.as_bytes()).map_err(|fault| fault.to_string())
 }
 
-fn uuid_of(key: &IdempotencyKey) -> String {
+pub(super) fn uuid_of(key: &IdempotencyKey) -> String {
     Uuid::from_bytes(*key.as_bytes()).to_string()
 }
 

@@ -49,6 +49,7 @@ fn row(page: &Page, entry: &v1::AccessEntry) -> Markup {
         td { (ui::time(entry.time_ms)) .muted { (entry.site) } }
         td {
             (entry.principal)
+            @if !entry.other_officer.is_empty() { div { (page.tf("audit.with", &[&entry.other_officer])) } }
             .muted { (ui::join(" · ", [page.label("role", &entry.role), &page.unit_name(&entry.area), &entry.organisation])) }
         }
         td { (entry.operation) }
@@ -58,10 +59,12 @@ fn row(page: &Page, entry: &v1::AccessEntry) -> Markup {
         }
         td {
             (entry.purpose)
+            @if !entry.case_number.is_empty() { div { (page.tf("audit.case", &[&entry.case_number])) } }
             @if entry.hidden_until_ms > page.now_ms() { .muted { (page.tf("audit.hidden", &[&ui::time(entry.hidden_until_ms)])) } }
         }
         td {
             span.tag.(if entry.outcome == "answered" { "good" } else { "bad" }) { (page.label("audit", &entry.outcome)) }
+            @if entry.mismatch { .muted { (page.t("audit.mismatch")) } }
             @if entry.suppressed > 0 { .muted { (page.tf("audit.suppressed", &[&entry.suppressed])) } }
         }
     }

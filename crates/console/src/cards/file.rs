@@ -5,7 +5,7 @@ use banyan_wire::cards::given;
 use banyan_wire::v1::{self, CardState as State};
 use maud::{Markup, html};
 
-use super::{OFFICES, images, preview, steps};
+use super::{OFFICES, images, matching, preview, steps};
 use crate::{Failure, Page, Reply, person, ui};
 
 const STAGES: [&str; 6] = [
@@ -58,8 +58,9 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     let file = File::read(&page, id).await?;
     let card = &file.card;
     let body = html! {
-        p.lead { (person::link(&file.holder)) " " (tags(&page, card)) }
+        p.lead { (person::link(&file.holder)) " " (tags(&page, card)) " " (matching::tag(&page, card)) }
         (progress(&page, card))
+        (matching::notice(&page, card))
         .actions { (steps::buttons(&page, card)) }
         .split {
             section.card {
@@ -166,10 +167,12 @@ pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
     ])
 }
 
-fn event(page: &Page, event: &v1::CardEvent) -> Markup {
+pub(super) fn event(page: &Page, event: &v1::CardEvent) -> Markup {
+    // Biometric steps mostly leave the state as it is, so they have titles of their own.
+    let title = event.provenance.as_ref().and_then(|it| page.language.find(&format!("card_event.{}", it.command)));
     html! {
         li {
-            h3 { (page.t(event.state().as_str_name())) }
+            h3 { (title.unwrap_or_else(|| page.t(event.state().as_str_name()))) }
             @if event.cause != 0 { p { (page.t(event.cause().as_str_name())) } }
             @if let Some(source) = &event.provenance {
                 @if !source.reason.is_empty() { p { (source.reason) } }

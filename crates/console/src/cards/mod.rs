@@ -2,10 +2,13 @@
 
 mod campaign;
 mod capture;
+mod delivery;
 pub(crate) mod file;
 mod images;
+mod matching;
 mod preview;
 mod queue;
+mod review;
 pub(crate) mod steps;
 
 use axum::Router;
@@ -16,7 +19,7 @@ use crate::{Console, Group, Link};
 
 pub(crate) const GROUP: Group = Group {
     routes,
-    messages: include_str!("messages.txt"),
+    messages: concat!(include_str!("messages.txt"), include_str!("biometrics.txt")),
     style: include_str!("style.css"),
     script: include_str!("script.js"),
     navigation: &[Link {
@@ -30,6 +33,10 @@ fn routes() -> Router<Console> {
     Router::new()
         .route("/console/cards", get(queue::show))
         .route("/console/cards/campaign", get(campaign::show))
+        .route("/console/cards/matcher", get(matching::status))
+        .route("/console/cards/reviews", get(review::queue))
+        .route("/console/cards/{card}/review", get(review::show))
+        .route("/console/cards/{card}/delivery", get(delivery::show).post(delivery::submit))
         .route("/console/cards/apply", get(steps::apply).post(steps::apply))
         .route("/console/cards/{card}", get(file::show))
         .route(

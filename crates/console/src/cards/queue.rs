@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use banyan_domain::Role;
 use banyan_wire::v1::{self, CardState as State, ErrorDetail};
 use maud::{Markup, html};
 
-use super::file;
+use super::{file, matching};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 const PAGE_SIZE: u32 = 25;
@@ -49,7 +50,7 @@ pub(super) async fn show(page: Page, mut input: Input) -> Reply {
                 td { (names.get(&card.person_id).map_or("", String::as_str)) }
                 td { (card.pin) }
                 td { (page.t(card.ground().as_str_name())) }
-                td { (file::tags(&page, card)) }
+                td { (file::tags(&page, card)) " " (matching::tag(&page, card)) }
                 td { (ui::date(card.due.as_ref())) }
             }
         }
@@ -71,8 +72,11 @@ pub(super) async fn show(page: Page, mut input: Input) -> Reply {
     Ok(page.render(page.t("cards.title"), body))
 }
 
-/// `current` is a queue's name, or `None` for the campaign page.
+/// `current` is a queue's name, or `None` for the other pages.
 pub(super) fn tabs(page: &Page, current: Option<&str>) -> Markup {
+    let tab = |label: &str, path: &str| html! {
+        a href=(path) aria-current=[(page.uri.path() == path).then_some("page")] { (page.t(label)) }
+    };
     html! {
         nav.tabs aria-label=(page.t("cards.title")) {
             @for (name, _) in QUEUES {
@@ -80,12 +84,14 @@ pub(super) fn tabs(page: &Page, current: Option<&str>) -> Markup {
                     (page.label("card_queue", name))
                 }
             }
-            a href="/console/cards/campaign" aria-current=[current.is_none().then_some("page")] { (page.t("cards.campaign")) }
+            @if page.actor().role == Role::Centre { (tab("biometrics.queue", "/console/cards/reviews")) }
+            (tab("cards.campaign", "/console/cards/campaign"))
+            (tab("biometrics.matcher", "/console/cards/matcher"))
         }
     }
 }
 
-async fn names(page: &Page, cards: &[v1::Card]) -> Result<BTreeMap<u64, String>, ErrorDetail> {
+pub(super) async fn names(page: &Page, cards: &[v1::Card]) -> Result<BTreeMap<u64, String>, ErrorDetail> {
     let pins: BTreeSet<_> = cards.iter().map(|card| card.pin.clone()).collect();
     if pins.is_empty() {
         return Ok(BTreeMap::new());

@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use banyan_domain::Role;
 use banyan_wire::v1::command::Kind;
-use banyan_wire::v1::{self, CardState as State, CardStep as Step, DocumentKind};
+use banyan_wire::v1::{self, CardState as State, CardStep as Step, DocumentKind, Screening};
 use maud::{Markup, html};
 
 use super::file::{File, path};
@@ -34,7 +34,7 @@ fn offered(state: State) -> &'static [Step] {
 }
 
 fn is_centre_only(step: Step) -> bool {
-    matches!(step, Step::Approve | Step::Reject | Step::Revoke)
+    matches!(step, Step::Approve | Step::Reject | Step::Revoke | Step::Clear | Step::Confirm)
 }
 
 fn needs_decision(step: Step) -> bool {
@@ -44,6 +44,7 @@ fn needs_decision(step: Step) -> bool {
 pub(super) fn buttons(page: &Page, card: &v1::Card) -> Markup {
     let target = |step: Step| match step {
         Step::Capture => "capture".to_owned(),
+        Step::Deliver if card.needs_holder_check => "delivery".to_owned(),
         _ => format!(
             "steps/{}",
             banyan_wire::json::word(step.as_str_name(), PREFIX)
@@ -52,7 +53,8 @@ pub(super) fn buttons(page: &Page, card: &v1::Card) -> Markup {
     html! {
         @for (at, step) in offered(card.state()).iter().copied().enumerate() {
             @let advances = at == 0 && matches!(step, Step::Capture | Step::Check | Step::Approve | Step::Deliver);
-            @if page.actor().role == Role::Centre || !is_centre_only(step) {
+            @let waits = matches!(step, Step::Approve | Step::Deliver) && matches!(card.screening(), Screening::Waiting | Screening::Review);
+            @if !waits && (page.actor().role == Role::Centre || !is_centre_only(step)) {
                 a.button.secondary[!advances] href={ (path(card.card)) "/" (target(step)) } { (page.t(step.as_str_name())) }
             }
         }
@@ -127,7 +129,7 @@ pub(super) async fn take(
     let has_form = |step: &Step| {
         !matches!(
             step,
-            Step::Unspecified | Step::Apply | Step::Capture | Step::Lease | Step::Produce
+            Step::Unspecified | Step::Apply | Step::Capture | Step::Lease | Step::Produce | Step::RecordScreening | Step::RecordHolderCheck
         )
     };
     let step = step.filter(has_form).ok_or(Failure::NotFound)?;
@@ -146,7 +148,7 @@ pub(super) async fn take(
         fields.push(Field::text("document", "cards.decision_number"));
     }
     fields.push(match step {
-        Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke => {
+        Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke | Step::Clear | Step::Confirm => {
             Field::textarea("reason", "field.reason")
         }
         _ => Field::text("reason", "cards.note").optional(),
@@ -154,6 +156,8 @@ pub(super) async fn take(
     fields.push(Field::text("office", "field.office"));
     let intro = html! {
         (file.subtitle(&page))
+        @if step == Step::Clear { p.notice.narrow { (page.t("biometrics.clear_effect")) } }
+        @if step == Step::Confirm { p.notice.warn.narrow { (page.t("biometrics.confirm_effect")) } }
         @if matches!(step, Step::ReportLost | Step::Revoke) { p.notice.warn.narrow { (page.t("cards.final")) } }
         @if (input.is_new() || input.get("step") == "edit") && matches!(step, Step::Check | Step::Approve | Step::Deliver) {
             (preview::render(&page, &file))

@@ -44,7 +44,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
 }
 
 fn is_same_visit(a: &AccessEntry, b: &AccessEntry) -> bool {
-    (&a.principal, &a.organisation) == (&b.principal, &b.organisation)
+    (&a.principal, &a.organisation, &a.case_number) == (&b.principal, &b.organisation, &b.case_number)
         && a.time_ms.abs_diff(b.time_ms) < VISIT_GAP_MS
 }
 
@@ -73,6 +73,7 @@ fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
             h2 { (title(EntryKind::Organisation, &last.organisation).unwrap_or_else(role)) }
             p.hint { (ui::time(last.time_ms)) " · " (last.principal) }
             p { (page.tf("portal.saw", &[&ui::join(", ", seen)])) }
+            @if !last.case_number.is_empty() { p { (page.tf("audit.case", &[&last.case_number])) } }
             @if last.role == "citizen" && reads.iter().all(|it| matches!(it.operation.as_str(), "GetResidence" | "IssueConfirmation")) {
                 p { (page.t("portal.by_member")) }
             } @else if last.role != "citizen" && !purpose.is_empty() {

@@ -6,51 +6,13 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { fill, follow, inspect, inspectBoth, shows, startCluster } from "./harness.mjs";
-
-/** @typedef {import("./harness.mjs").Page} Page */
+import {
+  fill, follow, inspect, inspectBoth, save, shows, showsSoon, startCluster, visit,
+} from "./harness.mjs";
 
 const NAME = "Lô Thị Ánh";
 const ADDRESS = "Số 3 <b>ngõ</b> 12";
 const CARD_TOOLS = fileURLToPath(new URL("../../../card/tests/tools.sh", import.meta.url));
-
-/**
- * Fills in the open form, reviews it and saves it.
- * @param {Page} page
- * @param {Record<string, string>} [values]
- * @returns {Promise<void>}
- */
-async function save(page, values = {}) {
-  await fill(page, values);
-  await follow(page, "Continue");
-  await shows(page, /Check your answers/);
-  await follow(page, "Confirm and save");
-}
-
-/**
- * @param {Page} page
- * @param {string} link
- * @param {string} name
- * @returns {Promise<void>}
- */
-async function visit(page, link, name) {
-  await follow(page, link);
-  await inspectBoth(page, name);
-}
-
-/**
- * Reloads a log until an entry has been replicated.
- * @param {Page} page
- * @param {RegExp} pattern
- * @returns {Promise<void>}
- */
-async function showsSoon(page, pattern) {
-  for (let left = 60; left > 0 && !pattern.test(await page.innerText("main")); left--) {
-    await page.waitForTimeout(500);
-    await page.reload();
-  }
-  await shows(page, pattern);
-}
 
 test("a card and its holder", async (t) => {
   const cluster = await startCluster(t, { nodes: 3 });

@@ -157,17 +157,18 @@ class Cluster {
 /**
  * Starts a cluster that stops with the test. `registrar@central` serves Hà Nội.
  * @param {import("node:test").TestContext} t
- * @param {{ nodes?: 1 | 3, persons?: number }} [options]
+ * @param {{ nodes?: 1 | 3, persons?: number, abis?: boolean }} [options]
  * @returns {Promise<Cluster>}
  */
-export async function startCluster(t, { nodes = 1, persons = 0 } = {}) {
+export async function startCluster(t, { nodes = 1, persons = 0, abis = false } = {}) {
   const cluster = new Cluster(await mkdtemp(join(tmpdir(), "banyan-browser-")));
   t.after(() => cluster.stop());
   for (const signal of ["SIGINT", "SIGTERM"]) {
     process.once(signal, () => cluster.stop().finally(() => process.exit(1)));
   }
   await writeFile(join(cluster.scratch, "topology.toml"), await topology(nodes));
-  await cluster.banyan("cluster", "up", "--topology", "topology.toml", "--dir", cluster.dir);
+  const options = ["--dir", cluster.dir, ...(abis ? ["--abis"] : [])];
+  await cluster.banyan("cluster", "up", "--topology", "topology.toml", ...options);
   if (persons > 0) {
     await cluster.banyan("synth", "--citizens", `${persons}`, "--dirt", "0", "--out", "forms.csv");
     await cluster.banyan("--as", "centre@central", "import", "forms.csv");
@@ -252,4 +253,42 @@ export async function fill(page, values) {
  */
 export async function shows(page, pattern) {
   assert.match(await page.innerText("main"), pattern);
+}
+
+/**
+ * Fills in the open form, reviews it and saves it.
+ * @param {Page} page
+ * @param {Record<string, string>} [values]
+ * @returns {Promise<void>}
+ */
+export async function save(page, values = {}) {
+  await fill(page, values);
+  await follow(page, "Continue");
+  await shows(page, /Check your answers/);
+  await follow(page, "Confirm and save");
+}
+
+/**
+ * @param {Page} page
+ * @param {string} link
+ * @param {string} name
+ * @returns {Promise<void>}
+ */
+export async function visit(page, link, name) {
+  await follow(page, link);
+  await inspectBoth(page, name);
+}
+
+/**
+ * Reloads a page until it shows the result of background work.
+ * @param {Page} page
+ * @param {RegExp} pattern
+ * @returns {Promise<void>}
+ */
+export async function showsSoon(page, pattern) {
+  for (let left = 60; left > 0 && !pattern.test(await page.innerText("main")); left--) {
+    await page.waitForTimeout(500);
+    await page.reload();
+  }
+  await shows(page, pattern);
 }

@@ -1,9 +1,9 @@
-//! Changes to organisations, officers and purposes.
+//! Changes to organisations, officers and purposes, and approvals of searches.
 
 use super::change::Change;
 use super::work::{Decided, Work};
 use crate::directory::{
-    Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _,
+    ApprovalCommand, Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _,
     Entry, EntryKind, EntryVersion,
 };
 use crate::policy::Resource;
@@ -47,6 +47,20 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &DirectoryChange) -> 
     mutations.push(put(None, version));
     let accepted = Accepted::Recorded(None, number);
     Ok(Ok(Change::without_version(accepted, mutations)))
+}
+
+pub(super) fn decide_approval<V: View>(work: &Work<'_, V>, command: &ApprovalCommand) -> Decided {
+    if let Err(rejection) = enabled(work).and_then(|()| work.allowed(&Resource::Units)) {
+        return Ok(Err(rejection));
+    }
+    let submitter = &work.envelope.actor.principal;
+    let unused = match command.decide(work.view, submitter, work.time)? {
+        Ok((_, unused)) => unused,
+        Err(rule) => return Ok(Err(Rejection::DirectoryRefused { rule })),
+    };
+    let key = DirectoryKey::Approvals(command.officer.as_ref().unwrap_or(submitter).clone());
+    let value = (!unused.is_empty()).then_some(DirectoryValue::Approvals(unused));
+    Ok(Ok(Change::without_version(Accepted::Recorded(None, 1), vec![Mutation::SetDirectory(key, value)])))
 }
 
 pub(super) fn enabled<V>(work: &Work<'_, V>) -> Result<(), Rejection> {

@@ -187,6 +187,7 @@ fn decide_new<V: View>(
             Command::CorrectionRequest(command) => correction_request::decide(work, command)?,
             Command::SaveDraft(draft) => drafts::save(work, draft)?,
             Command::ReservePin(command) => drafts::reserve(work, command)?,
+            Command::Approval(command) => directory::decide_approval(work, command)?,
         },
     };
     // Last of all: who may not decide in any case learns of no kinship.

@@ -32,6 +32,8 @@ pub enum Submitters {
     Offices,
     /// Only the centre.
     Centre,
+    /// Only agencies, and not through `Submit`: an operation proposes the command for them.
+    Agencies,
 }
 
 /// One row of the command table.
@@ -218,6 +220,24 @@ commands! {
     SaveDraft = 60: Directory, Offices, RELEASE_0_2, &[Basis::Collection], ANY;
     /// Reserves a PIN for a later registration.
     ReservePin = 61: Directory, Offices, RELEASE_0_2, &[Basis::Collection], ANY;
+    /// Records the matcher's check of a capture.
+    RecordScreening = 76: Cards, Centre, RELEASE_0_2, CARDS, ANY;
+    /// Records the check of the person collecting a card.
+    RecordHolderCheck = 77: Cards, Offices, RELEASE_0_2, CARDS, ANY;
+    /// Records how many captures the matcher holds.
+    RecordEnrolment = 78: Cards, Centre, RELEASE_0_2, CARDS, ANY;
+    /// Dismisses a file's biometric findings.
+    ClearFindings = 79: Cards, Centre, RELEASE_0_2, CARDS, ANY;
+    /// Upholds a file's biometric findings.
+    ConfirmFindings = 80: Cards, Centre, RELEASE_0_2, CARDS, ANY;
+    /// Turns biometric checks on.
+    RequireMatching = 81: Cards, Centre, RELEASE_0_2, CARDS, DECISION;
+    /// Turns biometric checks off.
+    SuspendMatching = 82: Cards, Centre, RELEASE_0_2, CARDS, DECISION;
+    /// Approves a biometric search for another officer.
+    ApproveSearch = 83: Directory, Agencies, RELEASE_0_2, &[Basis::LocalGovernment], ANY;
+    /// Uses up the approval of a biometric search.
+    UseApproval = 84: Directory, Agencies, RELEASE_0_2, &[Basis::LocalGovernment], ANY;
 }
 
 impl CommandName {
@@ -225,6 +245,13 @@ impl CommandName {
     #[must_use]
     pub const fn is_of_links(self) -> bool {
         matches!(self.metadata().family, CommandFamily::Links)
+    }
+
+    /// Whether the command reports the matcher's work. Only the leader proposes these, and
+    /// [`authorise`](crate::policy::authorise) refuses them from every caller.
+    #[must_use]
+    pub const fn is_of_matcher(self) -> bool {
+        matches!(self, Self::RecordScreening | Self::RecordHolderCheck | Self::RecordEnrolment)
     }
 
     /// Whether the command is about residence.

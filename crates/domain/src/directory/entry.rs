@@ -97,6 +97,14 @@ coded! {
         SubjectTaken = 4 "another officer signs in with this subject",
         /// Officers cannot lock themselves out or extend their own rights.
         OwnEntry = 5 "officers cannot change their own entry or suspend their own organisation",
+        /// A search needs two officers.
+        SecondOfficer = 6 "a search can only be approved for another active officer of the same agency",
+        /// A search needs its own approval.
+        NotApproved = 7 "no unused, unexpired approval covers this officer, purpose, case number and images",
+        /// An approval is not replaced, so a search has one approver.
+        AlreadyApproved = 8 "this search is already approved and has not been run",
+        /// The state is bounded.
+        ApprovalsFull = 9 "the officer has 20 unused approvals",
     }
 }
 
@@ -141,6 +149,10 @@ pub struct Purpose {
     pub disclosure_delay_days: u32,
     /// Access to the change feed.
     pub feed: Option<super::FeedGrant>,
+    /// Fingerprints can be checked against one person's.
+    pub biometric_verify: bool,
+    /// Fingerprints can be searched for, with a case number and a second officer.
+    pub biometric_identify: bool,
 }
 
 /// The part of an entry that depends on its kind.

@@ -1,6 +1,6 @@
 //! The replicated state of the directory: one typed key space behind [`View::directory_value`].
 
-use super::{Correction, EntryId, EntryKind, EntryVersion, Subject};
+use super::{Approval, Correction, EntryId, EntryKind, EntryVersion, Subject};
 use crate::drafts::{DraftKind, DraftVersion};
 use crate::{Locality, PersonId, VersionNumber, View, ViewFault};
 
@@ -21,6 +21,8 @@ pub enum DirectoryKey {
     Alias(PersonId),
     /// A reserved PIN.
     Reserved(crate::Pin),
+    /// The searches that an officer may run.
+    Approvals(EntryId),
 }
 
 /// A value of the directory, in the order of the keys.
@@ -40,6 +42,8 @@ pub enum DirectoryValue {
     Alias(EntryId, bool),
     /// The PIN is reserved.
     Reserved,
+    /// Unused approvals, some of which may have expired.
+    Approvals(Vec<Approval>),
 }
 
 /// Typed reads of the directory. Each fails only if the state cannot be read.

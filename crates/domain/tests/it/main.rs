@@ -3,6 +3,7 @@
 
 mod allotment;
 mod any_reforms;
+mod approvals;
 mod areas;
 mod cards;
 mod drafts;

@@ -155,10 +155,13 @@ fn every_command_is_allowed_for_its_roles_only() {
             RegisterHousehold | JoinHousehold | RegisterStay =>
                 (Resource::Residence { person: version, place: &here, with_parent: false, day }, offices),
             NotifyStay | AmendStay | WithdrawStay => (Resource::ShortStay { place: &here, guest: None, day }, offices),
+            ApproveSearch | UseApproval => (Resource::Units, [ROLE; 4]),
             ReestablishPin | NameOfficer => (record, centre_only),
             MergeRecords | DismissDuplicate | PartRecords => (couple, centre_only),
             ApplyForCard | CaptureCard | CheckCard | ReturnCard | WithdrawCard | SpoilCard | DeliverCard
-            | ReportCardLost | HoldCard | ReleaseCard => (card, offices),
+            | ReportCardLost | HoldCard | ReleaseCard | RecordHolderCheck => (card, offices),
+            RecordScreening | ClearFindings | ConfirmFindings => (card, centre_only),
+            RecordEnrolment | RequireMatching | SuspendMatching => (Resource::Units, centre_only),
             ApproveCard | RejectCard | LeaseCard | ProduceCard | RevokeCard => (card, centre_only),
             ReformUnits | ConfigureCards | ChangeDirectory => (Resource::Units, centre_only),
         };
@@ -169,7 +172,8 @@ fn every_command_is_allowed_for_its_roles_only() {
             let may = |resource| decide(units(), &actor("citizen-1", role), Action::Submit(command), &resource).is_ok();
             let own = role == Role::Citizen && matches!(command, ReportCardLost | RequestCorrection);
             let resources = [Resource::UnreadRecord, Resource::Own(version.person), Resource::Own(banyan_domain::PersonId(2)), resource];
-            assert_eq!(resources.map(may), [own, own, false, false], "{command}");
+            let searches = role == Role::Agency && matches!(command, ApproveSearch | UseApproval);
+            assert_eq!(resources.map(may), [own, own, false, searches], "{command}");
         }
         assert_eq!(command.metadata().submitters == Submitters::Centre, expected == centre_only, "{command}");
     }

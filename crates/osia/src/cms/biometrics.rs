@@ -1,4 +1,4 @@
-//! The `biometricData` of a credential request as a card capture.
+//! The `biometricData` of a credential request as a card capture, and of a check as a probe.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,12 @@ use super::{File, submit};
 use crate::error::{Error, Result};
 use crate::request::Request;
 
+const INLINE: &str = "needs an inline image: references are not fetched";
+
 /// Other members describe the image, which is decoded and checked instead.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Biometric {
+pub(crate) struct Biometric {
     biometric_type: String,
     biometric_sub_type: Option<String>,
     image: Option<String>,
@@ -32,6 +34,31 @@ pub(super) struct Biometric {
 struct Missing {
     biometric_sub_type: String,
     presence: String,
+}
+
+/// The prints of a verification or search.
+pub(crate) fn probe(items: &[Biometric]) -> Result<Vec<v1::CardImage>> {
+    let read = |item: &Biometric| {
+        let content = item.content()?.ok_or(INLINE)?.into();
+        let position = match (item.biometric_type.as_str(), item.biometric_sub_type.as_deref()) {
+            ("FINGER", None | Some("UNKNOWN")) => Some(0),
+            ("FINGER", Some(name)) => finger(name).map(ImagePosition::code),
+            _ => None,
+        };
+        Ok(v1::CardImage { position: position.ok_or("must be a finger")?, content })
+    };
+    let invalid = |index, rule: &str| Error::invalid(&format!("biometricData[{index}]"), rule);
+    items.iter().enumerate().map(|(index, item)| read(item).map_err(|rule: &str| invalid(index, rule))).collect()
+}
+
+impl Biometric {
+    fn content(&self) -> Result<Option<Vec<u8>>, &'static str> {
+        if self.encryption.is_some() || !self.integrity.is_empty() {
+            return Err("encryption and integrity are not supported");
+        }
+        let decoded = self.image.as_ref().map(|image| BASE64_STANDARD.decode(image));
+        decoded.transpose().or(Err("image must be base64"))
+    }
 }
 
 /// A complete set of images.
@@ -68,9 +95,6 @@ impl Images {
     fn add(&mut self, item: &Biometric) -> Result<(), &'static str> {
         const POSITIONS: &str =
             "must be a portrait, a finger, four plain fingers or the plain thumbs";
-        if item.encryption.is_some() || !item.integrity.is_empty() {
-            return Err("encryption and integrity are not supported");
-        }
         for missing in &item.missing {
             let reason = match missing.presence.as_str() {
                 "AMPUTATED" => MissingReason::Absent,
@@ -83,13 +107,9 @@ impl Images {
                 reason,
             );
         }
-        let content = match &item.image {
-            Some(image) => BASE64_STANDARD
-                .decode(image)
-                .or(Err("image must be base64"))?,
-            None if item.missing.is_empty() => {
-                return Err("needs an inline image: references are not fetched");
-            }
+        let content = match item.content()? {
+            Some(content) => content,
+            None if item.missing.is_empty() => return Err(INLINE),
             None => return Ok(()),
         };
         let position = match (

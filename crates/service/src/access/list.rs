@@ -217,6 +217,7 @@ impl Filter<'_> {
             organisation: record.organisation,
             operation: record.method,
             purpose: record.purpose,
+            case_number: record.case_number,
             outcome: if record.outcome.is_empty() {
                 "answered".to_owned()
             } else {
@@ -226,6 +227,7 @@ impl Filter<'_> {
         };
         if self.disclosed_by.is_none() {
             entry.id = format!("{}/{sequence}", ChainId { node, chain });
+            (entry.other_officer, entry.mismatch) = (record.other_officer, record.mismatch);
             entry.persons = record.person_ids.len() as u32;
             (entry.hidden_until_ms, entry.suppressed) = (record.hidden_until_ms, record.suppressed);
             let wanted = |id: &u64| self.persons.is_empty() || self.persons.contains(id);

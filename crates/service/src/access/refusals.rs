@@ -5,15 +5,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use banyan_consensus::DiskSpace;
 use banyan_domain::directory::{DirectoryView as _, EntryKind};
-use banyan_domain::{Actor, PersonRef, Text};
+use banyan_domain::{Actor, PersonRef, Role, Text};
 use banyan_storage::{AppendError, Pending};
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::internal_v1::StoredAccess;
-use banyan_wire::v1::ErrorDetail;
+use banyan_wire::v1::{ErrorDetail, IdentifyRequest};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;
 use prost::Message as _;
 
+use crate::identification::search::CaseNumber;
 use crate::operation::Operation as _;
 use crate::pipeline::access_log::Access;
 use crate::{CallContext, Service, ServiceParts};
@@ -45,11 +46,12 @@ impl Service {
         method: &Method,
         error: &ErrorDetail,
     ) {
+        let case = search(method).and_then(|it| CaseNumber::new(&it.case_number).ok());
         // The handler of agency queries records both causes of `NotReleased` itself.
         if error.known_code() != Some(Code::NotReleased)
             && let Some(synced) =
                 self.refusals
-                    .record(context.actor(), method.row().name, subject(method), error)
+                    .record_case(context.actor(), method.row().name, subject(method), case, error)
         {
             let _ = synced.await;
         }
@@ -76,12 +78,25 @@ impl Refusals {
         &self,
         actor: &Actor,
         method: &'static str,
-        (pin, purpose): (&str, &str),
+        subject: (&str, &str),
         error: &ErrorDetail,
     ) -> Option<Pending<u64, AppendError>> {
+        self.record_case(actor, method, subject, None, error)
+    }
+
+    fn record_case(
+        &self,
+        actor: &Actor,
+        method: &'static str,
+        (pin, purpose): (&str, &str),
+        case: Option<CaseNumber>,
+        error: &ErrorDetail,
+    ) -> Option<Pending<u64, AppendError>> {
+        // These tell an agency that the person whom it named exists.
+        let discloses = |code| actor.role == Role::Agency && matches!(code, Code::MatcherUnavailable | Code::MatchingOff);
         let code = error
             .known_code()
-            .filter(|code| code.kind() == Kind::Denied)?;
+            .filter(|code| code.kind() == Kind::Denied || discloses(*code))?;
         let view = self.parts.view().ok()?;
         let officer = view
             .entry(EntryKind::Officer, &actor.principal)
@@ -101,6 +116,7 @@ impl Refusals {
         );
         let record = StoredAccess {
             outcome: code.label().to_owned(),
+            case_number: case.as_ref().map_or("", CaseNumber::as_str).to_owned(),
             ..access.stored(
                 actor,
                 organisation.unwrap_or_default(),
@@ -179,9 +195,20 @@ fn subject(method: &Method) -> (&str, &str) {
         Method::GetResidence(it) => (&it.pin, &it.purpose),
         Method::GetCards(it) => (&it.pin, &it.purpose),
         Method::GetCardStatus(it) => (&it.pin, &it.purpose),
+        Method::ListBiometricReviews(it) => (&it.pin, &it.purpose),
+        Method::VerifyCardHolder(it) => (&it.pin, ""),
         Method::ReadEvents(it) => ("", &it.purpose),
         Method::QueryPerson(it) => (&it.pin, &it.purpose),
         Method::ListAccess(it) => (&it.pin, &it.purpose),
-        _ => ("", ""),
+        Method::VerifyBiometrics(it) => (&it.pin, &it.purpose),
+        _ => ("", search(method).map_or("", |it| &it.purpose)),
+    }
+}
+
+fn search(method: &Method) -> Option<&IdentifyRequest> {
+    match method {
+        Method::Identify(it) => Some(it),
+        Method::ApproveIdentification(it) => it.search.as_ref(),
+        _ => None,
     }
 }

@@ -99,14 +99,15 @@ impl Usage {
             });
     }
 
-    /// Counts a query unless a limit is reached. The result does not depend on `found`.
+    /// Counts a query unless a limit is reached. The result does not depend on `found`, which is
+    /// `None` to check the limits without counting.
     /// `reported` is the cluster's count, which lags behind and survives restarts.
-    pub(super) fn admit(
+    pub(crate) fn admit(
         &self,
         key: (&str, &str),
         purpose: &Purpose,
         reported: Used,
-        found: bool,
+        found: Option<bool>,
         now_ms: i64,
     ) -> Result<(), ErrorDetail> {
         self.0
@@ -118,8 +119,8 @@ impl Usage {
                 } else if used.answered + used.missed >= purpose.daily_limit.into() {
                     (Code::DailyLimit, "queries")
                 } else {
-                    used.answered += u64::from(found);
-                    used.missed += u64::from(!found);
+                    used.answered += u64::from(found == Some(true));
+                    used.missed += u64::from(found == Some(false));
                     return Ok(());
                 };
                 let text = format!("the organisation has reached today's limit of {what}");
@@ -205,6 +206,8 @@ mod tests {
             miss_limit: 1,
             disclosure_delay_days: 0,
             feed: None,
+            biometric_verify: false,
+            biometric_identify: false,
         };
         let usage = Usage::default();
         let refusal = |organisation, answered, found, now| {
@@ -214,7 +217,7 @@ mod tests {
                 events: 0,
             };
             let error = usage
-                .admit((organisation, "tax"), &purpose, reported, found, now)
+                .admit((organisation, "tax"), &purpose, reported, Some(found), now)
                 .err()?;
             Some((error.known_code()?, error.retry_after()?.as_millis()))
         };

@@ -3,6 +3,7 @@
 pub(crate) mod accounts;
 mod claims;
 pub(crate) mod corrections;
+pub(crate) mod identity;
 pub(crate) mod limits;
 pub(crate) mod lookup;
 pub(crate) mod query;

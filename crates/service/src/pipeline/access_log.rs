@@ -29,6 +29,11 @@ pub(crate) struct Access {
     pub(crate) asked: u32,
     refusal: Option<Code>,
     hidden_days: u32,
+    pub(crate) case_number: String,
+    /// Who approved a search, or for whom it was approved.
+    pub(crate) other_officer: String,
+    /// A biometric verification answered no.
+    pub(crate) mismatch: bool,
 }
 
 impl Access {
@@ -40,6 +45,9 @@ impl Access {
             asked: 0,
             refusal: None,
             hidden_days: 0,
+            case_number: String::new(),
+            other_officer: String::new(),
+            mismatch: false,
         }
     }
 
@@ -76,6 +84,9 @@ impl Access {
                 .purpose
                 .map_or_else(String::new, |purpose| purpose.as_str().to_owned()),
             asked: self.asked,
+            case_number: self.case_number,
+            other_officer: self.other_officer,
+            mismatch: self.mismatch,
             hidden_until_ms: match self.hidden_days {
                 0 => 0,
                 days => time_ms + i64::from(days) * 86_400_000,

@@ -30,6 +30,9 @@ struct AccessRecord {
     persons: u32,
     hidden_until: Option<String>,
     suppressed: u64,
+    case_number: Option<String>,
+    other_officer: Option<String>,
+    mismatch: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -57,6 +60,9 @@ impl From<v1::ListAccessResponse> for AccessPage {
             persons: it.persons,
             hidden_until: timestamp(it.hidden_until_ms),
             suppressed: it.suppressed,
+            case_number: given(it.case_number),
+            other_officer: given(it.other_officer),
+            mismatch: it.mismatch,
         });
         let unreported = page.unreported.into_iter().map(|it| UnreportedSite {
             site: it.site,

@@ -1,7 +1,7 @@
 //! The stored form of the directory.
 
 use banyan_domain::directory::{
-    Correction, DirectoryKey, DirectoryValue, EntryId, EntryVersion, Resolution,
+    Approval, Correction, DirectoryKey, DirectoryValue, EntryId, EntryVersion, Resolution,
 };
 use banyan_domain::{FieldFault, Locality, Place, Reason, Timestamp, VersionNumber};
 use prost::Message as _;
@@ -9,9 +9,9 @@ use prost::Message as _;
 use super::drafts;
 use super::{DecodeError, decode, read_provenance, stored_provenance};
 use crate::command::{actor_to_wire, read_actor};
-use crate::directory::{correction_to_wire, read_entry, version_to_wire};
+use crate::directory::{correction_to_wire, read_entry, read_search, version_to_wire};
 use crate::gather::Gather;
-use crate::internal_v1::StoredDirectoryVersion;
+use crate::internal_v1::{StoredApproval, StoredApprovals, StoredDirectoryVersion};
 use crate::person::{place_to_wire, read_place};
 use crate::v1;
 
@@ -31,6 +31,14 @@ pub fn encode_directory_value(value: &DirectoryValue) -> Vec<u8> {
         DirectoryValue::Draft(it) => drafts::encode_draft(it),
         DirectoryValue::Alias(id, hidden) => drafts::encode_alias(id, *hidden),
         DirectoryValue::Reserved => Vec::new(),
+        DirectoryValue::Approvals(all) => {
+            let approvals = all.iter().map(|it| StoredApproval {
+                search: it.search.to_vec().into(),
+                approver: it.approver.as_str().into(),
+                time_ms: it.time.get(),
+            });
+            StoredApprovals { approvals: approvals.collect() }.encode_to_vec()
+        }
         DirectoryValue::Officer(id) => id.as_str().to_owned().encode_to_vec(),
         DirectoryValue::Correction(it) => correction_to_wire(it).encode_to_vec(),
         DirectoryValue::Locality(it) => place_to_wire(&it.place())
@@ -56,6 +64,10 @@ pub fn decode_directory_value(
             .map(DirectoryValue::Draft),
         DirectoryKey::Alias(_) => drafts::decode_alias(bytes),
         DirectoryKey::Reserved(_) => Ok(DirectoryValue::Reserved),
+        DirectoryKey::Approvals(_) => decode("approvals", bytes, |it: StoredApprovals| {
+            let all: Result<_, _> = it.approvals.iter().map(read_approval).collect();
+            all.map(DirectoryValue::Approvals)
+        }),
         DirectoryKey::Subject(_) => decode("officer", bytes, |id: String| {
             let id = EntryId::new(&id).map_err(|fault| vec![fault.at("id")])?;
             Ok(DirectoryValue::Officer(id))
@@ -81,6 +93,14 @@ pub fn decode_directory_entry(bytes: &[u8]) -> Result<EntryVersion, DecodeError>
             version: VersionNumber(version.version),
             provenance: read_provenance(&version.provenance.unwrap_or_default(), actor, it.term)?,
         })
+    })
+}
+
+fn read_approval(stored: &StoredApproval) -> Result<Approval, Vec<FieldFault>> {
+    Ok(Approval {
+        search: read_search(&stored.search)?,
+        approver: EntryId::new(&stored.approver).map_err(|fault| vec![fault.at("approver")])?,
+        time: Timestamp(stored.time_ms),
     })
 }
 

@@ -25,6 +25,7 @@ proptest! {
             purpose: (kind == 2).then(|| v1::Purpose {
                 title: text, legal_basis: "Law".into(), released: fields, verified: vec!["cmnd".into()],
                 identity_required: true, daily_limit: number, miss_limit: 7, disclosure_delay_days: number,
+                biometric_verify: number % 2 == 0, biometric_identify: number % 5 == 0,
  feed: (number % 3 == 0).then(|| v1::FeedGrant { kinds: vec!["DeathRecorded".into()], area: if number > 200 { "all".into() } else { number.to_string() }, daily_limit: number }),
             }),
         };

@@ -56,6 +56,12 @@ pub(crate) struct Purpose {
     /// Events per organisation and day [initially: 100000]
     #[arg(long, value_name = "COUNT")]
     event_limit: Option<u32>,
+    /// Whether fingerprints can be checked against one person's [initially: false]
+    #[arg(long, value_name = "BOOL")]
+    biometric_verify: Option<bool>,
+    /// Whether fingerprints can be searched for; for police purposes only [initially: false]
+    #[arg(long, value_name = "BOOL")]
+    biometric_identify: Option<bool>,
     #[command(flatten)]
     target: Target,
 }
@@ -78,8 +84,7 @@ fn template(title: &str, legal_basis: &str, released: &str, verified: &str) -> v
         identity_required: true,
         daily_limit: 10_000,
         miss_limit: 200,
-        disclosure_delay_days: 0,
-        feed: None,
+        ..Default::default()
     }
 }
 
@@ -109,6 +114,8 @@ impl Example {
                 daily_limit: 1_000,
                 miss_limit: 20,
                 disclosure_delay_days: 90,
+                biometric_verify: true,
+                biometric_identify: true,
                 ..template(
                     "Điều tra hình sự",
                     "Bộ luật 101/2015/QH13",
@@ -134,6 +141,8 @@ impl Purpose {
         set(&mut it.identity_required, self.identity_required.as_ref());
         set(&mut it.daily_limit, self.daily_limit.as_ref());
         set(&mut it.miss_limit, self.miss_limit.as_ref());
+        set(&mut it.biometric_verify, self.biometric_verify.as_ref());
+        set(&mut it.biometric_identify, self.biometric_identify.as_ref());
         set(
             &mut it.disclosure_delay_days,
             self.disclosure_delay_days.as_ref(),

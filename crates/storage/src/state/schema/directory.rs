@@ -10,6 +10,7 @@
 //! | 0x80 | kind 1, id | the current `StoredDraft` |
 //! | 0x81 | kind 1, id, a zero byte, version 4 | a replaced one |
 //! | 0x82 | person 8 | `id` and `hidden` of the alias, as `banyan.v1.Draft` |
+//! | 0x98 | principal | `StoredApprovals` |
 
 use banyan_domain::PersonId;
 use banyan_domain::directory::DirectoryKey;
@@ -22,6 +23,7 @@ pub(in crate::state) const OPEN: u8 = 0x64;
 pub(in crate::state) const DRAFT: u8 = 0x80;
 pub(in crate::state) const DRAFT_REPLACED: u8 = 0x81;
 pub(in crate::state) const ALIAS: u8 = 0x82;
+const APPROVALS: u8 = 0x98;
 
 /// The stored form of a key.
 #[must_use]
@@ -43,6 +45,7 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
         }
         DirectoryKey::Alias(person) => [&[ALIAS][..], &person.0.to_be_bytes()].concat(),
         DirectoryKey::Reserved(pin) => crate::state::reservations::reserved(&super::pin_key(pin)),
+        DirectoryKey::Approvals(id) => [&[APPROVALS], id.as_str().as_bytes()].concat(),
         DirectoryKey::Subject(subject) => [&[SUBJECT], subject.as_str().as_bytes()].concat(),
         DirectoryKey::Correction(person, number) => {
             let number = number.unwrap_or(0).to_be_bytes();

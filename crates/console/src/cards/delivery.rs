@@ -1,0 +1,126 @@
+//! Delivery of a card after a check of the collector's fingers.
+//!
+//! There is no review step, because a browser forgets chosen files and the prints are not stored.
+
+use std::collections::BTreeMap;
+
+use axum::body::Bytes;
+use axum::extract::{Multipart, Path};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use banyan_domain::cards::ImagePosition;
+use banyan_wire::cards::IMAGE_BYTES_PER_CALL;
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail};
+use maud::html;
+
+use super::file::{File, path};
+use super::preview;
+use super::steps::command;
+use crate::failure::{is_temporary, status};
+use crate::form::Field;
+use crate::{Input, Page, Reply, ui};
+
+pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
+    let mut input = Input::default();
+    input.set("key", page.new_key());
+    input.set("office", page.office());
+    Ok(form(&page, &File::read(&page, id).await?, &input, None))
+}
+
+pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) -> Reply {
+    let file = File::read(&page, id).await?;
+    let (mut input, files) = Input::multipart(parts).await?;
+    match deliver(&page, &file.card, &input, files).await {
+        Ok(true) => Ok(ui::redirect(&path(id))),
+        Ok(false) => {
+            let body = html! {
+                (file.subtitle(&page))
+                .notice.bad.narrow role="alert" { h2 { (page.t("biometrics.unverified")) } p { (page.t("biometrics.keep_card")) } }
+            };
+            Ok((StatusCode::CONFLICT, page.render(page.t("biometrics.not_delivered"), body)).into_response())
+        }
+        Err(detail) => {
+            if !is_temporary(&detail) {
+                input.set("key", page.new_key());
+            }
+            Ok((status(&detail), form(&page, &file, &input, Some(&detail))).into_response())
+        }
+    }
+}
+
+/// Returns false if the file went to review instead.
+async fn deliver(page: &Page, card: &v1::Card, input: &Input, mut files: BTreeMap<String, Bytes>) -> Result<bool, ErrorDetail> {
+    if files.values().map(Bytes::len).sum::<usize>() > IMAGE_BYTES_PER_CALL {
+        return Err(ErrorDetail::new(Code::InvalidFields, page.t("biometrics.too_large")));
+    }
+    let serial = input.digits("serial").parse().unwrap_or(0);
+    let images = fingers(card).filter_map(|it| Some(v1::CardImage { position: it.code(), content: files.remove(&it.word())? }));
+    let check = v1::VerifyCardHolderRequest {
+        pin: card.pin.clone(),
+        serial,
+        office: input.get("office").to_owned(),
+        images: images.collect(),
+        reason: input.get("reason").to_owned(),
+    };
+    // A repeated submission finds the card active. Its key then gets the first outcome.
+    if card.state() != v1::CardState::Active && !page.call(check).await?.matched {
+        return Ok(false);
+    }
+    let step = v1::CardCommand { pin: card.pin.clone(), step: v1::CardStep::Deliver.into(), card: card.card, serial, ..Default::default() };
+    page.submit(input.get("key"), command(input.get("office"), "", step)).await?;
+    Ok(true)
+}
+
+/// The single fingers that the file has prints of.
+fn fingers(card: &v1::Card) -> impl Iterator<Item = ImagePosition> {
+    let taken = card.capture.iter().flat_map(|it| &it.images).filter(|it| it.missing == 0);
+    taken.filter_map(|it| ImagePosition::from_code(it.position)).filter(|it| *it <= ImagePosition::LeftLittle)
+}
+
+fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) -> Response {
+    let label = |position: ImagePosition| page.t(&format!("IMAGE_POSITION_{}", position.label()));
+    let place = |field: &str| match field {
+        "serial" => page.t("cards.serial"),
+        "office" => page.t("field.office"),
+        "reason" => page.t("field.reason"),
+        _ => {
+            let mut sent = fingers(&file.card).filter(|it| input.checked(&it.word())).enumerate();
+            sent.find(|(at, _)| field == format!("images[{at}]")).map_or(page.t("biometrics.live"), |(_, it)| label(it))
+        }
+    };
+    let body = html! {
+        (file.subtitle(page))
+        @if let Some(detail) = failure {
+            .notice.bad.narrow role="alert" tabindex="-1" autofocus {
+                h2 { (page.t(if detail.outcome_unknown { "form.unknown" } else { "biometrics.not_delivered" })) }
+                @if detail.faults.is_empty() { p { (page.error_text(detail)) " (" (detail.code) ")" } }
+                @for fault in &detail.faults { p { strong { (place(&fault.field)) ": " } (page.language.rules(&fault.message)) } }
+                p { (page.t("biometrics.choose_again")) }
+            }
+        }
+        (preview::render(page, file))
+        form.card.narrow method="post" enctype="multipart/form-data" autocomplete="off" {
+            (ui::hidden("key", input.get("key")))
+            (Field::digits("serial", "cards.serial").hint("cards.serial_hint").render(page, input, None))
+            (Field::text("office", "field.office").render(page, input, None))
+            h2 { (page.t("biometrics.live")) }
+            .field {
+                label for="all-images" { (page.t("cards.all_files")) }
+                p.hint id="all-images-help" { (page.t("biometrics.live_hint")) }
+                input id="all-images" type="file" multiple aria-describedby="all-images-help";
+            }
+            @for position in fingers(&file.card) {
+                @let name = position.word();
+                .field.slot.live {
+                    label for=(name) { (label(position)) }
+                    input id=(name) name=(name) type="file" accept=".jpg,.jpeg,.png,.wsq";
+                }
+            }
+            h2 { (page.t("biometrics.no_fingers")) }
+            (Field::text("reason", "field.reason").optional().hint("biometrics.no_fingers_hint").render(page, input, None))
+            .actions { button.button { (page.t("biometrics.deliver")) } }
+        }
+    };
+    page.render(page.t("CARD_STEP_DELIVER"), body)
+}

@@ -1,0 +1,66 @@
+//! The state of the matcher, and of a file's biometric checks.
+
+use banyan_domain::Role;
+use banyan_wire::v1::{self, MatchingMode, Screening};
+use maud::{Markup, html};
+
+use super::file::path;
+use super::queue::tabs;
+use crate::{Page, Reply, ui};
+
+pub(super) async fn status(page: Page) -> Reply {
+    let status = page.call(v1::GetMatchingStatusRequest {}).await?;
+    let (tone, state) = match status.mode() {
+        MatchingMode::Unspecified if status.problem.is_empty() => ("warn", "off"),
+        MatchingMode::Suspended => ("bad", "suspended"),
+        _ if status.ready => ("good", "ready"),
+        _ if status.reachable => ("warn", "behind"),
+        _ => ("bad", "down"),
+    };
+    let faces = match status.faces {
+        Some(true) => "biometrics.on",
+        Some(false) => "biometrics.off",
+        None => "biometrics.unknown",
+    };
+    let rows = [
+        ("biometrics.waiting", page.number(status.waiting)),
+        ("biometrics.in_review", page.number(status.in_review)),
+        ("biometrics.enrolled", [status.enrolled, status.captures].map(|it| page.number(it)).join(" / ")),
+        ("biometrics.skipped", page.number(status.skipped)),
+        ("biometrics.faces", page.t(faces).to_owned()),
+    ];
+    let body = html! {
+        (tabs(&page, None))
+        .notice.(tone) role="status" {
+            h2 { (page.label("matcher_state", state)) }
+            p { (page.label("matcher_effect", state)) }
+            @if !status.problem.is_empty() { p lang="en" { (status.problem) } }
+        }
+        .card { (ui::summary(rows.map(|(label, value)| (page.t(label), value)))) }
+    };
+    Ok(page.render(page.t("cards.title"), body))
+}
+
+pub(super) fn tag(page: &Page, card: &v1::Card) -> Markup {
+    let state = card.screening();
+    html! {
+        @if state != Screening::Unspecified {
+            span.tag.good[state == Screening::Passed].warn[state == Screening::Review] { (page.t(state.as_str_name())) }
+        }
+    }
+}
+
+/// Explains why a file cannot advance.
+pub(super) fn notice(page: &Page, card: &v1::Card) -> Markup {
+    html! {
+        @if card.screening() == Screening::Waiting {
+            p.notice { (page.t("biometrics.file_waits")) " " a href="/console/cards/matcher" { (page.t("biometrics.matcher_status")) } }
+        } @else if card.screening() == Screening::Review {
+            .notice.warn {
+                p { (page.t("biometrics.file_in_review")) }
+                @for kind in card.retake() { p { strong { (page.t(kind.as_str_name())) "." } " " (page.t("biometrics.retake")) } }
+                @if page.actor().role == Role::Centre { a.button href={ (path(card.card)) "/review" } { (page.t("biometrics.open")) } }
+            }
+        }
+    }
+}

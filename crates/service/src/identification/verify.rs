@@ -1,0 +1,54 @@
+//! An agency's check of fingerprints against one person's.
+
+use banyan_wire::directory::entry_id;
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{ErrorDetail, VerifyBiometricsRequest, VerifyBiometricsResponse};
+
+use crate::access::anchors::used_today;
+use crate::directory::accounts::granted;
+use crate::directory::identity::{Identity, forbid, not_released};
+use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::validation::Faults;
+use crate::{CallContext, Service, biometrics};
+
+const METHOD: &str = "VerifyBiometrics";
+
+pub(crate) async fn verify_biometrics(service: &Service, context: &CallContext, request: &VerifyBiometricsRequest) -> Result<Logged<VerifyBiometricsResponse>, ErrorDetail> {
+    let mut faults = Faults::default();
+    let id = faults.take("purpose", entry_id(&request.purpose));
+    let stated = id.and_then(|id| faults.purpose(id.as_str())).flatten();
+    let identity = Identity::parse(&request.pin, request.name.as_ref(), request.birth_date.as_ref(), &mut faults);
+    faults.none(())?;
+
+    let reading = service.open_latest(context).await?;
+    let purpose = reading.read(|view| granted(view, context, &request.purpose))?;
+    let Some(purpose) = purpose.filter(|it| it.biometric_verify && identity.is_allowed(it)) else {
+        return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
+    };
+    let admit = |found| {
+        let (key, now) = ((context.organisation(), request.purpose.as_str()), service.clock.now_ms());
+        let reported = reading.read(|view| used_today(view, key, now))?;
+        service.usage.admit(key, &purpose, reported, found, now)
+    };
+    admit(None)?;
+    let probe = biometrics::probe(&request.images).await?;
+    let (holder, found) = identity.find(&reading, &purpose)?;
+    let mut access = Access::new(METHOD, stated, holder).hidden_for(purpose.disclosure_delay_days);
+    let Some(person) = found else {
+        admit(Some(false))?;
+        service.disclose(context, reading, access.refused(Code::NotReleased), drop).await?;
+        return Err(not_released());
+    };
+    let matched = match biometrics::verify(service, person.person, &probe).await {
+        // The matcher's refusal of the images shows that the person exists, so it is logged too.
+        Err(error) if error.known_code() == Some(Code::InvalidFields) => None,
+        result => result?,
+    };
+    // A "no" is a miss. Otherwise, trying one probe on many PINs would be an unapproved search.
+    access.mismatch = matched == Some(false);
+    admit(Some(!access.mismatch))?;
+    let logged = service.disclose(context, reading, access, drop).await?;
+    let text = "the registry has no prints of these fingers, or the comparison is inconclusive";
+    let matched = matched.ok_or_else(|| ErrorDetail::new(Code::NotComparable, text))?;
+    Ok(logged.with(VerifyBiometricsResponse { matched }))
+}

@@ -1,0 +1,51 @@
+//! The results of an agency's biometric verification and identification.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::{Data, timestamp, word};
+use crate::cards::given;
+use crate::v1;
+
+#[derive(Serialize, JsonSchema)]
+pub struct BiometricMatch {
+    pub matched: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct SearchApproved {
+    expires: Option<String>,
+}
+
+impl SearchApproved {
+    pub fn of(it: v1::ApproveIdentificationResponse) -> Self {
+        Self { expires: timestamp(it.expires_ms) }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct Identification {
+    candidates: Vec<IdentifiedPerson>,
+    approved_by: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct IdentifiedPerson {
+    pin: String,
+    score: f32,
+    data: Data,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    life_status: Option<String>,
+}
+
+impl Identification {
+    pub fn of(found: v1::IdentifyResponse) -> Self {
+        let candidates = found.candidates.into_iter().map(|it| IdentifiedPerson {
+            life_status: given(word(it.life_status().as_str_name(), "LIFE_STATUS_")),
+            pin: it.pin,
+            score: it.score,
+            data: Data::of(&it.data.unwrap_or_default()),
+        });
+        Self { candidates: candidates.collect(), approved_by: found.approved_by }
+    }
+}
