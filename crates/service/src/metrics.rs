@@ -2,6 +2,7 @@
 
 mod access;
 mod health;
+mod matching;
 mod stores;
 mod webhooks;
 
@@ -111,6 +112,7 @@ pub struct Metrics {
     tls_refusals: Family<RefusalLabels, Counter>,
     pub(crate) access: access::AccessMetrics,
     pub(crate) webhooks: webhooks::WebhookMetrics,
+    pub(crate) matching: matching::MatchingMetrics,
     access_records: Counter,
     access_record_seconds: Histogram,
     scans_held: Gauge,
@@ -152,6 +154,7 @@ impl Metrics {
             tls_refusals: Family::default(),
             access: Default::default(),
             webhooks: Default::default(),
+            matching: Default::default(),
             access_records: Counter::default(),
             access_record_seconds: latency(),
             scans_held: Gauge::default(),
@@ -194,6 +197,7 @@ impl Metrics {
         let r = &mut self.registry;
         self.access.register(r);
         self.webhooks.register(r);
+        self.matching.register(r);
         self.health.register(r);
         self.stores.register(r);
         let help = "Peer calls refused because of a certificate or the membership";

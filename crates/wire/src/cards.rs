@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{
-    Approval, Capture, Card, CardCause, CardEvent, CardGround, CardId, CardState, Hash,
-    ImagePosition, MadeCard, MissingReason,
+    Approval, BiometricFinding, Capture, CaptureRef, Card, CardCause, CardEvent, CardGround, CardId, CardState, Checks, FindingKind, Hash,
+    ImagePosition, MadeCard, MissingReason, ReviewDecision,
 };
 use banyan_domain::{
     AreaCode, FieldFault, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp,
@@ -163,9 +163,9 @@ pub fn card_to_wire(card: &Card) -> v1::Card {
     }
 }
 
-pub(crate) fn read_card(card: &v1::Card) -> Result<Card, Vec<FieldFault>> {
+pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<FieldFault>> {
     let mut gather = Gather::default();
-    let mut read = || {
+    let read = || {
         let expires = gather.maybe("expires", card.expires.as_ref(), read_date);
         let issued = gather.maybe("issued", card.issued.as_ref(), read_date);
         Some(Card {
@@ -195,6 +195,7 @@ pub(crate) fn read_card(card: &v1::Card) -> Result<Card, Vec<FieldFault>> {
             digest: given(&card.digest[..])
                 .and_then(|digest| gather.value("digest", read_hash(digest))),
             outdated: card.outdated,
+            checks,
         })
     };
     let card = read();
@@ -221,4 +222,33 @@ pub(crate) fn made_to_wire(made: &MadeCard) -> v1::CardOutcome {
         state: made.state.code(),
         serial: made.serial.unwrap_or_default().get(),
     }
+}
+
+/// A finding for the wire and the store. It identifies the other file.
+#[must_use]
+pub fn finding_to_wire(finding: &BiometricFinding) -> v1::BiometricFinding {
+    v1::BiometricFinding {
+        kind: finding.kind.code(),
+        round: finding.round,
+        other_card: finding.other.map_or(0, |it| it.card.get()),
+        other_round: finding.other.map_or(0, |it| it.round),
+        score_milli: finding.score_milli,
+        officer: finding.officer.as_ref().map_or("", Principal::as_str).to_owned(),
+        decision: finding.decision.map_or(0, ReviewDecision::code),
+        ..Default::default()
+    }
+}
+
+pub(crate) fn read_finding(finding: &v1::BiometricFinding) -> Result<BiometricFinding, Vec<FieldFault>> {
+    let mut gather = Gather::default();
+    let kind = gather.code("kind", finding.kind, FindingKind::from_code);
+    let finding = kind.map(|kind| BiometricFinding {
+        kind,
+        other: given(finding.other_card).map(|card| CaptureRef { card: CardId(card), round: finding.other_round }),
+        score_milli: finding.score_milli,
+        round: finding.round,
+        officer: gather.optional("officer", &finding.officer, Principal::new),
+        decision: gather.maybe_code("decision", finding.decision, ReviewDecision::from_code),
+    });
+    gather.finish(finding)
 }

@@ -1,10 +1,11 @@
 //! `banyan card`: ID cards.
 
-mod images;
+mod delivery;
+pub(super) mod images;
 mod lookup;
 mod production;
 mod queues;
-mod steps;
+pub(super) mod steps;
 
 use banyan_wire::v1::CardStep;
 use clap::Subcommand;
@@ -35,7 +36,7 @@ pub(crate) enum Command {
     /// Record a misprinted card and queue it again; needs --serial and --reason
     Spoil(steps::Step),
     /// Hand over a card, which makes it valid and retires the previous one; needs --serial
-    Deliver(steps::Step),
+    Deliver(delivery::Deliver),
     /// Invalidate a lost card
     ReportLost(steps::Step),
     /// Suspend a card; needs --document and --reason
@@ -76,7 +77,6 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Approve(step) => (step, CardStep::Approve),
         Command::Reject(step) => (step, CardStep::Reject),
         Command::Spoil(step) => (step, CardStep::Spoil),
-        Command::Deliver(step) => (step, CardStep::Deliver),
         Command::ReportLost(step) => (step, CardStep::ReportLost),
         Command::Hold(step) => (step, CardStep::Hold),
         Command::Release(step) => (step, CardStep::Release),
@@ -84,6 +84,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Apply(arguments) => return steps::apply(global, arguments).await,
         Command::Capture(arguments) => return images::capture(global, arguments).await,
         Command::Produce(arguments) => return production::produce(global, arguments).await,
+        Command::Deliver(arguments) => return delivery::deliver(global, arguments).await,
         Command::Get(arguments) => return lookup::get(global, arguments).await,
         Command::Status(arguments) => return lookup::status(global, arguments).await,
         Command::Verify(arguments) => return lookup::verify(global, arguments).await,
@@ -104,7 +105,7 @@ fn word(label: &str) -> String {
     label.trim().to_lowercase().replace(['_', ' '], "-")
 }
 
-fn find<T: Copy>(all: &[T], label: fn(T) -> &'static str, text: &str) -> Result<T, String> {
+pub(super) fn find<T: Copy>(all: &[T], label: fn(T) -> &'static str, text: &str) -> Result<T, String> {
     let words: Vec<String> = all.iter().map(|value| word(label(*value))).collect();
     let at = words.iter().position(|known| *known == word(text));
     at.map(|at| all[at])

@@ -1,5 +1,6 @@
 //! The life cycle of a card: one state transition for each command.
 
+mod biometrics;
 mod effects;
 mod writer;
 
@@ -11,7 +12,7 @@ use super::change::Change;
 use super::work::{Decided, Work};
 use crate::cards::{
     Approval, Card, CardCommand, CardGround, CardId, CardKey, CardRule, CardSettings, CardState,
-    CardStep, CardValue, CardView as _, Serial, deadline, eligible, expiry,
+    CardStep, CardValue, CardView as _, Checks, Serial, deadline, eligible, expiry,
 };
 use crate::policy::Resource;
 use crate::{
@@ -35,6 +36,10 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         CardStep::Apply(ground) => return open(work, &person, *ground),
         step if step.is_management() => {
             (work.view.delivered_card(person.person)?, CardRule::NoCard)
+        }
+        CardStep::Review(_) => {
+            let mut files = work.view.files_of(&person)?.into_iter();
+            (files.find(|file| Some(file.id) == command.card), CardRule::OtherCard)
         }
         _ => (latest, CardRule::NoApplication),
     };
@@ -61,7 +66,13 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         Ok(state) => state,
         Err(rule) => return refuse(rule, Some(&before)),
     };
+    if let Some(rule) = biometrics::gate(work, &command.step, &person, &before)? {
+        return refuse(rule, Some(&before));
+    }
     let mut writer = Writer::new(work);
+    if card.round() != before.round() {
+        biometrics::enrol(work, &mut writer, &mut card)?;
+    }
     if command.step == CardStep::Deliver
         && let Some(old) = work.view.delivered_card(person.person)?
     {
@@ -80,7 +91,12 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
             );
         }
     }
-    let made = writer.update(&before, card, None);
+    // A passed check keeps the version, so that it cannot conflict with an officer's next step.
+    let made = if command.step.name().is_of_matcher() && card.checks.findings == before.checks.findings {
+        writer.store(Some(&before), card)
+    } else {
+        writer.update(&before, card, None)
+    };
     Ok(Ok(Change::without_version(
         Accepted::Card(made),
         writer.finish()?,
@@ -180,11 +196,16 @@ fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround)
         lease_until: None,
         digest: None,
         outdated: false,
+        checks: Checks::default(),
     });
     Ok(Ok(Change::without_version(
         Accepted::Card(made),
         writer.finish()?,
     )))
+}
+
+fn require(holds: bool, rule: CardRule) -> Result<(), CardRule> {
+    if holds { Ok(()) } else { Err(rule) }
 }
 
 /// The transition table. Updates the file's details and returns its next state.
@@ -198,7 +219,6 @@ fn advance<V: View>(
         Active, Approved, Captured, Checked, Held, Printing, Produced, Received, Returned,
     };
 
-    let require = |holds: bool, rule: CardRule| if holds { Ok(()) } else { Err(rule) };
     let (today, principal) = (work.today(), &work.envelope.actor.principal);
     // This fences a worker that has lost its lease: the next lease changed the serial.
     require(
@@ -258,6 +278,9 @@ fn advance<V: View>(
         (CardStep::Hold, Active) => Held,
         (CardStep::Release, Held) => Active,
         (CardStep::Revoke, Active | Held) => CardState::Revoked,
+        (CardStep::RecordScreening(result), _) => biometrics::record_screening(work, person, card, result)?,
+        (CardStep::RecordHolderCheck(result), Produced) => biometrics::record_holder(work, card, result)?,
+        (CardStep::Review(decision), _) => biometrics::review(work, card, *decision)?,
         _ => return Err(CardRule::State),
     })
 }
@@ -270,6 +293,7 @@ pub(super) fn configure<V: View>(work: &Work<'_, V>, settings: &CardSettings) ->
         return Ok(Err(rejection));
     }
     let mut writer = Writer::new(work);
+    biometrics::configure(work, &mut writer, settings)?;
     for (year, days) in &settings.holidays {
         writer.put(CardKey::Holidays(*year), CardValue::Days(days.clone()));
     }

@@ -63,6 +63,12 @@ impl ImagePosition {
         self.label().to_lowercase().replace('_', "-")
     }
 
+    /// Whether the image shows a single finger.
+    #[must_use]
+    pub fn is_finger(self) -> bool {
+        self <= Self::LeftLittle
+    }
+
     /// The fingers that the image shows.
     fn fingers(self) -> Vec<Self> {
         match self {
@@ -89,6 +95,12 @@ pub struct Capture {
 }
 
 impl Capture {
+    /// The number of single fingers with an image.
+    #[must_use]
+    pub fn finger_count(&self) -> usize {
+        self.images.keys().filter(|it| it.is_finger()).count()
+    }
+
     /// Lists what keeps the capture from being complete: each image is required unless all of its
     /// fingers are declared missing, and no file may stand for two positions.
     #[must_use]

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Capture, CardGround, Hash};
+use super::{Capture, CardGround, Checks, Hash};
 use crate::values::codes::coded;
 use crate::values::ids::number;
 use crate::{
@@ -185,6 +185,8 @@ pub struct Card {
     pub digest: Option<Hash>,
     /// The name, birth date or sex on the card no longer matches the record.
     pub outdated: bool,
+    /// The biometric checks.
+    pub checks: Checks,
 }
 
 impl Card {

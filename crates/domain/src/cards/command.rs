@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Capture, CardGround, CardId, Hash, Serial};
+use super::{Capture, CardGround, CardId, EnrolmentProgress, Hash, MatchResult, MatchingMode, ReviewDecision, Serial};
 use crate::values::codes::coded;
 use crate::{CalendarDate, CommandName, Pin, ProvinceCode, Reason, VersionNumber};
 
@@ -59,6 +59,12 @@ pub enum CardStep {
     Release,
     /// Revokes a card.
     Revoke,
+    /// Decides a file's open findings.
+    Review(ReviewDecision),
+    /// Records the matcher's check of a capture.
+    RecordScreening(MatchResult),
+    /// Records the check of the person collecting the card.
+    RecordHolderCheck(MatchResult),
 }
 
 impl CardStep {
@@ -81,6 +87,10 @@ impl CardStep {
             Self::Hold => CommandName::HoldCard,
             Self::Release => CommandName::ReleaseCard,
             Self::Revoke => CommandName::RevokeCard,
+            Self::Review(ReviewDecision::Cleared) => CommandName::ClearFindings,
+            Self::Review(ReviewDecision::Confirmed) => CommandName::ConfirmFindings,
+            Self::RecordScreening(_) => CommandName::RecordScreening,
+            Self::RecordHolderCheck(_) => CommandName::RecordHolderCheck,
         }
     }
 
@@ -101,6 +111,23 @@ pub struct CardSettings {
     pub holidays: BTreeMap<u16, BTreeSet<CalendarDate>>,
     /// The number of cards that each province aims to issue.
     pub targets: BTreeMap<ProvinceCode, u32>,
+    /// Requires or suspends biometric checks.
+    pub matching: Option<MatchingMode>,
+    /// The matcher's progress, which takes effect only if `enrolled` is still the given number.
+    pub enrolment: Option<(u64, EnrolmentProgress)>,
+}
+
+impl CardSettings {
+    /// The name in the command table, after the most sensitive setting that changes.
+    #[must_use]
+    pub const fn name(&self) -> CommandName {
+        match (self.enrolment, self.matching) {
+            (Some(_), _) => CommandName::RecordEnrolment,
+            (_, Some(MatchingMode::Required)) => CommandName::RequireMatching,
+            (_, Some(MatchingMode::Suspended)) => CommandName::SuspendMatching,
+            (None, None) => CommandName::ConfigureCards,
+        }
+    }
 }
 
 macro_rules! rules {
@@ -143,4 +170,10 @@ rules! {
     PrintsExhausted = 18 "the file has used all 99 serials; withdraw it and apply again",
     Expired = 19 "the card expired before delivery; return the file so that it is approved again",
     ProvinceUnknown = 20 "a target names a province that does not exist today",
+    MatcherPending = 21 "the file is waiting for the biometric matcher",
+    ReviewOpen = 22 "a file of this person is waiting for a biometric review by the centre",
+    HolderUnverified = 23 "the holder's fingers must be verified before delivery",
+    NoFindings = 24 "the file has no open biometric findings",
+    OwnFinding = 25 "the officer who took the prints cannot review them",
+    FindingsExhausted = 26 "the file has too many biometric findings; withdraw it and apply again",
 }

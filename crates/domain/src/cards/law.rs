@@ -94,6 +94,11 @@ pub(crate) fn eligible(person: &PersonVersion, day: CalendarDate) -> Result<(), 
         .try_for_each(|(rule, broken)| if broken { Err(rule) } else { Ok(()) })
 }
 
+/// Whether the person is too young to give fingerprints, which are taken from age six.
+pub(crate) fn is_small_child(born: BirthDate, day: CalendarDate) -> bool {
+    day < birthday(born, 6)
+}
+
 /// The day on which a person reaches an age. A year alone counts as 1 January, and 29 February as
 /// 28 February in other years.
 fn birthday(born: BirthDate, age: u16) -> CalendarDate {

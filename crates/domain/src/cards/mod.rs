@@ -2,7 +2,9 @@
 
 mod capture;
 mod card;
+mod checks;
 mod command;
+mod enrolment;
 mod law;
 mod state;
 
@@ -10,7 +12,9 @@ pub use capture::{Capture, Hash, ImagePosition, MissingReason};
 pub use card::{
     Approval, Card, CardCause, CardEvent, CardId, CardState, CardValidity, MadeCard, Serial,
 };
+pub use checks::{BiometricFinding, Checks, FindingKind, MatchResult, ReviewDecision};
 pub use command::{CardCommand, CardRule, CardSettings, CardStep, LEASE_SECONDS_MAX};
-pub(crate) use law::eligible;
+pub use enrolment::{Backlog, CaptureRef, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId};
+pub(crate) use law::{eligible, is_small_child};
 pub use law::{CardGround, deadline, expiry};
 pub use state::{CardKey, CardValue, CardView, Queue};

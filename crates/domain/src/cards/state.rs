@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{Capture, Card, CardEvent, CardId, CardState};
-use crate::{CalendarDate, Office, PersonId, ProvinceCode, VersionNumber, View, ViewFault};
+use super::{Backlog, Capture, Card, CardEvent, CardId, CardState, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId};
+use crate::{CalendarDate, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View, ViewFault};
 
 /// A work queue. Each file is in its province's and in its office's.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,6 +35,16 @@ pub enum CardKey {
     Target(ProvinceCode),
     /// The number of serials that a file number used in history that a restore discarded.
     ReservedPrints(CardId),
+    /// A number in the state of matching.
+    Matching(MatchingField),
+    /// A capture, by enrolment number.
+    Enrolment(u64),
+    /// The enrolment number of an id that the matcher knows.
+    Subject(SubjectId),
+    /// A file's place in a backlog.
+    Pending(Backlog, CardId),
+    /// The length of a backlog.
+    PendingCount(Backlog),
 }
 
 /// The value of an entry.
@@ -48,9 +58,17 @@ pub enum CardValue {
     Number(u64),
     /// Holidays.
     Days(BTreeSet<CalendarDate>),
+    /// A capture and its id at the matcher.
+    Enrolment(Enrolment),
 }
 
 impl Card {
+    /// The backlogs that list the file.
+    pub fn backlogs(&self) -> impl Iterator<Item = Backlog> {
+        let screening = self.awaits_screening().then_some(Backlog::Screening);
+        screening.into_iter().chain(self.awaits_review().then_some(Backlog::Review))
+    }
+
     /// The file's queue entries. Current cards are ordered by expiry and other files by deadline.
     #[must_use]
     pub fn queue_keys(&self) -> [CardKey; 2] {
@@ -121,6 +139,56 @@ pub trait CardView: View {
                 .transpose(),
             latest => Ok(latest),
         }
+    }
+
+    /// All files of a person and of the records merged into theirs, oldest first.
+    fn files_of(&self, person: &PersonVersion) -> Result<Vec<Card>, ViewFault> {
+        let mut files = Vec::new();
+        for record in person.all_records() {
+            let mut next = self.latest_card(record)?;
+            while let Some(card) = next {
+                next = card.previous.map(|id| self.referenced_card(id)).transpose()?;
+                files.push(card);
+            }
+        }
+        files.sort_by_key(|card| card.id);
+        Ok(files)
+    }
+
+    /// The file that a person's fingers are compared with: the last delivered one with prints.
+    fn reference_card(&self, person: &PersonVersion) -> Result<Option<Card>, ViewFault> {
+        Ok(self.files_of(person)?.into_iter().rfind(|card| {
+            card.state.was_delivered() && card.capture.iter().any(|it| it.finger_count() > 0)
+        }))
+    }
+
+    /// Whether files need biometric checks; `None` if no leader has had a matcher.
+    fn matching_mode(&self) -> Result<Option<MatchingMode>, ViewFault> {
+        let code = self.card_number(&CardKey::Matching(MatchingField::Mode))?;
+        Ok(MatchingMode::from_code(code as i32))
+    }
+
+    /// The number of captures ever made, which is the last enrolment number.
+    fn capture_count(&self) -> Result<u64, ViewFault> {
+        self.card_number(&CardKey::Matching(MatchingField::Captures))
+    }
+
+    /// A capture by enrolment number.
+    fn enrolment(&self, number: u64) -> Result<Enrolment, ViewFault> {
+        match self.card_entry(&CardKey::Enrolment(number))? {
+            Some(CardValue::Enrolment(enrolment)) => Ok(enrolment),
+            _ => Err(ViewFault::Unreadable(format!("enrolment {number} is missing"))),
+        }
+    }
+
+    /// How many captures the matcher was last known to hold.
+    fn enrolment_progress(&self) -> Result<EnrolmentProgress, ViewFault> {
+        let number = |field| self.card_number(&CardKey::Matching(field));
+        Ok(EnrolmentProgress {
+            enrolled: number(MatchingField::Enrolled)?,
+            anchor: number(MatchingField::Anchor)?,
+            skipped: number(MatchingField::Skipped)?,
+        })
     }
 
     /// The number under a key; 0 if there is none.

@@ -4,6 +4,7 @@
 //! reported, not the first. A wrong value always refuses; an unknown key refuses in `config check` and only
 //! warns at start, so that a rollback in a distant province is not blocked by a newer file.
 
+mod abis;
 mod access_log;
 mod backup;
 mod check;

@@ -40,6 +40,7 @@ pub struct NodeConfig {
     pub(crate) images: Option<ImageSettings>,
     pub(crate) archive_access_after: std::time::Duration,
     pub(crate) webhooks: Option<super::webhooks::WebhookSettings>,
+    pub(crate) abis: Option<banyan_abis_client::Options>,
     pub(crate) backup: Option<banyan_backup::Settings>,
     pub(crate) oidc: Vec<banyan_oidc::Settings>,
     pub(crate) console_boundaries: Option<(PathBuf, std::sync::Arc<banyan_console::Boundaries>)>,
@@ -258,11 +259,15 @@ fn build(
         return None;
     };
     let endpoints = listen.endpoints(&node);
+    // A province never leads, so it ignores the section.
+    let abis = raw.abis.filter(|_| site.role() != banyan_topology::SiteRole::Province);
+    let abis = abis.and_then(|it| it.read(tls_dir.as_deref()?, raw.images.is_some(), reader));
     let images = raw
         .images
         .and_then(|images| ImageSettings::read(&images, &topology, reader));
     Some(NodeConfig {
         images,
+        abis,
         archive_access_after: raw.access_log.read(reader),
         webhooks: raw.webhooks.and_then(|it| it.read(site.role(), reader)),
         backup: raw.backup.and_then(|backup| backup.read(reader)),

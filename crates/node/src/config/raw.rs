@@ -26,6 +26,7 @@ pub(super) struct RawNodeConfig {
     pub(super) drills: RawDrills,
     pub(super) access_log: super::access_log::RawAccessLog,
     pub(super) webhooks: Option<super::webhooks::RawWebhooks>,
+    pub(super) abis: Option<super::abis::RawAbis>,
     pub(super) images: Option<RawImages>,
     pub(super) backup: Option<RawBackup>,
     pub(super) oidc: RawOidc,

@@ -86,6 +86,7 @@ impl NodeConfig {
             },
             "images": self.images.as_ref().map(|images| images.to_json()),
             "access_log": { "archive_after": time(self.archive_access_after) },
+            "abis": self.abis.as_ref().map(super::abis::to_json),
             "webhooks": self.webhooks.as_ref().map(|it| &it.shown),
             "backup": self.backup.as_ref().map(super::backup::to_json),
             "oidc": super::sign_in::to_json(&self.oidc),

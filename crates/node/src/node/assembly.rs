@@ -112,6 +112,7 @@ impl Node {
             .as_ref()
             .map(|images| images.open())
             .transpose()?;
+        let matcher = config.abis.clone().map(banyan_abis_client::Client::new).transpose()?;
         let providers = banyan_oidc::Providers::open(&config.oidc, config.data_dir(), &clock)?;
         let peer_tls = credentials.files.peer_tls()?;
 
@@ -174,6 +175,7 @@ impl Node {
         let service = service.with_backups(started.backups.agent());
         let service = service
             .with_signer(Arc::clone(&started.certificates))
+            .with_matcher(matcher.map(Arc::new))
             .with_webhooks(
                 started
                     .config

@@ -64,6 +64,9 @@ pub enum StartError {
     /// Consensus did not start.
     #[error("consensus cannot start")]
     Consensus(#[from] ConsensusError),
+    /// The credentials for the biometric matcher cannot be used.
+    #[error("cannot use the [abis] section")]
+    Matcher(#[from] banyan_abis_client::SetupError),
 }
 
 /// Why a running node must stop: a fault, with the position that it had applied.

@@ -76,6 +76,7 @@ pub(super) fn start(
             () = time => {}
             () = service.maintain_access_log(archive_after) => {}
             () = service.deliver_webhooks() => {}
+            () = service.screen_cards() => {}
             () = watch_conditions(&service) => {}
         }
     }

@@ -19,7 +19,7 @@ use crate::{CallContext, Service};
 /// Bounds the CPU and memory that decoding takes from the rest of the process.
 static DECODERS: Semaphore = Semaphore::const_new(4);
 
-pub(super) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
+pub(crate) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
     if !service.consensus.leads() {
         let text = "this node is not the leader".to_owned();
         return Err(errors::not_leader(
@@ -36,7 +36,7 @@ pub(super) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
     service.images.as_deref().ok_or_else(missing)
 }
 
-pub(super) fn store_error(subject: &str, error: &Error) -> ErrorDetail {
+pub(crate) fn store_error(subject: &str, error: &Error) -> ErrorDetail {
     let code = match error {
         Error::NotFound | Error::Corrupt { .. } => Code::ImageNotStored,
         _ => Code::ImageStoreUnavailable,
@@ -86,14 +86,7 @@ pub(crate) async fn put_card_images(
         ));
     }
     let store = store(service)?;
-    let (permit, images) = (DECODERS.acquire().await, request.images.clone());
-    let validated = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        validate(&images)
-    });
-    let undecodable =
-        |_| ErrorDetail::invalid_fields(&[FieldFault::new("images", "cannot be decoded")]);
-    let validated = validated.await.map_err(undecodable)??;
+    let validated = decode_apart(&request.images, validate).await?;
     let mut puts = Vec::new();
     for (image, (position, hash)) in request.images.iter().zip(validated) {
         let name = object_name(card.id, request.round, position, &hash);
@@ -103,6 +96,17 @@ pub(crate) async fn put_card_images(
         .await
         .map_err(|error| store_error("cannot store the images", &error))?;
     Ok(v1::PutCardImagesResponse {})
+}
+
+/// Runs a function that decodes images on a blocking thread.
+pub(crate) async fn decode_apart<T: Send + 'static>(images: &[v1::CardImage], decode: fn(&[v1::CardImage]) -> Result<T, ErrorDetail>) -> Result<T, ErrorDetail> {
+    let (permit, images) = (DECODERS.acquire().await, images.to_vec());
+    let decoded = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        decode(&images)
+    });
+    let undecodable = |_| ErrorDetail::invalid_fields(&[FieldFault::new("images", "cannot be decoded")]);
+    decoded.await.map_err(undecodable)?
 }
 
 fn read_position(code: i32) -> Result<ImagePosition, ValueFault> {
@@ -139,6 +143,8 @@ pub(crate) async fn require_images(
     let Command::Card(command) = &envelope.command else {
         return Ok(());
     };
+    // No step may overtake a new leader's first report that it has a matcher.
+    Box::pin(crate::biometrics::require_matching(service)).await?;
     let CardStep::Capture(capture) = &command.step else {
         return Ok(());
     };

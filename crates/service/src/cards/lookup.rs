@@ -2,7 +2,7 @@
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::{
-    Cmnd, Ethnicity, PersonId, Pin, Place, RelatedPerson, Religion, Text, UnitsOn, VersionNumber,
+    Cmnd, CommandName, Ethnicity, PersonId, Pin, Place, RelatedPerson, Religion, Role, Text, UnitsOn, VersionNumber,
     View as _, ViewFault,
 };
 use banyan_storage::ReadView;
@@ -50,7 +50,7 @@ pub(crate) async fn get_cards(
         }
         let mut shown = viewer.show(card);
         if request.history {
-            shown.history = viewer.reading.read(|view| history(view, card, in_area))?;
+            shown.history = viewer.reading.read(|view| history(view, card, in_area, viewer.actor.role))?;
         }
         if let Some(approval) = card.approval.filter(|_| request.printed && in_area) {
             shown.printed = viewer
@@ -102,10 +102,14 @@ fn find(
     Ok((person.map(|person| person.person), files))
 }
 
-fn history(view: &ReadView, card: &Card, in_area: bool) -> Result<Vec<v1::CardEvent>, ViewFault> {
+fn history(view: &ReadView, card: &Card, in_area: bool, role: Role) -> Result<Vec<v1::CardEvent>, ViewFault> {
     let last = card.version.get();
     let event = |version| {
-        let mut event = event_to_wire(version, &view.card_event(card.id, version)?);
+        let mut event = view.card_event(card.id, version)?;
+        // A reviewer's reason may name the other person.
+        let is_review = matches!(event.provenance.command, CommandName::ClearFindings | CommandName::ConfirmFindings);
+        event.provenance.reason.take_if(|_| is_review && role != Role::Centre);
+        let mut event = event_to_wire(version, &event);
         // The provenance of a change to the record is part of that record.
         event.provenance = event.provenance.filter(|_| in_area || event.cause == 0);
         Ok(event)

@@ -4,4 +4,4 @@ pub(crate) mod collect;
 pub(crate) mod images;
 pub(crate) mod lookup;
 pub(crate) mod queues;
-mod viewer;
+pub(crate) mod viewer;

@@ -1,6 +1,6 @@
 //! Decides which card files a caller may see, and how they appear today.
 
-use banyan_domain::cards::Card;
+use banyan_domain::cards::{Card, CardView as _, MatchingMode};
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
 use banyan_wire::cards::card_to_wire;
@@ -11,25 +11,28 @@ use crate::pipeline::redaction::denied;
 use crate::{CallContext, Service};
 
 /// A caller reading one snapshot.
-pub(super) struct Viewer {
-    pub(super) reading: ReadSnapshot,
-    pub(super) actor: Actor,
+pub(crate) struct Viewer {
+    pub(crate) reading: ReadSnapshot,
+    pub(crate) actor: Actor,
     /// By the node's clock: cards expire even while nothing is committed.
-    pub(super) today: CalendarDate,
+    pub(crate) today: CalendarDate,
+    now: Timestamp,
 }
 
 impl Viewer {
-    pub(super) fn new(service: &Service, context: &CallContext, reading: ReadSnapshot) -> Self {
-        let today = CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms())).max(reading.day());
+    pub(crate) fn new(service: &Service, context: &CallContext, reading: ReadSnapshot) -> Self {
+        let now = Timestamp(service.clock.now_ms());
+        let today = CalendarDate::in_viet_nam(now).max(reading.day());
         Self {
             reading,
             actor: context.actor().clone(),
             today,
+            now,
         }
     }
 
     /// Whether the person's record, or the office in `filed_in`, is in the caller's area.
-    pub(super) fn covers(
+    pub(crate) fn covers(
         &self,
         person: PersonId,
         filed_in: Option<AreaCode>,
@@ -56,19 +59,37 @@ impl Viewer {
         }))
     }
 
-    pub(super) fn may_see(&self, card: &Card) -> Result<bool, ErrorDetail> {
+    pub(crate) fn may_see(&self, card: &Card) -> Result<bool, ErrorDetail> {
         self.covers(card.person, card.processed_in())
     }
 
-    pub(super) fn outside_area(&self) -> ErrorDetail {
+    pub(crate) fn outside_area(&self) -> ErrorDetail {
         denied(&self.actor, Denial::OutsideArea)
     }
 
-    pub(super) fn show(&self, card: &Card) -> v1::Card {
+    pub(crate) fn show(&self, card: &Card) -> v1::Card {
+        let mode = self.reading.read(|view| view.matching_mode());
+        let required = matches!(mode, Ok(Some(MatchingMode::Required)));
+        let retake = card.checks.open().map(|it| it.kind).filter(|it| it.is_quality());
         v1::Card {
+            screening: screening(card, required).into(),
+            retake: retake.map(|it| it.code()).collect(),
+            needs_holder_check: required && card.awaits_holder(self.now),
             overdue: card.state.is_open() && card.due < self.today,
             expired: card.expires().is_some_and(|last| last < self.today),
             ..card_to_wire(card)
         }
+    }
+}
+
+fn screening(card: &Card, required: bool) -> v1::Screening {
+    if card.awaits_review() {
+        v1::Screening::Review
+    } else if required && card.awaits_screening() {
+        v1::Screening::Waiting
+    } else if card.checks.screened && (card.state.is_open() || card.state.was_delivered()) {
+        v1::Screening::Passed
+    } else {
+        v1::Screening::Unspecified
     }
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::cards::{
-    CardCommand, CardGround, CardId, CardSettings, CardStep, LEASE_SECONDS_MAX, Serial,
+    CardCommand, CardGround, CardId, CardSettings, CardStep, EnrolmentProgress, LEASE_SECONDS_MAX, MatchResult, MatchingMode, ReviewDecision, Serial,
 };
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
 
 use super::Faults;
-use crate::cards::{capture_to_wire, given, read_capture, read_hash};
+use crate::cards::{capture_to_wire, finding_to_wire, given, read_capture, read_finding, read_hash};
 use crate::gather::Gather;
 use crate::person::{date_to_wire, read_date};
 use crate::v1::{self, CardStep as Step, command::Kind};
@@ -17,6 +17,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     let mut gather = Gather::default();
     let pin = gather.value("pin", Pin::parse(&command.pin));
     let reason = gather.optional("reason", &command.reason, Reason::new);
+    let result = gather.maybe("result", command.result.as_ref(), read_result);
     check_presence(command, &mut gather);
     if command.lease_seconds > LEASE_SECONDS_MAX {
         gather.add(
@@ -50,6 +51,10 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
         Step::Hold => Some(CardStep::Hold),
         Step::Release => Some(CardStep::Release),
         Step::Revoke => Some(CardStep::Revoke),
+        Step::Clear => Some(CardStep::Review(ReviewDecision::Cleared)),
+        Step::Confirm => Some(CardStep::Review(ReviewDecision::Confirmed)),
+        Step::RecordScreening => result.map(CardStep::RecordScreening),
+        Step::RecordHolderCheck => result.map(CardStep::RecordHolderCheck),
     };
     gather.finish(pin.zip(step).map(|(pin, step)| {
         Command::Card(Box::new(CardCommand {
@@ -63,6 +68,17 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     }))
 }
 
+fn read_result(result: &v1::MatchResult) -> Result<MatchResult, Faults> {
+    Ok(MatchResult {
+        round: result.round,
+        findings: result.findings.iter().map(read_finding).collect::<Result<_, _>>()?,
+    })
+}
+
+fn result_to_wire(result: &MatchResult) -> v1::MatchResult {
+    v1::MatchResult { round: result.round, findings: result.findings.iter().map(finding_to_wire).collect() }
+}
+
 /// Requires the fields that the step needs and refuses those that it would ignore.
 fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
     let step = command.step();
@@ -72,17 +88,20 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
         step,
         Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke
     );
+    let review = matches!(step, Step::Clear | Step::Confirm);
+    let record = matches!(step, Step::RecordScreening | Step::RecordHolderCheck);
     let lease = step == Step::Lease;
     for (field, present, allowed, required) in [
-        ("card", command.card != 0, existing, step == Step::Capture),
+        ("card", command.card != 0, existing, step == Step::Capture || review || record),
         (
             "expected_version",
             command.expected_version != 0,
             existing,
-            false,
+            review,
         ),
         ("serial", command.serial != 0, existing, physical),
-        ("reason", !command.reason.is_empty(), true, adverse),
+        ("reason", !command.reason.is_empty(), true, adverse || review),
+        ("result", command.result.is_some(), record, record),
         ("ground", command.ground != 0, !existing, false),
         (
             "capture",
@@ -147,6 +166,16 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
         CardStep::Hold => Step::Hold,
         CardStep::Release => Step::Release,
         CardStep::Revoke => Step::Revoke,
+        CardStep::Review(ReviewDecision::Cleared) => Step::Clear,
+        CardStep::Review(ReviewDecision::Confirmed) => Step::Confirm,
+        CardStep::RecordScreening(result) => {
+            message.result = Some(result_to_wire(result));
+            Step::RecordScreening
+        }
+        CardStep::RecordHolderCheck(result) => {
+            message.result = Some(result_to_wire(result));
+            Step::RecordHolderCheck
+        }
     };
     message.set_step(step);
     Kind::Card(Box::new(message))
@@ -154,7 +183,13 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
 
 pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let mut settings = CardSettings::default();
+    let mut settings = CardSettings {
+        matching: gather.maybe_code("matching", message.matching, MatchingMode::from_code),
+        enrolment: message.enrolment.map(|it| {
+            (it.from, EnrolmentProgress { enrolled: it.enrolled, anchor: it.anchor, skipped: it.skipped })
+        }),
+        ..Default::default()
+    };
     for (at, holidays) in message.holidays.iter().enumerate() {
         let field = format!("holidays[{at}]");
         if let Some((year, days)) = gather.nested(&field, read_holidays(holidays))
@@ -206,5 +241,7 @@ pub(super) fn settings_to_kind(settings: &CardSettings) -> Kind {
     Kind::ConfigureCards(Box::new(v1::ConfigureCards {
         holidays: holidays.collect(),
         targets: targets.collect(),
+        matching: settings.matching.map_or(0, MatchingMode::code),
+        enrolment: settings.enrolment.map(|(from, it)| v1::EnrolmentProgress { from, enrolled: it.enrolled, anchor: it.anchor, skipped: it.skipped }),
     }))
 }

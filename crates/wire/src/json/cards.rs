@@ -45,6 +45,11 @@ pub struct Card {
     pub replaces: Option<u64>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub missing: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub screening: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub retake: Vec<String>,
+    pub needs_holder_check: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     history: Vec<Event>,
 }
@@ -130,6 +135,9 @@ impl Card {
             serial: given(card.serial),
             replaces: given(card.replaces),
             missing: missing.collect(),
+            screening: given(word(card.screening().as_str_name(), "SCREENING_")),
+            retake: card.retake().map(super::biometrics::kind).collect(),
+            needs_holder_check: card.needs_holder_check,
             history: history.collect(),
         }
     }

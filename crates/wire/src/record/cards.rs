@@ -1,14 +1,14 @@
 //! The stored form of card entries.
 
-use banyan_domain::cards::{CardCause, CardEvent, CardKey, CardState, CardValue, Serial};
-use banyan_domain::{FieldFault, VersionNumber};
+use banyan_domain::cards::{CaptureRef, CardCause, CardEvent, CardId, CardKey, CardState, CardValue, Checks, Enrolment, Serial, SubjectId};
+use banyan_domain::{FieldFault, Timestamp, VersionNumber};
 use prost::Message as _;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
-use crate::cards::{card_to_wire, event_to_wire, given, read_capture, read_card};
+use crate::cards::{card_to_wire, event_to_wire, finding_to_wire, given, read_capture, read_card, read_finding};
 use crate::command::{actor_to_wire, read_actor};
 use crate::gather::Gather;
-use crate::internal_v1::StoredCardEvent;
+use crate::internal_v1::{StoredCard, StoredCardEvent, StoredEnrolment};
 use crate::person::{date_to_wire, read_date};
 use crate::v1;
 
@@ -16,7 +16,21 @@ use crate::v1;
 #[must_use]
 pub fn encode_card_value(value: &CardValue) -> Vec<u8> {
     match value {
-        CardValue::Card(card) => card_to_wire(card).encode_to_vec(),
+        CardValue::Card(card) => StoredCard {
+            card: Some(card_to_wire(card)),
+            enrolment: card.checks.enrolment,
+            screened: card.checks.screened,
+            exempt: card.checks.exempt,
+            holder_until_ms: card.checks.holder_until.unwrap_or_default().get(),
+            findings: card.checks.findings.iter().map(finding_to_wire).collect(),
+        }
+        .encode_to_vec(),
+        CardValue::Enrolment(enrolment) => StoredEnrolment {
+            subject: enrolment.subject.0.to_be_bytes().to_vec().into(),
+            card: enrolment.capture.card.get(),
+            round: enrolment.capture.round,
+        }
+        .encode_to_vec(),
         CardValue::Event(event) => StoredCardEvent {
             event: Some(v1::CardEvent {
                 provenance: Some(stored_provenance(&event.provenance)),
@@ -40,9 +54,8 @@ pub fn encode_card_value(value: &CardValue) -> Vec<u8> {
 /// [`DecodeError`]: the node must stop.
 pub fn decode_card_value(key: &CardKey, bytes: &[u8]) -> Result<CardValue, DecodeError> {
     match key {
-        CardKey::Card(_) => decode("card", bytes, |card| {
-            Ok(CardValue::Card(Box::new(read_card(&card)?)))
-        }),
+        CardKey::Card(_) => decode("card", bytes, read_file),
+        CardKey::Enrolment(_) => decode("enrolment", bytes, read_enrolment),
         CardKey::Event(..) => decode("card event", bytes, read_event),
         CardKey::Holidays(_) => decode("holidays", bytes, |year: v1::HolidayYear| {
             year.days
@@ -53,6 +66,26 @@ pub fn decode_card_value(key: &CardKey, bytes: &[u8]) -> Result<CardValue, Decod
         }),
         _ => decode("card count", bytes, |number| Ok(CardValue::Number(number))),
     }
+}
+
+fn read_file(stored: StoredCard) -> Result<CardValue, Vec<FieldFault>> {
+    let checks = Checks {
+        enrolment: stored.enrolment,
+        screened: stored.screened,
+        exempt: stored.exempt,
+        holder_until: given(stored.holder_until_ms).map(Timestamp),
+        findings: stored.findings.iter().map(read_finding).collect::<Result<_, _>>()?,
+    };
+    let card = read_card(&stored.card.unwrap_or_default(), checks)?;
+    Ok(CardValue::Card(Box::new(card)))
+}
+
+fn read_enrolment(stored: StoredEnrolment) -> Result<CardValue, Vec<FieldFault>> {
+    let subject = stored.subject[..].try_into().map_err(|_| vec![FieldFault::new("subject", "must be 16 bytes")])?;
+    Ok(CardValue::Enrolment(Enrolment {
+        subject: SubjectId(u128::from_be_bytes(subject)),
+        capture: CaptureRef { card: CardId(stored.card), round: stored.round },
+    }))
 }
 
 fn read_event(stored: StoredCardEvent) -> Result<CardValue, Vec<FieldFault>> {

@@ -28,10 +28,10 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
         images: (1..=10).chain([13, 14, 15, 100]).map(image).collect(),
         features: "sẹo".into(),
     };
-    for step in 0..=16 {
+    for step in 0..=20 {
         let mut accepted = 0;
-        for fields in 0..=u8::MAX {
-            let has = |bit: u8| fields >> bit & 1;
+        for fields in 0..512_u16 {
+            let has = |bit: u8| u8::from(fields >> bit & 1 == 1);
             let message = command(Kind::Card(Box::new(v1::CardCommand {
                 pin: "040190000001".into(),
                 step,
@@ -43,6 +43,10 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
                 capture: (has(5) == 1).then(|| capture.clone()),
                 lease_seconds: has(6).into(),
                 digest: [7; 32].repeat(has(7).into()).into(),
+                result: (has(8) == 1).then(|| v1::MatchResult {
+                    round: 2,
+                    findings: vec![v1::BiometricFinding { kind: 1, other_card: 3, other_round: 4, score_milli: 5, ..Default::default() }],
+                }),
             })));
             assert!(!format!("{message:?}").contains("0401900"));
             if let Ok((head, parsed)) = command_from_wire(&message) {
@@ -58,7 +62,7 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
                 accepted += 1;
             }
         }
-        assert_eq!(accepted > 0, (1..=15).contains(&step), "step {step}");
+        assert_eq!(accepted > 0, (1..=19).contains(&step), "step {step}");
     }
 }
 

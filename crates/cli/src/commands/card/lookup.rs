@@ -147,6 +147,8 @@ pub(super) async fn get(global: &Global, arguments: &Get) -> Result<Exit, Failur
 pub(super) fn flagged_state(card: &cards::Card) -> String {
     let flags = [
         (true, &*card.state),
+        (card.screening.as_deref() == Some("waiting"), "waiting for matcher"),
+        (card.screening.as_deref() == Some("review"), "in review"),
         (card.overdue, "overdue"),
         (card.expired, "expired"),
         (card.outdated, "outdated"),
@@ -182,6 +184,9 @@ fn describe(file: &v1::Card) -> String {
         ("due", card.due),
         ("captured by", card.captured_by),
         ("missing prints", given(missing.join(", "))),
+        ("biometric check", card.screening),
+        ("capture again for", given(card.retake.join(", "))),
+        ("delivery", card.needs_holder_check.then(|| "needs --fingers".to_owned())),
         ("features", card.features),
         ("issued", card.issued),
         ("expires", card.expires.or(never)),

@@ -16,7 +16,7 @@ use crate::input::{self, Faults};
 pub(crate) struct Entry {
     /// PIN of the applicant or holder, or - to read it from standard input
     #[arg(value_name = "PIN")]
-    pub(super) pin: String,
+    pub(crate) pin: String,
     /// Code of the office making the entry
     #[arg(long, value_name = "CODE", env = "BANYAN_OFFICE")]
     office: String,
@@ -24,11 +24,11 @@ pub(crate) struct Entry {
     #[arg(long, value_name = "NUMBER")]
     document: Option<String>,
     #[command(flatten)]
-    pub(super) write: Write,
+    pub(crate) write: Write,
 }
 
 impl Entry {
-    pub(super) fn command(&self, step: v1::CardCommand) -> Result<v1::Command, Failure> {
+    pub(crate) fn command(&self, step: v1::CardCommand) -> Result<v1::Command, Failure> {
         let mut faults = Faults::default();
         if self.document.is_none()
             && matches!(
@@ -75,7 +75,18 @@ pub(crate) struct Step {
     #[arg(long, value_name = "NUMBER", value_parser = value_parser!(u32).range(1..))]
     expected_version: Option<u32>,
     #[command(flatten)]
-    entry: Entry,
+    pub(super) entry: Entry,
+}
+
+impl Step {
+    pub(super) fn read(&self, step: CardStep) -> Result<v1::CardCommand, Failure> {
+        Ok(v1::CardCommand {
+            serial: self.serial.unwrap_or_default(),
+            reason: self.reason.clone().unwrap_or_default(),
+            expected_version: self.expected_version.unwrap_or_default(),
+            ..requests::step(&input::pin(&self.entry.pin)?, step)
+        })
+    }
 }
 
 #[derive(Debug, Args)]
@@ -123,12 +134,7 @@ pub(super) async fn take(
     step: CardStep,
 ) -> Result<Exit, Failure> {
     let entry = &arguments.entry;
-    let step = v1::CardCommand {
-        serial: arguments.serial.unwrap_or_default(),
-        reason: arguments.reason.clone().unwrap_or_default(),
-        expected_version: arguments.expected_version.unwrap_or_default(),
-        ..requests::step(&input::pin(&entry.pin)?, step)
-    };
+    let step = arguments.read(step)?;
     write::submit(global, &entry.write, entry.command(step)?).await
 }
 
@@ -146,20 +152,20 @@ pub(super) async fn holidays(global: &Global, arguments: &Holidays) -> Result<Ex
             year: arguments.year,
             days,
         }],
-        targets: Vec::new(),
+        ..Default::default()
     };
     configure(global, &arguments.filing, settings).await
 }
 
 pub(super) async fn target(global: &Global, arguments: &Target) -> Result<Exit, Failure> {
     let settings = v1::ConfigureCards {
-        holidays: Vec::new(),
         targets: arguments.targets.clone(),
+        ..Default::default()
     };
     configure(global, &arguments.filing, settings).await
 }
 
-async fn configure(
+pub(crate) async fn configure(
     global: &Global,
     filing: &Filing,
     settings: v1::ConfigureCards,

@@ -68,8 +68,14 @@ fn application_after(card: &Card, person: &PersonVersion, cause: CardCause) -> C
         _ if card.state >= CardState::Checked => CardState::Captured,
         _ => card.state,
     };
+    let mut checks = card.checks.clone();
+    // The exemption depends on the birth date.
+    if std::mem::take(&mut checks.exempt) {
+        checks.screened = false;
+    }
     Card {
         state,
+        checks,
         pin: person.pin.unwrap_or(card.pin),
         ..card.clone()
     }

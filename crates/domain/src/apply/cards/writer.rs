@@ -52,6 +52,10 @@ impl<'a, V: View> Writer<'a, V> {
             .lease_until
             .filter(|_| card.state == CardState::Printing);
         card.digest = card.digest.filter(|_| card.serial().is_some());
+        card.checks.holder_until.take_if(|_| card.state != CardState::Produced);
+        if !card.state.is_open() {
+            card.checks.drop_quality_findings();
+        }
         self.mutations.extend(
             before
                 .queue_keys()
@@ -65,20 +69,13 @@ impl<'a, V: View> Writer<'a, V> {
     }
 
     fn write(&mut self, before: Option<&Card>, card: Card) -> MadeCard {
-        let made = MadeCard {
-            person: card.person,
-            card: card.id,
-            version: card.version,
-            state: card.state,
-            serial: card.serial(),
-        };
         let recaptured = before.filter(|before| before.round() != card.round());
         let event = CardEvent {
             state: card.state,
             cause: card.cause,
             spoiled: before
                 .and_then(Card::serial)
-                .filter(|old| Some(*old) != made.serial),
+                .filter(|old| Some(*old) != card.serial()),
             superseded: recaptured.and_then(|before| before.capture.clone()),
             provenance: self.work.provenance(),
         };
@@ -93,6 +90,26 @@ impl<'a, V: View> Writer<'a, V> {
             CardKey::Event(card.id, card.version),
             CardValue::Event(Box::new(event)),
         );
+        self.store(before, card)
+    }
+
+    /// Stores a file and its backlog entries, without a new version or history entry.
+    pub(super) fn store(&mut self, before: Option<&Card>, card: Card) -> MadeCard {
+        for backlog in before.into_iter().flat_map(Card::backlogs) {
+            self.mutations.push(Mutation::SetCardEntry(CardKey::Pending(backlog, card.id), None));
+            *self.counts.entry(CardKey::PendingCount(backlog)).or_default() -= 1;
+        }
+        for backlog in card.backlogs() {
+            self.put(CardKey::Pending(backlog, card.id), CardValue::Number(0));
+            *self.counts.entry(CardKey::PendingCount(backlog)).or_default() += 1;
+        }
+        let made = MadeCard {
+            person: card.person,
+            card: card.id,
+            version: card.version,
+            state: card.state,
+            serial: card.serial(),
+        };
         self.put(CardKey::Card(card.id), CardValue::Card(Box::new(card)));
         made
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::cards::{Card, CardId, CardKey, CardView as _};
+use banyan_domain::cards::{Backlog, Card, CardId, CardKey, CardView as _};
 use banyan_domain::statistics::Fact;
 use banyan_domain::{CountryCode, PersonVersion, VersionNumber, View as _, ViewFault};
 
@@ -19,7 +19,8 @@ impl<S: Records> StateView<S> {
         tally: &mut Tally,
         run: &mut Run<'_>,
     ) -> Result<(), ViewFault> {
-        let [mut files, mut events, mut queued] = [Sum::default(); 3];
+        let [mut files, mut events, mut queued, mut pending] = [Sum::default(); 4];
+        let mut backlogs = BTreeMap::from_iter(Backlog::ALL.iter().map(|it| (*it, 0)));
         let mut counts = BTreeMap::new();
         for id in (1..=self.card_number(&CardKey::Total)?).map(CardId) {
             if !run.step() {
@@ -32,6 +33,10 @@ impl<S: Records> StateView<S> {
             }
             for key in card.queue_keys() {
                 queued.add(&cards::key(&key), &[]);
+            }
+            for backlog in card.backlogs() {
+                pending.add(&cards::key(&CardKey::Pending(backlog, id)), &[]);
+                *backlogs.entry(backlog).or_default() += 1;
             }
             *counts.entry((card.province, card.state)).or_default() += 1;
             let holder = self.version(card.person)?;
@@ -51,6 +56,8 @@ impl<S: Records> StateView<S> {
             (cards::CARD, files, "the file numbers have gaps"),
             (cards::EVENT, events, "a history is incomplete"),
             (cards::QUEUED, queued, "the queues differ from the files"),
+            (cards::PENDING, pending, "the biometric backlogs differ from the files"),
+            (cards::SUBJECT, self.subjects(run)?, "the matcher's ids differ from the captures"),
         ] {
             let mut stored = Sum::default();
             self.records
@@ -62,7 +69,11 @@ impl<S: Records> StateView<S> {
                 run.found.breach(Invariant::CardFilesAreIndexed, None, what);
             }
         }
-        if counts != self.card_counts()? {
+        let mut differs = counts != self.card_counts()?;
+        for (backlog, count) in backlogs {
+            differs |= self.card_number(&CardKey::PendingCount(backlog))? != count;
+        }
+        if differs {
             run.found.breach(
                 Invariant::CountsAreTrue,
                 None,
@@ -70,6 +81,14 @@ impl<S: Records> StateView<S> {
             );
         }
         Ok(())
+    }
+
+    fn subjects(&self, run: &mut Run<'_>) -> Result<Sum, ViewFault> {
+        let mut subjects = Sum::default();
+        for number in (1..=self.capture_count()?).take_while(|_| run.step()) {
+            subjects.add(&cards::key(&CardKey::Subject(self.enrolment(number)?.subject)), &[]);
+        }
+        Ok(subjects)
     }
 
     /// An open file or a current card must be the only one of a living national with that PIN.

@@ -3,7 +3,7 @@
 //!
 //! | tag | key after the tag | value |
 //! |---|---|---|
-//! | 0x40 | file 8 | `banyan.v1.Card` |
+//! | 0x40 | file 8 | `StoredCard` |
 //! | 0x41 | file 8, version 4 | `StoredCardEvent` |
 //! | 0x42 | person 8 | the latest file |
 //! | 0x43 | `P` and province 2, or `O`, office and a zero byte; state 1, day 4, file 8 | empty |
@@ -12,6 +12,11 @@
 //! | 0x46 | year 2 | `banyan.v1.HolidayYear` |
 //! | 0x47 | province 2 | target |
 //! | 0x48 | file 8 | serials reserved by a restore |
+//! | 0x90 | field 1 | a number in the state of matching |
+//! | 0x91 | enrolment 8 | `StoredEnrolment` |
+//! | 0x92 | subject id 16 | enrolment |
+//! | 0x93 | backlog 1, file 8 | empty |
+//! | 0x94 | backlog 1 | count |
 //!
 //! A province is two ASCII digits, or `--` for none. Numeric values are protobuf `UInt64Value`.
 
@@ -23,6 +28,8 @@ pub(in crate::state) const EVENT: u8 = 0x41;
 pub(in crate::state) const QUEUED: u8 = 0x43;
 pub(in crate::state) const COUNT: u8 = 0x44;
 pub(in crate::state) const RESERVED: u8 = 0x48;
+pub(in crate::state) const SUBJECT: u8 = 0x92;
+pub(in crate::state) const PENDING: u8 = 0x93;
 
 /// The stored key of a card entry.
 #[must_use]
@@ -46,6 +53,11 @@ pub fn key(key: &CardKey) -> Vec<u8> {
         CardKey::Holidays(year) => tagged(0x46, &[&year.to_be_bytes()]),
         CardKey::Target(code) => tagged(0x47, &[province(Some(code))]),
         CardKey::ReservedPrints(id) => tagged(RESERVED, &[&id.0.to_be_bytes()]),
+        CardKey::Matching(field) => vec![0x90, *field as u8],
+        CardKey::Enrolment(number) => tagged(0x91, &[&number.to_be_bytes()]),
+        CardKey::Subject(id) => tagged(SUBJECT, &[&id.0.to_be_bytes()]),
+        CardKey::Pending(backlog, id) => tagged(PENDING, &[&[*backlog as u8], &id.0.to_be_bytes()]),
+        CardKey::PendingCount(backlog) => vec![0x94, *backlog as u8],
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::cards::{CardId, CardKey, CardState, CardValue, Queue};
+use banyan_domain::cards::{Backlog, CardId, CardKey, CardState, CardValue, Queue};
 use banyan_domain::{CalendarDate, ProvinceCode, ViewFault};
 use banyan_wire::record::decode_card_value;
 
@@ -32,6 +32,22 @@ impl<S: Records> StateView<S> {
                 .map(&mut visit)
                 .ok_or_else(|| fault("a card queue key does not parse"))
         })
+    }
+
+    /// Up to `limit` files of a backlog, in order, starting after a file number.
+    ///
+    /// # Errors
+    /// A record cannot be read.
+    pub fn card_backlog(&self, backlog: Backlog, after: CardId, limit: usize) -> Result<Vec<CardId>, ViewFault> {
+        let from = cards::key(&CardKey::Pending(backlog, CardId(after.0.saturating_add(1))));
+        let until = [cards::PENDING, backlog as u8 + 1];
+        let mut files = Vec::new();
+        self.records.scan(Family::Indexes, &from, &until, |key, _| {
+            let id = key.last_chunk().ok_or_else(|| fault("a card backlog key does not parse"))?;
+            files.push(CardId(u64::from_be_bytes(*id)));
+            Ok(files.len() < limit)
+        })?;
+        Ok(files)
     }
 
     /// The number of files by province and state, without zeros.

@@ -1,0 +1,54 @@
+//! The state of the matcher and of the files that depend on it.
+
+use std::time::Duration;
+
+use banyan_domain::cards::{Backlog, CardKey, CardView as _, MatchingMode};
+use banyan_wire::v1::{self, GetMatchingStatusResponse as Status};
+
+use super::gallery::{Gallery, Result, unavailable};
+use crate::pipeline::errors;
+use crate::{CallContext, Service};
+
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// What this node knows without calling the matcher.
+pub(super) fn known(service: &Service) -> Result<Status> {
+    service.read_local(|view| {
+        let (mode, progress) = (view.matching_mode()?, view.enrolment_progress()?);
+        let unscreened = view.card_number(&CardKey::PendingCount(Backlog::Screening))?;
+        Ok(Status {
+            mode: mode.map_or(0, MatchingMode::code),
+            problem: service.matcher.problem.borrow().clone(),
+            captures: view.capture_count()?,
+            enrolled: progress.enrolled,
+            skipped: progress.skipped,
+            waiting: if mode == Some(MatchingMode::Required) { unscreened } else { 0 },
+            in_review: view.card_number(&CardKey::PendingCount(Backlog::Review))?,
+            ..Default::default()
+        })
+    })
+}
+
+pub(crate) async fn get_matching_status(service: &Service, context: &CallContext, _: &v1::GetMatchingStatusRequest) -> Result<Status> {
+    if !service.consensus.leads() {
+        return Err(errors::no_leader());
+    }
+    service.open_latest(context).await?;
+    let progress = service.read_local(|view| view.enrolment_progress())?;
+    let mut status = known(service)?;
+    let required = status.mode() == v1::MatchingMode::Required;
+    let probe = Box::pin(async {
+        let gallery = Gallery::configured(service)?;
+        gallery.client.ping().await.map_err(unavailable)?;
+        status.reachable = true;
+        status.faces = gallery.client.face_matching().await.map_err(unavailable)?;
+        gallery.require_intact(progress).await
+    });
+    let probed = tokio::time::timeout(PROBE_TIMEOUT, probe).await;
+    match probed.unwrap_or_else(|_| Err(unavailable("the matcher does not respond"))) {
+        Ok(()) => status.ready = required && status.enrolled == status.captures && status.problem.is_empty(),
+        Err(error) if required => status.problem = error.message,
+        Err(_) => {}
+    }
+    Ok(status)
+}

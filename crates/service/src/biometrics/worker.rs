@@ -1,0 +1,144 @@
+//! Enrols captures and screens waiting files while this node leads.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use banyan_abis_client::Client;
+use banyan_domain::Command;
+use banyan_domain::cards::{Backlog, CardId, CardStep, CardView as _, EnrolmentProgress};
+use banyan_wire::errors::Code;
+use futures::future::BoxFuture;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use super::enroller::Enroller;
+use super::gallery::{Gallery, Result, unavailable};
+use super::{record, screening, status};
+use crate::Service;
+
+const TICK: Duration = Duration::from_millis(500);
+const FILES_PER_PASS: usize = 32;
+/// Captures audited in each pass: few as a rule, and many while files fail, because a matcher
+/// with a damaged record may refuse every search.
+const AUDIT_USUAL: u64 = 5;
+const AUDIT_FAILING: u64 = 500;
+/// A file that fails is left alone for this many times as long as it took.
+const BACKOFF_FACTOR: u32 = 10;
+
+/// This node's connection to the matcher.
+#[derive(Default)]
+pub(crate) struct Matcher {
+    pub(super) client: Option<Arc<Client>>,
+    /// Why files are not being screened; empty if they are.
+    pub(super) problem: watch::Sender<String>,
+}
+
+impl Service {
+    /// Lets this node run biometric checks while it leads.
+    #[must_use]
+    pub fn with_matcher(mut self, client: Option<Arc<Client>>) -> Self {
+        self.matcher = Arc::new(Matcher { client, ..Default::default() });
+        self
+    }
+
+    /// Screens card files whenever this node leads, until the future is dropped.
+    pub fn screen_cards(&self) -> BoxFuture<'_, ()> {
+        let measure = async move {
+            loop {
+                sleep(TICK).await;
+                let status = self.consensus.leads().then(|| status::known(self).ok());
+                self.metrics.matching.set(&status.flatten().unwrap_or_default());
+            }
+        };
+        let work = Box::pin(Worker::default().run(self));
+        Box::pin(async move {
+            tokio::join!(work, measure);
+        })
+    }
+}
+
+#[derive(Default)]
+struct Worker {
+    enroller: Enroller,
+    /// Where the next pass continues in the backlog.
+    after: CardId,
+    /// Files that failed: when to try again, and why.
+    failed: BTreeMap<CardId, (Instant, String)>,
+}
+
+impl Worker {
+    async fn run(mut self, service: &Service) {
+        loop {
+            if self.after == CardId::default() {
+                sleep(TICK).await;
+            }
+            let result = if service.consensus.leads() {
+                Box::pin(self.pass(service)).await
+            } else {
+                self = Self::default();
+                Ok(())
+            };
+            let problem = match result {
+                Ok(()) => self.failed.values().next().map(|(_, cause)| cause.clone()),
+                Err(error) => {
+                    (self.after, self.failed) = Default::default();
+                    (error.known_code() != Some(Code::MatchingOff)).then_some(error.message)
+                }
+            };
+            report(service, &problem.unwrap_or_default());
+        }
+    }
+
+    async fn pass(&mut self, service: &Service) -> Result<()> {
+        record::require_matching(service).await?;
+        let gallery = Gallery::open(service)?;
+        gallery.client.ping().await.map_err(unavailable)?;
+        // Enrolment comes first, so of two captures of one person the later always finds the other.
+        let audit = if self.failed.is_empty() { AUDIT_USUAL } else { AUDIT_FAILING };
+        let progress = Box::pin(self.enroller.catch_up(gallery, audit)).await?;
+        let after = self.after;
+        let files = service.read_local(|view| view.card_backlog(Backlog::Screening, after, FILES_PER_PASS))?;
+        let last = files.get(FILES_PER_PASS - 1).copied();
+        self.after = last.unwrap_or_default();
+        self.failed.retain(|id, _| *id <= after || last.is_some_and(|last| *id > last) || files.contains(id));
+        for id in files {
+            let begun = service.clock.monotonic();
+            if self.failed.get(&id).is_some_and(|(retry, _)| begun < *retry) {
+                continue;
+            }
+            self.failed.remove(&id);
+            if let Err(error) = Box::pin(screen(gallery, progress, id)).await {
+                // An outage ends the pass. Anything else concerns only this file.
+                gallery.require_intact(progress).await?;
+                let now = service.clock.monotonic();
+                let cause = format!("card file {id}: {}", error.message);
+                self.failed.insert(id, (now + (now - begun) * BACKOFF_FACTOR, cause));
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn screen(gallery: Gallery<'_>, progress: EnrolmentProgress, id: CardId) -> Result<()> {
+    let card = gallery.service.read_local(|view| view.referenced_card(id))?;
+    if !card.awaits_screening() || card.checks.enrolment > progress.enrolled {
+        return Ok(());
+    }
+    let findings = screening::screen(gallery, &card).await?;
+    // An empty result means nothing if the matcher lost its data meanwhile.
+    gallery.require_intact(progress).await?;
+    let command = Command::Card(record::result(&card, CardStep::RecordScreening, findings));
+    match record::as_matcher(gallery.service, command).await {
+        // The file has changed. If it still waits, the next pass takes it.
+        Err(error) if error.known_code() == Some(Code::CardRefused) => Ok(()),
+        result => result,
+    }
+}
+
+fn report(service: &Service, problem: &str) {
+    let before = service.matcher.problem.send_replace(problem.to_owned());
+    if before.is_empty() && !problem.is_empty() {
+        tracing::warn!(cause = problem, "card files are waiting for the matcher");
+    }
+}
