@@ -1,10 +1,11 @@
-//! Validation of portraits and fingerprints, and conversion of the portrait for the card.
+//! Validation of portraits and fingerprints, and their conversion for cards and matchers.
 
+mod resolution;
 pub mod synthetic;
-mod wsq;
 
 use std::io::Cursor;
 
+use banyan_fingerprint::{Grey, PPI, capture, wsq};
 use jpeg_encoder::{ColorType, Encoder};
 use zune_jpeg::JpegDecoder;
 use zune_jpeg::zune_core::{bytestream::ZCursor, colorspace::ColorSpace, options::DecoderOptions};
@@ -42,6 +43,8 @@ pub struct Info {
     pub format: Format,
     pub width: u16,
     pub height: u16,
+    /// A fingerprint's resolution: 500 unless the file declares a higher one.
+    pub ppi: u16,
 }
 
 impl Info {
@@ -56,11 +59,12 @@ impl Info {
             format,
             width: width as u16,
             height: height as u16,
+            ppi: PPI,
         })
     }
 }
 
-/// Why an image was refused. Decoder messages are omitted because they can quote the file.
+/// Why an image was refused. JPEG and PNG decoder messages are omitted: they can quote the file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImageError {
     #[error("image of {0} bytes exceeds the maximum of {BYTES_MAX}")]
@@ -74,11 +78,58 @@ pub enum ImageError {
     Unsupported(&'static str),
     #[error("image is corrupt or truncated")]
     Corrupt,
+    #[error(transparent)]
+    Wsq(#[from] wsq::DecodeError),
+    #[error("image declares {0} x {1} ppi; scan at 500 to 2000 ppi, equal on both axes")]
+    Resolution(u32, u32),
+    #[error(transparent)]
+    NotFingerprint(#[from] capture::Refusal),
 }
 
-/// Checks the limits, then decodes the image. For WSQ, only the marker structure is checked.
+/// Checks the limits and decodes the image. A fingerprint must also pass the capture check.
 pub fn check(kind: Kind, bytes: &[u8]) -> Result<Info, ImageError> {
-    decode(kind, bytes).map(|image| image.info)
+    let image = decode(kind, bytes)?;
+    let info = image.info;
+    if kind == Kind::Fingerprint {
+        image.into_fingerprint()?;
+    }
+    Ok(info)
+}
+
+/// Decodes a stored fingerprint without judging it again.
+pub(crate) fn fingerprint_info(bytes: &[u8]) -> Result<Info, ImageError> {
+    decode(Kind::Fingerprint, bytes).map(|image| image.info)
+}
+
+/// Returns the pixels of a fingerprint at 500 ppi, if it passes [`check`].
+pub fn fingerprint(bytes: &[u8]) -> Result<Grey, ImageError> {
+    decode(Kind::Fingerprint, bytes)?.into_fingerprint()
+}
+
+/// A colour image with three bytes per pixel, stored row by row from the top.
+#[derive(Clone)]
+pub struct Rgb {
+    pub width: usize,
+    pub height: usize,
+    pub pixels: Vec<u8>,
+}
+
+/// Returns the pixels of a portrait, upright and scaled to at most 640 per side.
+pub fn portrait_rgb(bytes: &[u8]) -> Result<Rgb, ImageError> {
+    Ok(decode(Kind::Portrait, bytes)?.upright(orientation(bytes)))
+}
+
+/// Returns a stored image and its media type for a browser. WSQ is converted to PNG.
+pub fn displayable(bytes: &[u8]) -> Result<(&'static str, Vec<u8>), ImageError> {
+    match bytes {
+        [0xff, 0xd8, ..] => Ok(("image/jpeg", bytes.to_vec())),
+        [0x89, b'P', b'N', b'G', ..] => Ok(("image/png", bytes.to_vec())),
+        _ => {
+            let Decoded { info, samples, .. } = decode(Kind::Fingerprint, bytes)?;
+            let size = (info.width.into(), info.height.into());
+            Ok(("image/png", grey_png(&samples, size, png::BitDepth::Eight).map_err(corrupt)?))
+        }
+    }
 }
 
 /// A three-component JPEG for the chip and the printed card.
@@ -96,9 +147,9 @@ impl Portrait {
             format,
             width,
             height,
+            ..
         } = image.info;
-        let factor = usize::from(width.max(height)).div_ceil(PORTRAIT_SIDE_MAX);
-        let small = factor == 1 && bytes.len() <= PORTRAIT_BYTES_MAX;
+        let small = usize::from(width.max(height)) <= PORTRAIT_SIDE_MAX && bytes.len() <= PORTRAIT_BYTES_MAX;
         let orientation = orientation(bytes);
         if small && orientation == 1 && format == Format::Jpeg && image.channels == 3 {
             return Ok(Self {
@@ -107,31 +158,13 @@ impl Portrait {
                 height,
             });
         }
-        let (columns, rows) = (width / factor as u16, height / factor as u16);
-        let transpose = |x, y| if orientation > 4 { (y, x) } else { (x, y) };
-        let (width, height) = transpose(columns, rows);
-        let mut pixels = Vec::new();
-        for y in 0..height {
-            for x in 0..width {
-                let (x, y) = transpose(x, y);
-                let (x, y) = match orientation {
-                    2 | 8 => (columns - 1 - x, y),
-                    3 | 7 => (columns - 1 - x, rows - 1 - y),
-                    4 | 6 => (x, rows - 1 - y),
-                    _ => (x, y),
-                };
-                pixels.extend(image.average(
-                    usize::from(x) * factor,
-                    usize::from(y) * factor,
-                    factor,
-                ));
-            }
-        }
+        let upright = image.upright(orientation);
+        let (width, height) = (upright.width as u16, upright.height as u16);
         let mut jpeg = Vec::new();
         for quality in [85, 70, 50] {
             jpeg.clear();
             Encoder::new(&mut jpeg, quality)
-                .encode(&pixels, width, height, ColorType::Rgb)
+                .encode(&upright.pixels, width, height, ColorType::Rgb)
                 .map_err(corrupt)?;
             if jpeg.len() <= PORTRAIT_BYTES_MAX {
                 break;
@@ -165,11 +198,55 @@ struct Decoded {
     info: Info,
     /// 1 for grey or 3 for RGB, plus 1 for alpha.
     channels: usize,
-    /// Empty for WSQ.
+    /// The horizontal and vertical resolution that the file declares.
+    density: Option<[u32; 2]>,
     samples: Vec<u8>,
 }
 
 impl Decoded {
+    fn into_fingerprint(self) -> Result<Grey, ImageError> {
+        let (width, height) = (usize::from(self.info.width), usize::from(self.info.height));
+        let pixels = if self.channels == 1 {
+            self.samples
+        } else {
+            let luma = |i| {
+                let [red, green, blue] = self.average(i % width, i / width, 1).map(u16::from);
+                ((77 * red + 150 * green + 29 * blue) >> 8) as u8
+            };
+            (0..width * height).map(luma).collect()
+        };
+        let image = Grey::new(width, height, pixels).ok_or(ImageError::Corrupt)?.scaled_from(self.info.ppi);
+        capture::check(&image)?;
+        Ok(image)
+    }
+
+    /// Applies an EXIF orientation and scales down to the size of a card's portrait.
+    fn upright(&self, orientation: u32) -> Rgb {
+        let Info { width, height, .. } = self.info;
+        let factor = usize::from(width.max(height)).div_ceil(PORTRAIT_SIDE_MAX);
+        let (columns, rows) = (width / factor as u16, height / factor as u16);
+        let transpose = |x, y| if orientation > 4 { (y, x) } else { (x, y) };
+        let (width, height) = transpose(columns, rows);
+        let mut pixels = Vec::new();
+        for y in 0..height {
+            for x in 0..width {
+                let (x, y) = transpose(x, y);
+                let (x, y) = match orientation {
+                    2 | 8 => (columns - 1 - x, y),
+                    3 | 7 => (columns - 1 - x, rows - 1 - y),
+                    4 | 6 => (x, rows - 1 - y),
+                    _ => (x, y),
+                };
+                pixels.extend(self.average(
+                    usize::from(x) * factor,
+                    usize::from(y) * factor,
+                    factor,
+                ));
+            }
+        }
+        Rgb { width: width.into(), height: height.into(), pixels }
+    }
+
     /// Returns the mean RGB colour of a square, over a white background.
     fn average(&self, left: usize, top: usize, side: usize) -> [u8; 3] {
         let mut sums = [0; 3];
@@ -194,21 +271,27 @@ fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
     if bytes.len() > BYTES_MAX {
         return Err(ImageError::TooLarge(bytes.len()));
     }
-    match (kind, bytes) {
+    let mut image = match (kind, bytes) {
         (_, [0xff, 0xd8, ..]) => decode_jpeg(bytes),
         (_, [0x89, b'P', b'N', b'G', ..]) => decode_png(bytes),
-        (Kind::Fingerprint, [0xff, 0xa0, segments @ ..]) => {
-            let (width, height) = wsq::dimensions(segments).ok_or(ImageError::Corrupt)?;
-            let info = Info::within_limits(Format::Wsq, width.into(), height.into())?;
-            Ok(Decoded {
-                info,
-                channels: 1,
-                samples: Vec::new(),
-            })
-        }
+        (Kind::Fingerprint, [0xff, 0xa0, ..]) => decode_wsq(bytes),
         (Kind::Fingerprint, _) => Err(ImageError::Unsupported("JPEG, PNG or WSQ")),
         (Kind::Portrait, _) => Err(ImageError::Unsupported("JPEG or PNG")),
+    }?;
+    if let (Kind::Fingerprint, Some(density)) = (kind, image.density) {
+        image.info.ppi = resolution::accept(density)?;
     }
+    Ok(image)
+}
+
+fn decode_wsq(bytes: &[u8]) -> Result<Decoded, ImageError> {
+    let wsq::Decoded { image, ppi } = wsq::decode(bytes)?;
+    Ok(Decoded {
+        info: Info::within_limits(Format::Wsq, image.width() as u32, image.height() as u32)?,
+        channels: 1,
+        density: ppi.map(|ppi| [ppi; 2]),
+        samples: image.pixels().to_vec(),
+    })
 }
 
 fn decode_jpeg(bytes: &[u8]) -> Result<Decoded, ImageError> {
@@ -235,6 +318,7 @@ fn decode_jpeg(bytes: &[u8]) -> Result<Decoded, ImageError> {
     Ok(Decoded {
         info,
         channels,
+        density: resolution::of_jpeg(bytes),
         samples,
     })
 }
@@ -253,6 +337,7 @@ fn decode_png(bytes: &[u8]) -> Result<Decoded, ImageError> {
     Ok(Decoded {
         info,
         channels: frame.color_type.samples(),
+        density: resolution::of_png(reader.info()),
         samples,
     })
 }
@@ -265,7 +350,13 @@ pub(crate) fn grey_png(
     let mut file = Vec::new();
     let mut encoder = png::Encoder::new(&mut file, width, height);
     encoder.set_depth(depth);
-    encoder.set_compression(png::Compression::Fastest);
+    if depth == png::BitDepth::Eight {
+        // The fastest mode compresses fingerprints poorly.
+        encoder.set_deflate_compression(png::DeflateCompression::Level(2));
+        encoder.set_filter(png::Filter::NoFilter);
+    } else {
+        encoder.set_compression(png::Compression::Fastest);
+    }
     let mut writer = encoder.write_header()?;
     writer.write_image_data(pixels)?;
     writer.finish()?;

@@ -61,7 +61,7 @@ pub(crate) fn finger(position: u8, info: Info, image: &[u8]) -> Vec<u8> {
         b"FIR\x00010\x00",
         &u64::from(32 + length).to_be_bytes()[2..],
         &[0, 0, 0, 30, 1, 1], // no device ID, acquisition level 30, one finger, pixels per inch
-        &500_u16.to_be_bytes().repeat(4), // scan and image resolution on both axes
+        &info.ppi.to_be_bytes().repeat(4), // scan and image resolution on both axes
         &[8, compression, 0, 0], // 8 bits per pixel
         &length.to_be_bytes(),
         &[position, 1, 1, 254, 1], // view 1 of 1, quality not measured, live-scan rolled

@@ -3,7 +3,7 @@
 use ring::rand::{SystemRandom, generate};
 use time::OffsetDateTime;
 
-use crate::image::{self, ImageError, Kind, Portrait};
+use crate::image::{self, ImageError, Portrait};
 use crate::{CardData, Images, Package, Signer, SignerError, layout, lds, mrz, qr, sod};
 
 /// Why a card could not be produced.
@@ -86,7 +86,7 @@ fn fingerprints(fingers: &[(u8, Vec<u8>)]) -> Result<Vec<u8>, ProduceError> {
     }
     let mut templates = Vec::new();
     for (position, bytes) in fingers {
-        let info = image::check(Kind::Fingerprint, bytes)
+        let info = image::fingerprint_info(bytes)
             .map_err(|error| ProduceError::Fingerprint(*position, error))?;
         templates.push(lds::finger(*position, info, bytes));
     }

@@ -22,14 +22,20 @@ pub fn capture(round: u32, images: &[v1::CardImage]) -> v1::CardCapture {
 
 /// A complete set of generated images, about 200 kB. They depict nobody.
 #[must_use]
-pub fn generated(seed: u64) -> Vec<v1::CardImage> {
+pub fn generated(subject: u64) -> Vec<v1::CardImage> {
+    generated_impression(subject, 1)
+}
+
+/// Like [`generated`]. The impressions of one subject are different images that match each other.
+#[must_use]
+pub fn generated_impression(subject: u64, impression: u32) -> Vec<v1::CardImage> {
     let prints = (1..=10).chain(13..=15).map(|position: u8| {
         (
             position.into(),
-            synthetic::fingerprint(seed.wrapping_mul(16) + u64::from(position)),
+            synthetic::fingerprint(subject, position, impression),
         )
     });
-    let portrait = (ImagePosition::Portrait.into(), synthetic::portrait(seed));
+    let portrait = (ImagePosition::Portrait.into(), synthetic::portrait(subject));
     prints
         .chain([portrait])
         .map(|(position, content)| v1::CardImage {

@@ -31,22 +31,13 @@ pub fn portrait(seed: u64) -> Vec<u8> {
     file
 }
 
-/// Draws a whorl of ridges as a PNG.
-pub fn fingerprint(seed: u64) -> Vec<u8> {
-    let random = sha256(&seed.to_be_bytes()).map(|byte| f32::from(byte) / 255.0 - 0.5);
-    let (width, height) = (112_u16, 140_u16);
-    let mut pixels = Vec::new();
-    for y in (0..height).map(|y| f32::from(y) - 70.0) {
-        let bend = 30.0 * random[0] + 6.0 * (y / 35.0 + 6.0 * random[1]).sin();
-        for x in (0..width).map(|x| f32::from(x) - 56.0) {
-            let phase = (distance(x + bend, 0.8 * y + 40.0 * random[2]) * 80.0) as i32 % 512;
-            let pressure = ((56.0 - distance(x, 0.78 * y)) / 6.0).clamp(0.0, 1.0);
-            pixels.push((255.0 - (phase - 256).abs() as f32 * pressure) as u8);
-        }
-    }
-    pixels[..8].copy_from_slice(&(!seed).to_le_bytes());
-    super::grey_png(&pixels, (width.into(), height.into()), png::BitDepth::Eight)
-        .expect("the pixels match the dimensions")
+/// Draws one impression of a subject's finger as a PNG. Impressions of the same finger match.
+pub fn fingerprint(subject: u64, finger: u8, impression: u32) -> Vec<u8> {
+    let print = banyan_fingerprint::synthetic::print(subject, finger, impression);
+    // Six grey levels make the file about as small as a WSQ scan.
+    let pixels: Vec<u8> = print.pixels().iter().map(|pixel| pixel / 43 * 51).collect();
+    let size = (print.width() as u32, print.height() as u32);
+    super::grey_png(&pixels, size, png::BitDepth::Eight).expect("the pixels match the dimensions")
 }
 
 fn distance(x: f32, y: f32) -> f32 {

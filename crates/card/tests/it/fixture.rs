@@ -42,8 +42,8 @@ impl Fixture {
         let signer =
             Signer::from_key_file(dir.path().join("one.pem"), dir.path().join("one.key")).unwrap();
         let fingers = vec![
-            (2, synthetic::fingerprint(2)),
-            (7, synthetic::fingerprint(7)),
+            (2, synthetic::fingerprint(1, 2, 1)),
+            (7, synthetic::fingerprint(1, 7, 1)),
         ];
         Self {
             dir,

@@ -1,6 +1,6 @@
 //! Image limits, damaged files and conversion.
 
-use banyan_card::image::{BYTES_MAX, ImageError, Kind, check, synthetic};
+use banyan_card::image::{BYTES_MAX, ImageError, Kind, check, displayable, fingerprint, synthetic};
 use png::ColorType;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
@@ -31,15 +31,8 @@ fn jpeg(progressive: bool) -> Vec<u8> {
     file
 }
 
-/// Has the markers of a WSQ file, but no real tables or data.
 fn wsq() -> Vec<u8> {
-    let mut file = vec![0xff, 0xa0];
-    for (marker, length) in [(0xa4, 9), (0xa5, 9), (0xa2, 15), (0xa6, 9), (0xa3, 1)] {
-        file.extend([0xff, marker, 0, length + 2]);
-        file.extend(vec![1; length.into()]);
-    }
-    file.extend([7, 0xff, 0, 7, 0xff, 0xa1]);
-    file
+    include_bytes!("../../../fingerprint/tests/synthetic.wsq").to_vec()
 }
 
 #[test]
@@ -66,11 +59,16 @@ fn limits_apply_before_decoding() {
 #[test]
 fn truncation_is_refused_and_damage_never_panics() {
     let mut rng = StdRng::seed_from_u64(1);
-    for file in [jpeg(false), jpeg(true), png(64, 64, ColorType::Rgb), wsq()] {
-        check(Kind::Fingerprint, &file).unwrap();
+    for (kind, file) in [
+        (Kind::Portrait, jpeg(false)),
+        (Kind::Portrait, jpeg(true)),
+        (Kind::Portrait, png(64, 64, ColorType::Rgb)),
+        (Kind::Fingerprint, wsq()),
+    ] {
+        check(kind, &file).unwrap();
         for _ in 0..150 {
             let (mut damaged, at) = (file.clone(), rng.random_range(0..file.len()));
-            assert!(check(Kind::Fingerprint, &file[..at]).is_err());
+            assert!(check(kind, &file[..at]).is_err());
             damaged[at] = rng.random();
             let _ = check(Kind::Fingerprint, &damaged);
         }
@@ -93,7 +91,7 @@ fn accepted_portraits_become_a_jpeg_in_dg2() {
     for portrait in [
         png(129, 641, ColorType::GrayscaleAlpha),
         png(64, 64, ColorType::Rgba),
-        synthetic::fingerprint(1),
+        synthetic::fingerprint(1, 1, 1),
         grey_jpeg,
         jpeg(true),
     ] {
@@ -155,7 +153,62 @@ fn portraits_follow_their_exif_orientation() {
 
 #[test]
 fn synthetic_capture_is_about_200_kb() {
-    let fingers: usize = (0..13).map(|seed| synthetic::fingerprint(seed).len()).sum();
+    let fingers: usize = (0..13).map(|finger| synthetic::fingerprint(0, finger, 1).len()).sum();
     let total = synthetic::portrait(0).len() + fingers;
     assert!((195_000..220_000).contains(&total), "{total}");
+}
+
+#[test]
+fn other_images_are_not_fingerprints() {
+    for file in [synthetic::portrait(1), png(200, 200, ColorType::Rgba)] {
+        assert!(matches!(check(Kind::Fingerprint, &file), Err(ImageError::NotFingerprint(_))));
+    }
+}
+
+#[test]
+fn wsq_is_displayed_as_an_equal_png() {
+    let (media_type, file) = displayable(&wsq()).unwrap();
+    assert_eq!((media_type, &file[1..4]), ("image/png", &b"PNG"[..]));
+    assert_eq!(fingerprint(&file).unwrap(), fingerprint(&wsq()).unwrap());
+}
+
+#[test]
+fn the_declared_resolution_is_applied_or_refused() {
+    let print = fingerprint(&wsq()).unwrap();
+    let (width, height) = (print.width(), print.height());
+    let doubled = |per_metre| {
+        let mut file = Vec::new();
+        let mut encoder = png::Encoder::new(&mut file, 2 * width as u32, 2 * height as u32);
+        encoder.set_color(ColorType::Rgb);
+        encoder.set_compression(png::Compression::Fastest);
+        encoder.set_pixel_dims(Some(png::PixelDimensions { xppu: per_metre, yppu: per_metre, unit: png::Unit::Meter }));
+        let rows = print.pixels().chunks(width).flat_map(|row| row.repeat(2));
+        let samples: Vec<u8> = rows.flat_map(|pixel| [pixel; 6]).collect();
+        encoder.write_header().unwrap().write_image_data(&samples).unwrap();
+        file
+    };
+    assert!(matches!(fingerprint(&doubled(2_835)), Err(ImageError::NotFingerprint(_))));
+    let file = doubled(39_370);
+    assert_eq!(fingerprint(&file).unwrap(), print);
+    let mut f = Fixture::new();
+    f.images.fingers = vec![(2, file)];
+    let package = f.produce(&person()).unwrap();
+    let dg3 = package.file("EF.DG3").unwrap();
+    let record = dg3.windows(4).position(|bytes| bytes == b"FIR\0").unwrap();
+    assert_eq!(dg3[record + 20..][..8], 1_000_u16.to_be_bytes().repeat(4));
+
+    let mut file = Vec::new();
+    jpeg_encoder::Encoder::new(&mut file, 80)
+        .encode(print.pixels(), width as u16, height as u16, jpeg_encoder::ColorType::Luma)
+        .unwrap();
+    for (unit_and_density, expected) in [
+        ([1, 0, 96, 0, 96], Ok(500)),
+        ([2, 0, 197, 0, 197], Ok(500)),
+        ([1, 2, 88, 2, 88], Ok(600)),
+        ([1, 1, 44, 1, 44], Err(ImageError::Resolution(300, 300))),
+        ([1, 2, 88, 1, 244], Err(ImageError::Resolution(600, 500))),
+    ] {
+        file[13..18].copy_from_slice(&unit_and_density);
+        assert_eq!(check(Kind::Fingerprint, &file).map(|info| info.ppi), expected);
+    }
 }

@@ -7,13 +7,13 @@ use axum::response::IntoResponse as _;
 use banyan_domain::Role;
 use banyan_wire::v1::{self, ImagePosition};
 use maud::{Markup, html};
+use tokio::sync::Semaphore;
 
 use super::file::{File, path, stages_done};
 use crate::{Failure, Input, Page, Reply};
 
-/// Browsers cannot decode WSQ fingerprints.
-const WSQ_PLACEHOLDER: &str = "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 60 80'>\
-    <text x='30' y='45' text-anchor='middle' font-family='sans-serif'>WSQ</text></svg>";
+/// Bounds the CPU and memory that converting WSQ takes from the rest of the process.
+static DECODERS: Semaphore = Semaphore::const_new(2);
 
 /// Whether the service would release the images to this caller.
 pub(super) fn are_visible(page: &Page, card: &v1::Card) -> bool {
@@ -78,10 +78,14 @@ pub(super) async fn content(
         .pop()
         .ok_or(Failure::NotFound)?
         .content;
-    let (media_type, body) = match content.first_chunk() {
-        Some([0xff, 0xd8]) => ("image/jpeg", content),
-        Some([0x89, b'P']) => ("image/png", content),
-        _ => ("image/svg+xml", WSQ_PLACEHOLDER.into()),
+    let permit = DECODERS.acquire().await;
+    let converted = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        banyan_card::image::displayable(&content)
+    });
+    // Every stored image was decoded when it was uploaded.
+    let Ok(Ok((media_type, body))) = converted.await else {
+        return Err(Failure::NotFound);
     };
     Ok(([(CONTENT_TYPE, media_type)], body).into_response())
 }

@@ -11,6 +11,7 @@ use banyan_domain::cards::{ImagePosition, MissingReason};
 use banyan_issuance::{images, requests};
 use banyan_wire::v1::{self, CardStep};
 use clap::Args;
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde::Serialize;
 use serde_json::json;
 
@@ -74,9 +75,12 @@ pub(crate) struct Sample {
     /// Directory for the files; existing files are not overwritten
     #[arg(value_name = "DIRECTORY")]
     out: PathBuf,
-    /// Random seed
-    #[arg(long, value_name = "NUMBER", default_value_t = 1)]
-    seed: u64,
+    /// The invented person whose fingers to draw [default: random]
+    #[arg(long, value_name = "NUMBER")]
+    subject: Option<u64>,
+    /// Another number gives different images of the same fingers
+    #[arg(long, value_name = "NUMBER", default_value_t = 1, requires = "subject")]
+    impression: u32,
 }
 
 pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit, Failure> {
@@ -125,7 +129,7 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
 
 /// Reads and validates the images in a directory. Errors name the position and not the path, which
 /// may contain a person's name.
-fn read_images(directory: &Path, faults: &mut Faults) -> io::Result<Vec<v1::CardImage>> {
+pub(crate) fn read_images(directory: &Path, faults: &mut Faults) -> io::Result<Vec<v1::CardImage>> {
     let mut images = Vec::new();
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
@@ -156,7 +160,7 @@ fn read_images(directory: &Path, faults: &mut Faults) -> io::Result<Vec<v1::Card
     Ok(images)
 }
 
-fn read_image(path: &Path, position: ImagePosition) -> io::Result<Vec<u8>> {
+pub(crate) fn read_image(path: &Path, position: ImagePosition) -> io::Result<Vec<u8>> {
     let metadata = fs::metadata(path)?;
     let limit = image::BYTES_MAX as u64;
     if !metadata.is_file() || metadata.len() > limit {
@@ -248,7 +252,9 @@ pub(super) async fn download(global: &Global, arguments: &Download) -> Result<Ex
 }
 
 pub(super) fn sample(global: &Global, arguments: &Sample) -> Result<Exit, Failure> {
-    save(global, &arguments.out, &images::generated(arguments.seed))
+    let subject = arguments.subject.unwrap_or_else(|| StdRng::from_os_rng().random());
+    let images = images::generated_impression(subject, arguments.impression);
+    save(global, &arguments.out, &images)
 }
 
 fn save(global: &Global, directory: &Path, images: &[v1::CardImage]) -> Result<Exit, Failure> {

@@ -1,0 +1,5 @@
+//! Tests of fingerprint and face matching.
+
+#![expect(clippy::unwrap_used, reason = "test helpers")]
+
+mod fingers;
