@@ -268,6 +268,7 @@ impl Client {
         let decides = matches!(
             parsed.name(),
             CommandName::ApproveCard
+                | CommandName::ClearFindings
                 | CommandName::MergeRecords
                 | CommandName::AnnulDeath
                 | CommandName::ReestablishPin

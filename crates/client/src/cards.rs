@@ -1,4 +1,4 @@
-//! The `Cards` service. Every call is safe to repeat.
+//! The services other than `Registry`. Repeating a call never repeats its effect.
 
 use banyan_wire::v1::{self, call::Method, call_answer::Answer};
 use futures::future::{BoxFuture, FutureExt as _};
@@ -11,7 +11,8 @@ use crate::{CallError, Client, Read, SubmitOptions};
 macro_rules! methods {
     ($(
         $(#[$doc:meta])*
-        $method:ident: $name:ident($request:ident) -> $response:ident, $call:ident, $leader:literal;
+        $method:ident: $name:ident($request:ident) -> $response:ident, $call:ident, $leader:literal
+            $(, $adjust:ident)?;
     )+) => {
         impl Client {$(
             $(#[$doc])*
@@ -30,7 +31,7 @@ macro_rules! methods {
                         None if $leader => self.write_journey(&SubmitOptions::default())?,
                         _ => self.read_journey(endpoint)?,
                     };
-                    read(journey, |link, time| {
+                    read(journey$(.$adjust())?, |link, time| {
                         let method = Method::$name(request.clone());
                         async move {
                             match Box::pin(link.$call(method, time)).await? {
@@ -104,7 +105,7 @@ methods! {
         -> ApproveIdentificationResponse, call_unary, true;
     /// Runs an approved search. If the response is lost, the search needs a new approval.
     identify: Identify(IdentifyRequest)
-        -> IdentifyResponse, call_unary, true;
+        -> IdentifyResponse, call_unary, true, without_try_timeout;
     /// Lists a person's correction requests, or the open ones in the caller's area.
     list_corrections: ListCorrections(ListCorrectionsRequest)
         -> ListCorrectionsResponse, call, false;

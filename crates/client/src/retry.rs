@@ -58,6 +58,7 @@ pub(crate) struct Journey<'a> {
     maybe_applied: bool,
     /// A request that may have been served is not sent again: a second time would do more than the first.
     at_most_once: bool,
+    try_timeout: Duration,
     /// Writes are forwarded by the nodes that are called.
     forwarding: bool,
     stats: Stats,
@@ -84,9 +85,15 @@ impl<'a> Journey<'a> {
             pauses: 0,
             maybe_applied: false,
             at_most_once: false,
+            try_timeout: shared.options.try_timeout,
             forwarding: shared.forwards(),
             stats: Stats::default(),
         }
+    }
+
+    /// Lets one attempt take the rest of the deadline, for slow work that a retry would restart.
+    pub(crate) fn without_try_timeout(self) -> Self {
+        Self { try_timeout: Duration::MAX, ..self }
     }
 
     /// Ends the call as soon as a try may have been served without its answer reaching us.
@@ -153,7 +160,7 @@ impl<'a> Journey<'a> {
             maybe_applied: false,
         })?;
         link.forwarding = self.forwarding;
-        let time = self.shared.options.try_timeout.min(self.left());
+        let time = self.try_timeout.min(self.left());
         // The node answers a little before this time is up, so that its own words arrive.
         // Boxed: tonic's future is some 20 KiB, and callers keep many of ours side by side.
         match timeout(time, Box::pin(attempt(link, time))).await {

@@ -34,7 +34,7 @@ pub(super) async fn status(page: Page) -> Reply {
         .notice.(tone) role="status" {
             h2 { (page.label("matcher_state", state)) }
             p { (page.label("matcher_effect", state)) }
-            @if !status.problem.is_empty() { p lang="en" { (status.problem) } }
+            @if !status.problem.is_empty() { p lang="en" { code { (status.problem) } } }
         }
         .card { (ui::summary(rows.map(|(label, value)| (page.t(label), value)))) }
     };

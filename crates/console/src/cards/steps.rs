@@ -148,9 +148,10 @@ pub(super) async fn take(
         fields.push(Field::text("document", "cards.decision_number"));
     }
     fields.push(match step {
-        Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke | Step::Clear | Step::Confirm => {
+        Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke => {
             Field::textarea("reason", "field.reason")
         }
+        Step::Clear | Step::Confirm => Field::textarea("reason", "field.reason").hint("biometrics.reason_hint"),
         _ => Field::text("reason", "cards.note").optional(),
     });
     fields.push(Field::text("office", "field.office"));

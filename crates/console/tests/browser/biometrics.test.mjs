@@ -13,7 +13,7 @@ import {
 const WSQ = fileURLToPath(new URL("../../../fingerprint/tests/synthetic.wsq", import.meta.url));
 
 test("one person, one card", async (t) => {
-  const cluster = await startCluster(t, { abis: true });
+  const cluster = await startCluster(t, { nodes: 3, abis: true });
   const run = (line, ...rest) => cluster.banyan(...line.split(" "), ...rest);
   const write = (who, line, ...rest) =>
     run(`--as ${who}@central --json ${line}`, ...rest, "--office", "C06");
@@ -83,6 +83,12 @@ test("one person, one card", async (t) => {
     await inspect(centre, "review-holder");
     await follow(centre, "Confirm the findings");
     await save(centre, { reason: "Người khác đến nhận" });
+    await deliver([], { reason: "Máy quét hỏng" });
+    await centre.goto("/console/cards/1/review");
+    await follow(centre, "Clear the findings");
+    await save(centre, { reason: "Đã đối chiếu hộ chiếu" });
+    await follow(centre, "Deliver the card");
+    assert.equal(await centre.locator("[type=file]").count(), 0);
     await deliver(second);
     assert.equal((await cluster.read("card", "status", pin)).validity, "valid");
   });
@@ -128,7 +134,8 @@ test("one person, one card", async (t) => {
     await assert.rejects(agency(`verify ${alias} --fingers second`), { code: 4 });
     const search = "--case 117/2026 --fingers second/left-thumb.png";
     await assert.rejects(agency(`identify ${search}`), { code: 7 });
-    await run(`--as chief biometric approve --officer agency@central --purpose police ${search}`);
+    const chief = "--contexts cluster/pki/contexts.toml --as chief";
+    await run(`${chief} biometric approve --officer agency@central --purpose police ${search}`);
     assert.match(await agency(`identify ${search}`), /Lô Thị Ánh[^]*approval by chief/);
 
     const citizen = await cluster.open("citizen-1");
@@ -136,7 +143,7 @@ test("one person, one card", async (t) => {
     await showsSoon(citizen, /fingerprint search\s+Case 117\/2026/);
     await inspectBoth(citizen, "portal-search");
     const auditor = await cluster.open("auditor@central");
-    await fill(auditor, { principal: "agency@central" });
+    await auditor.fill("#principal", "agency@central");
     await follow(auditor, "Search");
     await shows(auditor, /with chief[^]*Case 117\/2026[^]*No match/);
     await inspect(auditor, "audit-search");
@@ -145,7 +152,7 @@ test("one person, one card", async (t) => {
   await t.test("files wait while the matcher is down", async () => {
     const matcher = JSON.parse(await readFile(join(cluster.dir, "abis/process.json"), "utf8"));
     process.kill(matcher.pid, "SIGKILL");
-    await assert.rejects(agency(`verify ${pin} --fingers second --timeout 2s`), { code: 5 });
+    await assert.rejects(agency(`verify ${pin} --fingers second --timeout 2`), { code: 5 });
     await write("registrar", `card capture ${await apply("Hà Thị Na", 1998)} --images stranger`);
     await office.goto("/console/cards/3");
     await shows(office, /Waiting for the matcher/);

@@ -96,6 +96,8 @@ test("a card and its holder", async (t) => {
     await follow(office, "Cards");
     await visit(office, "Campaign", "card-campaign");
     await shows(office, /Hà Nội\s+0\s+1\s+1\s+4\s+25%/);
+    await follow(office, "Matcher");
+    await shows(office, /No matcher is configured/);
   });
 
   await t.test("the citizen sees their record and who looked, and no office page", async () => {

@@ -4,6 +4,7 @@ mod client;
 mod cms;
 mod data_access;
 mod enrollment;
+mod identification;
 mod notification;
 mod population;
 

@@ -39,11 +39,7 @@ pub(crate) async fn verify_biometrics(service: &Service, context: &CallContext, 
         service.disclose(context, reading, access.refused(Code::NotReleased), drop).await?;
         return Err(not_released());
     };
-    let matched = match biometrics::verify(service, person.person, &probe).await {
-        // The matcher's refusal of the images shows that the person exists, so it is logged too.
-        Err(error) if error.known_code() == Some(Code::InvalidFields) => None,
-        result => result?,
-    };
+    let matched = biometrics::verify(service, person.person, &probe).await?;
     // A "no" is a miss. Otherwise, trying one probe on many PINs would be an unapproved search.
     access.mismatch = matched == Some(false);
     admit(Some(!access.mismatch))?;
