@@ -12,10 +12,12 @@ mod scale;
 use std::convert::identity;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use banyan_biometrics::{ALGORITHM, IDENTIFY_THRESHOLD, VERIFY_THRESHOLD};
 use clap::Parser;
+use nix::time::ClockId;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -95,6 +97,12 @@ fn choose_thresholds(tuning: &[Subject]) -> Result<Value> {
         "the data gives {chosen:?}; update VERIFY_THRESHOLD and IDENTIFY_THRESHOLD"
     );
     Ok(json!({ "verify": chosen[0], "identify": chosen[1], "by_finger_count": needed }))
+}
+
+/// Returns this thread's CPU time, which other load affects less than elapsed time.
+fn cpu_seconds() -> f64 {
+    let time = ClockId::CLOCK_THREAD_CPUTIME_ID.now().expect("every thread has a CPU clock");
+    Duration::from(time).as_secs_f64()
 }
 
 fn read(path: &Path) -> Result<Vec<u8>> {

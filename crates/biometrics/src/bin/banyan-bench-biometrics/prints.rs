@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use banyan_biometrics::Template;
@@ -12,7 +11,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::accuracy::Subject;
-use crate::{read, read_csv};
+use crate::{cpu_seconds, read, read_csv};
 
 #[derive(Deserialize)]
 struct Row {
@@ -28,7 +27,7 @@ pub(crate) fn load(data: &Path, parity: u32) -> Result<(Vec<Subject>, Value)> {
     rows.retain(|row| row.subject % 2 == parity);
     let mut subjects = BTreeMap::<u32, Subject>::new();
     let mut refused = BTreeMap::<String, u32>::new();
-    let start = Instant::now();
+    let start = cpu_seconds();
     for row in &rows {
         let subject = subjects.entry(row.subject).or_default();
         let fingers = if row.card == 'a' { &mut subject.enrolled } else { &mut subject.probe };
@@ -38,7 +37,7 @@ pub(crate) fn load(data: &Path, parity: u32) -> Result<(Vec<Subject>, Value)> {
         }
     }
     ensure!((2..=500).contains(&subjects.len()), "each half of index.csv must have 2 to 500 subjects");
-    let seconds = start.elapsed().as_secs_f64() / rows.len() as f64;
+    let seconds = (cpu_seconds() - start) / rows.len() as f64;
     let report = json!({ "images": rows.len(), "refused": refused, "seconds_per_image": seconds });
     Ok((subjects.into_values().collect(), report))
 }

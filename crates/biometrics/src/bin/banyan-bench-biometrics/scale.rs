@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::convert::identity;
-use std::time::Instant;
 
 use anyhow::Result;
 use banyan_biometrics::{Fingers, Gallery, IDENTIFY_THRESHOLD, Minutia, Template, compare};
@@ -10,6 +9,7 @@ use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use crate::accuracy::{POSITIONS, Subject, distribution};
+use crate::cpu_seconds;
 
 /// Each search's exhaustive time is extrapolated from this many distractors.
 const SAMPLE: usize = 40;
@@ -36,14 +36,14 @@ fn measure(gallery: &Gallery<usize>, subjects: &[Subject], positions: &[u8]) -> 
     let mut highest_non_mate = 0.0_f32;
     for (mate, subject) in subjects.iter().enumerate() {
         let probe = subject.probe_of(positions, identity);
-        let start = Instant::now();
+        let start = cpu_seconds();
         let found = gallery.search(&probe, |_| true);
-        search_seconds += start.elapsed().as_secs_f64();
+        search_seconds += cpu_seconds() - start;
 
         let from = subjects.len() + mate * SAMPLE % (gallery.len() - subjects.len() - SAMPLE);
-        let start = Instant::now();
+        let start = cpu_seconds();
         let sample = gallery.search_exhaustively(&probe, |key| (from..from + SAMPLE).contains(key));
-        sample_seconds += start.elapsed().as_secs_f64();
+        sample_seconds += cpu_seconds() - start;
         scores.extend(sample.iter().map(|entry| entry.1.score));
 
         let rank = found.iter().position(|entry| entry.0 == mate && entry.1.score > 0.0);
