@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use axum::extract::Request;
 use axum::http::{Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use futures::StreamExt as _;
 use rustls::pki_types::CertificateDer;
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -45,7 +46,12 @@ pub(crate) async fn respond(shared: Arc<Shared>, caller: Caller, request: Reques
 }
 
 async fn call(shared: &Arc<Shared>, route: Route, request: Request) -> Result<Response, Failure> {
-    let admitted = shared.requests.clone().try_acquire_owned().map_err(|_| Failure::unavailable("too many requests are in progress"))?;
+    let Ok(admitted) = shared.requests.clone().try_acquire_owned() else {
+        // Closing with an unread body would reset the connection and lose the response.
+        let mut body = request.into_body().into_data_stream();
+        let _ = timeout(BODY_TIMEOUT, async { while let Some(Ok(_)) = body.next().await {} }).await;
+        return Err(Failure::unavailable("too many requests are in progress"));
+    };
     let (head, body) = request.into_parts();
     let body = timeout(BODY_TIMEOUT, axum::body::to_bytes(body, BODY_BYTES_MAX))
         .await

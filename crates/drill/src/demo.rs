@@ -474,7 +474,7 @@ pub async fn clear(directory: &Path) -> Result<(), DemoError> {
     let marker = directory.join(MARKER);
     if marker.exists() {
         if let Ok(mut old) = LocalCluster::attach(directory) {
-            let running = old.running().len();
+            let running = old.running().len() + usize::from(old.abis_runs() == Some(true));
             if running > 0 {
                 return Err(ClusterError::Running {
                     path: directory.to_owned(),
