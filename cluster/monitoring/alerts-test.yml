@@ -173,6 +173,16 @@ tests:
       - { expr: &backlog 'count(ALERTS{alertname="BanyanAccessLogBacklog",alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - { expr: *backlog, eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
 
+  - name: biometric checks fail, are suspended or skip captures
+    interval: 1m
+    input_series:
+      - { series: 'banyan_biometric_failing{node="c-1",site="c"}', values: "0 1x15" }
+      - { series: 'banyan_biometric_suspended{node="c-1",site="c"}', values: "0 1x15" }
+      - { series: 'banyan_biometric_skipped_captures{node="c-1",site="c"}', values: "0 1x15" }
+    promql_expr_test:
+      - { expr: &matching 'count(ALERTS{alertname=~"BanyanMatcherFailing|BanyanMatchingSuspended|BanyanCapturesSkipped",alertstate="firing"})', eval_time: 9m, exp_samples: [] }
+      - { expr: *matching, eval_time: 13m, exp_samples: [{ labels: "{}", value: 3 }] }
+
   - name: a webhook subscriber stops responding
     interval: 1m
     input_series:

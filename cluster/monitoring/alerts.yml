@@ -153,6 +153,30 @@ groups:
           summary: "the log of {{ $labels.node }} is longer than its settings allow, and grows: the node takes no snapshots, or drops nothing of what they cover"
           runbook: docs/runbooks/disk-full.md
 
+      - alert: BanyanMatcherFailing
+        expr: banyan_biometric_failing > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "card files are waiting because the biometric matcher fails"
+          runbook: docs/biometrics.md
+
+      - alert: BanyanMatchingSuspended
+        expr: banyan_biometric_suspended > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "cards are being issued without biometric checks"
+          runbook: docs/biometrics.md
+
+      - alert: BanyanCapturesSkipped
+        expr: banyan_biometric_skipped_captures > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} captures are missing from duplicate searches"
+          runbook: docs/biometrics.md
+
       - alert: BanyanWebhookBacklog
         expr: banyan_webhook_backlog_seconds > 900
         for: 5m

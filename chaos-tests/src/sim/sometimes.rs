@@ -2,6 +2,7 @@
 
 /// Each of them is reached by some seed of the gate, or the gate fails.
 pub const STATES: &[&str] = &[
+    "a biometric hit was cleared",
     "a bounded local read was answered",
     "a card replaced another",
     "a card worker lost its lease",

@@ -1,5 +1,7 @@
 //! The life cycle of cards, the law on expiry and deadlines, and the effects of record changes.
 
+mod biometrics;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::*;

@@ -4,6 +4,7 @@
 mod access_log;
 mod authorisation;
 mod bad_input;
+mod biometrics;
 mod calls;
 mod cards;
 mod certificates;

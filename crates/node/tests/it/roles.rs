@@ -46,6 +46,10 @@ fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         "office": "C06", "legal_basis": "correction", "document": {"kind": "other", "number": "1"},
         "request_correction": {"pin": pin, "text": "Wrong date"},
     }});
+    let forged = json!({"idempotency_key": key(98), "command": {
+        "office": "C06", "legal_basis": "identity_card", "document": {"kind": "other", "number": "1"},
+        "card": {"pin": pin, "card": 1, "step": "record_screening", "result": {"round": 1}},
+    }});
     let portrait = banyan_wire::json::token(&generated(2)[0].content);
     let image = json!({"card": 1, "round": 2, "images": [{"position": "portrait", "content": portrait}]});
     vec![
@@ -58,6 +62,9 @@ fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/persons/history", person(), OFFICES),
         ("/persons/scan", none(), "centre"),
         ("/persons/query", person(), "agency"),
+        ("/biometrics/verify", json!({"pin": pin, "purpose": "tax", "images": search()["images"]}), "agency"),
+        ("/biometrics/approve", json!({"idempotency_key": key(97), "officer": "chief", "search": search()}), "agency"),
+        ("/biometrics/identify", search(), "agency"),
         ("/residence/get", person(), "centre home self"),
         ("/confirmations/issue", person(), "centre home self"),
         ("/confirmations/verify", json!({"code": "CODE"}), OFFICES),
@@ -79,12 +86,21 @@ fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/cards/images/put", image, "centre home"),
         ("/cards/images/get", json!({"card": 1, "positions": ["portrait"]}), "centre home"),
         ("/cards/images/collect", json!({"page": 1, "dry_run": true}), "centre"),
+        ("/cards/verify-holder", json!({"pin": pin, "serial": 101, "office": "C06", "reason": "worn"}), "centre home"),
+        ("/biometrics/reviews", person(), "centre"),
+        ("/biometrics/status", none(), "centre home away operator"),
+        ("/commands", forged, ""),
         ("/directory/list", json!({"kind": "purpose"}), "centre auditor"),
         ("/access/list", person(), "centre auditor self"),
         ("/access/verify", none(), "centre auditor"),
         ("/audit/list", person(), "centre auditor"),
         ("/cluster/overview", none(), "operator"),
     ]
+}
+
+fn search() -> Value {
+    let print = banyan_wire::json::token(include_bytes!("../../../fingerprint/tests/synthetic.wsq"));
+    json!({"purpose": "tax", "case_number": "1", "images": [{"content": print}]})
 }
 
 fn key(number: u64) -> String {
@@ -202,11 +218,13 @@ async fn populate(cluster: &TestCluster) -> String {
         .await
         .unwrap();
     let purpose = json!({"title": "Tax", "legal_basis": "Law", "daily_limit": 9, "miss_limit": 9,
+        "biometric_verify": true, "biometric_identify": true,
         "feed": {"kinds": ["PersonRegistered"], "area": "all", "daily_limit": 9}});
     for (number, entry) in (20..).zip([
         json!({"id": "tax", "purpose": purpose}),
         json!({"id": "finance", "organisation": {"title": "Finance", "purposes": ["tax"]}}),
         json!({"id": "agency", "officer": {"organisation": "finance", "role": "agency"}}),
+        json!({"id": "chief", "officer": {"organisation": "finance", "role": "agency"}}),
     ]) {
         let body = json!({"idempotency_key": key(number), "command": {
             "office": "C06", "legal_basis": "local_government", "change_directory": {"entry": entry},
@@ -215,6 +233,9 @@ async fn populate(cluster: &TestCluster) -> String {
         let response = post(cluster, CALLERS[0].1, "/commands", &body).await;
         assert_eq!(response["version"], 1, "{response}");
     }
+    let approval = json!({"idempotency_key": key(30), "officer": "agency", "search": search()});
+    let response = post(cluster, "client/chief/agency/-", "/biometrics/approve", &approval).await;
+    assert!(response["expires"].is_string(), "{response}");
     pin
 }
 
@@ -307,7 +328,8 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
                 errors::Code::NotAllowedAtDecision,
             ];
             let is_right = match allowed.split(' ').any(|it| it == who) {
-                true => code.is_none(),
+                // This cluster has no matcher, which only an authorised caller learns.
+                true => code.as_deref().is_none_or(|it| it == errors::Code::MatchingOff.label()),
                 false => denials.iter().any(|it| code.as_deref() == Some(it.label())),
             };
             let line = format!("{who} {path} {code:?}");

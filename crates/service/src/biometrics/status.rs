@@ -48,7 +48,7 @@ pub(crate) async fn get_matching_status(service: &Service, context: &CallContext
     match probed.unwrap_or_else(|_| Err(unavailable("the matcher does not respond"))) {
         Ok(()) => status.ready = required && status.enrolled == status.captures && status.problem.is_empty(),
         Err(error) if required => status.problem = error.message,
-        Err(_) => {}
+        Err(_) => status.problem.clear(),
     }
     Ok(status)
 }
