@@ -44,7 +44,7 @@ MEMORY_GIB := 6
 MOUNTS := $(filter test-full verify-full,$(MAKECMDGOALS))
 
 # Tests that are slow or need FUSE, by part of their name. make test skips them; make test-full runs them.
-FULL_TESTS := three_times_its_budget a_filling_disk chaos:: dashboard:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
+FULL_TESTS := lost_data_is_refilled real_second_impressions three_times_its_budget a_filling_disk chaos:: dashboard:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
 
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 
@@ -86,22 +86,27 @@ programs: rocksdb ## Build banyan and banyand
 	@$(build_env)
 	cargo build --locked --workspace --bin banyan --bin banyand
 
+.PHONY: abis
+abis: programs ## Also build banyan-abis, the biometric matching service
+	@$(build_env)
+	cargo build --locked --workspace --bin banyan-abis
+
 build: rocksdb ## Build all programs, including the simulator and the benchmarks
 	@$(build_env)
 	cargo build --locked --workspace --bins
 
-install: rocksdb ## Build banyan and banyand for release and install them under PREFIX
+install: rocksdb ## Build banyan, banyand and banyan-abis for release and install them under PREFIX
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand
-	install -D -m 755 -t "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)/bin" "$(TARGET)/$(PROFILE:dev=debug)"/{banyan,banyand}
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis
+	install -D -m 755 -t "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)/bin" "$(TARGET)/$(PROFILE:dev=debug)"/{banyan,banyand,banyan-abis}
 
 package: rocksdb ## Build a Debian package and a tarball in target/package
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis
 	rm -rf target/package
 	cluster/package/build.sh "$(TARGET)/$(PROFILE:dev=debug)" target/package
 
-check-package: programs
+check-package: abis
 	@cluster/package/test.sh "$(BIN)"
 
 demo: programs ## Seven nodes, 100,000 citizens, births, the loss of the central site, a report
@@ -163,6 +168,13 @@ bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes ta
 	cargo build --locked --workspace --bin banyan-bench-duplicates
 	"$(TOOLS)/splink/bin/python" -B crates/bench/duplicates/compare.py "$(BIN)/banyan-bench-duplicates" $(if $(QUICK),--persons 20000) $(if $(SEED),--seed $(SEED))
 
+.PHONY: bench-biometrics
+bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_DATA; writes target/bench/biometrics.json
+	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/biometric-accuracy.md." >&2; exit 1; }
+	$(build_env)
+	cargo build --locked --workspace --bin banyan-bench-biometrics
+	"$(BIN)/banyan-bench-biometrics"
+
 .PHONY: bench-backup
 bench-backup: WITHOUT_ETCD := 1
 bench-backup: rocksdb bench-tools ## Backup and restore of 1 M persons beside pg_basebackup; writes target/bench/backup.json
@@ -184,11 +196,11 @@ test-tools:
 	crates/qcvn/tests/tools.sh "$(TOOLS)"
 
 .PHONY: test-browser
-test-browser: programs ## Drive the console in Chromium; JOURNEYS=birth selects, SCREENSHOTS=dir saves pictures
+test-browser: abis ## Drive the console in Chromium; JOURNEYS=birth selects, SCREENSHOTS=dir saves pictures
 	@crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" $(JOURNEYS)
 
 .PHONY: test-osia
-test-osia: programs test-tools ## Check the OSIA services against the files in OSIA_DIR; writes target/osia.json
+test-osia: abis test-tools ## Check the OSIA services against the files in OSIA_DIR; writes target/osia.json
 	@test -f "$${OSIA_DIR:-}/pr.yaml" || { echo "Set OSIA_DIR to the OSIA v7.1 files; see docs/osia.md." >&2; exit 1; }
 	$(build_env)
 	rm -rf "$(TARGET)/tmp/osia" target/osia.json

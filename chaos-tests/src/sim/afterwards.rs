@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use banyan_domain::cards::CardView as _;
+use banyan_domain::cards::{CardStep, CardView as _};
 use banyan_domain::{
     Accepted, CalendarDate, Command, Envelope, FormKey, IdempotencyKey, Link, NodeId,
     PersonVersion, Position, Residence, TemporaryStay, Units, View as _, ViewFault,
@@ -175,7 +175,22 @@ fn check_kept(
             }
             Ok(Accepted::Card(made)) => {
                 let event = view.card_event(made.card, made.version)?;
-                if (event.state, event.provenance.position) != (made.state, outcome.position) {
+                let card = view.referenced_card(made.card)?;
+                let step = match &envelope.command {
+                    Command::Card(command) => Some(&command.step),
+                    _ => None,
+                };
+                // A passed biometric check changes the file without a history entry.
+                let kept = match step {
+                    Some(CardStep::RecordScreening(it)) if it.findings.is_empty() => {
+                        card.checks.screened
+                    }
+                    Some(CardStep::RecordHolderCheck(it)) if it.findings.is_empty() => {
+                        card.checks.holder_until.is_some() || card.version > made.version
+                    }
+                    _ => event.provenance.position == outcome.position,
+                };
+                if !kept || event.state != made.state {
                     let what = format!(
                         "version {} of card file {} differs",
                         made.version, made.card

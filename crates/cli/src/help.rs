@@ -11,7 +11,7 @@ const GROUPS: &[(&str, &str)] = &[
         "person birth death marriage parentage adoption guardianship correction",
     ),
     ("For residence officers", "residence household stay absence"),
-    ("For card offices", "card"),
+    ("For card offices", "card biometric"),
     ("For agencies", "events subscription"),
     ("For auditors", "access audit"),
     (

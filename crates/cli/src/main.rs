@@ -26,7 +26,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
-    access, backup, birth, card, cluster, completions, correction, death, demo, digest, directory,
+    access, backup, biometric, birth, card, cluster, completions, correction, death, demo, digest, directory,
     drill, duplicate, events, explain, household, import, leader, link, member, officer, person,
     pin, pki, quality, recover, residence, stats, stay, subscription, synth, unit, upgrade, verify,
     whoami,
@@ -86,6 +86,9 @@ enum Noun {
     /// ID cards: applications, production and management
     #[command(subcommand)]
     Card(card::Command),
+    /// Fingerprint checks: reviews, verification and identification
+    #[command(subcommand)]
+    Biometric(biometric::Command),
     /// Personal identification numbers (PINs): explain, allot, campaign, reestablish
     #[command(subcommand)]
     Pin(pin::Command),
@@ -250,6 +253,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Household(command) => household::run(global, command).await,
         Noun::Stay(command) => stay::stay(global, command).await,
         Noun::Absence(command) => stay::absence(global, command).await,
+        Noun::Biometric(command) => Box::pin(biometric::run(global, command)).await,
         Noun::Card(command) => Box::pin(card::run(global, command)).await,
         Noun::Pin(command) => pin::run(global, command).await,
         Noun::Unit(command) => unit::run(global, command).await,
@@ -405,6 +409,10 @@ mod tests {
             "card holidays",
             "card target",
             "card collect",
+            "biometric clear",
+            "biometric confirm",
+            "biometric require",
+            "biometric suspend",
             "unit country",
             "import",
             "synth",

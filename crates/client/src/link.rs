@@ -116,6 +116,9 @@ impl Link {
             PutCardImages => cards.put_card_images,
             GetCardImages => cards.get_card_images,
             CollectCardImages => cards.collect_card_images,
+            ListBiometricReviews => cards.list_biometric_reviews,
+            VerifyCardHolder => cards.verify_card_holder,
+            GetMatchingStatus => cards.get_matching_status,
             ListAccess => access_log.list_access,
             ListAudit => access_log.list_audit,
             VerifyAccess => access_log.verify_access,
@@ -128,6 +131,9 @@ impl Link {
             WhoAmI => directory.who_am_i,
             ListDirectory => directory.list_directory,
             QueryPerson => directory.query_person,
+            VerifyBiometrics => directory.verify_biometrics,
+            ApproveIdentification => directory.approve_identification,
+            Identify => directory.identify,
             ListCorrections => directory.list_corrections,
         }
     }

@@ -15,7 +15,7 @@ use crate::cards::{CardCommand, CardSettings};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::metadata::CommandName;
 use crate::command::provenance::{Actor, LegalBasis, Office, Reason, SourceDocument};
-use crate::directory::{CorrectionCommand, CorrectionStep, DirectoryChange};
+use crate::directory::{ApprovalCommand, CorrectionCommand, CorrectionStep, DirectoryChange};
 use crate::drafts::{Draft, ReservePin};
 use crate::persons::duplicate::{Duplicate, DuplicateStep};
 use crate::persons::link::{LinkEnding, RelationshipKind};
@@ -262,6 +262,8 @@ pub enum Command {
     SaveDraft(Box<Draft>),
     /// See [`ReservePin`].
     ReservePin(Box<ReservePin>),
+    /// See [`ApprovalCommand`].
+    Approval(Box<ApprovalCommand>),
 }
 
 impl Command {
@@ -313,10 +315,14 @@ impl Command {
             Self::ReformUnits(_) => CommandName::ReformUnits,
             Self::NameOfficer(_) => CommandName::NameOfficer,
             Self::Card(command) => command.step.name(),
-            Self::ConfigureCards(_) => CommandName::ConfigureCards,
+            Self::ConfigureCards(settings) => settings.name(),
             Self::Directory(_) => CommandName::ChangeDirectory,
             Self::SaveDraft(_) => CommandName::SaveDraft,
             Self::ReservePin(_) => CommandName::ReservePin,
+            Self::Approval(command) => match command.officer {
+                Some(_) => CommandName::ApproveSearch,
+                None => CommandName::UseApproval,
+            },
             Self::CorrectionRequest(command) => match command.step {
                 CorrectionStep::Request => CommandName::RequestCorrection,
                 CorrectionStep::Resolve { .. } => CommandName::ResolveCorrection,
@@ -338,6 +344,7 @@ impl Command {
             Self::RegisterPerson(_)
             | Self::AnnulDeath(_)
             | Self::SaveDraft(_)
+            | Self::Approval(_)
             | Self::ReservePin(_)
             | Self::NotifyStay(_)
             | Self::AmendStay(_)
@@ -373,6 +380,7 @@ impl Command {
         let pin = match self {
             Self::RegisterPerson(_)
             | Self::RegisterBirth(_)
+            | Self::Approval(_)
             | Self::ReservePin(_)
             | Self::ReformUnits(_)
             | Self::Directory(_)

@@ -276,6 +276,11 @@ pub fn decide(
         (_, _, Resource::Cluster) | (_, Action::AdministerCluster | Action::ReadMetrics, _) => {
             Err(Denial::Role)
         }
+        (role, Action::Submit(command), _) if command.metadata().submitters == Submitters::Agencies => {
+            // Denying `UnreadRecord` keeps agencies out of `Submit`.
+            let allowed = matches!((role, resource), (Role::Agency, Resource::Units));
+            allowed.then_some(Fields::All).ok_or(Denial::Role)
+        }
         (
             Role::Centre,
             Action::Submit(CommandName::AnnulDeath),
@@ -563,6 +568,9 @@ pub fn authorise<const N: usize>(
 }
 
 fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denial> {
+    if envelope.command.name().is_of_matcher() {
+        return Err(Denial::Role);
+    }
     let resource = match &envelope.command {
         Command::RegisterPerson(command) => Resource::Registration {
             data: &command.data,

@@ -3,7 +3,9 @@
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
 use banyan_wire::json::access;
+use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::directory;
+use banyan_wire::json::identification;
 use banyan_wire::json::residence::{Residence, Task};
 use banyan_wire::json::statistics::Statistics;
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
@@ -118,6 +120,8 @@ shapes! {
     ListAccessResponse as access::AccessPage = Ok(it.into());
     ListAuditResponse as access::AuditPage = Ok(it.into());
     VerifyAccessResponse as access::AccessVerification = Ok(it.into());
+    ListBiometricReviewsResponse as ReviewPage = Ok(Self::of(&it));
+    GetMatchingStatusResponse as MatchingStatus = Ok(Self::of(&it));
     CountCardsResponse as cards::Stats = Ok(Self::of(&it));
     ReadEventsResponse as banyan_wire::json::feed::FeedPage = Ok(Self::of(it));
     ListSubscriptionsResponse as v1::ListSubscriptionsResponse = Ok(it);
@@ -126,6 +130,9 @@ shapes! {
     WhoAmIResponse as directory::Caller = Ok(Self::of(it));
     ListDirectoryResponse as directory::DirectoryPage = Ok(Self::of(it));
     QueryPersonResponse as directory::Released = Ok(Self::of(it));
+    VerifyBiometricsResponse as identification::BiometricMatch = Ok(Self { matched: it.matched });
+    ApproveIdentificationResponse as identification::SearchApproved = Ok(Self::of(it));
+    IdentifyResponse as identification::Identification = Ok(Self::of(it));
     ListDraftsResponse as drafts::DraftPage = Ok(Self::of(it));
     ListCorrectionsResponse as directory::CorrectionPage = Ok(Self::of(it));
 }
@@ -202,6 +209,9 @@ shapes! {
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     PutCardImagesResponse => Stored {}
+    VerifyCardHolderResponse => HolderCheck {
+        matched: bool = it.matched,
+    }
     GetCardImagesResponse => Images {
         images: Vec<Image> = each(&it.images, |image| Image {
             position: position(image.position()),

@@ -4,6 +4,7 @@ use banyan_service::operation::{Operation as _, Row};
 use banyan_wire::errors::Code;
 use banyan_wire::json::access;
 use banyan_wire::json::directory;
+use banyan_wire::json::identification;
 use banyan_wire::json::statistics::Statistics;
 use banyan_wire::json::{Accepted, cards};
 use banyan_wire::v1::call::Method;
@@ -64,6 +65,9 @@ routes! {
     "/cards/images/put" PutCardImages(PutCardImagesRequest) -> shapes::Stored;
     "/cards/images/get" GetCardImages(GetCardImagesRequest) -> shapes::Images;
     "/cards/images/collect" CollectCardImages(CollectCardImagesRequest) -> shapes::Collected;
+    "/cards/verify-holder" VerifyCardHolder(VerifyCardHolderRequest) -> shapes::HolderCheck;
+    "/biometrics/reviews" ListBiometricReviews(ListBiometricReviewsRequest) -> banyan_wire::json::biometrics::ReviewPage;
+    "/biometrics/status" GetMatchingStatus(GetMatchingStatusRequest) -> banyan_wire::json::biometrics::MatchingStatus;
     "/access/list" ListAccess(ListAccessRequest) -> access::AccessPage;
     "/audit/list" ListAudit(ListAuditRequest) -> access::AuditPage;
     "/access/verify" VerifyAccess(VerifyAccessRequest) -> access::AccessVerification;
@@ -74,6 +78,9 @@ routes! {
     "/whoami" WhoAmI(WhoAmIRequest) -> directory::Caller;
     "/directory/list" ListDirectory(ListDirectoryRequest) -> directory::DirectoryPage;
     "/persons/query" QueryPerson(QueryPersonRequest) -> directory::Released;
+    "/biometrics/verify" VerifyBiometrics(VerifyBiometricsRequest) -> identification::BiometricMatch;
+    "/biometrics/approve" ApproveIdentification(ApproveIdentificationRequest) -> identification::SearchApproved;
+    "/biometrics/identify" Identify(IdentifyRequest) -> identification::Identification;
     "/corrections/list" ListCorrections(ListCorrectionsRequest) -> directory::CorrectionPage;
     "/drafts/list" ListDrafts(ListDraftsRequest) -> shapes::drafts::DraftPage;
     "/statistics" GetStatistics(GetStatisticsRequest) -> Statistics;

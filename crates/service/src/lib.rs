@@ -5,6 +5,7 @@
 
 mod access;
 mod backup;
+mod biometrics;
 mod caller;
 mod cards;
 pub mod clock;
@@ -15,6 +16,7 @@ mod directory;
 mod drafts;
 pub mod feed;
 pub mod health;
+mod identification;
 pub mod metrics;
 pub mod operation;
 mod persons;

@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod backup;
+pub(crate) mod biometric;
 pub(crate) mod birth;
 pub(crate) mod card;
 pub(crate) mod cluster;

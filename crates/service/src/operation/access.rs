@@ -46,6 +46,8 @@ pub const QUERY_PERSON: Access = Access::Policy(&[Action::QueryPerson]);
 pub const READ_OR_QUERY: Access = Access::Policy(&[Action::ReadPerson, Action::QueryPerson]);
 /// Agencies for their own subscriptions; the centre and auditors for all.
 pub const SUBSCRIPTIONS: Access = Access::Policy(&[Action::Audit, Action::QueryPerson]);
+/// Offices and operators.
+pub const MATCHING_STATUS: Access = Access::Policy(&[Action::ReadPerson, Action::ReadMetrics]);
 pub const READ_STATISTICS: Access = Access::Policy(&[Action::ReadStatistics]);
 /// Every role but the operator.
 pub const READ_UNITS: Access = Access::Policy(&[Action::ReadUnits]);

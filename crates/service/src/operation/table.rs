@@ -74,6 +74,12 @@ macro_rules! operation_table {
                         = get_card_images in cards::images: READ_PERSON, Reads, leader, personal;
                     CollectCardImages(CollectCardImagesRequest) -> CollectCardImagesResponse
                         = collect_card_images in cards::collect: OFFICES, Reads, leader, public;
+                    ListBiometricReviews(ListBiometricReviewsRequest) -> ListBiometricReviewsResponse
+                        = list_biometric_reviews in biometrics::reviews: OFFICES, Reads, read, personal;
+                    VerifyCardHolder(VerifyCardHolderRequest) -> VerifyCardHolderResponse
+                        = verify_card_holder in biometrics::holder: OFFICES, Writes, leader, audited;
+                    GetMatchingStatus(GetMatchingStatusRequest) -> GetMatchingStatusResponse
+                        = get_matching_status in biometrics::status: MATCHING_STATUS, Reads, leader, public;
                 }
                 Directory {
                     WhoAmI(WhoAmIRequest) -> WhoAmIResponse
@@ -82,6 +88,12 @@ macro_rules! operation_table {
                         = list_directory in directory::lookup: AUDIT, Reads, read, public;
                     QueryPerson(QueryPersonRequest) -> QueryPersonResponse
                         = query_person in directory::query: QUERY_PERSON, Reads, read, personal;
+                    VerifyBiometrics(VerifyBiometricsRequest) -> VerifyBiometricsResponse
+                        = verify_biometrics in identification::verify: QUERY_PERSON, Reads, leader, personal;
+                    ApproveIdentification(ApproveIdentificationRequest) -> ApproveIdentificationResponse
+                        = approve_identification in identification::search: QUERY_PERSON, Writes, leader, personal;
+                    Identify(IdentifyRequest) -> IdentifyResponse
+                        = identify in identification::search: QUERY_PERSON, Reads, leader, personal;
                     ListCorrections(ListCorrectionsRequest) -> ListCorrectionsResponse
                         = list_corrections in directory::corrections: READ_RECORD, Reads, read, personal;
                 }

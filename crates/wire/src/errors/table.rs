@@ -184,6 +184,9 @@ codes! {
     AccessTokenInvalid 215 "BNY-0215" "ACCESS_TOKEN_INVALID" Denied Unauthenticated 401
         "the access token is not valid"
         => "Get a new access token from the identity provider.";
+    ApprovalRequired 216 "BNY-0216" "APPROVAL_REQUIRED" Denied PermissionDenied 403
+        "a biometric search needs the approval of a second officer"
+        => "Have another officer of the agency run `banyan biometric approve` for this search.";
 
     PinAlreadyRegistered 301 "BNY-0301" "PIN_ALREADY_REGISTERED" Rejection AlreadyExists 409
         "a person is already registered with this PIN"
@@ -316,6 +319,12 @@ codes! {
     DraftRefused 350 "BNY-0350" "DRAFT_REFUSED" Rejection FailedPrecondition 409
         "the draft conflicts with a person, an alias or a reserved PIN"
         => "Use the person's existing alias, or another id.";
+    MatchingOff 351 "BNY-0351" "MATCHING_OFF" Rejection FailedPrecondition 409
+        "biometric matching is turned off"
+        => "Check `banyan biometric status`; cards are delivered without fingers while matching is off.";
+    NotComparable 355 "BNY-0355" "NOT_COMPARABLE" Rejection FailedPrecondition 409
+        "the fingerprints cannot be compared"
+        => "Scan other fingers, or check the person's identity in another way.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry with the same key at the endpoint given in the error.";
@@ -373,6 +382,9 @@ codes! {
     IdentityProviderUnavailable 425 "BNY-0425" "IDENTITY_PROVIDER_UNAVAILABLE" Unavailable Unavailable 503
         "the identity provider's signing keys cannot be fetched"
         => "Retry, use another node, or use a certificate.";
+    MatcherUnavailable 426 "BNY-0426" "MATCHER_UNAVAILABLE" Unavailable Unavailable 503
+        "the biometric matcher is unavailable"
+        => "Retry later; `banyan biometric status` shows the cause.";
 
     NodeFault 501 "BNY-0501" "NODE_FAULT" Fault Internal 500
         "the node is stopping after a fatal error"
