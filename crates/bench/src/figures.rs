@@ -6,6 +6,7 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
+use crate::cpu::Cpu;
 use crate::load::Failure;
 
 /// Latencies are recorded in microseconds up to this one; slower answers count as this slow.
@@ -41,6 +42,9 @@ pub(crate) struct Figures {
     /// What was really sent; open loops only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) sending: Option<Sending>,
+    /// CPU microseconds per operation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cpu_us: Option<Cpu>,
 }
 
 /// Calls that were refused for overload. Latencies in microseconds.
@@ -122,6 +126,12 @@ impl Recorder {
                 shard.error.get_or_insert(error);
             }
         }
+    }
+
+    /// Counts operations that were sent during the warm-up and acknowledged in the window.
+    pub(crate) fn carried_over(&self, slot: usize, operations: u64) {
+        let shard = self.0[slot % SHARDS].lock();
+        shard.unwrap_or_else(PoisonError::into_inner).operations += operations;
     }
 
     /// A call left within the time that counts, so much later than it was due.

@@ -1,17 +1,17 @@
-//! The one load generator: closed loop with so many callers, or open loop at a rate.
+//! The load generator for all systems: a closed loop of callers, or an open loop at a fixed rate.
 //!
-//! All systems get their load from this code, on the same runtime, with the same histogram. What a caller sends is made before its
-//! clock starts. A call counts when it was sent after the warm-up and before the end, however late its answer comes; throughput counts only
-//! answers within that time. In an open loop the clock of a call starts when it was *due*, so that a system that stalls is charged
-//! for the calls which it kept from being sent (no coordinated omission).
+//! Latency covers the calls sent in the window, however late they are answered. Throughput covers
+//! the answers received in the window. An open loop times each call from when it was due, so a
+//! stall is charged for the calls that it delayed (no coordinated omission).
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
 
+use crate::cpu::Cpu;
 use crate::figures::{Figures, Recorder};
 
 /// A call without an answer is given up after this, and counts as an error.
@@ -105,10 +105,25 @@ impl Span {
         sent: Instant,
         answer: Result<u64, Failure>,
     ) {
+        let now = Instant::now();
         if self.holds(sent) {
-            let now = Instant::now();
             recorder.record(slot, now - sent, answer, now < self.until);
+        } else if self.holds(now) {
+            recorder.carried_over(slot, answer.unwrap_or(0));
         }
+    }
+
+    /// Samples CPU time at both ends of the span, which `stop` may cut short, then waits for `load`.
+    async fn measure(self, recorder: &Recorder, stop: impl Future, load: impl Future) -> Figures {
+        tokio::time::sleep_until(self.from.into()).await;
+        let before = Cpu::now();
+        let _ = tokio::time::timeout_at(self.until.into(), stop).await;
+        let counted = self.until.min(Instant::now()) - self.from;
+        let after = Cpu::now();
+        load.await;
+        let mut figures = recorder.figures(counted);
+        figures.cpu_us = (figures.operations > 0).then(|| after.since(before, figures.operations));
+        figures
     }
 }
 
@@ -139,8 +154,7 @@ pub(crate) async fn closed<T: Target>(target: &Arc<T>, slots: usize, window: Win
             }
         });
     }
-    callers.join_all().await;
-    recorder.figures(window.counted)
+    span.measure(&recorder, std::future::pending::<()>(), callers.join_all()).await
 }
 
 /// So many calls, with `slots` under way at once, and nothing measured.
@@ -185,22 +199,35 @@ pub(crate) async fn open<T: Target>(
     per_second: f64,
     window: Window,
 ) -> Figures {
+    open_until(target, slots, per_second, window, Arc::default()).await
+}
+
+/// Like [`open`], but the window ends early when `stop` is set.
+pub(crate) async fn open_until<T: Target>(
+    target: &Arc<T>,
+    slots: usize,
+    per_second: f64,
+    window: Window,
+    stop: Arc<AtomicBool>,
+) -> Figures {
+    // The sending thread holds one end and this future the other, so each sees the other end.
+    let (sending, ended) = tokio::sync::oneshot::channel::<()>();
     let recorder = Arc::new(Recorder::new());
     let runtime = tokio::runtime::Handle::current();
     let (sending_target, sending_recorder) = (Arc::clone(target), Arc::clone(&recorder));
+    let start = Instant::now();
+    let span = Span::starting_now(window);
     let sender = tokio::task::spawn_blocking(move || {
         let mut calls = JoinSet::new();
-        let start = Instant::now();
-        let span = Span::starting_now(window);
         let interval = 1.0 / per_second.max(0.001);
         for number in 0_u64.. {
             let due = start + Duration::from_secs_f64(interval * number as f64);
-            if due >= span.until {
-                break;
-            }
-            let wait = due.saturating_duration_since(Instant::now());
+            let wait = due.min(span.until).saturating_duration_since(Instant::now());
             if !wait.is_zero() {
                 std::thread::sleep(wait);
+            }
+            if due >= span.until || stop.load(Ordering::Relaxed) || sending.is_closed() {
+                break;
             }
             while calls.try_join_next().is_some() {}
             let slot = usize::try_from(number).unwrap_or(0) % slots.max(1);
@@ -223,10 +250,12 @@ pub(crate) async fn open<T: Target>(
         }
         calls
     });
-    if let Ok(calls) = sender.await {
-        calls.join_all().await;
-    }
-    recorder.figures(window.counted)
+    let answered = async {
+        if let Ok(calls) = sender.await {
+            calls.join_all().await;
+        }
+    };
+    span.measure(&recorder, ended, answered).await
 }
 
 #[cfg(test)]
@@ -320,6 +349,16 @@ mod tests {
         let asked = target.calls.load(Ordering::Relaxed);
         assert!(figures.calls > 0 && figures.calls <= asked);
         assert!(figures.operations <= figures.calls);
+    }
+
+    #[test]
+    fn warm_up_call_answered_in_the_window_counts_as_throughput_only() {
+        let counted = Duration::from_secs(3600);
+        let span = Span::starting_now(Window { counted, ..WINDOW });
+        let recorder = Recorder::new();
+        span.record(&recorder, 0, span.from - Duration::from_millis(1), Ok(500));
+        let figures = recorder.figures(counted);
+        assert_eq!((figures.operations, figures.calls), (500, 0));
     }
 
     #[tokio::test]

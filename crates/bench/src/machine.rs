@@ -4,6 +4,7 @@ use std::fmt;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::path::Path;
+use std::process::Command;
 use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
@@ -61,7 +62,7 @@ impl fmt::Display for Machine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} cores ({}), {} MiB of memory, Linux {}; appending 4 KiB and `fdatasync` took {} µs in the median; load {:.2} before the start.",
+            "{} cores ({}), {} MiB, Linux {}, median `fdatasync` {} µs, initial load {:.2}",
             self.cores,
             self.processor,
             self.memory_mib,
@@ -70,6 +71,27 @@ impl fmt::Display for Machine {
             self.load_before,
         )
     }
+}
+
+/// Returns this program's command line.
+pub(crate) fn command() -> String {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    format!("banyan-bench {}", arguments.join(" "))
+}
+
+/// Returns the Cargo profile of this program, going by its directory.
+pub(crate) fn profile() -> String {
+    let program = std::env::current_exe().unwrap_or_default();
+    let folder = program.parent().and_then(|folder| folder.file_name());
+    folder.unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// Names the profile and the commit that is checked out, which the make targets have just built.
+pub(crate) fn build() -> String {
+    let git = Command::new("git").args(["describe", "--always", "--dirty"]).output();
+    let commit = git.ok().filter(|git| git.status.success());
+    let commit = commit.and_then(|git| String::from_utf8(git.stdout).ok());
+    format!("{} build of commit {}", profile(), commit.as_deref().unwrap_or("unknown").trim())
 }
 
 fn fdatasync_median(folder: &Path) -> anyhow::Result<u64> {

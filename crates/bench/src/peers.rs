@@ -1,179 +1,196 @@
-//! `banyan-bench peers`: starts the systems phase by phase, measures them in turn, writes `peers.json`.
+//! `banyan-bench peers`: starts the systems phase by phase, measures them and writes `peers.json`.
 
-mod attached;
 mod beside;
+mod compaction;
 mod delay;
 mod kills;
 mod learners;
+mod overload;
 mod raw;
+mod transfer;
 
 use std::collections::BTreeMap;
+use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{anyhow, ensure};
 use clap::Args;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use crate::authority::Authority;
 use crate::figures::Figures;
-use crate::folder;
-use crate::machine::Machine;
+use crate::folder::{self, Data};
+use crate::machine::{self, Machine};
 use crate::persons::Persons;
-use crate::plan::{BUDGET, PAUSE, Phase, Plan, ROWS};
+use crate::plan::{Phase, Plan, Selection};
 use crate::process;
 use crate::results::{Results, Run};
 use crate::rows::{Row, System};
-use crate::systems::Pins;
+use crate::systems::banyan::NodeOverrides;
+
+/// How much longer than its runs a phase may take.
+const PHASE_SLACK: Duration = Duration::from_secs(15 * 60);
 
 /// What to measure.
 #[derive(Args)]
 pub(crate) struct Peers {
-    /// Folder of the results; the systems' data lie in it too, and are deleted at the end
+    /// Directory for the results and the systems' temporary data
     #[arg(long, value_name = "FOLDER")]
     out: PathBuf,
-    /// A smoke run: about a second for each row, once. Its figures are of no use
+    #[command(flatten)]
+    selection: Selection,
+    #[command(flatten)]
+    nodes: NodeOverrides,
+    /// Connections that PostgreSQL's pipelined calls share [default: depends on the row]
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u8).range(1..=64))]
+    pipelines: Option<u8>,
+    /// Keep the systems' data and logs
     #[arg(long)]
-    quick: bool,
-    /// Measure only this row, by its name in the results; may be repeated. Others are null then
-    #[arg(long, value_name = "ROW")]
-    only: Vec<String>,
+    keep: bool,
 }
 
-/// What the phases share.
+/// The context of one phase.
 pub(crate) struct Bench {
-    plan: Plan,
+    pub(crate) plan: Plan,
     /// For the systems' data.
-    folder: PathBuf,
+    pub(crate) folder: PathBuf,
+    pub(crate) persons: Arc<Persons>,
     authority: Authority,
-    persons: Arc<Persons>,
-    pins: Pins,
+    pipelines: Option<u8>,
     results: Results,
-    /// Why a row has no runs.
-    reasons: BTreeMap<Row, String>,
 }
 
-/// Measures. Everything that was started ends, also when this is interrupted or takes too long.
+/// Runs the selected phases. All servers are stopped, even after an interrupt.
 ///
 /// # Errors
-/// That a system cannot be started or the results cannot be written.
+/// Fails if a phase fails. The other phases still run, and their results are written.
 pub(crate) async fn run(arguments: &Peers) -> anyhow::Result<()> {
-    let measuring = async {
-        let measured = tokio::time::timeout(BUDGET, Box::pin(measure(arguments))).await;
-        measured.with_context(|| format!("not done within {} s", BUDGET.as_secs()))?
-    };
-    process::until_told_to_end(measuring).await
+    process::until_told_to_end(Box::pin(measure(arguments))).await
 }
 
 async fn measure(arguments: &Peers) -> anyhow::Result<()> {
     let started = Instant::now();
-    let plan = Plan::new(arguments.quick, &arguments.only)?;
-    say(&plan.to_string());
-    let (out, data) = folder::of_run(&arguments.out, false)?;
+    let plans = arguments.selection.plans();
+    ensure!(!plans.is_empty(), "none of these rows runs on these systems");
+    arguments.nodes.install();
+    let (out, data) = folder::of_run(&arguments.out, arguments.keep)?;
     let persons = Arc::new(Persons::new()?);
-    let machine = Machine::look(data.path())?;
-    say(&format!(
-        "{} cores, kernel {}, fdatasync {} us, load {:.2} before",
-        machine.cores, machine.kernel, machine.fdatasync_median_us, machine.load_before
-    ));
-    let mut bench = Bench {
-        authority: Authority::create(&data.path().join("authority"))?,
-        folder: data.path().to_owned(),
-        pins: Pins::new(&persons),
-        persons,
-        results: Results {
-            quick: arguments.quick,
-            machine,
-            ..Results::default()
-        },
-        reasons: reasons(&plan),
-        plan,
+    let mut results = Results {
+        quick: arguments.selection.quick,
+        machine: Machine::look(data.path())?,
+        build: machine::build(),
+        settings: BTreeMap::from([("command".to_owned(), machine::command())]),
+        ..Results::default()
     };
-    let file = out.join("peers.json");
-    for phase in Phase::ALL {
-        if bench.plan.rows(phase).is_empty() {
-            continue;
-        }
-        let done = match phase {
-            Phase::Peers => Box::pin(beside::measure(&mut bench)).await,
-            Phase::Attached => Box::pin(attached::measure(&mut bench)).await,
-            Phase::Raw => Box::pin(raw::measure(&mut bench)).await,
-            Phase::Kills => Box::pin(kills::measure(&mut bench)).await,
-            Phase::Delay => Box::pin(delay::measure(&mut bench)).await,
-            Phase::Learners => Box::pin(learners::measure(&mut bench)).await,
+    say(&results.machine.to_string());
+    let mut failures = BTreeMap::new();
+    for plan in plans {
+        let name = format!("{:?}", plan.phase).to_lowercase();
+        say(&format!("phase {name}, at {} s", started.elapsed().as_secs()));
+        let folder = Data::create(data.path().join(&name))?.keep(arguments.keep);
+        let mut bench = Bench {
+            plan,
+            folder: folder.path().to_owned(),
+            persons: Arc::clone(&persons),
+            authority: Authority::create(&folder.path().join("authority"))?,
+            pipelines: arguments.pipelines,
+            results,
         };
-        if let Err(error) = done {
-            // One phase that fails does not cost the figures of the others; its ratios are null with this reason.
-            say(&format!("{phase:?} failed: {error:#}"));
-            for (row, _) in bench.plan.rows(phase) {
-                let reason = || format!("its phase failed: {error:#}");
-                bench.reasons.entry(row).or_insert_with(reason);
-            }
+        let measured = bench.measure().await;
+        results = bench.results;
+        if let Err(error) = measured {
+            let reason = format!("phase {name} failed: {error:#}");
+            say(&reason);
+            failures.extend(bench.plan.runs().iter().map(|run| (run.0, reason.clone())));
         }
-        bench.write(&file, started)?;
+        results.finished = OffsetDateTime::now_utc().format(&Rfc3339)?;
+        results.seconds = started.elapsed().as_secs_f64();
+        results.settle(&failures);
+        results.write(&out.join("peers.json"))?;
     }
-    bench.write(&file, started)?;
-    say(&format!("{} written", file.display()));
-    for (name, value) in &bench.results.ratios {
-        let value = value.map_or_else(|| "null".to_owned(), |value| format!("{value:.2}"));
-        say(&format!("{name:40} {value}"));
+    for (name, spread) in &results.spreads {
+        say(&format!("{name:48} {:.2} {:.2?}", spread.median, spread.each));
     }
-    Ok(())
-}
-
-/// Why rows have no runs, as far as it is known before anything runs.
-fn reasons(plan: &Plan) -> BTreeMap<Row, String> {
-    ROWS.iter()
-        .filter(|(_, row, _)| plan.leaves_out(*row))
-        .map(|(_, row, _)| (*row, "left out with --only".to_owned()))
-        .collect()
+    failures.into_values().next().map_or(Ok(()), |reason| Err(anyhow!(reason)))
 }
 
 impl Bench {
-    fn write(&mut self, file: &std::path::Path, started: Instant) -> anyhow::Result<()> {
-        self.results.finished = OffsetDateTime::now_utc().format(&Rfc3339)?;
-        self.results.seconds = started.elapsed().as_secs_f64();
-        self.results.settle(&self.reasons);
-        self.results.write(file)
+    async fn measure(&mut self) -> anyhow::Result<()> {
+        let limit = self.plan.window.total() * u32::try_from(self.plan.runs().len())? + PHASE_SLACK;
+        let measuring = async {
+            match self.plan.phase {
+                Phase::Peers => Box::pin(beside::measure(self)).await,
+                Phase::Overload => Box::pin(overload::measure(self)).await,
+                Phase::Transfer => Box::pin(transfer::measure(self)).await,
+                Phase::Learners => Box::pin(learners::measure(self)).await,
+                Phase::Compaction => Box::pin(compaction::measure(self)).await,
+                Phase::Raw => Box::pin(raw::measure(self)).await,
+                Phase::Kills => Box::pin(kills::measure(self)).await,
+                Phase::Delay => Box::pin(delay::measure(self)).await,
+            }
+        };
+        tokio::time::timeout(limit, measuring).await?
     }
 
-    /// Notes a run, tells it, and pauses.
-    async fn note(&mut self, row: Row, system: System, alternation: u32, figures: Figures) {
-        let stop = figures
-            .stop_ms
-            .map_or_else(String::new, |stop| format!(", stopped for {stop:.0} ms"));
-        let error = figures
-            .error
-            .as_ref()
-            .map_or_else(String::new, |error| format!(": {error}"));
-        say(&format!(
-            "{alternation} {:45} {:20} {:>9.0}/s  p50 {:>7} p99 {:>7} max {:>8} us, {} errors{error}{stop}",
-            row.title(),
-            system.title(),
-            figures.per_second,
-            figures.p50_us,
-            figures.p99_us,
-            figures.max_us,
-            figures.errors,
-        ));
-        self.results.runs.push(Run {
+    /// Records and prints a run, then pauses so that its last writes reach the followers.
+    pub(crate) async fn note(&mut self, row: Row, system: System, alternation: u32, figures: Figures) {
+        let run = Run {
             row,
             system,
             alternation,
             figures,
-        });
-        tokio::time::sleep(PAUSE).await;
+        };
+        say(&summary(&run));
+        self.results.runs.push(run);
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 
-    /// Says in the results under which settings something ran.
-    fn setting(&mut self, topic: &str, text: impl Into<String>) {
+    /// Records a setting in the results.
+    pub(crate) fn setting(&mut self, topic: &str, text: impl Into<String>) {
         self.results.settings.insert(topic.to_owned(), text.into());
+    }
+
+    fn version(&mut self, name: &str, version: String) {
+        say(&format!("{name} {version}"));
+        self.results.versions.insert(name.to_owned(), version);
     }
 }
 
-/// One line of progress.
+fn summary(run: &Run) -> String {
+    let figures = &run.figures;
+    let mut text = format!(
+        "{} {:25} {:20} {:>7.0}/s  p50 {:>6} p99 {:>7} max {:>7} us",
+        run.alternation,
+        run.row.title(),
+        run.system.title(),
+        figures.per_second,
+        figures.p50_us,
+        figures.p99_us,
+        figures.max_us,
+    );
+    if let Some(cpu) = figures.cpu_us {
+        let (servers, generator) = (cpu.of(run.system.product()), cpu.generator);
+        let _ = write!(text, "; CPU us/op: servers {servers:.1}, generator {generator:.1}");
+    }
+    if let Some(sending) = &figures.sending {
+        let _ = write!(text, "; sent {:.0}/s, p99 {} us late", sending.per_second, sending.late_p99_us);
+    }
+    if let Some(refused) = &figures.refusals {
+        let _ = write!(text, "; refused {:.0}/s, p99 {} us", refused.per_second, refused.p99_us);
+    }
+    if let Some(stop) = figures.stop_ms {
+        let _ = write!(text, "; stopped for {stop:.0} ms");
+    }
+    if let Some(error) = &figures.error {
+        let _ = write!(text, "; {} errors: {error}", figures.errors);
+    }
+    text
+}
+
+/// Prints one line of progress.
 #[expect(clippy::print_stdout, reason = "the progress of the command")]
 pub(crate) fn say(text: &str) {
     println!("{text}");

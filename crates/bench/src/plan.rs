@@ -1,219 +1,164 @@
-//! What is measured for how long: worked out and printed before anything is started.
+//! Which workloads run on which systems, how often and for how long.
 
-use std::collections::BTreeSet;
-use std::fmt;
 use std::time::Duration;
 
-use anyhow::bail;
+use clap::{Args, value_parser};
 
 use crate::load::Window;
-use crate::rows::{Row, System};
+use crate::rows::Row::{self, *};
+use crate::rows::System::{self, *};
+use crate::rows::Product;
 
-/// A run on two cores has to end within this.
-pub(crate) const BUDGET: Duration = Duration::from_secs(25 * 60);
-/// Between two runs: what the last one left behind is flushed.
-pub(crate) const PAUSE: Duration = Duration::from_millis(300);
-/// Starting and filling the systems of a phase, about.
-const PHASE_START: Duration = Duration::from_secs(25);
-/// After a kill: starting the member again, and waiting until it is level.
-const KILL_MEND: Duration = Duration::from_secs(4);
-
-use Row::{
-    DelayedWrites, LeaderKill, LearnerWrites, Learners4Writes256, Linearizable64, LocalRead64,
-    LocalStreamRead, RawBatch, RawStreamWrites, RawWrite1, RawWrites256, RegistryBatch,
-    RegistryStreamWrites, RegistryWrite1, RegistryWrites256, SteadyWrites,
-};
-use System::{Banyan, BanyanDelayed, BanyanLearners, BanyanUndelayed, Etcd, EtcdFast, Postgres};
-
-/// Systems that run at the same time, and the rows that are measured of them in turn.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// A group of rows that share their servers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
-    /// Throughput and latency beside etcd and PostgreSQL.
     Peers,
-    /// Values by key beside etcd and PostgreSQL, without the registry's work.
-    Raw,
-    /// Leaders killed.
-    Kills,
-    /// The proxy between the members.
-    Delay,
-    /// Simulated learners.
+    Overload,
+    Transfer,
     Learners,
-    /// A few real learners beside etcd's and PostgreSQL's.
-    Attached,
+    Compaction,
+    Raw,
+    Kills,
+    Delay,
 }
 
-impl Phase {
-    /// In the order in which they run.
-    pub(crate) const ALL: [Phase; 6] = [
-        Phase::Peers,
-        Phase::Raw,
-        Phase::Kills,
-        Phase::Delay,
-        Phase::Learners,
-        Phase::Attached,
-    ];
-}
-
-/// What each phase measures, in order.
-pub(crate) const ROWS: &[(Phase, Row, &[System])] = &[
-    (Phase::Peers, RegistryWrites256, &[Etcd, Postgres, Banyan]),
-    (Phase::Peers, RegistryStreamWrites, &[Banyan]),
-    (Phase::Peers, RegistryBatch, &[Banyan]),
-    (Phase::Peers, RegistryWrite1, &[Etcd, Postgres, Banyan]),
-    (Phase::Peers, LocalRead64, &[Etcd, Postgres, Banyan]),
-    (Phase::Peers, LocalStreamRead, &[Banyan]),
-    (Phase::Peers, Linearizable64, &[Etcd, Banyan]),
-    (Phase::Peers, SteadyWrites, &[Banyan]),
-    (Phase::Raw, RawWrites256, &[Etcd, Postgres, Banyan]),
-    (Phase::Raw, RawStreamWrites, &[Banyan]),
-    (Phase::Raw, RawBatch, &[Banyan]),
-    (Phase::Raw, RawWrite1, &[Etcd, Banyan]),
-    (Phase::Kills, LeaderKill, &[Etcd, EtcdFast, Banyan]),
-    (
-        Phase::Delay,
-        DelayedWrites,
-        &[BanyanUndelayed, BanyanDelayed],
-    ),
-    (Phase::Learners, LearnerWrites, &[Banyan, BanyanLearners]),
-    (
-        Phase::Attached,
-        Learners4Writes256,
-        &[Etcd, Postgres, Banyan],
-    ),
+/// The rows in running order, with their default number of alternations.
+#[rustfmt::skip]
+const ROWS: &[(Phase, Row, u32, &[System])] = &[
+    (Phase::Peers, RegistryWrites256, 5, &[Etcd, Postgres, Banyan]),
+    (Phase::Peers, RegistryStreamWrites, 5, &[Postgres, Banyan]),
+    (Phase::Peers, RegistryBatch, 3, &[Banyan]),
+    (Phase::Peers, RegistryWrite1, 3, &[Etcd, Postgres, Banyan]),
+    (Phase::Peers, LocalRead64, 5, &[Etcd, PostgresLogged, Postgres, Banyan]),
+    (Phase::Peers, LocalStreamRead, 5, &[Banyan, Postgres, PostgresLogged]),
+    (Phase::Peers, Linearizable64, 3, &[Etcd, Banyan]),
+    (Phase::Peers, SteadyWrites, 3, &[Banyan]),
+    (Phase::Overload, Overload, 5, &[Banyan, BanyanOverloaded]),
+    (Phase::Transfer, TransferWrites, 5, &[Banyan, BanyanTransferring]),
+    (Phase::Learners, LearnerWrites, 5, &[Banyan, BanyanLearners]),
+    (Phase::Compaction, CompactionWrites, 5, &[Banyan, BanyanCompacting]),
+    (Phase::Raw, RawWrites256, 3, &[Etcd, Postgres, Banyan]),
+    (Phase::Raw, RawStreamWrites, 3, &[Banyan]),
+    (Phase::Raw, RawBatch, 3, &[Banyan]),
+    (Phase::Raw, RawWrite1, 3, &[Etcd, Banyan]),
+    (Phase::Kills, LeaderKill, 3, &[Etcd, EtcdFast, Banyan, BanyanWide]),
+    (Phase::Delay, DelayedWrites, 3, &[BanyanUndelayed, BanyanDelayed]),
 ];
 
-/// Rows for which a whole run has no time: measured in a smoke run, and where they are named.
-const ON_REQUEST: &[Row] = &[Learners4Writes256];
-
-/// The name of a row in the results.
-fn name(row: Row) -> String {
-    let name = serde_json::to_value(row).unwrap_or_default();
-    name.as_str().unwrap_or_default().to_owned()
+/// Options that change the default plan.
+#[derive(Args, Default)]
+pub(crate) struct Selection {
+    /// Smoke test: run each row once, for a second
+    #[arg(long)]
+    pub(crate) quick: bool,
+    /// Measure only these rows
+    #[arg(long, value_name = "ROW,...", value_delimiter = ',')]
+    only: Vec<Row>,
+    /// Measure only these systems
+    #[arg(long, value_name = "SYSTEM,...", value_delimiter = ',')]
+    systems: Vec<Product>,
+    /// Length of each run [default: 2 to 4, depending on the row]
+    #[arg(long, value_parser = value_parser!(u64).range(1..=600))]
+    seconds: Option<u64>,
+    /// Runs of each row on each system [default: 3 or 5, depending on the row]
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..=100))]
+    alternations: Option<u32>,
+    /// Persons to register before measuring [default: depends on the row]
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..=10_000_000))]
+    persons: Option<u64>,
 }
 
-/// The plan of a run.
-#[derive(Debug, Clone)]
+/// The plan of one phase.
 pub(crate) struct Plan {
+    pub(crate) phase: Phase,
     pub(crate) alternations: u32,
     pub(crate) window: Window,
-    quick: bool,
-    /// The rows that are wanted, where some are named.
-    only: Option<BTreeSet<String>>,
+    pub(crate) quick: bool,
+    pub(crate) persons: Option<u64>,
+    runs: Vec<(Row, System, u32)>,
+}
+
+impl Selection {
+    /// Returns the plans of the phases that have something to measure.
+    pub(crate) fn plans(&self) -> Vec<Plan> {
+        let phases = ROWS.chunk_by(|one, next| one.0 == next.0);
+        phases.filter_map(|rows| self.plan(rows)).collect()
+    }
+
+    fn plan(&self, rows: &[(Phase, Row, u32, &[System])]) -> Option<Plan> {
+        let mut runs = Vec::new();
+        for &(_, row, default, systems) in rows {
+            let count = self.alternations.unwrap_or(if self.quick { 1 } else { default });
+            for &system in systems {
+                if selects(&self.only, &row) && selects(&self.systems, &system.product()) {
+                    runs.extend((1..=count).map(|alternation| (row, system, alternation)));
+                }
+            }
+        }
+        runs.sort_by_key(|(_, _, alternation)| *alternation);
+        let phase = rows.first()?.0;
+        let seconds = self.seconds.unwrap_or(match phase {
+            _ if self.quick => 1,
+            Phase::Raw => 2,
+            Phase::Peers | Phase::Kills => 3,
+            _ => 4,
+        });
+        Some(Plan {
+            phase,
+            alternations: runs.last()?.2,
+            window: Window {
+                warm_up: Duration::from_millis(if self.quick { 200 } else { 500 }),
+                counted: Duration::from_secs(seconds),
+            },
+            quick: self.quick,
+            persons: self.persons,
+            runs,
+        })
+    }
+}
+
+fn selects<T: PartialEq>(filter: &[T], value: &T) -> bool {
+    filter.is_empty() || filter.contains(value)
 }
 
 impl Plan {
-    /// The whole measurement, or a smoke run.
-    ///
-    /// # Errors
-    /// A name in `only` that is no row's.
-    pub(crate) fn new(quick: bool, only: &[String]) -> anyhow::Result<Plan> {
-        let names: Vec<String> = ROWS.iter().map(|(_, row, _)| name(*row)).collect();
-        if let Some(unknown) = only.iter().find(|wanted| !names.contains(wanted)) {
-            bail!("no row is named {unknown}; there are: {}", names.join(", "));
-        }
-        let (alternations, warm_up, counted) = if quick {
-            (1, Duration::from_millis(300), Duration::from_millis(1200))
-        } else {
-            (5, Duration::from_millis(500), Duration::from_secs(8))
-        };
-        Ok(Plan {
-            alternations,
-            window: Window { warm_up, counted },
-            quick,
-            only: (!only.is_empty()).then(|| only.iter().cloned().collect()),
-        })
+    /// Returns the row, system and alternation of each run, in running order.
+    pub(crate) fn runs(&self) -> Vec<(Row, System, u32)> {
+        self.runs.clone()
     }
 
-    /// Whether a row is left out.
-    pub(crate) fn leaves_out(&self, row: Row) -> bool {
-        match &self.only {
-            Some(only) => !only.contains(&name(row)),
-            None => !self.quick && ON_REQUEST.contains(&row),
-        }
-    }
-
-    /// The rows of a phase that are wanted.
-    pub(crate) fn rows(&self, phase: Phase) -> Vec<(Row, &'static [System])> {
-        ROWS.iter()
-            .filter(|(of, row, _)| *of == phase && !self.leaves_out(*row))
-            .map(|(_, row, systems)| (*row, *systems))
-            .collect()
-    }
-
-    fn phase(&self, phase: Phase) -> Duration {
-        let runs: usize = self
-            .rows(phase)
-            .iter()
-            .map(|(_, systems)| systems.len())
-            .sum();
-        if runs == 0 {
-            return Duration::ZERO;
-        }
-        let mend = if phase == Phase::Kills {
-            KILL_MEND
-        } else {
-            Duration::ZERO
-        };
-        let each = self.window.total() + PAUSE + mend;
-        let runs = u32::try_from(runs).unwrap_or(u32::MAX);
-        PHASE_START + each * runs * self.alternations
-    }
-
-    /// How long all of it takes, about.
-    pub(crate) fn total(&self) -> Duration {
-        Phase::ALL.into_iter().map(|phase| self.phase(phase)).sum()
-    }
-}
-
-impl fmt::Display for Plan {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
-            f,
-            "{} alternation(s), each run {:.1} s after {:.1} s of warm-up:",
-            self.alternations,
-            self.window.counted.as_secs_f64(),
-            self.window.warm_up.as_secs_f64()
-        )?;
-        for phase in Phase::ALL {
-            for (row, systems) in self.rows(phase) {
-                let names: Vec<&str> = systems.iter().map(|system| system.title()).collect();
-                writeln!(f, "  {}: {}", row.title(), names.join(", "))?;
-            }
-            writeln!(f, "  {phase:?}: about {} s", self.phase(phase).as_secs())?;
-        }
-        write!(
-            f,
-            "about {} s together, of at most {} s",
-            self.total().as_secs(),
-            BUDGET.as_secs()
-        )
+    /// Returns what one alternation measures on a product.
+    pub(crate) fn rows_of(&self, product: Product) -> Vec<(Row, System)> {
+        let first = self.runs.iter().filter(|run| run.2 == 1 && run.1.product() == product);
+        first.map(|&(row, system, _)| (row, system)).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ratios::{KEYS, Side};
 
     #[test]
-    fn whole_run_fits_its_budget() {
-        let plan = Plan::new(false, &[]).unwrap();
-        assert!(plan.window.counted >= Duration::from_secs(8));
-        assert_eq!(plan.alternations, 5);
-        assert!(plan.total() < BUDGET, "{plan}");
-        assert!(plan.rows(Phase::Attached).is_empty());
-        let smoke = Plan::new(true, &[]).unwrap();
-        assert_eq!(smoke.rows(Phase::Attached).len(), 1);
+    fn default_plan_measures_every_ratio_at_least_three_times() {
+        let runs: Vec<_> = Selection::default().plans().iter().flat_map(Plan::runs).collect();
+        for key in KEYS {
+            for Side(row, system, _) in key.sides() {
+                assert!(runs.contains(&(row, system, 3)), "{}", key.name);
+            }
+        }
     }
 
     #[test]
-    fn rows_can_be_chosen_by_name() {
-        let plan = Plan::new(true, &["registry_batch".to_owned()]).unwrap();
-        assert_eq!(plan.rows(Phase::Peers), [(RegistryBatch, &[Banyan][..])]);
-        assert!(plan.rows(Phase::Kills).is_empty());
-        let unknown = Plan::new(true, &["registry_batches".to_owned()]).unwrap_err();
-        assert!(
-            unknown.to_string().contains("registry_writes_256"),
-            "{unknown}"
-        );
+    fn selected_systems_alternate_on_the_selected_rows() {
+        let selection = Selection {
+            only: vec![LocalRead64],
+            systems: vec![Product::Banyan, Product::Etcd],
+            alternations: Some(2),
+            ..Selection::default()
+        };
+        let runs: Vec<_> = selection.plans().iter().flat_map(Plan::runs).collect();
+        let expected = [(Etcd, 1), (Banyan, 1), (Etcd, 2), (Banyan, 2)];
+        assert_eq!(runs, expected.map(|(system, number)| (LocalRead64, system, number)));
     }
 }

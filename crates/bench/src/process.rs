@@ -43,7 +43,7 @@ pub(crate) struct Launch {
     pub(crate) arguments: Vec<String>,
     /// Gets what the program prints; appended to.
     pub(crate) log: PathBuf,
-    /// The user to run as; `None`: as this program.
+    /// The numeric user and group to run as; `None` keeps those of this program.
     pub(crate) user: Option<String>,
 }
 
@@ -53,7 +53,7 @@ impl Launch {
         let mut command = Command::new(SETPRIV);
         command.args(["--pdeathsig", "KILL"]);
         if let Some(user) = &self.user {
-            command.args(["--reuid", user, "--regid", user, "--init-groups"]);
+            command.args(["--reuid", user, "--regid", user, "--clear-groups"]);
         }
         command
             .arg("--")

@@ -16,6 +16,9 @@ pub(crate) use keys::KEYS;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Measure {
     PerSecond,
+    /// Throughput, however many calls failed.
+    Goodput,
+    RefusalP99Ms,
     P50,
     P99,
     Stop,
@@ -26,6 +29,8 @@ impl Measure {
     fn of(self, figures: &Figures) -> Option<f64> {
         let value = match self {
             Measure::PerSecond => figures.per_second,
+            Measure::Goodput => return Some(figures.per_second),
+            Measure::RefusalP99Ms => return Some(figures.refusals.as_ref()?.p99_us as f64 / 1e3),
             Measure::P50 => figures.p50_us as f64,
             Measure::P99 => figures.p99_us as f64,
             Measure::Stop => figures.stop_ms?,
@@ -55,16 +60,16 @@ pub(crate) enum Goal {
 }
 
 impl Goal {
-    pub(crate) fn is_met(self, value: f64) -> bool {
-        match self {
-            Goal::AtLeast(bound) => value >= bound,
-            Goal::AtMost(bound) => value <= bound,
-        }
-    }
-
-    pub(crate) fn bound(self) -> f64 {
-        match self {
-            Goal::AtLeast(bound) | Goal::AtMost(bound) => bound,
+    /// Describes the goal and whether `value` meets it.
+    pub(crate) fn verdict(self, value: Option<f64>) -> String {
+        let (goal, met) = match self {
+            Goal::AtLeast(bound) => (format!("≥ {bound}"), value.map(|value| value >= bound)),
+            Goal::AtMost(bound) => (format!("≤ {bound}"), value.map(|value| value <= bound)),
+        };
+        match met {
+            Some(true) => format!("{goal}, met"),
+            Some(false) => format!("{goal}, **not met**"),
+            None => goal,
         }
     }
 }
@@ -73,10 +78,12 @@ impl Goal {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Key {
     pub(crate) name: &'static str,
+    pub(crate) title: &'static str,
     pub(crate) top: Side,
-    pub(crate) bottom: Side,
+    /// `None` for an absolute figure.
+    pub(crate) bottom: Option<Side>,
     pub(crate) over: Over,
-    pub(crate) goal: Goal,
+    pub(crate) goal: Option<Goal>,
 }
 
 /// The alternations of a ratio.
@@ -103,8 +110,8 @@ pub(crate) fn median(values: &[f64]) -> Option<f64> {
 }
 
 impl Key {
-    pub(crate) fn rows(&self) -> [Row; 2] {
-        [self.top.0, self.bottom.0]
+    pub(crate) fn sides(&self) -> impl Iterator<Item = Side> {
+        std::iter::once(self.top).chain(self.bottom)
     }
 
     /// The ratio in each alternation, and what they come to.
@@ -116,17 +123,12 @@ impl Key {
         let each: Vec<f64> = alternations
             .into_iter()
             .filter_map(|alternation| {
-                Some(value(runs, self.top, alternation)? / value(runs, self.bottom, alternation)?)
+                let value = |side| value(runs, side, alternation);
+                Some(value(self.top)? / self.bottom.map_or(Some(1.0), value)?)
             })
             .collect();
         let Some(median) = median(&each) else {
-            return Err(format!(
-                "no alternation has a sound run of both: {} ({}) and {} ({})",
-                self.top.0.title(),
-                self.top.1.title(),
-                self.bottom.0.title(),
-                self.bottom.1.title()
-            ));
+            return Err("not run, or more than 0.1% of the calls failed".to_owned());
         };
         let least = each.iter().copied().fold(f64::INFINITY, f64::min);
         let greatest = each.iter().copied().fold(f64::NEG_INFINITY, f64::max);
@@ -158,7 +160,7 @@ mod tests {
     use crate::rows::Row::{RegistryWrites256, SteadyWrites};
     use crate::rows::System::{Banyan, Etcd};
 
-    /// The list that stands in the issue.
+    /// The keys of the first release.
     const PROMISED: [&str; 22] = [
         "registry_writes_256_to_etcd",
         "registry_writes_256_to_postgres",
@@ -203,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn results_have_every_promised_key_and_no_other() {
+    fn results_have_every_released_key_and_no_duplicate() {
         let mut results = Results::default();
         let reasons = BTreeMap::from([(Row::RawBatch, "a reason".to_owned())]);
         results.settle(&reasons);
@@ -215,7 +217,8 @@ mod tests {
             .keys()
             .map(String::as_str)
             .collect();
-        assert_eq!(keys, BTreeSet::from(PROMISED));
+        assert!(keys.is_superset(&BTreeSet::from(PROMISED)));
+        assert_eq!(keys.len(), KEYS.len());
         for name in PROMISED {
             assert!(written["ratios"][name].is_null(), "{name}");
             assert!(
@@ -267,6 +270,17 @@ mod tests {
         assert!(key.spread(&runs).is_ok());
         runs[0].figures.errors = 2;
         assert!(key.spread(&runs).is_err());
+    }
+
+    #[test]
+    fn collapse_under_overload_is_a_result() {
+        let mut runs = [
+            run(Row::Overload, Banyan, 1, 100.0),
+            run(Row::Overload, System::BanyanOverloaded, 1, 0.0),
+        ];
+        runs[1].figures.errors = 500;
+        let spread = ratio("overload_goodput_to_capacity").spread(&runs);
+        assert_eq!(spread.unwrap().each, [0.0]);
     }
 
     #[test]

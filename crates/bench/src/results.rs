@@ -43,6 +43,9 @@ pub(crate) struct Results {
     /// How long it took.
     pub(crate) seconds: f64,
     pub(crate) machine: Machine,
+    /// The profile and commit of the programs.
+    #[serde(default)]
+    pub(crate) build: String,
     pub(crate) versions: BTreeMap<String, String>,
     /// Topology, times, durability, clients: in words, by topic.
     pub(crate) settings: BTreeMap<String, String>,
@@ -68,7 +71,7 @@ impl Results {
                     self.spreads.insert(key.name.to_owned(), spread);
                 }
                 Err(reason) => {
-                    let told = key.rows().into_iter().find_map(|row| reasons.get(&row));
+                    let told = key.sides().find_map(|side| reasons.get(&side.0));
                     let reason = told.cloned().unwrap_or(reason);
                     self.ratios.insert(key.name.to_owned(), None);
                     self.missing.insert(key.name.to_owned(), reason);

@@ -3,9 +3,9 @@
 //! A province is a member from the beginning and is started last: it lacks everything.
 
 pub(crate) mod beginning;
-mod checkpoint;
+pub(crate) mod checkpoint;
 mod page;
-mod province;
+pub(crate) mod province;
 mod restart;
 mod sizes;
 
@@ -28,7 +28,7 @@ use crate::authority::Authority;
 use crate::figures::Figures;
 use crate::folder;
 use crate::load::{self, Window};
-use crate::machine::Machine;
+use crate::machine::{self, Machine};
 use crate::persons::Persons;
 use crate::process;
 use crate::results::write_json;
@@ -40,12 +40,12 @@ use crate::watched::interrupted;
 /// Persons who are registered through consensus, on top of those that a registry begins with, and batches of them under way.
 const ONLINE: u64 = 100_000;
 const IMPORTERS: usize = 4;
+/// Persons registered just before the province is killed.
+const UNFLUSHED: u64 = 2_000;
 /// Writers while a snapshot is taken.
 const WRITERS: usize = 16;
 /// Registrations a second while writes are timed: far from what the machine can do.
 const WRITES_PER_SECOND: f64 = 100.0;
-/// Bytes a second that no transfer exceeds here: so long, at least, a state is on its way.
-const TRANSFER_MAX: f64 = 200e6;
 /// Readers with one read under way each.
 const READERS: usize = 4;
 /// Persons that reads are drawn from, out of all that there are.
@@ -76,11 +76,11 @@ pub(crate) struct Scale {
         long,
         value_name = "COUNT,...",
         value_delimiter = ',',
-        default_value = "1000000,3000000,10000000"
+        default_value = "300000,3000000"
     )]
     persons: Vec<u64>,
     /// Seconds for which reads, and writes, are timed at each size
-    #[arg(long, value_name = "SECONDS", default_value_t = 20)]
+    #[arg(long, value_name = "SECONDS", default_value_t = 15)]
     window: u64,
     /// Without PostgreSQL beside it
     #[arg(long)]
@@ -132,7 +132,8 @@ async fn measure(arguments: &Scale) -> anyhow::Result<()> {
     let command_bytes = command_bytes(&persons);
     let mut report = Report {
         machine,
-        programs: sizes::profile(),
+        programs: machine::profile(),
+        build: machine::build(),
         command_bytes,
         sizes: Vec::new(),
         postgres: None,
@@ -189,6 +190,7 @@ async fn postgres(
         let beside = BesideUs {
             copy_per_s: (size - copied) as f64 / begun.elapsed().as_secs_f64(),
             bytes_per_person: postgres.bytes_of_persons().await? as f64 / size as f64,
+            version: postgres.version().await?,
         };
         print(&format!(
             "PostgreSQL, {size} persons: {}",
@@ -228,7 +230,7 @@ impl Registry {
     }
 
     async fn measure(&mut self, persons: u64, window: u64) -> anyhow::Result<Size> {
-        let online_import_per_s = known("an import", self.import(ONLINE).await);
+        let online_import_per_s = known("an import", self.import(ONLINE.min(persons)).await);
         print(&format!("{persons} persons are there"));
         let states = VOTERS.map(|voter| self.data(voter).join("state"));
         if !checkpoint::quiet(&states).await? {
@@ -236,15 +238,15 @@ impl Registry {
         }
         let leader = self.banyan.leader().await?;
         let window = Window {
-            warm_up: Duration::from_secs(2),
+            warm_up: Duration::from_secs(1),
             counted: Duration::from_secs(window.max(1)),
         };
         let reads = known("reads", self.reads(persons, window).await);
         let writes = known("writes", self.writes(window).await);
-        let pause_without_ms = known("a pause", self.pause(async || Ok(())).await);
+        let pause_without_ms = known("a pause", self.pause(window, async || Ok(())).await);
         let operator = self.banyan.cluster.operator()?;
         let taken = async || take_snapshot(&operator, &leader).await;
-        let snapshot_pause_ms = known("a snapshot's pause", self.pause(taken).await);
+        let snapshot_pause_ms = known("a snapshot's pause", self.pause(window, taken).await);
         // Without what was written while that one was taken, so that a province has little to catch up with once it is installed. And on every voter,
         // so that whoever leads by then has purged its log and sends a snapshot.
         for voter in VOTERS {
@@ -254,9 +256,16 @@ impl Registry {
         let copy_mb_s = known("copying", self.copy(&leader));
 
         let node = province::node();
-        let (arrival, writes_meanwhile) = self.arrival(&node, &leader).await?;
+        let target = banyan::registrations(self.banyan.streams(WRITERS)?, self.source.clone());
+        let joined = province::join(&mut self.banyan, &node, &target, WRITES_PER_SECOND).await;
+        let (arrival, meanwhile) = known("a transfer", joined).unzip();
+        let arrival = arrival.flatten();
+        let writes_meanwhile = meanwhile.filter(|writes| known("writes during a transfer", check(writes)).is_some());
         // Something that it has only in its logs when it is killed.
-        let _ = known("writes", self.writes(window).await);
+        let _ = known("writes", self.import(UNFLUSHED).await);
+        let both = [node.clone(), leader.clone()];
+        let caught_up = self.banyan.cluster.wait_caught_up(&both, banyan::READY_WITHIN).await;
+        let _ = known("catching up", caught_up.map_err(Into::into));
         let pin = self.persons.registration(0).pin;
         let restarts = restart::ready(&mut self.banyan, &node, &pin).await;
         let restarts = known("restarts", restarts);
@@ -265,7 +274,7 @@ impl Registry {
         let bytes = self.state_bytes(&leader)?;
         Ok(Size {
             persons,
-            command: Some(sizes::command()),
+            command: Some(machine::command()),
             point_read_p50_us: reads.as_ref().map(|reads| reads.p50_us),
             point_read_p99_us: reads.as_ref().map(|reads| reads.p99_us),
             write_p99_ms: writes.map(|writes| writes.p99_us as f64 / 1e3),
@@ -290,34 +299,6 @@ impl Registry {
     fn state_bytes(&self, node: &str) -> anyhow::Result<u64> {
         let tables = checkpoint::tables(&self.data(node).join("state"))?;
         Ok(tables.values().sum())
-    }
-
-    /// The province gets everything, while as many write as when writes were timed.
-    async fn arrival(
-        &mut self,
-        node: &str,
-        leader: &str,
-    ) -> anyhow::Result<(Option<province::Arrival>, Option<Figures>)> {
-        let target = banyan::registrations(self.banyan.streams(WRITERS)?, self.source.clone());
-        let window = Window {
-            warm_up: Duration::ZERO,
-            counted: Duration::from_secs_f64(
-                (self.state_bytes(leader)? as f64 / TRANSFER_MAX).max(1.0),
-            ),
-        };
-        let incoming = province::incoming(&self.banyan.cluster, node);
-        let writing = async {
-            province::begun(&incoming).await?;
-            let figures = load::open(&target, WRITERS, WRITES_PER_SECOND, window).await;
-            check(&figures)?;
-            Ok(figures)
-        };
-        let arriving = province::arrive(&mut self.banyan.cluster, node, leader);
-        let (arrival, writes) = tokio::join!(arriving, writing);
-        Ok((
-            known("a province's arrival", arrival).flatten(),
-            known("writes while a province gets its state", writes),
-        ))
     }
 
     /// Copies the leader's newest checkpoint. Neither this nor the transfer after it finds the files in memory.
@@ -347,13 +328,13 @@ impl Registry {
     }
 
     /// The longest time without an acknowledgement to any writer, from `event` on.
-    async fn pause(&self, event: impl AsyncFnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
+    async fn pause(&self, window: Window, event: impl AsyncFnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
         let target = banyan::registrations(self.banyan.streams(WRITERS)?, self.source.clone());
+        let before = window.warm_up;
         let window = Window {
             warm_up: Duration::ZERO,
-            counted: SNAPSHOT_WITHIN / 2,
+            counted: window.total(),
         };
-        let before = Duration::from_secs(1);
         let (figures, ()) = interrupted(&target, WRITERS, window, before, event).await?;
         check(&figures)?;
         figures.stop_ms.context("a pause was measured")

@@ -89,6 +89,8 @@ pub(crate) async fn interrupted<T: Target, A>(
     let loading = load::closed(&watched, writers, window);
     let (mut figures, longest, answer) = tokio::join!(loading, watching, interrupting);
     figures.stop_ms = Some(longest.as_secs_f64() * 1000.0);
+    // A killed process takes its CPU counters with it.
+    figures.cpu_us = None;
     Ok((figures, answer?))
 }
 

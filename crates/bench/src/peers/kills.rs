@@ -1,50 +1,48 @@
-//! The longest time in which no write was acknowledged to any client, when the leader is killed. Counted alike for all.
-//!
-//! 16 writers with one registration under way each. A try without an answer is given up after 200 ms, and the next one goes to another member
-//! after 5 ms; both the same for each system.
+//! Kills each system's leader under load and measures how long no write is acknowledged.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_client::Options;
 
-use super::{Bench, say};
+use super::Bench;
 use crate::figures::Figures;
 use crate::load::{Target, Window};
-use crate::plan::Phase;
+use crate::proxy::Delay;
 use crate::rows::System;
 use crate::systems::banyan::{self, Banyan};
+use crate::systems::delayed::Delayed;
 use crate::systems::etcd::{self, Etcd, MEMBERS, Puts, Values};
 use crate::systems::{RETRY_PAUSE, Source};
 use crate::watched::interrupted;
 
-/// Writers, each with one registration under way.
 const WRITERS: usize = 16;
+/// After this long without an answer, a writer tries another member.
 const TRY_WITHIN: Duration = Duration::from_millis(200);
-/// Load before the kill, the warm-up included.
-const BEFORE: Duration = Duration::from_millis(2500);
+/// Load before the kill.
+const BEFORE: Duration = Duration::from_millis(700);
+/// Load after the kill; longer than the slowest system's election timeout.
+const AFTER_MIN: Duration = Duration::from_secs(3);
+/// The delay between voters in the wide-area case.
+const ONE_WAY: Duration = Duration::from_millis(20);
 
-/// Load, and in it the kill.
 async fn stopped<T: Target>(
     target: &Arc<T>,
     window: Window,
     kill: impl AsyncFnOnce() -> anyhow::Result<()>,
 ) -> anyhow::Result<Figures> {
-    let before = BEFORE.min(window.total() / 2);
-    // Long enough for any of them to go on, also in a smoke run.
     let window = Window {
-        counted: window.counted.max(Duration::from_secs(6)),
-        ..window
+        warm_up: BEFORE,
+        counted: window.counted.max(AFTER_MIN),
     };
-    let (figures, ()) = interrupted(target, WRITERS, window, before, kill).await?;
+    let (figures, ()) = interrupted(target, WRITERS, window, BEFORE, kill).await?;
     Ok(figures)
 }
 
 /// Kills leaders in turn.
 pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
-    say("starting etcd twice and Banyan, to kill their leaders");
     let authority = &bench.authority;
-    let folder = |name: &str| bench.folder.join("kills").join(name);
+    let folder = |name: &str| bench.folder.join(name);
     let mut slow = Etcd::start(&folder("etcd"), authority, etcd::Timing::Default).await?;
     let mut fast = Etcd::start(&folder("etcd-fast"), authority, etcd::Timing::Fast).await?;
     let mut banyan = Banyan::start(&folder("banyan"), banyan::Timing::Local).await?;
@@ -65,27 +63,19 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
         ..Options::default()
     };
     let writes = banyan::registrations(banyan.clients(WRITERS, &options)?, source());
-    bench.setting(
-        "leader_kill",
-        format!(
-            "16 writers; a try without an answer within {TRY_WITHIN:?} goes to the next member after {RETRY_PAUSE:?}, for each system alike; \
-             Banyan's election 150 to 300 ms with a heartbeat of 50 ms, etcd once with its defaults and once with {}: its election time must be \
-             five heartbeats, and it draws from one to two election times",
-            etcd::Timing::Fast.arguments().join(" ")
-        ),
-    );
+    let delay = Delay::default();
+    let mut wide = Delayed::start(&folder("wide"), banyan::Timing::Wide, "", &delay).await?;
+    delay.set(ONE_WAY);
+    let wide_writes = banyan::registrations(wide.banyan.clients(WRITERS, &options)?, source());
     let window = bench.plan.window;
-    for alternation in 1..=bench.plan.alternations {
-        for (row, systems) in bench.plan.rows(Phase::Kills) {
-            for system in systems {
-                let figures = match system {
-                    System::Etcd => of_etcd(&mut slow, &slow_puts, window).await?,
-                    System::EtcdFast => of_etcd(&mut fast, &fast_puts, window).await?,
-                    _ => of_banyan(&mut banyan, &writes, window).await?,
-                };
-                bench.note(row, *system, alternation, figures).await;
-            }
-        }
+    for (row, system, alternation) in bench.plan.runs() {
+        let figures = match system {
+            System::Etcd => of_etcd(&mut slow, &slow_puts, window).await?,
+            System::EtcdFast => of_etcd(&mut fast, &fast_puts, window).await?,
+            System::BanyanWide => of_banyan(&mut wide.banyan, &wide_writes, window).await?,
+            _ => of_banyan(&mut banyan, &writes, window).await?,
+        };
+        bench.note(row, system, alternation, figures).await;
     }
     Ok(())
 }

@@ -1,143 +1,67 @@
-//! One 600-byte value by key, the three systems side by side: what consensus, storage and the edge carry without the registry's work.
+//! Writes of 600-byte values by key: the cost of gRPC, consensus and storage without the registry.
 //!
-//! Ours is a second cluster, of nodes that have a service for it; a registry has none (ADR 0027).
+//! Banyan runs as `banyan-bench-node`, because `banyand` has no such service (ADR 0027).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use anyhow::Result;
 use banyan_drill::cluster;
 
-use super::beside::{BATCH_CLIENTS, OUTSTANDING, WRITERS, connect};
-use super::{Bench, say};
-use crate::figures::Figures;
-use crate::load::{self, Window};
-use crate::plan::Phase;
-use crate::rows::{Row, System};
-use crate::systems::banyan::{self, Banyan};
+use super::Bench;
+use super::beside::{Load, callers, prepare};
+use crate::cpu;
+use crate::rows::{Product, Row};
+use crate::systems::banyan::{Banyan, Timing};
 use crate::systems::etcd::{self, Etcd, Values};
-use crate::systems::postgres::{self, Postgres};
+use crate::systems::postgres::Postgres;
 use crate::systems::raw::{Batches, PutStream, Puts, RawNodes, RawSource, node_program};
 
-/// What gets load. The peers' connections are kept over all alternations.
-struct Peers {
-    etcd_writes: Arc<etcd::Puts>,
-    etcd_write: Arc<etcd::Puts>,
-    postgres_writes: Arc<postgres::Puts>,
-}
-
-/// The same of ours: as long as one voter leads.
-struct Ours {
-    leader: String,
-    writes: Arc<Puts>,
-    write: Arc<Puts>,
-    stream: Arc<PutStream>,
-    batches: Arc<Batches>,
-}
-
-/// Starts the three and measures.
-pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
-    say("starting etcd, PostgreSQL and a cluster of ours that carries raw values");
-    let folder = bench.folder.join("raw");
-    let program = node_program()?;
-    let timing = etcd::Timing::Default;
-    let mut etcd = Etcd::start(&folder.join("etcd"), &bench.authority, timing).await?;
-    let postgres = Postgres::start(&folder.join("postgres"), &bench.authority).await?;
-    let timing = banyan::Timing::Local;
-    let mut banyan = Banyan::start_with(&folder.join("banyan"), timing, 0, |options| {
-        cluster::Options {
-            banyand: Some(program),
-            ..options
-        }
-    })
-    .await?;
-    bench.setting(
-        "raw",
-        "one value of 600 random bytes under a new key of 20 bytes in no order, the same for all; a second cluster of ours, of nodes with an \
-         internal service for such values, which production nodes do not have; every value synced on a majority and applied before it is \
-         acknowledged; etcd puts it; PostgreSQL inserts or updates one row with a prepared statement; all else as for the registry's rows",
-    );
-    let source = RawSource::default;
-    let (etcd_source, source_of_ours) = (source(), source());
-    let puts = |channels| etcd::Puts::new(channels, Values::Raw(etcd_source.clone()));
-    let leader = etcd.leader().await?;
-    let peers = Peers {
-        etcd_writes: puts(etcd.channels(WRITERS)?),
-        etcd_write: puts(vec![etcd.channel(leader)?]),
-        postgres_writes: postgres.puts(WRITERS, source()).await?,
-    };
-    connect(&peers.etcd_writes, WRITERS).await?;
-    connect(&peers.postgres_writes, WRITERS).await?;
+/// Starts the three systems and measures them.
+pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
+    let (folder, authority) = (&bench.folder, &bench.authority);
+    let banyand = Some(node_program()?);
+    let mut etcd = Etcd::start(&folder.join("etcd"), authority, etcd::Timing::Default).await?;
+    let postgres = Postgres::start(&folder.join("postgres"), authority).await?;
+    let with_program = |options| cluster::Options { banyand, ..options };
+    let mut banyan = Banyan::start_with(&folder.join("banyan"), Timing::Local, 0, with_program).await?;
     let nodes = RawNodes::of(&banyan)?;
-    let mut ours = Ours::connect(&nodes, &mut banyan, &source_of_ours).await?;
-    nodes.check(&banyan, &ours.leader, &source_of_ours).await?;
-    for alternation in 1..=bench.plan.alternations {
-        for (row, systems) in bench.plan.rows(Phase::Raw) {
-            for system in systems {
-                // The raw service forwards nothing: its clients must know who leads.
-                if *system == System::Banyan && banyan.leader().await? != ours.leader {
-                    say("another voter leads: the clients of raw values connect anew");
-                    ours = Ours::connect(&nodes, &mut banyan, &source_of_ours).await?;
-                }
-                let figures = run(&peers, &ours, row, *system, bench.plan.window).await?;
-                bench.note(row, *system, alternation, figures).await;
-            }
-        }
+    let source = RawSource::default();
+    let mut others = BTreeMap::new();
+    for (row, system) in bench.plan.rows_of(Product::Etcd) {
+        let puts = etcd::Puts::new(etcd.clients(callers(row)).await?, Values::Raw(source.clone()));
+        others.insert((row, system), prepare(row, puts).await?);
+    }
+    for (row, system) in bench.plan.rows_of(Product::Postgres) {
+        let puts = postgres.puts(callers(row), source.clone()).await?;
+        others.insert((row, system), prepare(row, puts).await?);
+    }
+    for (row, system, alternation) in bench.plan.runs() {
+        let load = match others.get(&(row, system)) {
+            Some(load) => load,
+            None => &connect(row, &nodes, &mut banyan, source.clone()).await?,
+        };
+        cpu::wait_until_idle().await;
+        let figures = load(bench.plan.window).await;
+        bench.note(row, system, alternation, figures).await;
     }
     etcd.caught_up().await?;
     postgres.caught_up().await?;
     banyan.caught_up().await?;
     let leader = banyan.leader().await?;
-    nodes.check(&banyan, &leader, &source_of_ours).await
+    nodes.check(&banyan, &leader, &source).await
 }
 
-impl Ours {
-    async fn connect(
-        nodes: &RawNodes,
-        banyan: &mut Banyan,
-        source: &RawSource,
-    ) -> anyhow::Result<Ours> {
-        let leader = banyan.leader().await?;
-        let puts = |count| -> anyhow::Result<_> {
-            let clients = nodes.clients(banyan, &leader, count)?;
-            let source = source.clone();
-            Ok(Arc::new(Puts { clients, source }))
-        };
-        let stream = PutStream::open(nodes.client(banyan, &leader)?, source.clone()).await?;
-        let ours = Ours {
-            writes: puts(WRITERS)?,
-            write: puts(1)?,
-            stream: Arc::new(stream),
-            batches: Arc::new(Batches {
-                clients: nodes.clients(banyan, &leader, BATCH_CLIENTS)?,
-                source: source.clone(),
-            }),
-            leader,
-        };
-        connect(&ours.writes, WRITERS).await?;
-        Ok(ours)
+/// Connects to the current leader, because the raw service does not forward writes.
+async fn connect(row: Row, nodes: &RawNodes, banyan: &mut Banyan, source: RawSource) -> Result<Load> {
+    let leader = banyan.leader().await?;
+    if row == Row::RawStreamWrites {
+        let stream = PutStream::open(nodes.client(banyan, &leader)?, source).await?;
+        return prepare(row, Arc::new(stream)).await;
     }
-}
-
-async fn run(
-    peers: &Peers,
-    ours: &Ours,
-    row: Row,
-    system: System,
-    window: Window,
-) -> anyhow::Result<Figures> {
-    Ok(match (row, system) {
-        (Row::RawWrites256, System::Etcd) => {
-            load::closed(&peers.etcd_writes, WRITERS, window).await
-        }
-        (Row::RawWrites256, System::Postgres) => {
-            load::closed(&peers.postgres_writes, WRITERS, window).await
-        }
-        (Row::RawWrites256, System::Banyan) => load::closed(&ours.writes, WRITERS, window).await,
-        (Row::RawStreamWrites, System::Banyan) => {
-            load::closed(&ours.stream, OUTSTANDING, window).await
-        }
-        (Row::RawWrite1, System::Etcd) => load::closed(&peers.etcd_write, 1, window).await,
-        (Row::RawWrite1, System::Banyan) => load::closed(&ours.write, 1, window).await,
-        (Row::RawBatch, System::Banyan) => load::closed(&ours.batches, BATCH_CLIENTS, window).await,
-        _ => anyhow::bail!("{row:?} is not measured of {system:?}"),
-    })
+    let clients = nodes.clients(banyan, &leader, callers(row))?;
+    match row {
+        Row::RawBatch => prepare(row, Arc::new(Batches { clients, source })).await,
+        _ => prepare(row, Arc::new(Puts { clients, source })).await,
+    }
 }

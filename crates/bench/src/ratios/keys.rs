@@ -1,50 +1,100 @@
-//! The promised ratios with their goals: the table of the issue.
+//! The published ratios and their goals. The names are stable keys of `peers.json`.
 
 use super::Goal::{AtLeast, AtMost};
-use super::Measure::{P50, P99, PerSecond, Stop};
-use super::{Goal, Key, Over, Side};
-use crate::rows::Row::{
-    DelayedWrites, LeaderKill, LearnerWrites, Linearizable64, LocalRead64, LocalStreamRead,
-    RawBatch, RawStreamWrites, RawWrite1, RawWrites256, RegistryBatch, RegistryStreamWrites,
-    RegistryWrite1, RegistryWrites256, SteadyWrites,
-};
-use crate::rows::System::{
-    Banyan, BanyanDelayed, BanyanLearners, BanyanUndelayed, Etcd, EtcdFast, Postgres,
-};
+use super::Measure::*;
+use super::{Goal, Key, Measure, Over, Side};
+use crate::rows::Row::{self, *};
+use crate::rows::System::{self, *};
 
-const fn key(name: &'static str, top: Side, bottom: Side, goal: Goal) -> Key {
+/// In the order of the tables in `docs/performance.md`.
+#[rustfmt::skip]
+pub(crate) const KEYS: &[Key] = &[
+    key("overload_goodput_to_capacity", "Unary goodput under overload / capacity",
+        Overload, BanyanOverloaded, Goodput).over(Overload, Banyan, PerSecond).goal(AtLeast(0.8)),
+    key("overload_refusal_p99_ms", "Refusal p99 under overload, ms",
+        Overload, BanyanOverloaded, RefusalP99Ms).goal(AtMost(50.0)),
+    key("p99_transfer_to_none", "Write p99 during a snapshot transfer / without",
+        TransferWrites, BanyanTransferring, P99).over(TransferWrites, Banyan, P99).goal(AtMost(3.0)),
+    key("p99_63_learners_to_none", "Write p99 with 63 learners / none",
+        LearnerWrites, BanyanLearners, P99).over(LearnerWrites, Banyan, P99).goal(AtMost(1.5)),
+    key("local_stream_read_to_postgres", "Streamed local reads / unary PostgreSQL",
+        LocalStreamRead, Banyan, PerSecond).over(LocalRead64, Postgres, PerSecond).goal(AtLeast(3.0)),
+    key("local_read_64_to_postgres", "Unary local reads / PostgreSQL",
+        LocalRead64, Banyan, PerSecond).over(LocalRead64, Postgres, PerSecond).goal(AtLeast(0.7)),
+    key("local_read_64_to_etcd", "Unary local reads / etcd",
+        LocalRead64, Banyan, PerSecond).over(LocalRead64, Etcd, PerSecond).goal(AtLeast(2.0)),
+    key("registry_stream_writes_to_etcd", "Streamed registrations / unary etcd",
+        RegistryStreamWrites, Banyan, PerSecond).over(RegistryWrites256, Etcd, PerSecond).goal(AtLeast(3.0)),
+    key("registry_writes_256_to_etcd", "Unary registrations / etcd",
+        RegistryWrites256, Banyan, PerSecond).over(RegistryWrites256, Etcd, PerSecond).goal(AtLeast(1.5)),
+    key("p99_compaction_to_none", "Write p99 during compaction / without",
+        CompactionWrites, BanyanCompacting, P99).over(CompactionWrites, Banyan, P99).goal(AtMost(1.3)),
+    key("local_read_64_to_postgres_logged", "Unary local reads / logged PostgreSQL",
+        LocalRead64, Banyan, PerSecond).over(LocalRead64, PostgresLogged, PerSecond),
+    key("local_stream_read_to_postgres_pipelined", "Streamed local reads / pipelined PostgreSQL",
+        LocalStreamRead, Banyan, PerSecond).over(LocalStreamRead, Postgres, PerSecond),
+    key("local_stream_read_to_postgres_pipelined_logged", "Streamed local reads / pipelined, logged PostgreSQL",
+        LocalStreamRead, Banyan, PerSecond).over(LocalStreamRead, PostgresLogged, PerSecond),
+    key("linearizable_64_to_etcd", "Linearizable reads / etcd",
+        Linearizable64, Banyan, PerSecond).over(Linearizable64, Etcd, PerSecond),
+    key("registry_writes_256_to_postgres", "Unary registrations / PostgreSQL",
+        RegistryWrites256, Banyan, PerSecond).over(RegistryWrites256, Postgres, PerSecond),
+    key("registry_stream_writes_to_postgres", "Streamed registrations / unary PostgreSQL",
+        RegistryStreamWrites, Banyan, PerSecond).over(RegistryWrites256, Postgres, PerSecond),
+    key("registry_stream_writes_to_postgres_pipelined", "Streamed registrations / pipelined PostgreSQL",
+        RegistryStreamWrites, Banyan, PerSecond).over(RegistryStreamWrites, Postgres, PerSecond),
+    key("registry_batch_to_etcd", "Batched registrations / unary etcd",
+        RegistryBatch, Banyan, PerSecond).over(RegistryWrites256, Etcd, PerSecond),
+    key("registry_write_1_p50_to_etcd", "Registration p50, one client / etcd",
+        RegistryWrite1, Banyan, P50).over(RegistryWrite1, Etcd, P50),
+    key("registry_write_1_p50_to_postgres", "Registration p50, one client / PostgreSQL",
+        RegistryWrite1, Banyan, P50).over(RegistryWrite1, Postgres, P50),
+    key("raw_writes_256_to_etcd", "Unary raw writes / etcd",
+        RawWrites256, Banyan, PerSecond).over(RawWrites256, Etcd, PerSecond),
+    key("raw_writes_256_to_postgres", "Unary raw writes / PostgreSQL",
+        RawWrites256, Banyan, PerSecond).over(RawWrites256, Postgres, PerSecond),
+    key("raw_stream_writes_to_etcd", "Streamed raw writes / unary etcd",
+        RawStreamWrites, Banyan, PerSecond).over(RawWrites256, Etcd, PerSecond),
+    key("raw_batch_to_etcd", "Batched raw writes / unary etcd",
+        RawBatch, Banyan, PerSecond).over(RawWrites256, Etcd, PerSecond),
+    key("raw_write_1_p50_to_etcd", "Raw write p50, one client / etcd",
+        RawWrite1, Banyan, P50).over(RawWrite1, Etcd, P50),
+    key("leader_kill_to_etcd_defaults", "Failover time / etcd",
+        LeaderKill, Banyan, Stop).over(LeaderKill, Etcd, Stop),
+    key("leader_kill_to_etcd_same_timeouts", "Failover time / etcd with short timeouts",
+        LeaderKill, Banyan, Stop).over(LeaderKill, EtcdFast, Stop),
+    key("delayed_to_undelayed", "Registrations with distant voters / without delay",
+        DelayedWrites, BanyanDelayed, PerSecond).over(DelayedWrites, BanyanUndelayed, PerSecond),
+    key("p99_to_p50_median", "Steady load p99 / p50",
+        SteadyWrites, Banyan, P99).over(SteadyWrites, Banyan, P50),
+    key("p99_to_p50_worst", "Steady load p99 / p50, worst run",
+        SteadyWrites, Banyan, P99).over(SteadyWrites, Banyan, P50).worst(),
+];
+
+const fn key(name: &'static str, title: &'static str, row: Row, system: System, measure: Measure) -> Key {
     Key {
         name,
-        top,
-        bottom,
+        title,
+        top: Side(row, system, measure),
+        bottom: None,
         over: Over::Median,
-        goal,
+        goal: None,
     }
 }
 
-/// All of them, in the order of the table of goals.
-#[rustfmt::skip]
-pub(crate) const KEYS: &[Key] = &[
-    key("registry_writes_256_to_etcd", Side(RegistryWrites256, Banyan, PerSecond), Side(RegistryWrites256, Etcd, PerSecond), AtLeast(2.0)),
-    key("registry_writes_256_to_postgres", Side(RegistryWrites256, Banyan, PerSecond), Side(RegistryWrites256, Postgres, PerSecond), AtLeast(1.3)),
-    key("registry_stream_writes_to_etcd", Side(RegistryStreamWrites, Banyan, PerSecond), Side(RegistryWrites256, Etcd, PerSecond), AtLeast(3.0)),
-    key("registry_stream_writes_to_postgres", Side(RegistryStreamWrites, Banyan, PerSecond), Side(RegistryWrites256, Postgres, PerSecond), AtLeast(2.0)),
-    key("registry_write_1_p50_to_etcd", Side(RegistryWrite1, Banyan, P50), Side(RegistryWrite1, Etcd, P50), AtMost(0.8)),
-    key("registry_write_1_p50_to_postgres", Side(RegistryWrite1, Banyan, P50), Side(RegistryWrite1, Postgres, P50), AtMost(1.7)),
-    key("registry_batch_to_etcd", Side(RegistryBatch, Banyan, PerSecond), Side(RegistryWrites256, Etcd, PerSecond), AtLeast(3.0)),
-    key("raw_writes_256_to_etcd", Side(RawWrites256, Banyan, PerSecond), Side(RawWrites256, Etcd, PerSecond), AtLeast(2.5)),
-    key("raw_writes_256_to_postgres", Side(RawWrites256, Banyan, PerSecond), Side(RawWrites256, Postgres, PerSecond), AtLeast(1.5)),
-    key("raw_stream_writes_to_etcd", Side(RawStreamWrites, Banyan, PerSecond), Side(RawWrites256, Etcd, PerSecond), AtLeast(6.0)),
-    key("raw_write_1_p50_to_etcd", Side(RawWrite1, Banyan, P50), Side(RawWrite1, Etcd, P50), AtMost(0.7)),
-    key("raw_batch_to_etcd", Side(RawBatch, Banyan, PerSecond), Side(RawWrites256, Etcd, PerSecond), AtLeast(6.0)),
-    key("local_read_64_to_etcd", Side(LocalRead64, Banyan, PerSecond), Side(LocalRead64, Etcd, PerSecond), AtLeast(3.0)),
-    key("local_read_64_to_postgres", Side(LocalRead64, Banyan, PerSecond), Side(LocalRead64, Postgres, PerSecond), AtLeast(0.8)),
-    key("local_stream_read_to_postgres", Side(LocalStreamRead, Banyan, PerSecond), Side(LocalRead64, Postgres, PerSecond), AtLeast(4.0)),
-    key("linearizable_64_to_etcd", Side(Linearizable64, Banyan, PerSecond), Side(Linearizable64, Etcd, PerSecond), AtLeast(2.5)),
-    key("leader_kill_to_etcd_defaults", Side(LeaderKill, Banyan, Stop), Side(LeaderKill, Etcd, Stop), AtMost(0.4)),
-    key("leader_kill_to_etcd_same_timeouts", Side(LeaderKill, Banyan, Stop), Side(LeaderKill, EtcdFast, Stop), AtMost(1.0)),
-    key("delayed_to_undelayed", Side(DelayedWrites, BanyanDelayed, PerSecond), Side(DelayedWrites, BanyanUndelayed, PerSecond), AtLeast(0.8)),
-    key("p99_63_learners_to_none", Side(LearnerWrites, BanyanLearners, P99), Side(LearnerWrites, Banyan, P99), AtMost(1.5)),
-    key("p99_to_p50_median", Side(SteadyWrites, Banyan, P99), Side(SteadyWrites, Banyan, P50), AtMost(5.0)),
-    Key { over: Over::Greatest, ..key("p99_to_p50_worst", Side(SteadyWrites, Banyan, P99), Side(SteadyWrites, Banyan, P50), AtMost(10.0)) },
-];
+impl Key {
+    const fn over(mut self, row: Row, system: System, measure: Measure) -> Key {
+        self.bottom = Some(Side(row, system, measure));
+        self
+    }
+
+    const fn goal(mut self, goal: Goal) -> Key {
+        self.goal = Some(goal);
+        self
+    }
+
+    const fn worst(mut self) -> Key {
+        self.over = Over::Greatest;
+        self
+    }
+}

@@ -1,6 +1,5 @@
 //! A registry that begins with a population: from a file of forms to three voters that hold everybody.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::time::Instant;
@@ -11,7 +10,7 @@ use banyan_drill::load::population;
 use banyan_import::pipeline::{self as import, Loading};
 use banyan_topology::Node;
 
-use super::{LEVEL_WITHIN, province};
+use super::LEVEL_WITHIN;
 use crate::systems::banyan::{self, Banyan, Timing};
 
 /// Three voters with the first persons, and how many a second that were: from the first row that is read until all voters have installed and checked what the
@@ -24,14 +23,24 @@ pub(crate) async fn with(
     count: u64,
     write_forms: impl FnOnce(&Path) -> anyhow::Result<()>,
 ) -> anyhow::Result<(Banyan, f64)> {
+    with_provinces(folder, count, 1, write_forms).await
+}
+
+/// Like [`with`], for any number of provinces.
+pub(crate) async fn with_provinces(
+    folder: &Path,
+    count: u64,
+    provinces: usize,
+    write_forms: impl FnOnce(&Path) -> anyhow::Result<()>,
+) -> anyhow::Result<(Banyan, f64)> {
     fs::create_dir_all(folder)?;
     let forms = folder.join("forms.csv");
     write_forms(&forms)?;
     let topology = folder.join("bench.toml");
-    fs::write(&topology, banyan::topology(Timing::Wide, 1))?;
+    fs::write(&topology, banyan::topology(Timing::Wide, provinces))?;
     let options = cluster::Options {
         ready_within: LEVEL_WITHIN,
-        simulated: BTreeSet::from([province::node()]),
+        simulated: (0..provinces).map(|number| banyan::learner_site(number) + "-1").collect(),
         ..banyan::local(topology, &folder.join("cluster"))
     };
     let prepared = LocalCluster::prepare(&options)?;
@@ -41,7 +50,8 @@ pub(crate) async fn with(
     let name = prepared.topology().cluster().to_owned();
 
     let begun = Instant::now();
-    let loading = Loading::start(&find_banyand(None)?, &config, &name, "forms").await?;
+    let banyand = find_banyand(options.banyand.as_deref())?;
+    let loading = Loading::start(&banyand, &config, &name, "forms").await?;
     let rows = population::rows(&forms)?;
     let sending = import::Options::offline();
     let loader = [loading.loader()];

@@ -64,6 +64,8 @@ impl Size {
 /// no outcomes, events or audit records for them, which this registry does, and need not have applied it on all.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct BesideUs {
+    #[serde(default)]
+    pub(crate) version: String,
     pub(crate) copy_per_s: f64,
     pub(crate) bytes_per_person: f64,
 }
@@ -73,27 +75,12 @@ pub(crate) struct Report {
     pub(crate) machine: Machine,
     /// Cargo's profile that the programs were built in: `release` is what would be shipped.
     pub(crate) programs: String,
+    /// The profile and commit of the programs.
+    #[serde(default)]
+    pub(crate) build: String,
     /// A registration as a client sends it, on average.
     pub(crate) command_bytes: u64,
     pub(crate) sizes: Vec<Size>,
     /// At the largest size.
     pub(crate) postgres: Option<BesideUs>,
-}
-
-/// This very call, without the folders of its program.
-pub(super) fn command() -> String {
-    let mut words: Vec<String> = std::env::args().collect();
-    if let Some(program) = words.first_mut()
-        && let Some(name) = std::path::Path::new(program.as_str()).file_name()
-    {
-        *program = name.to_string_lossy().into_owned();
-    }
-    words.join(" ")
-}
-
-/// The profile of this program, and so of those beside it, by the folder that cargo has put them in.
-pub(super) fn profile() -> String {
-    let program = std::env::current_exe().unwrap_or_default();
-    let folder = program.parent().and_then(|folder| folder.file_name());
-    folder.unwrap_or_default().to_string_lossy().into_owned()
 }

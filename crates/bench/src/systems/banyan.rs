@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -75,9 +75,32 @@ pub(crate) fn learner_site(learner: usize) -> String {
     format!("province-{learner}")
 }
 
+static OVERRIDES: OnceLock<NodeOverrides> = OnceLock::new();
+
+/// Command-line options for comparing builds and settings.
+#[derive(clap::Args, Clone, Default)]
+pub(crate) struct NodeOverrides {
+    /// The server to measure [default: the banyand next to this program]
+    #[arg(long, value_name = "FILE")]
+    banyand: Option<PathBuf>,
+    /// TOML to append to each node's configuration
+    #[arg(long, value_name = "TEXT", default_value = "")]
+    config: String,
+}
+
+impl NodeOverrides {
+    /// Applies the options to every cluster that this process starts.
+    pub(crate) fn install(&self) {
+        OVERRIDES.get_or_init(|| self.clone());
+    }
+}
+
 /// A cluster on ports that the system gives, which ends with this program.
 pub(crate) fn local(topology: PathBuf, directory: &Path) -> cluster::Options {
+    let NodeOverrides { banyand, config } = OVERRIDES.get().cloned().unwrap_or_default();
     cluster::Options {
+        banyand,
+        extra_config: config + "\n",
         ports: PortPolicy::Free,
         lifetime: Lifetime::WithStarter,
         ready_within: READY_WITHIN,
@@ -87,9 +110,8 @@ pub(crate) fn local(topology: PathBuf, directory: &Path) -> cluster::Options {
 
 /// Options with lines added to each node's configuration.
 pub(crate) fn with_config(extra: &str) -> impl FnOnce(cluster::Options) -> cluster::Options {
-    let extra_config = extra.to_owned();
-    |options| cluster::Options {
-        extra_config,
+    move |options| cluster::Options {
+        extra_config: format!("{extra}\n{}", options.extra_config),
         ..options
     }
 }

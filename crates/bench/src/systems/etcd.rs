@@ -1,7 +1,5 @@
 //! etcd: three members with TLS and client certificates on both ports, synced as it is by default.
 
-mod learners;
-
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use banyan_drill::cluster::wait_for;
-use nix::sys::signal::Signal;
 use prost::Message;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -26,7 +23,7 @@ use crate::authority::{Authority, Pair};
 use crate::load::{Failure, Target};
 use crate::process::{Launch, Running, free_ports};
 
-const ETCD: &str = "/usr/bin/etcd";
+const ETCD: &str = "etcd";
 const READY_WITHIN: Duration = Duration::from_secs(40);
 /// How many members there are.
 pub(crate) const MEMBERS: usize = 3;
@@ -53,8 +50,6 @@ impl Timing {
 /// A cluster that runs.
 pub(crate) struct Etcd {
     members: Vec<Member>,
-    /// They get the log, and neither vote nor serve.
-    learners: Vec<Running>,
     tls: ClientTlsConfig,
 }
 
@@ -116,7 +111,6 @@ impl Etcd {
         }
         let mut etcd = Etcd {
             members,
-            learners: Vec::new(),
             tls,
         };
         etcd.leader().await?;
@@ -146,6 +140,12 @@ impl Etcd {
     /// As [`Etcd::channel`].
     pub(crate) fn channels(&self, clients: usize) -> anyhow::Result<Vec<Channel>> {
         (0..clients).map(|client| self.channel(client)).collect()
+    }
+
+    /// Like [`Etcd::channels`], but a single client connects to the leader.
+    pub(crate) async fn clients(&mut self, count: usize) -> anyhow::Result<Vec<Channel>> {
+        let leader = self.leader().await?;
+        (0..count).map(|client| self.channel(leader + client)).collect()
     }
 
     async fn status(&self, member: usize) -> Result<StatusResponse, String> {
@@ -200,7 +200,7 @@ impl Etcd {
                 applied.push(self.status(member).await?.raft_applied_index);
             }
             let spread = applied.iter().max().unwrap_or(&0) - applied.iter().min().unwrap_or(&0);
-            if spread < 100 {
+            if spread == 0 {
                 Ok(())
             } else {
                 Err(format!("{spread} entries lie between them"))
@@ -223,16 +223,6 @@ impl Etcd {
         let member = &mut self.members[member % MEMBERS];
         member.running = Some(member.launch.start()?);
         Ok(())
-    }
-}
-
-impl Drop for Etcd {
-    fn drop(&mut self) {
-        let members = self.members.iter_mut();
-        let running = members.filter_map(|member| member.running.as_mut());
-        for running in running.chain(&mut self.learners) {
-            running.end_with(Signal::SIGKILL);
-        }
     }
 }
 

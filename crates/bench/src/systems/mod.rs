@@ -18,9 +18,6 @@ use crate::persons::{Persons, Registration};
 /// Pause of a client between two tries of a write while a leader is gone.
 pub(crate) const RETRY_PAUSE: std::time::Duration = std::time::Duration::from_millis(5);
 
-/// Persons that every system holds before anything is measured, and that reads are drawn from: those of the numbers below this.
-pub(crate) const READ_PERSONS: u64 = 20_000;
-
 /// Persons to register at one system: each is handed out once.
 #[derive(Clone)]
 pub(crate) struct Source {
@@ -59,11 +56,6 @@ pub(crate) struct Pins {
 }
 
 impl Pins {
-    pub(crate) fn new(persons: &Persons) -> Pins {
-        let pins = (0..READ_PERSONS).map(|number| persons.registration(number).pin);
-        Pins::of(pins.collect())
-    }
-
     pub(crate) fn of(pins: Vec<String>) -> Pins {
         let random = (0..64).map(|stream| {
             let mut random = ChaCha8Rng::seed_from_u64(1);

@@ -1,6 +1,6 @@
 //! PostgreSQL: a primary and two quorum-synchronous standbys, TLS with client certificates everywhere.
 //!
-//! `initdb` and the server refuse to run as root, so that they run as `postgres` then, in a folder of the bench's own.
+//! `initdb` and the server refuse to run as root, so root runs them as `nobody`.
 //! Registrations are one call of a function (`postgres.sql`): one round trip, one transaction.
 
 mod backups;
@@ -13,10 +13,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, ensure};
 use banyan_drill::cluster::wait_for;
 use nix::sys::signal::Signal;
-use nix::unistd::{User, geteuid};
+use nix::unistd::geteuid;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::task::JoinSet;
@@ -30,23 +30,26 @@ use crate::process::{Launch, Running, free_ports};
 
 pub(crate) use calls::{Puts, Reads, Registrations};
 
-const BINARIES: &str = "/usr/lib/postgresql/15/bin";
+/// The user and group id of `nobody`.
+const NOBODY: u32 = 65_534;
 const USER: &str = "postgres";
 /// A commit waits for one of these.
 const SYNCHRONOUS: [&str; 2] = ["s1", "s2"];
-const SERVERS_MAX: usize = 8;
 const READY_WITHIN: Duration = Duration::from_secs(40);
 const SCHEMA: &str = include_str!("postgres.sql");
 const PRINCIPAL: &str = "centre@central";
 const REGISTER: &str = "select register_person($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
 const READ: &str = "select v.record, v.version, v.recorded_at from person p \
                     join person_version v on v.person = p.id and v.version = p.version where p.pin = $1";
-
+const LOGGED_READ: &str = "with found as (select v.record, v.version, v.recorded_at, p.id from person p \
+    join person_version v on v.person = p.id and v.version = p.version where p.pin = $1), \
+    logged as (insert into access_log select now(), 'centre@central', 'measurement', id from found) \
+    select record, version, recorded_at from found";
 const PUT: &str = "insert into raw_value (key, value) values ($1, $2) on conflict (key) do update set value = excluded.value";
 
 /// What differs from the defaults, besides ports, TLS and replication; told in the settings of a run.
 pub(crate) const TUNING: &[(&str, &str)] = &[
-    ("max_connections", "320"),
+    ("max_connections", "500"),
     ("shared_buffers", "512MB"),
     ("max_wal_size", "4GB"),
     ("checkpoint_timeout", "15min"),
@@ -76,6 +79,7 @@ impl Drop for Server {
 /// Where files lie and who runs.
 struct Place<'a> {
     folder: &'a Path,
+    binaries: PathBuf,
     /// `None`: this user, who is not root.
     user: Option<String>,
     authority: PathBuf,
@@ -87,7 +91,8 @@ impl<'a> Place<'a> {
         fs::create_dir_all(folder)?;
         let place = Place {
             folder,
-            user: geteuid().is_root().then(|| USER.to_owned()),
+            binaries: find_binaries()?,
+            user: geteuid().is_root().then(|| NOBODY.to_string()),
             authority: authority.certificate(),
             pair: authority.issue(USER)?,
         };
@@ -98,7 +103,7 @@ impl<'a> Place<'a> {
     fn launch(&self, program: &str, name: &str, arguments: &[String]) -> Launch {
         Launch {
             name: format!("{program} {name}"),
-            program: Path::new(BINARIES).join(program),
+            program: self.binaries.join(program),
             arguments: arguments.to_vec(),
             log: self.folder.join(format!("{name}.log")),
             user: self.user.clone(),
@@ -157,18 +162,6 @@ impl Postgres {
     /// # Errors
     /// That a server does not start, or that its user cannot enter the folder.
     pub(crate) async fn start(folder: &Path, authority: &Authority) -> anyhow::Result<Postgres> {
-        Self::start_with(folder, authority, 0).await
-    }
-
-    /// The same with so many standbys more, for which no commit waits.
-    ///
-    /// # Errors
-    /// As [`Postgres::start`].
-    pub(crate) async fn start_with(
-        folder: &Path,
-        authority: &Authority,
-        asynchronous: usize,
-    ) -> anyhow::Result<Postgres> {
         let place = Place::new(folder, authority)?;
         let initialise = [
             "-D".to_owned(),
@@ -181,19 +174,9 @@ impl Postgres {
         place
             .launch("initdb", "initdb", &initialise)
             .run(Duration::from_secs(60))
-            .context("cannot initialise PostgreSQL; can its user enter the folder of --out?")?;
-        let ports: [u16; SERVERS_MAX] = free_ports()?;
-        let more = (1..=asynchronous).map(|number| format!("a{number}"));
-        let names: Vec<String> = SYNCHRONOUS
-            .map(str::to_owned)
-            .into_iter()
-            .chain(more)
-            .collect();
-        ensure!(
-            names.len() < SERVERS_MAX,
-            "PostgreSQL is started with at most {SERVERS_MAX} servers"
-        );
-        for name in &names {
+            .context("cannot initialise PostgreSQL; under root, the user nobody needs access to --out and BANYAN_TOOLS")?;
+        let ports: [u16; 3] = free_ports()?;
+        for name in SYNCHRONOUS {
             // A directory that no server has run on is a backup of itself.
             let mut copy = place.launch("cp", "copy", &[]);
             copy.program = PathBuf::from("/bin/cp");
@@ -207,7 +190,7 @@ impl Postgres {
         let [primary, standbys @ ..] = ports;
         place.configure("primary", primary, None)?;
         let mut servers = vec![place.start("primary", primary)?];
-        for (name, port) in names.iter().zip(standbys) {
+        for (name, port) in SYNCHRONOUS.into_iter().zip(standbys) {
             place.configure(name, port, Some(primary))?;
             servers.push(place.start(name, port)?);
         }
@@ -330,15 +313,23 @@ impl Postgres {
         }))
     }
 
-    /// Reads from so many clients, over both standbys.
+    /// Reads on both standbys, or `logged` reads on the primary, since a standby cannot write.
     ///
     /// # Errors
-    /// That a standby refuses a connection.
-    pub(crate) async fn reads(&self, clients: usize, pins: Pins) -> anyhow::Result<Arc<Reads>> {
-        Ok(Arc::new(Reads {
-            sessions: self.sessions(clients, Role::Standbys, READ).await?,
-            pins,
-        }))
+    /// Fails if a server refuses a connection.
+    pub(crate) async fn reads(&self, clients: usize, pins: Pins, logged: bool) -> anyhow::Result<Arc<Reads>> {
+        let (role, query) = if logged { (Role::Primary, LOGGED_READ) } else { (Role::Standbys, READ) };
+        let sessions = self.sessions(clients, role, query).await?;
+        for session in &sessions {
+            // Banyan, too, syncs an access record only on the node that answers.
+            session.client.batch_execute("set synchronous_commit = local").await?;
+        }
+        Ok(Arc::new(Reads { sessions, pins }))
+    }
+
+    /// Updates the planner's statistics and the visibility maps after a bulk load.
+    pub(crate) async fn analyze(&self) -> anyhow::Result<()> {
+        Ok(self.connect(0).await?.batch_execute("vacuum analyze").await?)
     }
 
     /// Raw values from so many clients.
@@ -360,14 +351,14 @@ impl Postgres {
     /// That they do not.
     pub(crate) async fn caught_up(&self) -> anyhow::Result<()> {
         let primary = self.connect(0).await?;
-        let behind = "select coalesce(max(pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)), 0)::bigint, \
-                      count(*) from pg_stat_replication";
-        wait_for::condition("level standbys", READY_WITHIN, async || {
-            let row = primary.query_one(behind, &[]).await;
-            let row = row.map_err(|error| error.to_string())?;
-            match (row.get::<_, i64>(0), row.get::<_, i64>(1)) {
-                (bytes, standbys) if bytes < 1_000_000 && standbys == self.standbys() => Ok(()),
-                (bytes, standbys) => Err(format!("{standbys} standbys, {bytes} bytes behind")),
+        let position = primary.query_one("select pg_current_wal_flush_lsn()::text", &[]).await?;
+        let position: String = position.get(0);
+        let replayed = "select count(*) from pg_stat_replication where replay_lsn >= $1::text::pg_lsn";
+        wait_for::condition("up-to-date standbys", READY_WITHIN, async || {
+            let row = primary.query_one(replayed, &[&position]).await;
+            match row.map_err(|error| error.to_string())?.get::<_, i64>(0) {
+                count if count == self.standbys() => Ok(()),
+                count => Err(format!("{count} have replayed {position}")),
             }
         })
         .await?;
@@ -388,18 +379,25 @@ struct Session {
 
 /// Lets the server's user own its folder and its key.
 fn give_to_user(place: &Place<'_>) -> anyhow::Result<()> {
-    let Some(name) = &place.user else {
-        return Ok(());
-    };
-    let Some(user) = User::from_name(name)? else {
-        bail!("there is no user {name}; the package postgresql-15 makes one");
-    };
-    let (uid, gid) = (Some(user.uid.as_raw()), Some(user.gid.as_raw()));
-    for path in [place.folder, place.pair.key.as_path()] {
-        std::os::unix::fs::chown(path, uid, gid)
-            .with_context(|| format!("cannot give {} to {name}", path.display()))?;
+    if place.user.is_some() {
+        for path in [place.folder, place.pair.key.as_path()] {
+            std::os::unix::fs::chown(path, Some(NOBODY), Some(NOBODY))
+                .with_context(|| format!("cannot change the owner of {}", path.display()))?;
+        }
     }
     Ok(())
+}
+
+/// Finds the programs that `make bench-tools` installed, or else the distribution's newest.
+fn find_binaries() -> anyhow::Result<PathBuf> {
+    #[expect(clippy::disallowed_methods, reason = "the Makefile says where its tools are")]
+    let tools = std::env::var_os("BANYAN_TOOLS").unwrap_or_else(|| "target/tools".into());
+    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    let mut prefixes: Vec<_> = versions.map(|entry| entry.path()).collect();
+    prefixes.sort();
+    prefixes.push(std::path::absolute(tools)?.join("postgresql"));
+    let found = prefixes.iter().rfind(|prefix| prefix.join("bin/postgres").is_file());
+    Ok(found.context("PostgreSQL is not installed; run make bench-tools")?.join("bin"))
 }
 
 fn tls_config(place: &Place<'_>) -> anyhow::Result<rustls::ClientConfig> {

@@ -74,3 +74,11 @@ end
 $$;
 
 create table raw_value (key text primary key, value bytea not null);
+
+-- One row for each logged read. Like Banyan's access journal, it is append-only and has no index.
+create table access_log (
+  read_at timestamptz not null,
+  principal text not null,
+  purpose text not null,
+  person bigint not null
+);

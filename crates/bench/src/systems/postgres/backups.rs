@@ -21,10 +21,7 @@ impl Postgres {
         persons: u64,
     ) -> Result<[f64; 2]> {
         // Work left over from loading must not count against the backup.
-        self.connect(0)
-            .await?
-            .batch_execute("vacuum analyze")
-            .await?;
+        self.analyze().await?;
         self.servers.truncate(1);
         self.connect(0).await?.batch_execute("checkpoint").await?;
         nix::unistd::sync();

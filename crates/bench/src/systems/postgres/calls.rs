@@ -6,7 +6,7 @@ use crate::persons::Registration;
 use crate::systems::raw::RawSource;
 use crate::systems::{Pins, Source};
 
-/// Registrations through the function, on a connection each.
+/// Registrations through the stored function.
 pub(crate) struct Registrations {
     pub(super) sessions: Vec<Session>,
     pub(super) source: Source,
@@ -72,7 +72,7 @@ impl Target for Puts {
     }
 }
 
-/// Reads by number at the standbys.
+/// Reads by PIN.
 pub(crate) struct Reads {
     pub(super) sessions: Vec<Session>,
     pub(super) pins: Pins,
