@@ -22,6 +22,8 @@ pub(crate) struct Cpu {
     pub(crate) banyan: f64,
     pub(crate) etcd: f64,
     pub(crate) postgres: f64,
+    /// Time that the hypervisor withheld from this machine.
+    pub(crate) stolen: f64,
 }
 
 impl Cpu {
@@ -29,7 +31,12 @@ impl Cpu {
     pub(crate) fn now() -> Cpu {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
         let stats = entries.filter_map(|entry| fs::read_to_string(entry.path().join("stat")).ok());
-        Cpu::sum(std::process::id(), &stats.collect::<Vec<_>>())
+        let totals = fs::read_to_string("/proc/stat").unwrap_or_default();
+        let steal = totals.split_whitespace().nth(8).and_then(|ticks| ticks.parse().ok());
+        Cpu {
+            stolen: steal.unwrap_or(0.0) * TICK_US,
+            ..Cpu::sum(std::process::id(), &stats.collect::<Vec<_>>())
+        }
     }
 
     fn sum(generator: u32, stats: &[String]) -> Cpu {
@@ -60,6 +67,7 @@ impl Cpu {
             banyan: each(self.banyan, earlier.banyan),
             etcd: each(self.etcd, earlier.etcd),
             postgres: each(self.postgres, earlier.postgres),
+            stolen: each(self.stolen, earlier.stolen),
         }
     }
 
@@ -130,6 +138,7 @@ mod tests {
             banyan: 100.0,
             etcd: 0.0,
             postgres: 200.0,
+            stolen: 0.0,
         };
         assert_eq!(Cpu::sum(10, &stats).since(Cpu::default(), 1000), expected);
     }

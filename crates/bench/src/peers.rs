@@ -173,7 +173,7 @@ fn summary(run: &Run) -> String {
     );
     if let Some(cpu) = figures.cpu_us {
         let (servers, generator) = (cpu.of(run.system.product()), cpu.generator);
-        let _ = write!(text, "; CPU us/op: servers {servers:.1}, generator {generator:.1}");
+        let _ = write!(text, "; CPU us/op: servers {servers:.1}, generator {generator:.1}, stolen {:.1}", cpu.stolen);
     }
     if let Some(sending) = &figures.sending {
         let _ = write!(text, "; sent {:.0}/s, p99 {} us late", sending.per_second, sending.late_p99_us);

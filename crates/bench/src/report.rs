@@ -52,15 +52,18 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
 }
 
 fn conditions(results: &Results) -> String {
+    let runs = results.runs.iter().map(|run| &run.figures);
+    let stolen: Vec<_> = runs.filter_map(|run| Some(run.cpu_us?.stolen * run.per_second / 1e6)).collect();
     let version = |name: &str| results.versions.get(name).map_or("not run", String::as_str);
     format!(
-        "- Banyan: {}, measured on {}{}\n- Compared with: etcd {}, PostgreSQL {}\n- Machine: {}",
+        "- Banyan: {}, measured on {}{}\n- Compared with: etcd {}, PostgreSQL {}\n- Machine: {}\n- CPU steal: {} cores in the median run",
         results.build,
         results.finished.split('T').next().unwrap_or_default(),
         if results.quick { " (**smoke test only**)" } else { "" },
         version("etcd"),
         version("postgresql"),
         results.machine,
+        number(median(&stolen)),
     )
 }
 
@@ -132,7 +135,7 @@ mod tests {
                 calls: 100,
                 p50_us: 1500,
                 p99_us: 4000,
-                cpu_us: Some(Cpu { generator: 20.0, banyan: 1.0, etcd: 300.0, postgres: 2.0 }),
+                cpu_us: Some(Cpu { generator: 20.0, banyan: 1.0, etcd: 300.0, postgres: 2.0, stolen: 1000.0 }),
                 ..Figures::default()
             },
         };
@@ -162,6 +165,7 @@ mod tests {
         let text = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();
         for part in [
             "smoke test only",
+            "CPU steal: 0.11 cores",
             "| Unary registrations / etcd | 1.40 | 1.20 to 1.60 | 2 | ≥ 1.5, **not met** |",
             "| Unary local reads / etcd | not measured | – | 0 | ≥ 2 |",
             "| etcd | 100 | 1.50 | 4.00 | 0 | 300 | 20.0 |",

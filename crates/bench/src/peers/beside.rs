@@ -25,8 +25,8 @@ const FILLERS: usize = 64;
 const STEADY: f64 = 0.7;
 /// Connections of the pipelined PostgreSQL rows. A backend commits one transaction at a time, so
 /// calls that write need many connections to share a sync.
-const READ_PIPELINES: usize = 2;
-const WRITE_PIPELINES: usize = 32;
+const READ_PIPELINES: usize = 4;
+const WRITE_PIPELINES: usize = 64;
 
 /// A closed loop whose clients are connected.
 pub(super) type Load = Box<dyn Fn(Window) -> LocalBoxFuture<'static, Figures>>;

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use banyan_drill::cluster::{Options, PortPolicy};
 
 use super::banyan::{Banyan, Timing, with_config};
 use crate::process::free_ports;
@@ -31,8 +32,7 @@ impl Delayed {
         extra: &str,
         delay: &Delay,
     ) -> anyhow::Result<Delayed> {
-        let start = || Banyan::start_with(folder, timing, 0, with_config(extra));
-        let mut banyan = start().await?;
+        let mut banyan = Banyan::start_with(folder, timing, 0, with_config(extra)).await?;
         banyan.cluster.stop(GRACE).await?;
         let mut proxy = Proxy::new(delay.clone());
         for node in banyan.cluster.topology().nodes() {
@@ -50,7 +50,9 @@ impl Delayed {
                 .with_context(|| format!("cannot listen on {at}"))?;
         }
         drop(banyan);
-        let banyan = start().await?;
+        // The proxy now listens on the peer ports, so they are not expected to be free.
+        let behind_proxy = |options| Options { ports: PortPolicy::Given, ..options };
+        let banyan = Banyan::start_with(folder, timing, 0, behind_proxy).await?;
         Ok(Delayed {
             banyan,
             _proxy: proxy,
