@@ -30,6 +30,8 @@ cp "$rocksdb/build_version.cc" "$work/version.cc"
 # Neighbours in the list share most headers. Parts of about 600 KB take the same time and at most 1.5 GiB each.
 grep -v build_version.cc "$rocksdb/rocksdb_lib_sources.txt" | (cd "$rocksdb/rocksdb" && xargs wc -c) | awk -v work="$work" '
   $2 != "total" { if (bytes > 600000) { part++; bytes = 0 }; bytes += $1; printf "#include \"%s\"\n", $2 > sprintf("%s/part-%02d.cc", work, part) }'
+cp "$(dirname "$0")/crc32c.cc" "$work/crc32c.inc"
+sed -i 's|"util/crc32c.cc"|"crc32c.inc"|' "$work"/part-*.cc
 
 cores=$(nproc)
 by_memory=$(awk '/^MemAvailable:/ { print int($2 / 1572864) }' /proc/meminfo)
