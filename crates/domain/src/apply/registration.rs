@@ -86,7 +86,7 @@ pub(super) fn first<V: View>(
         version.findings.push(Finding::of_duplicate(other));
     }
     let person = version.person;
-    let mut mutations = Vec::with_capacity(12);
+    let mut mutations = Vec::with_capacity(24);
     if let Some(pin) = pin {
         allotment::bind(work.view, pin, person, &mut mutations)?;
     }

@@ -4,11 +4,14 @@ use std::fmt;
 
 use super::hash;
 use crate::values::letters::lower;
-use crate::{Domicile, Office, PersonData, SourceDocument};
+use crate::values::order::order_as_number;
+use crate::{Locality, Office, PersonData, SourceDocument};
 
 /// A key of the append-only term index.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Term(pub [u8; 12]);
+
+order_as_number!(Term);
 
 impl fmt::Debug for Term {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -22,13 +25,13 @@ impl Term {
     pub fn of_document(office: &Office, document: &SourceDocument) -> Self {
         let fold = |text: &str| -> String {
             let signs = text.chars().filter(|sign| *sign != ' ');
-            signs
-                .map(|sign| match lower(sign) {
+            let mut folded = String::with_capacity(text.len());
+            folded.extend(signs.map(|sign| match lower(sign) {
                     'ð' => 'đ',
                     '\u{2010}'..='\u{2015}' | '\u{2212}' => '-',
                     other => other,
-                })
-                .collect()
+                }));
+            folded
         };
         let (office, number) = (fold(office.as_str()), fold(document.number.as_str()));
         Self(hash(&[document.kind.label(), &office, &number]))
@@ -39,8 +42,7 @@ impl Term {
     #[must_use]
     pub fn of_identity(data: &PersonData) -> Vec<Self> {
         let (name, born) = (data.name.folded(), data.birth_date.to_string());
-        let ward = Domicile::of(data)
-            .locality
+        let ward = Locality::of(&data.permanent_residence, &data.birth_registration_place)
             .ward
             .map(|ward| ward.to_string());
         let parent = data.mother.as_ref().or(data.father.as_ref());

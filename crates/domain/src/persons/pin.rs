@@ -22,8 +22,10 @@ use crate::values::places::{AreaCode, CountryNumber, ProvinceCode};
 
 /// A personal identification number: 12 digits of the legal form, without a check digit (Decree 137/2015/ND-CP Art. 13; Circular
 /// 59/2021/TT-BCA). Its `Debug` hides it and it has no `Display`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Pin([u8; 12]);
+
+crate::values::order::order_as_number!(Pin);
 
 /// The first six digits of a PIN: place code, century and sex, year. A million numbers share them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -333,8 +335,10 @@ fn number(digits: &[u8]) -> u32 {
 }
 
 /// The number of the 9-digit identity card that came before the PIN. Its `Debug` hides it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Cmnd([u8; 9]);
+
+crate::values::order::order_as_number!(Cmnd);
 
 impl Cmnd {
     /// Reads 9 ASCII digits.

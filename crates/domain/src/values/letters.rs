@@ -6,9 +6,13 @@
 //! `unicode-normalization`, pinned in `Cargo.lock`. A test holds both by a hash: if it fails, the state format has changed
 //! (ADR 0019).
 
+use std::ops::Range;
 use std::sync::LazyLock;
 
 const LETTERS_CSV: &str = include_str!("../../data/letters.csv");
+
+/// The characters for which results are precomputed. They include all Vietnamese letters.
+pub(super) const TABULATED: Range<char> = '\0'..'\u{1F00}';
 
 static TABLE: LazyLock<Table> = LazyLock::new(Table::load);
 
@@ -75,6 +79,14 @@ pub(crate) fn is_letter(character: char) -> bool {
 
 /// The small letter of a capital; every other character is its own.
 pub(crate) fn lower(character: char) -> char {
+    if character.is_ascii() {
+        return character.to_ascii_lowercase();
+    }
+    static LOWER: LazyLock<Vec<char>> = LazyLock::new(|| TABULATED.map(search_lower).collect());
+    LOWER.get(character as usize).copied().unwrap_or_else(|| search_lower(character))
+}
+
+fn search_lower(character: char) -> char {
     if character.is_ascii() {
         return character.to_ascii_lowercase();
     }

@@ -8,6 +8,7 @@ pub(crate) mod ids;
 pub(crate) mod legacy_font;
 pub(crate) mod letters;
 pub(crate) mod name;
+pub(crate) mod order;
 pub(crate) mod places;
 pub(crate) mod spelling;
 pub(crate) mod text;

@@ -116,7 +116,10 @@ impl PersonName {
     /// format (ADR 0019).
     #[must_use]
     pub fn search_key(&self) -> String {
-        self.full().chars().map(lower).collect()
+        let full = self.full();
+        let mut key = String::with_capacity(full.len());
+        key.extend(full.chars().map(lower));
+        key
     }
 
     /// Whether this is the same name, perhaps with its tone marks placed by the other habit (Hòa, Hoà) or another apostrophe.
@@ -140,13 +143,9 @@ impl PersonName {
     /// What the equivalent spellings of a name, or of a part of one, have in common.
     #[must_use]
     pub fn spelling(text: &str) -> String {
-        common(
-            &text
-                .chars()
-                .map(lower)
-                .collect::<String>()
-                .replace(ETH, "đ"),
-        )
+        let mut key = String::with_capacity(text.len());
+        key.extend(text.chars().map(|sign| if ETH.contains(&sign) { 'đ' } else { lower(sign) }));
+        common(&key)
     }
 
     /// The capital Icelandic eth looks like the Vietnamese Đ, and some keyboards type it instead.

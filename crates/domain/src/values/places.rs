@@ -9,8 +9,10 @@ use crate::values::text::Text;
 macro_rules! digits {
     ($(#[$doc:meta])* $name:ident, $length:literal, $rule:literal) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         pub struct $name([u8; $length]);
+
+        super::order::order_as_number!($name);
 
         impl $name {
             /// Reads exactly the digits; whether such a unit exists is another question.

@@ -3,9 +3,11 @@
 //! The index on names knows each as it was entered (ADR 0019), and both habits are in use, often in one office. Whoever looks a name up has it as somebody
 //! else may have written it.
 
+use std::sync::LazyLock;
+
 use unicode_normalization::char::{decompose_canonical, is_combining_mark};
 
-use crate::values::letters::{is_letter, lower};
+use crate::values::letters::{TABULATED, is_letter, lower};
 
 /// Vowels at the end of a syllable, with the tone mark on the first by the older habit (hòa, thúy), and on the second by the newer one (hoà, thuý).
 /// With a consonant behind them there is one habit (hoàn).
@@ -57,6 +59,21 @@ pub(crate) fn spellings(key: &str) -> Vec<String> {
 /// Reduces a name to its lower-case letters and digits, without diacritics, spaces or punctuation.
 #[must_use]
 pub fn fold(text: &str) -> String {
+    /// The result for each character that folds to exactly one.
+    static FOLDED: LazyLock<Vec<Option<char>>> = LazyLock::new(|| {
+        TABULATED.map(|sign| fold_by_decomposing(&sign.to_string()).parse().ok()).collect()
+    });
+    let mut folded = String::with_capacity(text.len());
+    for sign in text.chars().filter(|sign| *sign != ' ') {
+        match FOLDED.get(sign as usize) {
+            Some(Some(plain)) => folded.push(*plain),
+            _ => return fold_by_decomposing(text),
+        }
+    }
+    folded
+}
+
+fn fold_by_decomposing(text: &str) -> String {
     let mut folded = String::with_capacity(text.len());
     for sign in text.chars() {
         decompose_canonical(sign, |part| match part {
@@ -73,6 +90,12 @@ pub fn fold(text: &str) -> String {
 
 /// What all spellings of a name have in common.
 pub(crate) fn common(key: &str) -> String {
+    let is_older_habit = |(first, second)| {
+        matches!(second, 'a' | 'e' | 'y') && TONES.iter().any(|[older, _]| *older == [first, second])
+    };
+    if !key.contains(APOSTROPHES[1]) && !key.chars().zip(key.chars().skip(1)).any(is_older_habit) {
+        return key.to_owned();
+    }
     let letters: Vec<char> = key.chars().collect();
     spelt(&letters, &varying(&letters), u32::MAX, APOSTROPHES[0])
 }
@@ -138,6 +161,18 @@ mod tests {
             ["h'hòe êban", "h’hòe êban", "h'hoè êban", "h’hoè êban"]
         );
         assert_eq!(common("h’thủy-hòa"), common("h'thuỷ-hoà"));
+    }
+
+    #[test]
+    fn the_fast_paths_change_no_result() {
+        for sign in '\0'..'\u{2100}' {
+            for next in ['a', 'e', 'y', 'à', 'n'] {
+                let letters = ['Đ', ' ', sign, next];
+                let text = String::from_iter(letters);
+                assert_eq!(fold(&text), fold_by_decomposing(&text));
+                assert_eq!(common(&text), spelt(&letters, &varying(&letters), u32::MAX, '\''));
+            }
+        }
     }
 
     #[test]

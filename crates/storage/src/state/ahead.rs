@@ -4,7 +4,7 @@
 //! One by one that was half of what applying costs. Sorted and asked for together, neighbours share the way to their filter.
 //! A campaign for numbers names records by their keys, mostly neighbours: one iterator reads them all.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::{Envelope, LookUp, PersonId, PersonRef, PersonVersion, prefetch_keys};
 
@@ -17,8 +17,10 @@ use super::view::Newest;
 /// What the snapshot holds that it was read from.
 #[derive(Default)]
 pub(super) struct Ahead {
-    /// Values of the indexes by key; none where nothing is stored.
-    indexes: HashMap<Vec<u8>, Option<Vec<u8>>>,
+    /// Sorted index keys, each after its [`head`].
+    keys: Vec<(u128, Vec<u8>)>,
+    /// The result for each key, as [`get`](Self::get) returns it.
+    values: Vec<Option<Option<Vec<u8>>>>,
     /// Newest versions.
     records: BTreeMap<PersonId, PersonVersion>,
 }
@@ -29,7 +31,7 @@ impl Ahead {
         let envelopes = envelopes(entries, commands_max);
         let records = records(reader, &envelopes);
         // Each with its head, by which most are sorted.
-        let mut keys = Vec::new();
+        let mut keys = Vec::with_capacity(16 * envelopes.len());
         for envelope in envelopes {
             let record = named_by_key(envelope).and_then(|person| records.get(&person));
             prefetch_keys(envelope, record, |look_up| {
@@ -42,23 +44,23 @@ impl Ahead {
         let (db, indexes) = (reader.db, reader.indexes);
         let sorted = keys.iter().map(|(_, key)| key);
         let values = db.batched_multi_get_cf_opt(indexes, sorted, true, &reader.options);
-        let found = keys
-            .into_iter()
-            .zip(values)
-            .filter_map(|((_, key), value)| {
-                // What cannot be read may never be asked for. Whoever asks meets the error again.
-                let value = value.ok()?;
-                Some((key, value.map(|value| value.to_vec())))
-            });
+        // A failed read is repeated, and reported, only if a command needs the key.
+        let values = values.into_iter().map(|value| Some(value.ok()?.map(|value| value.to_vec())));
         Self {
-            indexes: found.collect(),
+            values: values.collect(),
+            keys,
             records,
         }
     }
 
     /// The stored value under a key, none inside if there is none; none outside if it was not looked up.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
-        self.indexes.get(key).map(Option::as_deref)
+        let wanted = head(key);
+        let mut at = self.keys.partition_point(|(head, _)| *head < wanted);
+        if self.keys.get(at)?.1 != key {
+            at += self.keys[at..].binary_search_by(|(_, other)| other[..].cmp(key)).ok()?;
+        }
+        self.values[at].as_ref().map(Option::as_deref)
     }
 
     /// The newest version of a record, if it was read.

@@ -41,11 +41,12 @@ pub(in crate::state) fn key(key: &SearchKey) -> Vec<u8> {
 }
 
 pub(in crate::state) fn value(value: &SearchValue) -> Vec<u8> {
-    value
-        .spelling
-        .into_iter()
-        .chain(value.places.iter().flat_map(locality_bytes))
-        .collect()
+    let mut bytes = Vec::with_capacity(2 + 6 * value.places.len());
+    bytes.extend(value.spelling);
+    for place in &value.places {
+        bytes.extend(locality_bytes(place));
+    }
+    bytes
 }
 
 /// A search entry's key, spelling and places. Places are parsed on demand.
