@@ -269,6 +269,7 @@ impl Node {
             state.voters(),
             self.observer.clone(),
         );
+        let pacer = wire.pacer.clone();
         let parts = Parts {
             cluster: self.cluster.clone(),
             node: NodeId(self.id()),
@@ -296,7 +297,8 @@ impl Node {
         let registry = Registry::start_with(parts)
             .await
             .map_err(|error| error.to_string())?;
-        peers::serve(self, registry.clone(), disk, admission);
+        pacer.attach(registry.raft(), settings.timing);
+        peers::serve(self, registry.clone(), disk, admission, pacer);
         if let Some(running) = &mut self.life().running {
             running.registry = Some(registry.clone());
         }

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 
 use banyan_consensus::{
     Admission, BarrierError, BarrierWire, Clock as _, Donated, Donors, LogFloor, Member, NotSent,
-    Peer, PingWire, SnapshotHandle, SnapshotRequest, TypeConfig, Urgency, Voters,
+    Peer, PingWire, SnapshotHandle, SnapshotRequest, TypeConfig, Urgency, Voters, network::Pacer,
 };
 use banyan_domain::{NodeId, Position, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -151,7 +151,7 @@ fn admits(admission: &Admission, registry: &Registry, from: u64, request: &Reque
 }
 
 /// Serves a node's peers and clients until its process ends.
-pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admission) {
+pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admission, pacer: Pacer) {
     let Some(host) = super::runtime::Host::current() else {
         return;
     };
@@ -165,7 +165,7 @@ pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admiss
         }
         let (registry, disk) = (registry.clone(), disk.clone());
         let (observer, clock) = (observer.clone(), clock.clone());
-        let net = peers.clone();
+        let (net, pacer) = (peers.clone(), pacer.clone());
         async move {
             let raft = registry.raft();
             match request {
@@ -230,7 +230,8 @@ pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admiss
                     Answer::Donated(snapshots::donate(&net, id, &disk, &wanted).await)
                 }
                 Request::Barrier(urgency) => {
-                    Answer::Barrier(observer.barrier(registry.confirm(urgency)).await)
+                    let confirm = pacer.barrier(from, urgency, registry.confirm(urgency));
+                    Answer::Barrier(observer.barrier(confirm).await)
                 }
                 Request::Ping => Answer::Time(clock.now()),
                 Request::Client(ask, within) => {
@@ -253,6 +254,7 @@ pub struct Wire {
     pub(super) from: u64,
     pub(super) net: Net,
     floor: LogFloor,
+    pub(super) pacer: Pacer,
     pub(super) donors: Donors,
     pub(super) observer: Observer,
 }
@@ -264,6 +266,7 @@ impl Wire {
             from,
             net,
             floor: LogFloor::default(),
+            pacer: Pacer::default(),
             donors: Donors::among(voters),
             observer,
         }
@@ -399,12 +402,17 @@ impl RaftNetworkV2<C> for Link {
         S: Stream<Item = AppendEntriesRequest<C>> + OptionalSend + Unpin + 'static,
     {
         if self.lane == HEARTBEATS {
+            if self.wire.pacer.skips_heartbeat(self.to) {
+                self.wire.observer.sometimes("a learner was paced");
+                return std::future::ready(Ok(futures::stream::empty().boxed())).boxed();
+            }
             return openraft::network::stream_append_sequential(self, input, option);
         }
         let link = self.clone();
         let floor = self.wire.floor.of_stream();
         let sending = floor.clone();
         let silence = option.soft_ttl().max(APPEND_SILENCE);
+        let input = self.wire.pacer.pace::<Simulated>(self.to, input);
         let answers = input
             .map(move |request| {
                 sending.sends(&request);

@@ -18,6 +18,7 @@ pub const STATES: &[&str] = &[
     "a group of several entries was applied",
     "a household was registered",
     "a leader refused to stamp with a wrong clock",
+    "a learner was paced",
     "a linearizable read was answered",
     "a local read was answered",
     "a log that was begun anew held more than the state",

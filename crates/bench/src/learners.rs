@@ -1,5 +1,6 @@
 //! Simulated learners: they speak the peers' protocol, acknowledge what they are sent, ask for read barriers, and keep nothing.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::Pin;
@@ -10,16 +11,17 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use banyan_drill::cluster::wait_for;
 use banyan_pki as pki;
+use banyan_topology::Topology;
 use banyan_wire::internal_v1::{self as wire, append_reply, peer_server, reads_client};
 use futures::{Stream, StreamExt as _};
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity, Server, ServerTlsConfig};
 use tonic::{Request, Response, Status, Streaming};
 
 use crate::systems::banyan::{Banyan, Timing};
 
-const READY_WITHIN: Duration = Duration::from_secs(30);
+const READY_WITHIN: Duration = Duration::from_secs(15);
 
 /// What all learners together have taken and asked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,17 +54,14 @@ impl Learners {
     ///
     /// # Errors
     /// That certificates cannot be used, or that the leader does not come.
-    pub(crate) async fn start(banyan: &mut Banyan, names: &[String]) -> anyhow::Result<Learners> {
-        let leader = banyan.leader().await?;
+    pub(crate) async fn start(banyan: &Banyan, names: &[String]) -> anyhow::Result<Learners> {
         let topology = banyan.cluster.topology();
-        let leader = topology.node(&leader).context("the leader has a node")?;
-        let leader = format!("https://{}", leader.peer_endpoint());
         let counters = Arc::new(Counters::default());
         let mut parts = Vec::new();
         for name in names {
             let node = topology.node(name).context("each learner has a node")?;
             let folder = pki::node_directory(&banyan.cluster.layout().pki(), name);
-            parts.push(Part::new(&folder, node.peer_endpoint().parse()?, &leader)?);
+            parts.push(Part::new(&folder, node.peer_endpoint().parse()?, topology)?);
         }
         let (stop, stopped) = oneshot::channel();
         let shared = Arc::clone(&counters);
@@ -77,11 +76,16 @@ impl Learners {
                     for part in parts {
                         let Part {
                             server,
-                            endpoint,
+                            voters,
                             at,
                         } = part;
-                        tasks.spawn(serve(server, at, Arc::clone(&shared)));
-                        tasks.spawn(ask(endpoint, Arc::clone(&shared)));
+                        let learner = Learner {
+                            counters: Arc::clone(&shared),
+                            leader: Arc::default(),
+                            committed: watch::Sender::default(),
+                        };
+                        tasks.spawn(serve(server, at, learner.clone()));
+                        tasks.spawn(ask(voters, learner));
                     }
                     let _ = stopped.await;
                 });
@@ -95,7 +99,7 @@ impl Learners {
         wait_for::condition("appends to every learner", READY_WITHIN, async || {
             let reached = learners.counters.reached.load(Ordering::Relaxed);
             let counts = learners.counts();
-            if reached >= learners.count as u64 && counts.barriers > 0 {
+            if reached >= learners.count as u64 && counts.barriers > 2 * reached {
                 Ok(())
             } else {
                 Err(format!(
@@ -152,59 +156,62 @@ impl Drop for Learners {
 /// One learner's ends.
 struct Part {
     server: Server,
-    endpoint: Endpoint,
+    voters: BTreeMap<u64, Endpoint>,
     at: SocketAddr,
 }
 
 impl Part {
-    fn new(folder: &Path, at: SocketAddr, leader: &str) -> anyhow::Result<Part> {
+    fn new(folder: &Path, at: SocketAddr, topology: &Topology) -> anyhow::Result<Part> {
         let read = |name: &str| {
             let path = folder.join(name);
             std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))
         };
         let identity = Identity::from_pem(read("peer.pem")?, read("peer.key")?);
         let authority = Certificate::from_pem(read("peer-ca.pem")?);
-        let server = Server::builder().tls_config(
+        // The frame size of a real node.
+        let server = Server::builder().max_frame_size(256 << 10).tls_config(
             ServerTlsConfig::new()
                 .identity(identity.clone())
                 .client_ca_root(authority.clone()),
         )?;
-        let endpoint = Endpoint::from_shared(leader.to_owned())?
-            .tls_config(
-                ClientTlsConfig::new()
-                    .identity(identity)
-                    .ca_certificate(authority),
-            )?
-            .tcp_nodelay(true);
-        Ok(Part {
-            server,
-            endpoint,
-            at,
-        })
+        let tls = ClientTlsConfig::new()
+            .identity(identity)
+            .ca_certificate(authority);
+        let mut voters = BTreeMap::new();
+        for voter in topology.voters() {
+            let endpoint = Endpoint::from_shared(format!("https://{}", voter.peer_endpoint()))?;
+            voters.insert(voter.id().get(), endpoint.tls_config(tls.clone())?);
+        }
+        Ok(Part { server, voters, at })
     }
 }
 
-async fn serve(mut server: Server, at: SocketAddr, counters: Arc<Counters>) {
-    let learner = Learner {
-        counters,
-        reached: Arc::default(),
-    };
+async fn serve(mut server: Server, at: SocketAddr, learner: Learner) {
     let service = peer_server::PeerServer::new(learner).max_decoding_message_size(8 << 20);
     // An address that is taken shows as a learner that is never reached.
     let _ = server.add_service(service).serve(at).await;
 }
 
-/// Asks for a barrier in every two heartbeats, as a learner does of whom nobody reads.
-async fn ask(endpoint: Endpoint, counters: Arc<Counters>) {
+/// Like a real learner without readers: gets a barrier, reaches it, and waits for two heartbeats.
+async fn ask(voters: BTreeMap<u64, Endpoint>, learner: Learner) {
+    let mut committed = learner.committed.subscribe();
     let [heartbeat, _, _] = Timing::Local.milliseconds();
     let every = Duration::from_millis(2 * u64::from(heartbeat));
-    let mut reads = reads_client::ReadsClient::new(endpoint.connect_lazy());
+    let mut clients: BTreeMap<_, _> = voters
+        .into_iter()
+        .map(|(id, endpoint)| (id, reads_client::ReadsClient::new(endpoint.connect_lazy())))
+        .collect();
     loop {
-        let asked = reads.barrier(wire::BarrierRequest { patient: true });
-        if let Ok(Ok(_)) = tokio::time::timeout(Duration::from_secs(1), asked).await {
-            counters.barriers.fetch_add(1, Ordering::Relaxed);
-        }
         tokio::time::sleep(every).await;
+        let Some(reads) = clients.get_mut(&learner.leader.load(Ordering::Relaxed)) else {
+            continue;
+        };
+        let asked = reads.barrier(wire::BarrierRequest { patient: true });
+        if let Ok(Ok(reply)) = tokio::time::timeout(Duration::from_secs(1), asked).await {
+            let barrier = reply.into_inner().position.unwrap_or_default().index;
+            let _ = committed.wait_for(|index| *index >= barrier).await;
+            learner.counters.barriers.fetch_add(1, Ordering::Relaxed);
+        }
     }
 }
 
@@ -212,18 +219,25 @@ async fn ask(endpoint: Endpoint, counters: Arc<Counters>) {
 #[derive(Debug, Clone)]
 struct Learner {
     counters: Arc<Counters>,
-    reached: Arc<AtomicU64>,
+    /// The sender of the last append; zero before the first.
+    leader: Arc<AtomicU64>,
+    /// The index up to which a real learner could apply.
+    committed: watch::Sender<u64>,
 }
 
 impl Learner {
     fn take(&self, request: wire::AppendRequest) -> wire::AppendReply {
-        if self.reached.swap(1, Ordering::Relaxed) == 0 {
+        let leader = request.ballot.unwrap_or_default().node;
+        if self.leader.swap(leader, Ordering::Relaxed) == 0 {
             self.counters.reached.fetch_add(1, Ordering::Relaxed);
         }
         let count = request.entries.len() as u64;
         self.counters.entries.fetch_add(count, Ordering::Relaxed);
         let last = request.entries.into_iter().next_back();
         let position = last.map_or(request.previous, |entry| entry.position);
+        let [held, committed] = [position, request.committed].map(|it| it.unwrap_or_default().index);
+        self.committed
+            .send_modify(|index| *index = held.min(committed).max(*index));
         wire::AppendReply {
             outcome: Some(append_reply::Outcome::Matched(wire::Matched { position })),
         }

@@ -241,6 +241,7 @@ where
         .map_err(|fatal| StartError::Recovery(fatal.to_string()))?;
         if let Some(peers) = &peers {
             peers.network().follow_addresses(&raft);
+            peers.network().pacer().attach(&raft, parts.timing);
         }
         let clocks = VoterClocks::new(parts.clock_offset_max);
         let proposer = Proposer::start(

@@ -42,7 +42,8 @@ pub struct StartOptions {
     pub timing: Timing,
     /// When snapshots are taken and logs purged.
     pub log_policy: LogPolicy,
-    /// Bytes a second that the snapshots which this node sends take together; none: what lines and disks carry.
+    /// Bytes per second for all snapshots that this node sends. If unset, each transfer to a
+    /// province has a default limit, and transfers to voters have none.
     pub snapshot_rate: Option<NonZeroU64>,
     /// Where the leader should be.
     pub preference: Preference,

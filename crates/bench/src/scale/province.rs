@@ -11,8 +11,10 @@ use banyan_drill::cluster::LocalCluster;
 use banyan_drill::cluster::wait_for;
 
 use super::LEVEL_WITHIN;
+use crate::figures::Figures;
 use crate::folder::bytes;
-use crate::systems::banyan::learner_site;
+use crate::load::{self, Window};
+use crate::systems::banyan::{Banyan, Registrations, learner_site};
 
 /// Between two looks at what has arrived.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
@@ -25,7 +27,7 @@ pub(super) fn node() -> String {
 }
 
 /// Where it receives checkpoints.
-pub(super) fn incoming(cluster: &LocalCluster, province: &str) -> PathBuf {
+fn incoming(cluster: &LocalCluster, province: &str) -> PathBuf {
     cluster.layout().node(province).join("data/incoming")
 }
 
@@ -33,7 +35,7 @@ pub(super) fn incoming(cluster: &LocalCluster, province: &str) -> PathBuf {
 ///
 /// # Errors
 /// That nothing does.
-pub(super) async fn begun(incoming: &Path) -> anyhow::Result<()> {
+async fn begun(incoming: &Path) -> anyhow::Result<()> {
     wait_for::condition("a snapshot", BEGUN_WITHIN, async || match bytes(incoming) {
         0 => Err("nothing has arrived".to_owned()),
         _ => Ok(()),
@@ -43,25 +45,53 @@ pub(super) async fn begun(incoming: &Path) -> anyhow::Result<()> {
 }
 
 /// How a snapshot came.
-pub(super) struct Arrival {
+pub(crate) struct Arrival {
     bytes: u64,
     /// From the first to the last byte.
     sending: Duration,
     /// From then until the node was level: the files were verified, synced and opened, and the log behind them applied.
-    pub(super) installing: Duration,
+    pub(crate) installing: Duration,
 }
 
 impl Arrival {
-    pub(super) fn megabytes_per_second(&self) -> f64 {
+    pub(crate) fn megabytes_per_second(&self) -> f64 {
         self.bytes as f64 / 1e6 / self.sending.as_secs_f64().max(1e-3)
     }
+}
+
+/// Starts an empty province. Times writes from the snapshot's first byte until it has caught up.
+pub(crate) async fn join(
+    banyan: &mut Banyan,
+    province: &str,
+    writes: &Arc<Registrations>,
+    per_second: f64,
+) -> anyhow::Result<(Option<Arrival>, Figures)> {
+    let leader = banyan.leader().await?;
+    let incoming = incoming(&banyan.cluster, province);
+    let done = Arc::new(AtomicBool::new(false));
+    let arriving = async {
+        let arrival = arrive(&mut banyan.cluster, province, &leader).await;
+        done.store(true, Ordering::Relaxed);
+        arrival
+    };
+    let writing = async {
+        begun(&incoming).await?;
+        let window = Window {
+            warm_up: Duration::ZERO,
+            counted: LEVEL_WITHIN,
+        };
+        let slots = writes.clients.len();
+        anyhow::Ok(load::open_until(writes, slots, per_second, window, Arc::clone(&done)).await)
+    };
+    let (arrival, figures) = tokio::join!(arriving, writing);
+    Ok((arrival?, figures?))
 }
 
 /// Starts the node and waits until it has applied what the leader has. None if it came by the log.
 ///
 /// # Errors
 /// That it does not.
-pub(super) async fn arrive(
+async fn arrive(
     cluster: &mut LocalCluster,
     province: &str,
     leader: &str,

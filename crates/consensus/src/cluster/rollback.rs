@@ -36,6 +36,10 @@ impl Rollbacks {
         Ok(())
     }
 
+    pub(crate) fn has_member(&self, node: u64) -> bool {
+        self.members.borrow().contains(&node)
+    }
+
     pub(crate) fn set_member(&self, node: u64, rolled_back: bool) {
         self.members.send_if_modified(|nodes| {
             if rolled_back {
@@ -68,7 +72,7 @@ where
         self.peers().is_some_and(|peers| {
             let known = peers.network().rollbacks();
             let own = node.get() == *self.raft().node_id() && known.admit().is_err();
-            own || known.members.borrow().contains(&node.get())
+            own || known.has_member(node.get())
         })
     }
 }

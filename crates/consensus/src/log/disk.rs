@@ -22,6 +22,11 @@ pub trait LogDisk: Clone + Send + Sync + 'static {
     /// The disk's.
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<LogRecord>>;
 
+    /// Whether a read from `index` on is known not to touch the disk.
+    fn is_in_memory(&self, _index: u64) -> bool {
+        false
+    }
+
     /// Appends entries.
     ///
     /// # Errors
@@ -70,6 +75,10 @@ impl LogDisk for Stores {
 
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<LogRecord>> {
         self.log.read(range, bytes_max)
+    }
+
+    fn is_in_memory(&self, index: u64) -> bool {
+        self.log.is_in_memory(index)
     }
 
     fn append(&self, records: Vec<LogRecord>, done: LogDone) -> io::Result<()> {

@@ -57,7 +57,8 @@ impl<R: AsyncRuntime, D: LogDisk> LogReader<R, D> {
     /// The first entries of the range, about [`READ_BYTES_MAX`] of them, in the order of the store, which leaves out what was purged.
     async fn read(&self, range: Range<u64>) -> Result<Vec<Entry>, io::Error> {
         let last = self.log.bounds().last.unwrap_or(0);
-        let records = if last.saturating_sub(range.start) <= NEAR_ENTRIES {
+        let near = last.saturating_sub(range.start) <= NEAR_ENTRIES;
+        let records = if near || self.log.is_in_memory(range.start) {
             self.log.read(range, READ_BYTES_MAX)?
         } else {
             let log = self.log.clone();

@@ -5,15 +5,13 @@ use std::{sync::Arc, time::Duration};
 use banyan_domain::Position;
 use banyan_wire::internal_v1::{self as wire, reads_client, reads_server};
 use futures::{FutureExt as _, future::BoxFuture};
-use openraft::{Raft, async_runtime::watch::WatchReceiver as _, storage::RaftStateMachine};
 use openraft_rt::AsyncRuntime;
-use tonic::{Request, Response, Status, service::interceptor::InterceptedService};
+use tonic::{Request, Response, Status};
 
 use crate::{
     cluster::member::Member,
-    network::{admission::Admission, client::PeerNetwork},
+    network::{client::PeerNetwork, pacing::Pacer, server::caller},
     reads::barrier::{BarrierError, BarrierWire, LeaderBarriers, Urgency},
-    types::TypeConfig,
 };
 
 /// A request is a few bytes long. Nobody may have this node wait for more.
@@ -22,34 +20,13 @@ const REQUEST_BYTES_MAX: usize = 64;
 /// The leader's side.
 pub(crate) struct Reads {
     leader: Arc<LeaderBarriers>,
+    pacer: Pacer,
 }
 
-/// The service of barriers, open to every member of the cluster: a learner asks, too.
-#[expect(
-    clippy::type_complexity,
-    reason = "the interceptor is a closure and has no name"
-)]
-pub(crate) fn service<R, SM>(
-    raft: Raft<TypeConfig<R>, SM>,
-    leader: Arc<LeaderBarriers>,
-    admission: Admission,
-) -> InterceptedService<
-    reads_server::ReadsServer<Reads>,
-    impl FnMut(Request<()>) -> Result<Request<()>, Status> + Clone,
->
-where
-    R: AsyncRuntime,
-    SM: RaftStateMachine<TypeConfig<R>>,
-{
-    let gate = move |call: Request<()>| {
-        let peer = admission.identify(&call)?;
-        let membership = Arc::clone(&raft.server_metrics().borrow_watched().membership_config);
-        admission.admit_reader(peer, membership.membership())?;
-        Ok(call)
-    };
-    let service = reads_server::ReadsServer::new(Reads { leader })
-        .max_decoding_message_size(REQUEST_BYTES_MAX);
-    InterceptedService::new(service, gate)
+/// The barrier service. An interceptor must identify and admit the caller.
+pub(crate) fn service(leader: Arc<LeaderBarriers>, pacer: Pacer) -> reads_server::ReadsServer<Reads> {
+    reads_server::ReadsServer::new(Reads { leader, pacer })
+        .max_decoding_message_size(REQUEST_BYTES_MAX)
 }
 
 #[tonic::async_trait]
@@ -58,12 +35,14 @@ impl reads_server::Reads for Reads {
         &self,
         call: Request<wire::BarrierRequest>,
     ) -> Result<Response<wire::BarrierReply>, Status> {
+        let node = caller(&call)?.node;
         let urgency = if call.into_inner().patient {
             Urgency::Patient
         } else {
             Urgency::Now
         };
-        let position = self.leader.confirm(urgency).await.map_err(|error| {
+        let confirmed = self.pacer.barrier(node, urgency, self.leader.confirm(urgency));
+        let position = confirmed.await.map_err(|error| {
             let text = error.to_string();
             match error {
                 BarrierError::Overloaded => Status::resource_exhausted(text),

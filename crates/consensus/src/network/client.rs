@@ -43,6 +43,7 @@ use crate::{
         links::Links,
         messages,
         outgoing::Outgoing,
+        pacing::Pacer,
         pipeline,
         snapshot_send::{self, Route},
         span::Span,
@@ -70,6 +71,7 @@ struct Shared {
     floor: LogFloor,
     taken_out: TakenOut,
     outgoing: Outgoing,
+    pacer: Pacer,
     donors: Donors,
     disks: Disks,
     rollbacks: Rollbacks,
@@ -97,8 +99,8 @@ impl<R> fmt::Debug for PeerNetwork<R> {
 }
 
 impl<R: AsyncRuntime> PeerNetwork<R> {
-    /// A network for this cluster. The snapshots that this node sends take `snapshot_rate` bytes a second together, or what lines and disks carry. When
-    /// it leads, it has one of the `voters` send them.
+    /// A network for this cluster. A leader has one of the `voters` send snapshots. For
+    /// `snapshot_rate`, see [`StartOptions`](crate::StartOptions).
     pub fn new(
         cluster: impl Into<String>,
         tls: PeerTls,
@@ -114,6 +116,7 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             floor: LogFloor::default(),
             taken_out: TakenOut::default(),
             outgoing: Outgoing::new(snapshot_rate),
+            pacer: Pacer::default(),
             donors: Donors::among(voters),
             disks: Disks::default(),
             rollbacks: Rollbacks::default(),
@@ -137,6 +140,10 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
     /// What of this node's log is given up.
     pub fn log_floor(&self) -> LogFloor {
         self.shared.floor.clone()
+    }
+
+    pub(crate) fn pacer(&self) -> &Pacer {
+        &self.shared.pacer
     }
 
     pub(crate) fn disks(&self) -> &Disks {
@@ -411,6 +418,12 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
     {
         // A heartbeat is a stream of one request. A gRPC stream for each would cost more than the heartbeat.
         if self.purpose == Purpose::Heartbeat {
+            // Only a heartbeat clears the mark of a rollback.
+            if self.network.pacer().skips_heartbeat(self.target)
+                && !self.network.rollbacks().has_member(self.target)
+            {
+                return Box::pin(ready(Ok(stream::empty().boxed())));
+            }
             return stream_append_sequential(self, input, option);
         }
         self.follow_address();
@@ -419,6 +432,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         let (target, client, votes) = (self.target, self.client.clone(), self.votes());
         let floor = shared.floor.of_stream();
         let sending = floor.clone();
+        let input = shared.pacer.pace::<R>(target, input);
         let input = input.inspect(move |request| sending.sends::<R>(request));
         let seldom = shared.outgoing.seldom.clone();
         let answers = async move {

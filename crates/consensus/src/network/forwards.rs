@@ -23,6 +23,7 @@ use crate::{
         FRAME_BYTES_MAX, STREAMS_MAX,
         admission::{Admission, Peer},
         client::PeerNetwork,
+        pacing::Pacer,
         shares::Shares,
     },
     types::TypeConfig,
@@ -78,6 +79,7 @@ pub(crate) struct Forwarded {
     reading: Shares<u64>,
     /// Bytes of answers that one node has not read yet.
     unsent: Shares<u64>,
+    pacer: Pacer,
 }
 
 /// An interceptor that admits every member of the cluster.
@@ -101,11 +103,13 @@ where
 /// The service of forwarded calls, to be put behind [`members_only`].
 pub(crate) fn service(
     handler: Arc<dyn ForwardHandler>,
+    pacer: Pacer,
 ) -> forwarding_server::ForwardingServer<Forwarded> {
     let forwarded = Forwarded {
         handler,
         reading: Shares::new(STREAMS_MAX as usize),
         unsent: Shares::new(UNSENT_BYTES_MAX),
+        pacer,
     };
     forwarding_server::ForwardingServer::new(forwarded)
         .max_decoding_message_size(FRAME_BYTES_MAX)
@@ -133,6 +137,8 @@ impl forwarding_server::Forwarding for Forwarded {
             .handler
             .serve(NodeId(peer.node), forwarded.certificate, call)
             .await;
+        // The client is likely to read its write at that node.
+        self.pacer.flush(peer.node);
         // What is too large for a frame is refused when it is encoded.
         let size = answer.encoded_len().min(FRAME_BYTES_MAX);
         let room = self.unsent.of(peer.node);

@@ -3,6 +3,7 @@
 //! * `client`: what openraft calls, over `connections`: one each for the log, for heartbeats and for snapshots, so that a
 //!   heartbeat never queues behind bulk data.
 //! * `server`: what peers call, over the connections of `incoming`, each an [`Accepted`] one; `admission` decides who may say what.
+//! * `pacing`: learners take turns to receive appends.
 //! * `barriers`: read barriers, which every member may ask for.
 //! * `forwards`: clients' calls that a node sends on to the leader.
 //! * `shipping`: access records, between each member and the leader.
@@ -26,6 +27,7 @@ pub(crate) mod incoming;
 pub(crate) mod links;
 pub(crate) mod messages;
 mod outgoing;
+mod pacing;
 pub(crate) mod pings;
 pub(crate) mod pipeline;
 mod reloadable;
@@ -45,6 +47,7 @@ pub use client::PeerNetwork;
 pub use forwards::{ForwardError, ForwardHandler};
 pub use incoming::connections_max;
 pub use links::Links;
+pub use pacing::Pacer;
 pub use pings::PeerVersion;
 pub use reloadable::Reloadable;
 pub use server::{PeerService, ServeError};
@@ -62,6 +65,9 @@ pub(crate) const STREAMS_MAX: u32 = 256;
 /// Cancelled requests that may be waiting unread on one connection. A node that resumes from a
 /// pause finds every request that timed out meanwhile; h2 by default disconnects after 20.
 pub const PENDING_RESETS_MAX: usize = 1024;
+
+/// The largest HTTP/2 frame that a peer may send. Each frame costs its sender a system call.
+const HTTP2_FRAME_BYTES: u32 = 256 << 10;
 
 /// HTTP/2 windows: what may be under way on one stream and on one connection before the receiver has read it.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;

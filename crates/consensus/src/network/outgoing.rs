@@ -22,6 +22,10 @@ const TRANSFERS_MAX: u32 = 4;
 /// checkpoint until the disk is full.
 const RATE_MIN: u64 = 1 << 20;
 
+/// Bytes per second of each transfer to a province when no rate is configured. It is per transfer,
+/// so that concurrent transfers cannot make one outlast the leader's log (ADR 0005).
+const PROVINCE_RATE: u64 = 64 << 20;
+
 /// So long one province is believed once that it was sent damage. To look into it is to read the whole checkpoint, and with a bad disk, or by intent, a
 /// province could have each one read. Others are believed meanwhile.
 pub(crate) const DOUBT_PAUSE: Duration = Duration::from_secs(6 * 3600);
@@ -32,8 +36,10 @@ pub(crate) struct Outgoing {
     places: Arc<Semaphore>,
     /// That of the one transfer that this is for.
     _place: Option<Arc<OwnedSemaphorePermit>>,
-    /// Bytes a second, of all together; none: as fast as lines and disks are.
+    /// Bytes a second, of all together, if configured.
     rate: Option<NonZeroU64>,
+    /// Whether this transfer goes to a voter.
+    votes: bool,
     line: Arc<Mutex<()>>,
     /// Bytes that went out since the start.
     sent: Arc<AtomicU64>,
@@ -47,6 +53,7 @@ impl Outgoing {
             places: Arc::new(Semaphore::new(TRANSFERS_MAX as usize)),
             _place: None,
             rate,
+            votes: false,
             line: Arc::default(),
             sent: Arc::default(),
             seldom: Throttle::default(),
@@ -59,6 +66,7 @@ impl Outgoing {
         let place = Arc::clone(&self.places).try_acquire_owned().ok();
         (place.is_some() || votes).then(|| Self {
             _place: place.map(Arc::new),
+            votes,
             ..self.clone()
         })
     }
@@ -78,6 +86,14 @@ impl Outgoing {
             ))
             .await;
         }
+    }
+
+    /// The shortest time in which this transfer may send `bytes` under the default rate.
+    pub(crate) fn time_min(&self, bytes: u64) -> Duration {
+        if self.votes || self.rate.is_some() {
+            return Duration::ZERO;
+        }
+        Duration::from_secs_f64(bytes as f64 / PROVINCE_RATE as f64)
     }
 
     /// The time that `bytes` take at the lowest rate that is put up with.
@@ -122,6 +138,17 @@ mod tests {
         };
         tokio::join!(send(), send());
         assert!(started.elapsed() >= Duration::from_millis(125));
+    }
+
+    #[test]
+    fn the_default_rate_limits_only_provinces_and_yields_to_a_configured_one() {
+        let time = |rate, votes| {
+            let transfer = Outgoing::new(NonZeroU64::new(rate)).enter(votes).unwrap();
+            transfer.time_min(640 * MIB)
+        };
+        assert_eq!(time(0, false), Duration::from_secs(10));
+        assert_eq!(time(0, true), Duration::ZERO);
+        assert_eq!(time(800 * MIB, false), Duration::ZERO);
     }
 
     #[test]

@@ -33,7 +33,7 @@ use crate::{
     clock::Clock,
     cluster::disk_space::DiskSpace,
     network::{
-        CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, PENDING_RESETS_MAX, Reloadable,
+        CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, HTTP2_FRAME_BYTES, PENDING_RESETS_MAX, Reloadable,
         STREAM_WINDOW_BYTES, STREAMS_MAX,
         admission::{Admission, Peer},
         barriers,
@@ -158,11 +158,6 @@ where
     ) -> Result<(), ServeError> {
         let gate = Arc::clone(&self.inner);
         let cluster = gate.admission.cluster().to_owned();
-        let reads = barriers::service(
-            gate.raft.clone(),
-            Arc::clone(&gate.barriers),
-            gate.admission.clone(),
-        );
         let raft = gate.raft.clone();
         let donations = donations::service(
             *gate.raft.node_id(),
@@ -172,11 +167,14 @@ where
             move || raft.server_metrics().borrow_watched().vote,
         );
         let members = forwards::members_only(gate.raft.clone(), gate.admission.clone());
+        let pacer = gate.network.pacer().clone();
+        let reads = barriers::service(Arc::clone(&gate.barriers), pacer.clone());
+        let reads = InterceptedService::new(reads, members.clone());
         let shipping = forwarded
             .clone()
             .map(|handler| InterceptedService::new(shipping::service(handler), members.clone()));
         let forwards =
-            forwarded.map(|handler| InterceptedService::new(forwards::service(handler), members));
+            forwarded.map(|handler| InterceptedService::new(forwards::service(handler, pacer), members));
         let service = peer_server::PeerServer::new(self)
             .max_decoding_message_size(FRAME_BYTES_MAX)
             .max_encoding_message_size(FRAME_BYTES_MAX);
@@ -185,6 +183,7 @@ where
         let (asked, ask) = tokio::sync::oneshot::channel::<()>();
         let server = Server::builder()
             .max_concurrent_streams(STREAMS_MAX)
+            .max_frame_size(HTTP2_FRAME_BYTES)
             .http2_max_pending_accept_reset_streams(Some(PENDING_RESETS_MAX))
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)

@@ -222,6 +222,7 @@ async fn send_files<R: AsyncRuntime>(
     frames: mpsc::Sender<wire::SnapshotFrame>,
     outgoing: Outgoing,
 ) {
+    let mut due = R::Instant::now();
     for need in needs {
         let number = need.file as usize;
         let Some(size) = checkpoint
@@ -246,6 +247,12 @@ async fn send_files<R: AsyncRuntime>(
             };
             let sent = data.len() as u64;
             outgoing.pace::<R>(sent).await;
+            // Time lost on a slow link is not made up in a burst.
+            let now = R::Instant::now();
+            due = now.max(due + outgoing.time_min(sent));
+            if due > now {
+                R::sleep_until(due).await;
+            }
             let chunk = wire::FileChunk {
                 file: need.file,
                 offset,

@@ -11,6 +11,7 @@ use std::{error::Error, fmt, time::Duration};
 
 use banyan_domain::Position;
 use banyan_seeded_bugs::{SeededBug, planted};
+use futures::future::{Either, select};
 use openraft::storage::RaftStateMachine;
 use openraft_rt::{AsyncRuntime, Instant as _};
 
@@ -232,8 +233,16 @@ where
             return self.open(None);
         }
         if self.snapshots.applied() < wanted.index {
-            let reached = self.ask_barrier().await?.position.index;
-            if reached < wanted.index {
+            // The barrier makes the leader send the entry, which can arrive before the response.
+            let applied = Box::pin(self.consensus.applied(wanted.index, self.remaining()));
+            let barrier = match select(Box::pin(self.ask_barrier()), applied).await {
+                Either::Right((Ok(()), _)) => None,
+                Either::Right((Err(_), barrier)) => Some(barrier.await?),
+                Either::Left((barrier, _)) => Some(barrier?),
+            };
+            if let Some(reached) = barrier.map(|it| it.position.index)
+                && reached < wanted.index
+            {
                 let wanted = wanted.index;
                 return Err(ReadRefusal::AheadOfCluster { wanted, reached });
             }

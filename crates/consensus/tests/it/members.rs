@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, convert::Infallible, time::Duration};
 
-use banyan_consensus::{Consensus, LogPolicy, MemberChange, MemberChangeError, Status};
+use banyan_consensus::{Consensus, LogPolicy, MemberChange, MemberChangeError, Status, Timing, network::Pacer};
 use banyan_domain::NodeId;
 
 use crate::cluster::{Cluster, PATIENCE};
@@ -256,4 +256,27 @@ async fn two_operators_who_know_nothing_of_each_other_do_no_harm_together() {
         .await;
     assert_eq!(refused, Ok(Err("no")));
     assert_eq!(registry.status().voter_sets[0].len(), 4);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_that_votes_or_is_meant_to_is_not_paced() {
+    let mut cluster = Cluster::started(1, 1, LogPolicy::default()).await;
+    let (province, candidate) = (2, cluster.add_node());
+    cluster.start(candidate).await;
+    let member = cluster.nodes[&candidate].member.clone();
+    change(&cluster, &MemberChange::Add(member)).await;
+    let leader = cluster.consensus(1);
+    let responded = |status: &Status| {
+        let acked = |id| status.members.get(&NodeId(id)).and_then(|it| it.acked);
+        acked(province).and(acked(candidate)).is_some()
+    };
+    leader.wait_for(PATIENCE, responded).await.unwrap();
+
+    // With these times every response counts as recent.
+    let pacer = Pacer::default();
+    pacer.attach(leader.raft(), Timing::millis(600_000, 3_000_000, 6_000_000));
+    assert!(pacer.skips_heartbeat(province));
+    assert!(!pacer.skips_heartbeat(candidate));
+    change(&cluster, &voters(&[province], &[])).await;
+    assert!(!pacer.skips_heartbeat(province));
 }

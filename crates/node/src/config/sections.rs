@@ -260,7 +260,7 @@ impl SnapshotSettings {
         self.keep_entries
     }
 
-    /// Bytes a second that the snapshots which this node sends take together; none: what lines and disks carry.
+    /// Bytes a second that the snapshots which this node sends take together; if unset, the default for provinces applies.
     #[must_use]
     pub fn send_rate(&self) -> Option<NonZeroU64> {
         self.send_rate

@@ -81,6 +81,13 @@ impl LogStore {
         }
     }
 
+    /// Whether the entries from `index` on are held in memory.
+    #[must_use]
+    pub fn is_in_memory(&self, index: u64) -> bool {
+        let first = self.0.core.memory().tail.first();
+        first.is_some_and(|first| first <= index)
+    }
+
     /// Where to begin when `asked` is the start of the range: there, or at the first entry if everything before that was purged.
     fn start(&self, asked: u64, first: u64, bounds: &LogBounds) -> Result<u64, String> {
         let purged = bounds.purged.is_some_and(|purged| first == purged + 1);

@@ -137,15 +137,7 @@ pub(super) fn hash(reader: &Reader<'_>) -> Result<([u8; 32], u64), ViewFault> {
     let mut entries = 0;
     // Families stand in the order of their tags and do not share any, so that this is the order of all keys.
     for family in Family::ALL {
-        let mut options = ReadOptions::default();
-        options.fill_cache(false);
-        options.set_readahead_size(1 << 20);
-        let mut iterator = reader
-            .snapshot
-            .raw_iterator_cf_opt(reader.family(family), options);
-        iterator.seek_to_first();
-        while let Some((key, value)) = iterator.item() {
-            let plain = open(key, value)?;
+        scan(reader, family, |key, plain| {
             for part in [key, plain] {
                 let length = u32::try_from(part.len()).map_err(|_| {
                     ViewFault::Unreadable("a stored value exceeds 4 GiB".to_owned())
@@ -158,10 +150,29 @@ pub(super) fn hash(reader: &Reader<'_>) -> Result<([u8; 32], u64), ViewFault> {
                 chunk.clear();
             }
             entries += 1;
-            iterator.next();
-        }
-        iterator.status().map_err(|error| unread(&error))?;
+            Ok(())
+        })?;
     }
     hasher.update(&chunk);
     Ok((*hasher.finalize().as_bytes(), entries))
+}
+
+/// Visits every key and plain value of a family in key order, and checks their checksums.
+pub(super) fn scan(
+    reader: &Reader<'_>,
+    family: Family,
+    mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), ViewFault>,
+) -> Result<(), ViewFault> {
+    let mut options = ReadOptions::default();
+    options.fill_cache(false);
+    options.set_readahead_size(1 << 20);
+    let mut iterator = reader
+        .snapshot
+        .raw_iterator_cf_opt(reader.family(family), options);
+    iterator.seek_to_first();
+    while let Some((key, value)) = iterator.item() {
+        visit(key, open(key, value)?)?;
+        iterator.next();
+    }
+    iterator.status().map_err(|error| unread(&error))
 }

@@ -27,6 +27,10 @@ use crate::{files, identity};
 /// Disk that a transfer leaves free, beside a twentieth of what it brings: the node writes its log and its state meanwhile.
 const SPARE_BYTES: u64 = 64 << 20;
 
+/// A received file is synced after this many bytes. A sync of the Raft log or the access journal
+/// waits for whatever the disk is writing, so one large sync at the end would stall them.
+const SYNC_BYTES: u64 = 1 << 20;
+
 /// How far an installation has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum InstallStep {
@@ -207,6 +211,7 @@ impl Incoming {
     ///
     /// # Errors
     /// [`InstallError::Receive`]: no such file, another offset, more bytes than the manifest says, or an error of the system.
+    /// [`InstallError::Fault`] if a sync failed.
     pub fn write(&self, file: usize, offset: u64, data: &[u8]) -> Result<(), InstallError> {
         let refuse =
             |text: String| InstallError::Receive(io::Error::new(io::ErrorKind::InvalidInput, text));
@@ -239,7 +244,17 @@ impl Incoming {
         }
         target
             .write_all_at(data, offset)
-            .map_err(InstallError::Receive)
+            .map_err(InstallError::Receive)?;
+        if !self.apart.is_offline() && (end == entry.size || end / SYNC_BYTES > offset / SYNC_BYTES) {
+            target.sync_data().map_err(|error| self.unsynced(&error))?;
+        }
+        Ok(())
+    }
+
+    /// A failed sync stops the node: a retry could report success for data that is lost.
+    fn unsynced(&self, error: &io::Error) -> Fault {
+        let cause = format!("sync of a received checkpoint: {error}");
+        self.fault.set(Fault::new("state", cause))
     }
 
     /// Compares what was received with the manifest and reads every record, so that damage is found before anyone relies on it, and makes it
@@ -252,10 +267,7 @@ impl Incoming {
         self.fault.check()?;
         self.remove_damaged()?;
         verify_records(&self.directory, &self.manifest, &self.apart)?;
-        files::sync_all_in(&self.directory).map_err(|error| {
-            let cause = format!("sync of a received checkpoint: {error}");
-            self.fault.set(Fault::new("state", cause))
-        })?;
+        files::sync_all_in(&self.directory).map_err(|error| self.unsynced(&error))?;
         Ok(VerifiedCheckpoint {
             directory: self.directory,
             manifest: self.manifest,
@@ -267,8 +279,10 @@ impl Incoming {
     /// length, would not be asked for again, and the same checkpoint would be refused for ever.
     fn remove_damaged(&self) -> Result<(), InstallError> {
         let mut first = None;
-        for file in &self.manifest.files {
-            let Err(error) = verify_file(&self.directory, file) else {
+        let files = &self.manifest.files;
+        let checks = self.apart.map(files, |file| verify_file(&self.directory, file));
+        for (file, check) in files.iter().zip(checks) {
+            let Err(error) = check else {
                 continue;
             };
             let path = self.directory.join(&file.name);

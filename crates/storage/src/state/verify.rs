@@ -3,10 +3,15 @@
 use std::fs;
 use std::io;
 use std::path::Path;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
 
 use banyan_domain::ViewFault;
 
 use super::checkpoint::{CheckpointFile, CheckpointManifest, ManifestError, read_apart};
+use super::digest;
+use super::schema::Family;
 use super::view::ReadView;
 use crate::fault::Fault;
 use crate::files;
@@ -16,6 +21,9 @@ use crate::options::{Shared, StoreOptions};
 /// Tables that are open at one time while all records are read: a reader of a table takes memory, and there may be thousands.
 const TABLES_OPEN_MAX: i32 = 64;
 const CACHE_BYTES: usize = 8 << 20;
+const THREADS_MAX: usize = 4;
+/// Added to the nice value of verification threads, so that requests go first.
+const NICE: i32 = 10;
 
 /// Why the files of a checkpoint do not match its manifest.
 #[derive(Debug, thiserror::Error)]
@@ -94,6 +102,40 @@ impl Apart {
         }
     }
 
+    /// Whether the node serves no requests, as during a restore.
+    pub(super) fn is_offline(&self) -> bool {
+        self.options.loading
+    }
+
+    /// Checks `items` in parallel and returns the results in order. A serving node uses half of its
+    /// cores, at low priority. Blocks.
+    pub(super) fn map<I: Sync, T: Send + Sync>(
+        &self,
+        items: &[I],
+        check: impl Fn(&I) -> T + Sync,
+    ) -> Vec<T> {
+        let cores = thread::available_parallelism().map_or(1, usize::from);
+        let (threads, nice) = if self.is_offline() { (cores, 0) } else { (cores / 2, NICE) };
+        let slots: Vec<_> = items.iter().map(|item| (item, OnceLock::new())).collect();
+        let next = AtomicUsize::new(0);
+        thread::scope(|scope| {
+            for _ in 0..threads.clamp(1, THREADS_MAX) {
+                let builder = thread::Builder::new().name("verify".to_owned());
+                let _ = builder.spawn_scoped(scope, || {
+                    let _ = rustix::process::nice(nice);
+                    while let Some((item, slot)) = slots.get(next.fetch_add(1, Ordering::Relaxed)) {
+                        slot.get_or_init(|| check(item));
+                    }
+                });
+            }
+        });
+        // A slot is empty only if no thread could be started.
+        slots
+            .into_iter()
+            .map(|(item, slot)| slot.into_inner().unwrap_or_else(|| check(item)))
+            .collect()
+    }
+
     /// Reads from the checkpoint in `directory`. Blocks.
     pub(super) fn read<T>(
         &self,
@@ -128,17 +170,21 @@ pub(super) fn verify_records(
     manifest: &CheckpointManifest,
     apart: &Apart,
 ) -> Result<(), VerifyError> {
-    let read = apart.read(directory, ReadView::digest);
-    let (blake3, entries) = read.map_err(VerifyError::Record)?;
-    match manifest.digest {
-        Some(known)
-            if known.index == manifest.index
-                && (known.blake3, known.entries) != (blake3, entries) =>
-        {
-            Err(VerifyError::Digest { index: known.index })
-        }
-        _ => Ok(()),
+    let Some(known) = manifest.digest.filter(|it| it.index == manifest.index) else {
+        // The indexes come last and take longest, so they start first.
+        let mut families = Family::ALL;
+        families.reverse();
+        let read = apart.read(directory, |view| {
+            let scan = |family: &Family| digest::scan(view.reader(), *family, |_, _| Ok(()));
+            apart.map(&families, scan).into_iter().collect()
+        });
+        return read.map_err(VerifyError::Record);
+    };
+    let found = apart.read(directory, ReadView::digest);
+    if found.map_err(VerifyError::Record)? != (known.blake3, known.entries) {
+        return Err(VerifyError::Digest { index: known.index });
     }
+    Ok(())
 }
 
 /// Compares one file in `directory` with its entry in a manifest. Reads it whole; blocks.
