@@ -37,7 +37,7 @@ pub(crate) fn number(value: Option<f64>) -> String {
     match value {
         None => "–".to_owned(),
         Some(value) if value < 10.0 => format!("{value:.2}"),
-        Some(value) if value < 100.0 => format!("{value:.1}"),
+        Some(value) if value < 99.95 => format!("{value:.1}"),
         Some(value) => {
             let mut digits = format!("{value:.0}");
             for at in (1..digits.len() - 2).rev().step_by(3) {
@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn numbers_are_rounded_and_grouped() {
-        let found = [0.456, 12.34, 100.0, 999.6, 300e3, 3e6].map(|value| number(Some(value)));
+        let found = [0.456, 12.34, 99.98, 999.6, 300e3, 3e6].map(|value| number(Some(value)));
         assert_eq!(found, ["0.46", "12.3", "100", "1,000", "300,000", "3,000,000"]);
     }
 }

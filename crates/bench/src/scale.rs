@@ -56,7 +56,7 @@ const LEVEL_WITHIN: Duration = Duration::from_secs(3_600);
 const SNAPSHOT_WITHIN: Duration = Duration::from_secs(60);
 /// Bytes that a person takes on three voters and a province, with checkpoints, and what compaction has not removed yet. PostgreSQL, which goes before,
 /// takes as much on its three, and has so many more of write-ahead logs.
-const DISK_PER_PERSON: u64 = 3_000;
+const DISK_PER_PERSON: u64 = 5_000;
 const POSTGRES_LOGS: u64 = 12_000_000_000;
 /// Persons in one transaction of PostgreSQL, and how long it may take. Its commit waits for a standby, which so never falls far behind.
 const COPIED_AT_ONCE: usize = 250_000;
