@@ -12,6 +12,7 @@ use rand::rngs::StdRng;
 use tokio::time::Instant;
 use tonic::Status;
 
+use crate::budget::RetryBudget;
 use crate::channels::Channels;
 use crate::context::Context;
 use crate::error::{CallError, ConnectError};
@@ -73,6 +74,7 @@ pub(crate) struct Shared {
     pub(crate) context: Context,
     pub(crate) options: Options,
     pub(crate) channels: Channels,
+    pub(crate) budget: RetryBudget,
     leader: Mutex<Option<Target>>,
     /// Until then writes are forwarded by the nodes that can be reached, since the leader could not.
     forward_until: Mutex<Option<Instant>>,
@@ -170,6 +172,7 @@ impl Client {
                 context,
                 options,
                 channels,
+                budget: RetryBudget::new(),
                 leader: Mutex::new(None),
                 forward_until: Mutex::new(None),
                 random: Mutex::new(StdRng::from_os_rng()),

@@ -26,6 +26,8 @@
 
 mod admin;
 mod batch;
+mod boxed;
+mod budget;
 mod cards;
 mod channels;
 mod classify;

@@ -8,6 +8,9 @@ use std::time::Duration;
 /// The pause before a further try starts at `backoff_first`, doubles with each try and stops growing at `backoff_max`;
 /// the pause taken is drawn evenly from its upper half. A hint of the node to wait longer is honoured. There is no pause
 /// before the first two leader hints in a row, nor before an endpoint that the call has not tried yet.
+///
+/// After a refusal for overload, a retry also waits for the client's retry budget, which successful
+/// calls refill.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
     /// Time for a whole call with all its tries. 30 s by default.

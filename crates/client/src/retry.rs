@@ -129,6 +129,7 @@ impl<'a> Journey<'a> {
             match self.attempt_once(&mut attempt).await {
                 Ok(answer) => {
                     self.hints_in_row = 0;
+                    self.shared.budget.earn(self.pauses > 0);
                     return Ok(answer);
                 }
                 Err(trouble) => self.go_on(trouble).await?,
@@ -144,7 +145,6 @@ impl<'a> Journey<'a> {
         let target = &self.route[self.here];
         self.stats.tries += 1;
         self.stats.endpoint.clone_from(&target.name);
-        self.tried.insert(self.here);
         let channels: &Channels = &self.shared.channels;
         let mut link = channels.to(&target.url).map_err(|error| Trouble {
             next: Next::Other(None),
@@ -165,6 +165,7 @@ impl<'a> Journey<'a> {
 
     /// Chooses the next endpoint after trouble and waits as long as needed, or ends the call.
     pub(crate) async fn go_on(&mut self, trouble: Trouble) -> Result<(), End> {
+        self.tried.insert(self.here);
         self.maybe_applied |= trouble.maybe_applied;
         tracing::debug!(
             endpoint = %self.stats.endpoint, tries = self.stats.tries, reason = %trouble.reason, "an attempt got no response"
@@ -208,6 +209,13 @@ impl<'a> Journey<'a> {
         }
         if !pause.is_zero() {
             sleep(pause).await;
+        }
+        if matches!(trouble.next, Next::Wait(_)) {
+            let within = self.left().saturating_sub(TRY_TIME_MIN);
+            if Box::pin(timeout(within, self.shared.budget.spend())).await.is_err() {
+                sleep(self.left()).await;
+                return Err(End::Expired(Some(trouble)));
+            }
         }
         Ok(())
     }

@@ -7,24 +7,25 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use banyan_wire::coalesce::Coalesced;
 use banyan_wire::errors;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
-use banyan_wire::v1::registry_client::RegistryClient;
 use banyan_wire::v1::{Call, CallAnswer};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
+use crate::boxed;
 use crate::channels::Channel;
-use crate::link::Link;
+use crate::link::{Link, other_method};
 
 /// Calls that wait for the connection to take them. A caller past them waits, within its own time.
 const QUEUE: usize = 256;
 /// The protocol's limit on unanswered calls per connection (`registry.proto`).
 const UNANSWERED_MAX: usize = 4096;
 
-type Waiting = oneshot::Sender<Result<Answer, Status>>;
+type Waiting = oneshot::Sender<Result<Box<CallAnswer>, Status>>;
 
 /// An open stream of calls.
 pub(crate) struct CallStream {
@@ -36,7 +37,7 @@ pub(crate) struct CallStream {
 }
 
 struct Unopened {
-    registry: RegistryClient<Channel>,
+    channel: Channel,
     outgoing: mpsc::Receiver<Call>,
 }
 
@@ -64,7 +65,7 @@ impl CallStream {
             desk,
             unanswered: Semaphore::new(UNANSWERED_MAX),
             unopened: Mutex::new(Some(Unopened {
-                registry: link.registry(),
+                channel: link.channel.clone(),
                 outgoing,
             })),
         })
@@ -77,7 +78,7 @@ impl CallStream {
             .unwrap_or_else(PoisonError::into_inner)
             .take();
         let Some(Unopened {
-            mut registry,
+            channel,
             outgoing,
         }) = unopened
         else {
@@ -85,9 +86,9 @@ impl CallStream {
         };
         let closing = Closing(Arc::clone(&self.desk));
         let serving = async move {
-            match registry.calls(ReceiverStream::new(outgoing)).await {
+            match boxed::calls(channel, Coalesced::new(ReceiverStream::new(outgoing))).await {
                 Ok(incoming) => {
-                    let status = closing.0.serve(incoming.into_inner()).await;
+                    let status = closing.0.serve(incoming).await;
                     closing.0.end_underway(status);
                 }
                 Err(status) => closing.0.end(status),
@@ -107,6 +108,10 @@ impl CallStream {
     }
 
     pub(crate) async fn call(&self, method: Method, time: Duration) -> Result<Answer, Status> {
+        self.call_boxed(method, time).await?.answer.ok_or_else(other_method)
+    }
+
+    pub(crate) async fn call_boxed(&self, method: Method, time: Duration) -> Result<Box<CallAnswer>, Status> {
         self.open();
         let _permit = self.unanswered.acquire().await;
         let (waiting, answer) = oneshot::channel();
@@ -166,7 +171,7 @@ impl Desk {
         Ok(id)
     }
 
-    async fn serve(&self, mut incoming: Streaming<CallAnswer>) -> Status {
+    async fn serve(&self, mut incoming: Streaming<Box<CallAnswer>>) -> Status {
         loop {
             match incoming.message().await {
                 Ok(Some(answer)) => self.hand_out(answer),
@@ -176,14 +181,14 @@ impl Desk {
         }
     }
 
-    fn hand_out(&self, answer: CallAnswer) {
+    fn hand_out(&self, answer: Box<CallAnswer>) {
         // Nobody waits for it any more: the caller's time was up.
         let Some(waiting) = self.state().waiting.remove(&answer.id) else {
             return;
         };
-        let result = match answer.answer {
-            Some(Answer::Error(detail)) => Err(errors::to_status(&detail)),
-            Some(answer) => Ok(answer),
+        let result = match &answer.answer {
+            Some(Answer::Error(detail)) => Err(errors::to_status(detail)),
+            Some(_) => Ok(answer),
             None => Err(Status::unknown("the response is empty")),
         };
         // The same: the caller may have left in this moment.

@@ -15,6 +15,7 @@
 pub mod backup;
 pub mod bounded;
 pub mod cards;
+pub mod coalesce;
 pub mod command;
 pub mod csv;
 pub mod cursor;

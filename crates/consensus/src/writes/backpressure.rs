@@ -17,8 +17,9 @@ use crate::writes::retry_hint::RetryHint;
 
 /// Callers with more commands than this are bulk.
 pub(crate) const SINGLE_COMMANDS_MAX: usize = 16;
-/// Commands of single callers that are always admitted: what 256 clients with one command each can have outstanding.
-const SINGLE_FLOOR: usize = 256;
+/// Commands of single callers that are always admitted: 256 of one principal, and the eighth that
+/// the service's admission keeps free for others.
+const SINGLE_FLOOR: usize = 288;
 /// Commands of bulk callers that are always admitted: eight full entries.
 const BULK_FLOOR: usize = 8 * crate::writes::proposer::ENTRY_COMMANDS_MAX;
 /// The wait that a single caller may meet, at least.

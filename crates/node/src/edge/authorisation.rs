@@ -5,6 +5,7 @@
 use banyan_service::operation::ROWS;
 use banyan_service::operation::access::{CALLS, DESCRIBE, SUBMIT, row};
 pub use banyan_service::operation::{Access, Effect, Row};
+use banyan_service::pipeline::admission::HEALTH_CHECK;
 
 /// Every gRPC method of the client port.
 pub const GRPC: &[Row] = &{
@@ -19,7 +20,7 @@ const TRANSPORT: &[Row] = &[
     row("/banyan.v1.Registry/Calls", "Calls", CALLS, Effect::Reads),
     row(
         "/grpc.health.v1.Health/Check",
-        "HealthCheck",
+        HEALTH_CHECK,
         Access::Identified,
         Effect::Reads,
     ),

@@ -15,6 +15,7 @@ use banyan_service::{CallContext, MESSAGE_BYTES_MAX};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::ErrorDetail;
+use futures::future::BoxFuture;
 use http::{Extensions, HeaderMap, Request, Response};
 use tonic::Status;
 use tonic::body::Body;
@@ -23,6 +24,7 @@ use tower::{Layer, Service};
 use super::authorisation::{self, GRPC, Row};
 use super::authority::{Authenticated, IdentityFault};
 use super::callers::{Credential, Tokens};
+use super::refusals::Refusals;
 pub use crate::compat::gate::*;
 
 /// Who sent a request; put into its extensions by the gate.
@@ -37,20 +39,23 @@ impl<S> Layer<S> for GateLayer {
     type Service = Gated<S>;
 
     fn layer(&self, inner: S) -> Gated<S> {
-        Gated {
-            gate: Arc::clone(&self.0),
-            tokens: None,
-            inner,
-        }
+        Gated::new(Arc::clone(&self.0), None, inner)
     }
 }
 
 /// A service behind the gate.
 #[derive(Clone)]
 pub struct Gated<S> {
-    pub(super) gate: Arc<Gate>,
-    pub(super) tokens: Option<Arc<Tokens>>,
-    pub(super) inner: S,
+    gate: Arc<Gate>,
+    tokens: Option<Arc<Tokens>>,
+    refusals: Arc<Refusals>,
+    inner: S,
+}
+
+impl<S> Gated<S> {
+    pub(super) fn new(gate: Arc<Gate>, tokens: Option<Arc<Tokens>>, inner: S) -> Self {
+        Self { gate, tokens, refusals: Arc::default(), inner }
+    }
 }
 
 impl<S, E> Service<Request<Body>> for Gated<S>
@@ -67,10 +72,26 @@ where
         self.inner.poll_ready(context)
     }
 
-    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let ready = self.inner.clone();
-        let mut inner = std::mem::replace(&mut self.inner, ready);
-        let (gate, tokens) = (Arc::clone(&self.gate), self.tokens.clone());
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let next = self.clone();
+        std::mem::replace(self, next).serve(request)
+    }
+}
+
+impl<S, E> Gated<S>
+where
+    S: Service<Request<Body>, Response = Response<Body>, Error = E> + Clone + Send + 'static,
+    S::Future: Send + 'static,
+    E: Send + 'static,
+{
+    /// A copy for the requests of one connection.
+    pub(super) fn for_connection(&self) -> Self {
+        Self { refusals: Arc::default(), ..self.clone() }
+    }
+
+    /// Serves one request. The inner service must be ready.
+    pub(super) fn serve(self, mut request: Request<Body>) -> BoxFuture<'static, Result<Response<Body>, E>> {
+        let Self { gate, tokens, refusals, mut inner } = self;
         Box::pin(async move {
             let credential = Credential::of(
                 tokens.as_ref(),
@@ -80,7 +101,7 @@ where
             let credential = credential.await;
             let (row, caller, admitted) = match admit(&gate, credential, &mut request) {
                 Ok(admitted) => admitted,
-                Err(detail) => return Ok(errors::to_status(&detail).into_http()),
+                Err(detail) => return Ok(refusals.response(detail)),
             };
             let serving = admitted.run(|context| async move {
                 let extensions = request.extensions_mut();

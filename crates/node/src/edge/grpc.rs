@@ -1,13 +1,14 @@
 //! The gRPC edge: the registry's services behind the gate, on TLS connections with an identity.
 
 mod calls;
+mod connections;
+mod pacing;
 mod raw_values;
+mod router;
 mod services;
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use banyan_consensus::network::PENDING_RESETS_MAX;
 pub use banyan_service::MESSAGE_BYTES_MAX;
 use banyan_wire::internal_v1::raw_values_server::RawValuesServer;
 use banyan_wire::v1::access_log_server::AccessLogServer;
@@ -26,13 +27,9 @@ use banyan_wire::v1::statistics_server::StatisticsServer;
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
 use tokio::sync::mpsc;
-use tokio_stream::StreamExt as _;
-use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::service::LayerExt as _;
-use tonic::transport::Server;
+use tonic::service::{LayerExt as _, Routes};
 use tonic_health::pb::health_server::{Health, HealthServer};
-use tower::layer::layer_fn;
 use tower::util::MapResponseLayer;
 
 use super::acceptor::Connection;
@@ -40,17 +37,6 @@ use super::callers::Tokens;
 use super::gate::{Gate, Gated};
 pub use raw_values::RawValuesService;
 pub use services::{AdminService, RegistryService};
-
-/// Requests that one connection may have open.
-const STREAMS_PER_CONNECTION_MAX: u32 = 256;
-/// All headers of a request together, in bytes.
-const HEADER_BYTES_MAX: u32 = 16 << 10;
-/// Window of one stream and of one connection, in bytes: a batch travels without waiting for window updates.
-const STREAM_WINDOW_BYTES: u32 = 1 << 20;
-const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
-/// A connection whose peer is gone is found by unanswered pings.
-const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What the edge serves.
 pub struct GrpcParts<H: Health> {
@@ -83,7 +69,7 @@ pub enum GrpcError {
 /// Serves connections until `stop`, then lets running requests end.
 ///
 /// # Errors
-/// [`GrpcError`] when the services cannot be set up or the server ends by itself.
+/// [`GrpcError`] when the services cannot be set up.
 pub async fn serve<H: Health>(
     parts: GrpcParts<H>,
     connections: mpsc::Receiver<Connection>,
@@ -109,6 +95,7 @@ pub(crate) async fn serve_with<H: Health>(
         }
         response
     });
+    let service = Arc::clone(&parts.registry.0);
     let confirmations = ConfirmationsServer::new(parts.registry.clone());
     let overview = ClusterOverviewServer::new(parts.registry.clone());
     let drafts = DraftsServer::new(parts.registry.clone());
@@ -142,19 +129,8 @@ pub(crate) async fn serve_with<H: Health>(
     let reflection_alpha = tonic_reflection::server::Builder::configure()
         .register_file_descriptor_set(public)
         .build_v1alpha()?;
-    Server::builder()
-        .initial_stream_window_size(STREAM_WINDOW_BYTES)
-        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-        .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
-        .http2_max_pending_accept_reset_streams(Some(PENDING_RESETS_MAX))
-        .http2_max_header_list_size(HEADER_BYTES_MAX)
-        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-        .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .layer(layer_fn(move |inner| Gated {
-            gate: Arc::clone(&parts.gate),
-            tokens: tokens.clone(),
-            inner,
-        }))
+    let generated = raw_values
+        .map_or_else(Routes::default, Routes::new)
         .add_service(registry)
         .add_service(cards)
         .add_service(access_log)
@@ -168,15 +144,12 @@ pub(crate) async fn serve_with<H: Health>(
         .add_service(time)
         .add_service(upgrade)
         .add_service(backup)
-        .add_optional_service(raw_values)
         .add_service(health.named_layer(parts.health))
         .add_service(reflection)
         .add_service(reflection_alpha)
-        .serve_with_incoming_shutdown(
-            ReceiverStream::new(connections).map(Ok::<_, std::convert::Infallible>),
-            async move { stop.cancelled().await },
-        )
-        .await?;
+        .prepare();
+    let service = Gated::new(parts.gate, tokens, router::Router { service, generated });
+    connections::serve(service, connections, stop).await;
     Ok(())
 }
 

@@ -9,6 +9,7 @@ pub mod gate;
 pub mod grpc;
 pub mod http;
 mod issuers;
+mod refusals;
 pub mod tls;
 
 pub use crate::compat::places;

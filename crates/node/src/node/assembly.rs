@@ -147,6 +147,7 @@ impl Node {
         let certificates = Certificates::new(credentials, &config, &clock, consensus.peer_tls());
         let _ = certificates.authorities.providers.set(providers);
         let edge = runtime("edge", config.runtime().edge_threads())?;
+        stores.journal.answer_on(edge.handle().clone());
         let (ended_sender, ended) = watch::channel(None);
         let started = Self {
             backups: Backups::start(&config, &consensus, &stores, &metrics)?,

@@ -77,6 +77,32 @@ fn a_read_by_pin_answers_with_as_of_and_the_whole_record() {
 }
 
 #[test]
+fn stored_bytes_give_the_same_answer_as_the_general_handler() {
+    use banyan_wire::v1::{Consistency, Local, consistency::Level};
+
+    let cluster = TestCluster::start(1);
+    cluster.run(async {
+        let mut centre = cluster.centre(0).await;
+        let (near, _) = accepted_pin(&mut centre, 1, people::register(1, NGHE_AN)).await;
+        let (far, _) = accepted_pin(&mut centre, 2, people::register(2, HA_NOI)).await;
+        accepted_pin(&mut centre, 3, people::death(3, &far)).await;
+        let registrar = cluster.pki.registrar("registrar@nghe-an", NGHE_AN);
+        for mut reader in [centre, cluster.registry(0, registrar).await] {
+            for pin in [&near, &far] {
+                // A read that may be forwarded takes the general handler.
+                let mut read = async |forward| {
+                    let level = Some(Level::Local(Local::default()));
+                    let request = GetPersonRequest { consistency: Some(Consistency { level, forward }), ..by_pin(pin) };
+                    let answer = reader.get_person(request).await.unwrap().into_inner();
+                    (answer.person.unwrap(), answer.replaced, answer.as_of.unwrap().node)
+                };
+                assert_eq!(read(false).await, read(true).await);
+            }
+        }
+    });
+}
+
+#[test]
 fn a_registrar_reads_its_own_area_whole_and_others_by_identity_only() {
     let cluster = TestCluster::start(1);
     cluster.run(async {

@@ -65,7 +65,7 @@ pub(crate) async fn submit_batch(
     let submissions = &request.submissions;
     check_size(request)?;
     let mut batch = Batch::default();
-    let mut dry: Option<ReadView> = None;
+    let mut dry = None;
     // Persons whose records dry runs have looked at.
     let mut seen = Vec::new();
     let salts = service.salts(submissions.len());

@@ -1,7 +1,5 @@
 //! Checks each caller against the replicated directory.
 
-use std::sync::Arc;
-
 use banyan_domain::directory::{Details, DirectoryView as _, EntryId, EntryKind, Purpose, Subject};
 use banyan_domain::policy::Denial;
 use banyan_domain::{Actor, PersonId, PersonRef, Pin, Principal, Role, View as _, ViewFault};
@@ -12,6 +10,7 @@ use banyan_wire::v1::call::Method;
 use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::get_person_request::Number;
 
+use super::standing::Standing;
 use crate::operation::Operation as _;
 use crate::pipeline::errors;
 use crate::pipeline::redaction::denied;
@@ -26,7 +25,7 @@ impl ServiceParts {
         &self,
         read: impl FnOnce(&ReadView) -> Result<T, ViewFault>,
     ) -> Result<T, ErrorDetail> {
-        read(&self.view()?).map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
+        read(&*self.view()?).map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
     }
 }
 
@@ -89,18 +88,9 @@ impl Service {
                 .admit(actor, method.row().effect, self.clock.now_ms())?;
             return self.check_citizen(actor, method);
         }
-        let is_active = self.read_local(|view| {
-            // A certificate without an entry keeps the rights of its role.
-            let Some(own) = view.entry(EntryKind::Officer, &actor.principal)? else {
-                return Ok(true);
-            };
-            let Some(id) = own.entry.officer().map(|it| &it.organisation) else {
-                return Ok(false);
-            };
-            context.organisation = Some(Arc::from(id.as_str()));
-            let organisation = view.entry(EntryKind::Organisation, id)?;
-            Ok(!own.entry.suspended && organisation.is_some_and(|it| !it.entry.suspended))
-        })?;
+        let standing = self.standings.of(&self.view()?, &actor.principal);
+        let Standing { organisation, is_active } = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
+        context.organisation = organisation;
         self.rates
             .admit(actor, method.row().effect, self.clock.now_ms())?;
         is_active.then_some(()).ok_or_else(no_account)

@@ -6,3 +6,4 @@ pub(crate) mod corrections;
 pub(crate) mod limits;
 pub(crate) mod lookup;
 pub(crate) mod query;
+pub(crate) mod standing;

@@ -2,6 +2,7 @@
 
 pub(crate) mod batch_get;
 pub(crate) mod cursors;
+mod encoded;
 pub(crate) mod find;
 pub(crate) mod lookup;
 mod reference;

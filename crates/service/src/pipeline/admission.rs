@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_domain::NodeId;
+use banyan_domain::{NodeId, Principal, Role};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 use tokio::sync::OwnedSemaphorePermit;
@@ -21,6 +21,9 @@ const ANSWER_MARGIN_MAX: Duration = Duration::from_millis(100);
 
 /// The method name under which forwarded calls are counted.
 pub const FORWARDED: &str = "Forwarded";
+
+/// The method name of the gRPC health check.
+pub const HEALTH_CHECK: &str = "HealthCheck";
 
 /// How a call reached this node.
 #[derive(Debug, Clone, Copy)]
@@ -190,17 +193,22 @@ impl Gate {
             );
             return Err(detail);
         }
+        let principal = &caller.actor.principal;
         // Before the request is read: to parse, to check and to encode what is refused in the end would take the time of what is admitted. Whether it is
         // a dry run is not known yet; that waits as well.
         if row.is_single_write()
-            && let Some(retry_after) = (self.room)(self.writes.now())
+            && let Some(retry_after) = (self.room)(self.writes_ahead_of(principal))
         {
             let text = "too many proposals are waiting";
             return Err(ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after));
         }
-        let place = self
-            .places
-            .take(&caller.actor.principal, self.clock.monotonic())
+        // An overloaded node must not look dead, or lock out those who can help it.
+        let place = if caller.actor.role == Role::Operator || row.name == HEALTH_CHECK {
+            self.places.take_reserved(principal, self.clock.monotonic())
+        } else {
+            self.places.take(principal, self.clock.monotonic())
+        };
+        let place = place
             .map_err(|retry_after| {
                 let text =
                     "node or caller concurrency limit reached; unread responses count towards it";
@@ -217,6 +225,13 @@ impl Gate {
             _counted: None,
             _forwarded: None,
         })
+    }
+
+    /// The length of the write queue as a caller is charged for it. Its own calls count an eighth
+    /// more, so the busiest caller is refused first and the end of the queue stays free for others.
+    fn writes_ahead_of(&self, principal: &Principal) -> usize {
+        let writes = self.writes.now();
+        writes + self.places.held_by(principal).min(writes) / 8
     }
 
     /// Admits a forwarded call like [`Gate::enter`], if the forwarding node is within its share

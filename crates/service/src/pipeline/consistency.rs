@@ -2,6 +2,7 @@
 //!
 //! What is fresh enough is decided in `banyan_consensus`, which opens the snapshot and checks the bound.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::{BarrierError, ReadLevel, ReadRefusal, Snapshots, TooStale};
@@ -11,6 +12,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::token::{Token, TokenFault};
 use banyan_wire::v1::consistency::Level;
 use banyan_wire::v1::{AsOf, Consistency, ErrorDetail, Linearizable};
+use futures::FutureExt as _;
 
 use super::errors;
 use crate::{CallContext, ServiceParts};
@@ -23,7 +25,7 @@ pub(crate) struct ReadSnapshot(banyan_consensus::ReadSnapshot<Opened>);
 
 /// The state as one read sees it.
 struct Opened {
-    view: ReadView,
+    view: Arc<ReadView>,
     as_of: AsOf,
     /// Of this node, for records that cannot be read.
     fault: FaultCell,
@@ -37,8 +39,7 @@ impl Snapshots for State<'_> {
     type Fault = ErrorDetail;
 
     fn open(&self) -> Result<(Opened, Position), ErrorDetail> {
-        let view = self.0.stores.state.view();
-        let view = view.map_err(|fault| errors::storage_detail(&fault))?;
+        let view = self.0.view()?;
         let as_of = self.0.as_of(&view)?;
         let position = Position {
             term: as_of.term,
@@ -66,10 +67,14 @@ impl ServiceParts {
     ) -> Result<ReadSnapshot, ErrorDetail> {
         let incarnation = self.consensus.incarnation();
         let level = self.level(consistency)?;
-        let opened = self
-            .consensus
-            .open_reading(level, context.remaining(), &State(self))
-            .await;
+        let state = State(self);
+        let open = || self.consensus.open_reading(level, context.remaining(), &state);
+        // Most reads need no barrier, and their futures should not carry the room for one.
+        let at_once = (level == ReadLevel::Any).then(|| open().now_or_never());
+        let opened = match at_once.flatten() {
+            Some(opened) => opened,
+            None => Box::pin(open()).await,
+        };
         let opened = opened.map(ReadSnapshot).map_err(refusal_detail)?;
         if self.consensus.incarnation() != incarnation {
             // The cluster was begun anew in the entries that were waited for: the token is of the history before.

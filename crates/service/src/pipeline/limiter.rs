@@ -123,9 +123,23 @@ impl<K: Ord + Clone> ConcurrencyLimiter<K> {
     /// # Errors
     /// After which time to come back, where none is free, or no more than he has.
     pub fn take(&self, whose: &K, now: Instant) -> Result<Permit<K>, Duration> {
+        self.take_of(self.count, whose, now)
+    }
+
+    /// Like [`Self::take`], with a reserve of one eighth that other calls cannot use.
+    pub(crate) fn take_reserved(&self, whose: &K, now: Instant) -> Result<Permit<K>, Duration> {
+        self.take_of(self.count + self.count.div_ceil(8), whose, now)
+    }
+
+    /// The permits that a caller holds.
+    pub(crate) fn held_by(&self, whose: &K) -> usize {
+        self.taken.shares().each.get(whose).copied().unwrap_or_default()
+    }
+
+    fn take_of(&self, count: usize, whose: &K, now: Instant) -> Result<Permit<K>, Duration> {
         let mut shares = self.taken.shares();
         let own = shares.each.get(whose).copied().unwrap_or_default();
-        let free = self.count - shares.all;
+        let free = count.saturating_sub(shares.all);
         if own >= free {
             drop(shares);
             let ended = self.taken.ended.load(Ordering::Relaxed);
@@ -133,7 +147,10 @@ impl<K: Ord + Clone> ConcurrencyLimiter<K> {
             return Err(refusals.next(now, ended));
         }
         shares.all += 1;
-        shares.each.insert(whose.clone(), own + 1);
+        match shares.each.get_mut(whose) {
+            Some(own) => *own += 1,
+            None => drop(shares.each.insert(whose.clone(), 1)),
+        }
         drop(shares);
         Ok(Permit {
             taken: Arc::clone(&self.taken),

@@ -16,11 +16,12 @@ mod writer;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::JoinHandle;
 
 use bytes::Bytes;
 use rocksdb::{ColumnFamily, DB, DEFAULT_COLUMN_FAMILY_NAME, ReadOptions};
+use tokio::runtime::Handle;
 
 use crate::codec::{self, Kind};
 use crate::disk_faults::DiskFaultInjector;
@@ -76,6 +77,8 @@ struct Core {
     appended: AtomicU64,
     refused: AtomicU64,
     sync: LatencyCounter,
+    /// See [`Journal::answer_on`].
+    runtime: OnceLock<Handle>,
     /// Last: the database closes before.
     _hold: Hold,
 }
@@ -193,6 +196,7 @@ impl Journal {
             appended: AtomicU64::new(0),
             refused: AtomicU64::new(0),
             sync: LatencyCounter::default(),
+            runtime: OnceLock::new(),
             _hold: shared.hold(),
         });
         let (sender, receiver) = sync_channel(QUEUE);
@@ -226,6 +230,12 @@ impl Journal {
             }
         }
         pending
+    }
+
+    /// Names the runtime on which appends are awaited. A group's results then cross threads with
+    /// one wake-up instead of one per record. Only the first call has an effect.
+    pub fn answer_on(&self, runtime: Handle) {
+        let _ = self.0.core.runtime.set(runtime);
     }
 
     /// Access records from `sequence` on, at most `count_max`. Reads the disk: for threads that may block.

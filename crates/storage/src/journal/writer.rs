@@ -14,10 +14,11 @@ use crate::mark::SyncedMark;
 
 /// Records in one group at most.
 const GROUP_MAX: usize = 1_024;
-/// How long a group that has begun waits for more records, if the group before it had several: those who wrote that one
-/// are probably about to write again, and one sync for all of them is sooner done than two. Somewhat less than a sync
-/// takes on a good disk. As `commit_delay` and `commit_siblings` of PostgreSQL do; a single reader never waits.
-const GATHER_TIME_MAX: Duration = Duration::from_micros(150);
+/// A group waits this long for each record by which it is smaller than the last one, as with
+/// PostgreSQL's `commit_delay`: those readers are likely to return, and a sync costs more CPU than
+/// several reads. A single reader never waits.
+const GATHER_TIME_PER_RECORD: Duration = Duration::from_micros(50);
+const GATHER_TIME_MAX: Duration = Duration::from_millis(1);
 /// Share of the budget, in percent, from which on the log warns.
 const WARNING_PERCENT: u64 = 80;
 
@@ -136,18 +137,13 @@ pub(super) fn run(mut writer: Writer, jobs: &Receiver<Job>) {
                 .write(&group)
                 .map_err(|cause| writer.core.fault.set(Fault::new("journal", cause)))
         });
-        // Whoever appended may have stopped waiting.
-        match result {
-            Ok(answers) => {
-                for (job, answer) in group.drain(..).zip(answers) {
-                    let _ = job.answer.send(answer);
-                }
-            }
-            Err(fault) => {
-                for job in group.drain(..) {
-                    let _ = job.answer.send(Err(fault.clone().into()));
-                }
-            }
+        let results = Results {
+            results: result.unwrap_or_else(|fault| vec![Err(fault.into()); group.len()]),
+            group: std::mem::replace(&mut group, Vec::with_capacity(last)),
+        };
+        match writer.core.runtime.get() {
+            Some(runtime) => drop(runtime.spawn(async move { drop(results) })),
+            None => drop(results),
         }
     }
     if let Err(error) = writer.mark.sync() {
@@ -155,21 +151,31 @@ pub(super) fn run(mut writer: Writer, jobs: &Receiver<Job>) {
     }
 }
 
-/// Takes what is queued; then, if the last group had several records, waits a little for as many as it had.
+/// Answers a group when dropped, so that a runtime that has shut down loses no result.
+struct Results {
+    group: Vec<Job>,
+    results: Vec<Result<u64, AppendError>>,
+}
+
+impl Drop for Results {
+    fn drop(&mut self) {
+        for (job, result) in self.group.drain(..).zip(self.results.drain(..)) {
+            // The caller may have stopped waiting.
+            let _ = job.answer.send(result);
+        }
+    }
+}
+
+/// Takes what is queued, after a pause if more records are expected. It sleeps instead of waiting
+/// on the channel, where every record would wake it.
 fn gather(group: &mut Vec<Job>, jobs: &Receiver<Job>, last: usize) {
     take_queued(group, jobs);
-    if last < 2 {
-        return;
-    }
-    let until = Instant::now() + GATHER_TIME_MAX;
-    while group.len() < last {
-        let left = until.saturating_duration_since(Instant::now());
-        let Ok(job) = jobs.recv_timeout(left) else {
-            return;
-        };
-        group.push(job);
-    }
+    std::thread::sleep(gather_time(group.len(), last));
     take_queued(group, jobs);
+}
+
+fn gather_time(queued: usize, last: usize) -> Duration {
+    (GATHER_TIME_PER_RECORD * last.saturating_sub(queued) as u32).min(GATHER_TIME_MAX)
 }
 
 fn take_queued(group: &mut Vec<Job>, jobs: &Receiver<Job>) {
@@ -201,45 +207,19 @@ mod tests {
         sender.send(Job { bytes, answer }).unwrap();
     }
 
-    fn gathered(jobs: &Receiver<Job>, last: usize) -> (usize, Duration) {
-        let mut group = vec![jobs.recv().unwrap()];
-        let begun = Instant::now();
-        gather(&mut group, jobs, last);
-        (group.len(), begun.elapsed())
-    }
-
     #[test]
-    fn a_single_reader_never_waits_for_others() {
-        for last in [0, 1] {
-            let (sender, jobs) = queue(0);
-            let times = (0..20).map(|_| {
-                send(&sender);
-                gathered(&jobs, last).1
-            });
-            let least = times.min().unwrap();
-            assert!(least < GATHER_TIME_MAX / 4, "{least:?}");
+    fn a_group_waits_only_if_it_is_smaller_than_the_last_one() {
+        for (queued, last) in [(1, 0), (1, 1), (7, 5)] {
+            assert_eq!(gather_time(queued, last), Duration::ZERO);
         }
-    }
-
-    #[test]
-    fn after_a_group_of_several_the_next_waits_until_it_is_as_large_or_the_time_is_up() {
-        let (_sender, jobs) = queue(1);
-        let (count, time) = gathered(&jobs, 2);
-        assert_eq!(count, 1);
-        assert!(time >= GATHER_TIME_MAX, "{time:?}");
-        // As large as the last one, and all that is queued: no waiting.
-        let least = (0..20).map(|_| {
-            let (_sender, jobs) = queue(7);
-            let (count, time) = gathered(&jobs, 5);
-            assert_eq!(count, 7);
-            time
-        });
-        assert!(least.min().unwrap() < GATHER_TIME_MAX);
+        assert_eq!(gather_time(1, 2), GATHER_TIME_PER_RECORD);
+        assert_eq!(gather_time(1, GROUP_MAX), GATHER_TIME_MAX);
     }
 
     #[test]
     fn a_group_is_bounded() {
-        let (_sender, jobs) = queue(GROUP_MAX + 10);
-        assert_eq!(gathered(&jobs, GROUP_MAX).0, GROUP_MAX);
+        let ((_sender, jobs), mut group) = (queue(GROUP_MAX + 10), Vec::new());
+        gather(&mut group, &jobs, GROUP_MAX);
+        assert_eq!(group.len(), GROUP_MAX);
     }
 }

@@ -13,6 +13,7 @@ use super::digest::DigestBoard;
 use super::generation::{self, Generation};
 use super::inbox::Inbox;
 use super::schema::Family;
+use super::shared_view::SharedView;
 use super::view::Applied;
 use crate::fault::{Fault, FaultCell};
 use crate::files;
@@ -41,6 +42,7 @@ pub(super) struct Core {
     pub(super) counters: Counters,
     /// Set when the last handle goes: nobody waits for the log any more.
     pub(super) closing: AtomicBool,
+    pub(super) shared_view: SharedView,
     pub(super) current: RwLock<Arc<Generation>>,
     pub(super) published: Mutex<Published>,
     pub(super) applied_watch: watch::Sender<u64>,
@@ -181,6 +183,7 @@ impl Core {
 
     /// Closes and removes replaced generations that nobody reads any more.
     pub(super) fn bury(&self) {
+        self.shared_view.release();
         let unread: Vec<_> = {
             let mut graveyard = self
                 .graveyard

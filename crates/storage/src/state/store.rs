@@ -116,6 +116,7 @@ impl StateStore {
             digests,
             counters: Counters::default(),
             closing: AtomicBool::new(false),
+            shared_view: Default::default(),
             current: RwLock::new(generation),
             applied_watch: watch::Sender::new(applied.map_or(0, |applied| applied.position.index)),
             // What was read at open is in files: nothing is in a memtable yet.
@@ -223,6 +224,15 @@ impl StateStore {
     pub fn view(&self) -> Result<ReadView, Fault> {
         self.0.core.fault.check()?;
         ReadView::of(self.0.core.current())
+    }
+
+    /// Like [`StateStore::view`] and as fresh, but shared with other readers until the next write.
+    ///
+    /// # Errors
+    /// The sticky fault.
+    pub fn shared_view(&self) -> Result<Arc<ReadView>, Fault> {
+        self.0.core.fault.check()?;
+        self.0.core.shared_view.of(self.0.core.current())
     }
 
     /// Does a long read on a thread of its own, with a view that it brings along. Resolves with what it returns.

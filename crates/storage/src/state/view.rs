@@ -3,6 +3,7 @@
 mod cards;
 mod directory;
 mod drafts;
+mod encoded;
 mod entries;
 mod households;
 mod pages;
@@ -12,6 +13,7 @@ mod stays;
 mod tasks;
 mod units;
 
+pub use encoded::EncodedVersion;
 pub(super) use households::decode as decode_household;
 pub(super) use pages::Newest;
 pub use search::{NameMatch, NameQuery};
@@ -34,7 +36,6 @@ use banyan_domain::{
 use banyan_wire::record;
 use bytes::Bytes;
 
-use super::apply::StateEntry;
 use super::digest;
 use super::generation::{Generation, Reader};
 use super::markers::{decode_applied, decode_counters, decode_features};
@@ -72,6 +73,7 @@ pub struct StateView<S> {
     /// Read once.
     units: OnceLock<Arc<Units>>,
     features: OnceLock<Features>,
+    applied: OnceLock<Option<Applied>>,
 }
 
 /// A view of the state of a node.
@@ -92,11 +94,6 @@ impl ReadView {
         Self::over(self.records.for_one_pass())
     }
 
-    /// See [`Snapshot::look_ahead`].
-    pub(super) fn look_ahead(&mut self, entries: &[StateEntry], commands_max: usize) {
-        self.records.look_ahead(entries, commands_max);
-    }
-
     /// BLAKE3 over every logical key and value, and the number of keys. Reads everything; blocks.
     ///
     /// # Errors
@@ -113,6 +110,7 @@ impl<S: Records> StateView<S> {
             records,
             units: OnceLock::new(),
             features: OnceLock::new(),
+            applied: OnceLock::new(),
         }
     }
 
@@ -121,8 +119,11 @@ impl<S: Records> StateView<S> {
     /// # Errors
     /// [`ViewFault`].
     pub fn applied(&self) -> Result<Option<Applied>, ViewFault> {
-        self.records
-            .get(Family::Markers, &schema::APPLIED_KEY, decode_applied)
+        if let Some(applied) = self.applied.get() {
+            return Ok(*applied);
+        }
+        let stored = self.records.get(Family::Markers, &schema::APPLIED_KEY, decode_applied)?;
+        Ok(*self.applied.get_or_init(|| stored))
     }
 
     /// The membership, in the bytes of the consensus crate; none if none was ever applied.

@@ -38,6 +38,20 @@ fn records_are_numbered_kept_and_read_back() {
 }
 
 #[test]
+fn results_arrive_through_a_runtime_and_after_it_has_shut_down() {
+    let directory = tempfile::tempdir().unwrap();
+    let stores = open(directory.path());
+    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    stores.journal.answer_on(runtime.handle().clone());
+    let append = || stores.journal.append_access(vec![1]);
+    assert_eq!(runtime.block_on(append()).unwrap(), 1);
+    let during_shutdown = append();
+    drop(runtime);
+    assert_eq!(during_shutdown.wait().unwrap(), 2);
+    assert_eq!(append().wait().unwrap(), 3);
+}
+
+#[test]
 fn past_the_budget_records_are_refused_and_none_is_lost() {
     let directory = tempfile::tempdir().unwrap();
     let small = StoreOptions {

@@ -58,11 +58,45 @@ proptest! {
             }
             prop_assert_eq!(&outcomes, &expected);
             compare(&stores.state.view().unwrap(), &workload);
+            compare_encoded(&stores.state.view().unwrap());
             digests.push(stores.state.digest_now().unwrap());
         }
         prop_assert_eq!(digests[0], digests[1]);
         prop_assert_eq!(digests[0], digests[2]);
     }
+}
+
+#[test]
+fn a_shared_view_has_every_applied_entry_and_never_changes() {
+    let directory = tempfile::tempdir().unwrap();
+    let (stores, mut workload) = (open(directory.path()), Workload::new(1));
+    for _ in 0..5 {
+        let before = stores.state.shared_view().unwrap();
+        let digest = before.digest().unwrap();
+        let entries = vec![workload.entry(2).0];
+        append(&stores, &entries);
+        stores.state.apply(entries).wait().unwrap();
+        let after = stores.state.shared_view().unwrap();
+        assert_eq!(after.applied().unwrap(), stores.state.applied());
+        assert_eq!(before.digest().unwrap(), digest);
+    }
+    // Maintenance may release the view between two calls.
+    let view = || stores.state.shared_view().unwrap();
+    assert!((0..10).any(|_| std::sync::Arc::ptr_eq(&view(), &view())));
+}
+
+fn compare_encoded(view: &ReadView) {
+    let compare = |pin, _| {
+        let whole = view.get_by_pin(&pin)?.unwrap();
+        let encoded = view.encoded_by_pin(&pin)?.unwrap();
+        assert_eq!(encoded.decode()?, whole);
+        let expected = banyan_wire::person::person_version_to_wire(&whole);
+        let (current, bytes) = encoded.into_wire()?;
+        assert_eq!(current, expected.pin);
+        assert_eq!(prost::Message::decode(&bytes[..]), Ok(expected));
+        Ok(())
+    };
+    view.visit_pins(compare).unwrap();
 }
 
 fn history_after(view: &ReadView, person: PersonId, after: u32) -> Vec<PersonVersion> {

@@ -60,6 +60,18 @@ fn centre(not_after: i64) -> Peer {
     })))
 }
 
+fn numbered(role: Role, number: usize) -> Authenticated {
+    Authenticated {
+        actor: Actor {
+            principal: Principal::new(&format!("caller-{number}@central")).unwrap(),
+            role,
+            admitted_by: NodeId(1),
+        },
+        not_after: i64::MAX,
+        certificate: bytes::Bytes::new(),
+    }
+}
+
 fn request(path: &str, peer: Peer, timeout: Option<&str>) -> Request<Body> {
     let mut request = Request::builder().uri(path);
     if let Some(timeout) = timeout {
@@ -150,15 +162,7 @@ async fn an_answer_keeps_its_place_until_its_bytes_have_left() {
 async fn one_node_leaves_places_to_others_in_whosever_name_it_forwards() {
     let GateLayer(gate) = gate(8);
     let row = authorisation::find(GRPC, READ).unwrap();
-    let caller = |number: usize| Authenticated {
-        actor: Actor {
-            principal: Principal::new(&format!("centre-{number}@central")).unwrap(),
-            role: Role::Centre,
-            admitted_by: NodeId(1),
-        },
-        not_after: i64::MAX,
-        certificate: bytes::Bytes::new(),
-    };
+    let caller = |number| numbered(Role::Centre, number);
     let entering = (0..8).map(|one| gate.enter_forwarded(NodeId(6), row, &caller(one), None));
     let (inside, refused): (Vec<_>, Vec<_>) = entering.partition(Result::is_ok);
     assert_eq!((inside.len(), refused.len()), (4, 4));
@@ -216,6 +220,33 @@ async fn writes_being_served_count_for_the_room_until_they_end() {
     assert_eq!(code(&late.unwrap()), Some(Code::OutcomeUnknown));
     assert_eq!(code(&refused), Some(Code::Overloaded));
     assert_eq!(code(&call(&gate, at_once, write()).await), None);
+}
+
+#[test]
+fn a_flood_of_writes_leaves_the_end_of_the_queue_to_other_callers() {
+    let full = |before| (before >= 90).then_some(Duration::from_millis(70));
+    let GateLayer(gate) = gate_with(1024, Box::new(full));
+    let row = authorisation::find(GRPC, SUBMIT).unwrap();
+    let write = |number| gate.enter(row, &numbered(Role::Centre, number), None).ok();
+    let mut flood: Vec<_> = std::iter::from_fn(|| write(0)).collect();
+    let others: Vec<_> = (1..).map_while(write).collect();
+    assert_eq!((flood.len(), others.len()), (80, 10));
+    flood.pop();
+    assert!(write(0).is_none() && write(1).is_some());
+}
+
+#[test]
+fn a_full_node_admits_health_checks_and_operators_up_to_a_reserve() {
+    let GateLayer(gate) = gate(16);
+    let admitted = |path, role, from: usize| -> Vec<_> {
+        let row = authorisation::find(GRPC, path).unwrap();
+        (from..).map_while(|number| gate.enter(row, &numbered(role, number), None).ok()).collect()
+    };
+    let reads = admitted(READ, Role::Centre, 0);
+    assert_eq!(reads.len(), 16);
+    assert_eq!(admitted("/grpc.health.v1.Health/Check", Role::Centre, 20).len(), 2);
+    let operators = admitted("/banyan.v1.ClusterAdmin/Status", Role::Operator, 30);
+    assert_eq!((operators.len(), admitted(READ, Role::Centre, 40).len()), (2, 0));
 }
 
 #[tokio::test]

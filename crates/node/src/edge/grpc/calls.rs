@@ -16,9 +16,11 @@ use banyan_service::pipeline::limiter::Permit;
 use banyan_service::{CallContext, Service};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::unsent::Unsent;
+use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
-use banyan_wire::v1::{Call, CallAnswer, ErrorDetail};
+use banyan_wire::v1::{Call, ErrorDetail};
 use futures::Stream;
+use prost::encoding;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 use tokio_util::sync::{PollSemaphore, WaitForCancellationFutureOwned};
@@ -30,6 +32,11 @@ use crate::edge::gate::{Caller, unknown_method};
 /// Calls of one stream that are under way, from when they are read until their answers have been sent. Further ones stay in the stream's
 /// flow-control window.
 const CALLS_IN_FLIGHT_MAX: usize = 256;
+/// Field numbers of `CallAnswer`.
+const ID: u32 = 1;
+const GET_PERSON: u32 = 12;
+/// Room for the id, and for the answer's tag and length.
+const FRAME_BYTES: usize = 16;
 
 /// What is read of a call before it passes the gate.
 pub struct Head {
@@ -187,11 +194,13 @@ impl<S: ServeCall> Calls<S> {
     }
 }
 
-/// The methods of the registry.
+/// The methods of the registry. Answers are encoded at once, because a decoded one takes 2.7 kB
+/// that each hand-over would copy.
 impl ServeCall for Service {
     type Call = Call;
-    type Served = Answer;
-    type Answer = CallAnswer;
+    /// The `answer` field of a `CallAnswer`.
+    type Served = Vec<u8>;
+    type Answer = Vec<u8>;
 
     fn head(call: &Call) -> Head {
         Head {
@@ -205,19 +214,29 @@ impl ServeCall for Service {
         self: Arc<Self>,
         context: CallContext,
         call: Call,
-    ) -> Result<Answer, ErrorDetail> {
-        call.method
-            .ok_or_else(unknown_method)?
-            .execute(&self, context)
-            .await
-    }
-
-    fn answer(id: u64, served: Result<Answer, ErrorDetail>) -> CallAnswer {
-        CallAnswer {
-            id,
-            answer: Some(served.unwrap_or_else(Answer::Error)),
+    ) -> Result<Vec<u8>, ErrorDetail> {
+        match call.method.ok_or_else(unknown_method)? {
+            Method::GetPerson(request) => {
+                let response = self.get_person_encoded(context, request).await?;
+                let mut answer = Vec::with_capacity(response.len() + FRAME_BYTES);
+                encoding::bytes::encode(GET_PERSON, &response, &mut answer);
+                Ok(answer)
+            }
+            method => Ok(encode(&Box::pin(method.execute(&self, context)).await?)),
         }
     }
+
+    fn answer(id: u64, served: Result<Vec<u8>, ErrorDetail>) -> Vec<u8> {
+        let mut answer = served.unwrap_or_else(|detail| encode(&Answer::Error(detail)));
+        encoding::uint64::encode(ID, &id, &mut answer);
+        answer
+    }
+}
+
+fn encode(answer: &Answer) -> Vec<u8> {
+    let mut encoded = Vec::with_capacity(answer.encoded_len() + FRAME_BYTES);
+    answer.encode(&mut encoded);
+    encoded
 }
 
 impl<S: ServeCall> Stream for Calls<S> {

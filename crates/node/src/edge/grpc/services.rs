@@ -18,6 +18,8 @@ use banyan_wire::v1::feed_server::Feed;
 use banyan_wire::v1::registry_server::Registry;
 use banyan_wire::v1::statistics_server::Statistics;
 use banyan_wire::{errors, v1};
+use futures::stream::{BoxStream, StreamExt as _};
+use prost::Message as _;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::calls::Calls;
@@ -25,7 +27,7 @@ use crate::edge::gate::context_of;
 
 /// The gRPC adapter for registry data.
 #[derive(Clone)]
-pub struct RegistryService(Arc<Service>);
+pub struct RegistryService(pub(super) Arc<Service>);
 
 impl RegistryService {
     /// Wraps the service.
@@ -66,6 +68,10 @@ async fn unary<O: Operation>(
         .map_err(|detail| errors::to_status(&detail))
 }
 
+fn decoded(answer: Result<Vec<u8>, Status>) -> Result<v1::CallAnswer, Status> {
+    v1::CallAnswer::decode(&answer?[..]).map_err(|error| Status::internal(error.to_string()))
+}
+
 macro_rules! adapt {
     (
         routed { $($service:ident $rows:tt)+ }
@@ -78,13 +84,14 @@ macro_rules! adapt {
         adapt! {
             Registry for $adapter $rows
 
-            type CallsStream = Calls<Service>;
+            type CallsStream = BoxStream<'static, Result<v1::CallAnswer, Status>>;
 
+            // For other servers. The node's own router sends the answers as they are.
             async fn calls(
                 &self,
                 request: Request<Streaming<v1::Call>>,
-            ) -> Result<Response<Calls<Service>>, Status> {
-                Calls::of(Arc::clone(&self.0), request)
+            ) -> Result<Response<Self::CallsStream>, Status> {
+                Ok(Calls::of(Arc::clone(&self.0), request)?.map(|calls| calls.map(decoded).boxed()))
             }
         }
     };

@@ -1,0 +1,54 @@
+//! Whether a caller is active, looked up once per shared view of the state.
+//!
+//! Any write replaces the view, so a suspension applies to the very next call. So does storage
+//! maintenance twice a second, which keeps the map small.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use banyan_domain::directory::{DirectoryView as _, EntryKind};
+use banyan_domain::{Principal, ViewFault};
+use banyan_storage::ReadView;
+
+#[derive(Clone)]
+pub(super) struct Standing {
+    pub(super) organisation: Option<Arc<str>>,
+    pub(super) is_active: bool,
+}
+
+/// The weak reference keeps a later view from reusing the address.
+#[derive(Default)]
+pub(crate) struct Standings(Mutex<(Weak<ReadView>, BTreeMap<Principal, Standing>)>);
+
+impl Standings {
+    pub(super) fn of(&self, view: &Arc<ReadView>, caller: &Principal) -> Result<Standing, ViewFault> {
+        let lock = || {
+            let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            if !std::ptr::eq(known.0.as_ptr(), Arc::as_ptr(view)) {
+                *known = (Arc::downgrade(view), BTreeMap::new());
+            }
+            known
+        };
+        if let Some(standing) = lock().1.get(caller) {
+            return Ok(standing.clone());
+        }
+        let standing = read(view, caller)?;
+        lock().1.insert(caller.clone(), standing.clone());
+        Ok(standing)
+    }
+}
+
+fn read(view: &ReadView, caller: &Principal) -> Result<Standing, ViewFault> {
+    // A certificate without an entry keeps the rights of its role.
+    let Some(own) = view.entry(EntryKind::Officer, caller)? else {
+        return Ok(Standing { organisation: None, is_active: true });
+    };
+    let Some(id) = own.entry.officer().map(|it| &it.organisation) else {
+        return Ok(Standing { organisation: None, is_active: false });
+    };
+    let organisation = view.entry(EntryKind::Organisation, id)?;
+    Ok(Standing {
+        organisation: Some(Arc::from(id.as_str())),
+        is_active: !own.entry.suspended && organisation.is_some_and(|it| !it.entry.suspended),
+    })
+}

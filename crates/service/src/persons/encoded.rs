@@ -1,0 +1,87 @@
+//! `GetPerson` for adapters that send protobuf. An office's look-up of a current record by PIN is
+//! most of a node's work, and is answered from the stored bytes if nothing is withheld.
+
+use banyan_domain::policy::{Action, Fields};
+use banyan_domain::{Actor, PersonId, Pin, Role, Text};
+use banyan_wire::v1::call::Method;
+use banyan_wire::v1::get_person_request::Number;
+use banyan_wire::v1::{ErrorDetail, GetPersonRequest};
+use prost::{Message as _, encoding};
+
+use crate::operation::Operation as _;
+use crate::pipeline::access_log::{Access, Logged, Purpose};
+use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::redaction::{judge, with_fields};
+use crate::{CallContext, Service};
+
+/// Field numbers of `GetPersonResponse`.
+const PERSON: u32 = 1;
+const AS_OF: u32 = 2;
+const REPLACED: u32 = 3;
+/// Room for the fields other than the person.
+const REST_BYTES: usize = 128;
+
+impl Service {
+    /// Executes an admitted request and returns the encoded `GetPersonResponse`.
+    ///
+    /// # Errors
+    /// The same as executing the request as an [`Operation`](crate::operation::Operation).
+    pub async fn get_person_encoded(&self, mut context: CallContext, request: GetPersonRequest) -> Result<Vec<u8>, ErrorDetail> {
+        let Some((pin, purpose)) = plain_look_up(context.actor(), &request) else {
+            return Ok(Box::pin(request.execute(self, context)).await?.encode_to_vec());
+        };
+        let (consistency, method) = (request.consistency.clone(), Method::GetPerson(request));
+        let look_up = async {
+            self.check_account(&mut context, &method)?;
+            let reading = self.open_reading(&context, consistency.as_ref()).await?;
+            let (persons, mut response) = find(&reading, context.actor(), &pin)?;
+            let access = Access::new("GetPerson", purpose, persons);
+            let complete = |as_of: Option<_>| {
+                encoding::message::encode_repeated(AS_OF, as_of.as_slice(), &mut response);
+                response
+            };
+            self.disclose(&context, reading, access, complete).await
+        };
+        let result = look_up.await;
+        if let Err(detail) = &result {
+            Box::pin(self.record_refusal(&context, &method, detail)).await;
+        }
+        result.map(Logged::release)
+    }
+}
+
+/// The arguments of a valid request by an office, for the present, that is never forwarded.
+fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purpose)> {
+    let GetPersonRequest { number: Some(Number::Pin(pin)), known_at_ms: 0, true_on: None, consistency, purpose } = request else {
+        return None;
+    };
+    let is_office = matches!(actor.role, Role::Centre | Role::Registrar { .. });
+    if !is_office || consistency.as_ref().is_some_and(|it| it.forward) {
+        return None;
+    }
+    Some((Pin::parse(pin).ok()?, Text::optional(purpose).ok()?))
+}
+
+/// The person found, if any, and the response without `as_of`.
+fn find(reading: &ReadSnapshot, actor: &Actor, pin: &Pin) -> Result<(Vec<PersonId>, Vec<u8>), ErrorDetail> {
+    let Some(found) = reading.read(|view| view.encoded_by_pin(pin))? else {
+        return Ok(Default::default());
+    };
+    let (persons, mut redacted) = (vec![found.person], None);
+    // Policy shows the centre every record. For a registrar, it needs the person's addresses.
+    if actor.role != Role::Centre {
+        let whole = reading.read(|_| found.decode())?;
+        let fields = judge(reading.units()?, actor, Action::ReadPerson, &whole, reading.day())?;
+        if fields != Fields::All {
+            let shown = with_fields(&whole, fields);
+            redacted = Some((shown.pin.clone(), shown.encode_to_vec()));
+        }
+    }
+    let (current, person) = redacted.map_or_else(|| reading.read(|_| found.into_wire()), Ok)?;
+    let mut response = Vec::with_capacity(person.len() + REST_BYTES);
+    encoding::bytes::encode(PERSON, &person, &mut response);
+    if current != pin.as_str() {
+        encoding::bool::encode(REPLACED, &true, &mut response);
+    }
+    Ok((persons, response))
+}
