@@ -47,6 +47,7 @@ mod log;
 mod mark;
 mod metrics;
 mod options;
+mod pacing;
 mod pending;
 mod rolled_back;
 mod settings;
@@ -71,7 +72,7 @@ pub use staging::Staging;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EntryKind, EntryResult, Found, GroupBounds, Incoming, InstallError, InstallStep,
-    IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, NameMatch,
+    IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, EncodedVersion, NameMatch,
     NameQuery, RawValue, ReadView, ReadersBusy, Records, Rewind, Snapshot, StateEntry, StateStore,
     StateView, TimeChange, UpgradeStep, VerifiedCheckpoint, VerifyError, Violation, decide, open,
     schema,

@@ -10,6 +10,7 @@ use rocksdb::{
 
 use crate::disk_faults::DiskFaultInjector;
 use crate::lock::Hold;
+use crate::pacing::Pacing;
 
 use crate::state::schema::Family;
 use crate::state::{GroupBounds, InstallStep};
@@ -126,6 +127,7 @@ pub(crate) struct Shared {
     env: Env,
     hold: Hold,
     disk: DiskFaultInjector,
+    pub(crate) pacing: Pacing,
 }
 
 impl Shared {
@@ -177,6 +179,7 @@ impl StoreOptions {
             env,
             hold,
             disk: DiskFaultInjector::default(),
+            pacing: Pacing::new(self.quiet_commands_per_second),
         })
     }
 
@@ -299,6 +302,7 @@ impl StoreOptions {
             Family::Events | Family::Households | Family::Stays => 1,
         };
         options.set_write_buffer_size(self.state_write_buffer_bytes / 8 * eighths);
+        options.set_compaction_filter_factory(shared.pacing.clone());
         options
     }
 

@@ -101,7 +101,7 @@ pub(super) async fn quiet(folders: &[PathBuf]) -> anyhow::Result<bool> {
 ///
 /// # Errors
 /// That the folder cannot be read.
-pub(super) fn tables(folder: &Path) -> anyhow::Result<BTreeMap<PathBuf, u64>> {
+pub(crate) fn tables(folder: &Path) -> anyhow::Result<BTreeMap<PathBuf, u64>> {
     let mut found = BTreeMap::new();
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();

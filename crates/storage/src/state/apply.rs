@@ -212,7 +212,7 @@ fn apply_group(
     let mut view = ReadView::of(Arc::clone(&generation))?;
     let bounds = core.options.group_bounds();
     let started = Instant::now();
-    view.look_ahead(entries, bounds.commands);
+    view.records.look_ahead(entries, bounds.commands);
     let decided = decide(&view, core.applied(), entries, &bounds)?;
     let batch = decided.changes.into_batch(view.reader());
     core.counters.decide.add(started.elapsed());
@@ -256,6 +256,7 @@ fn apply_group(
         );
     }
     let commands = count(entries.get(..taken).unwrap_or_default()) as u64;
+    core.shared.pacing.count(commands);
     core.publish(applied, decided.membership, commands);
     Ok(taken)
 }

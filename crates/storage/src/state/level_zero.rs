@@ -24,6 +24,19 @@ const OVERLAPPING: [Family; 4] = [
     Family::Indexes,
 ];
 
+/// RocksDB slows writes at 48 tables on level 0, or at 64 GiB of pending compaction.
+const BACKLOG_TABLES: u64 = 40;
+const BACKLOG_BYTES: u64 = 8 << 30;
+
+/// Whether compaction has fallen so far behind that it must run at full speed.
+pub(super) fn has_backlog(generation: &Generation) -> bool {
+    Family::ALL.into_iter().any(|family| {
+        let read = |property| int_property(&generation.db, generation.family(family).ok(), property);
+        read("rocksdb.num-files-at-level0") >= BACKLOG_TABLES
+            || read("rocksdb.estimate-pending-compaction-bytes") >= BACKLOG_BYTES
+    })
+}
+
 /// Follows the load.
 pub(super) struct LevelZero {
     quiet_for: Duration,
@@ -105,6 +118,20 @@ mod tests {
         let text = fs::read_to_string(generation.directory.join(newest.unwrap())).unwrap();
         let line = format!("{TRIGGER}={LEVEL_ZERO_TABLES_QUIET}");
         text.matches(&line).count()
+    }
+
+    #[test]
+    fn many_tables_on_level_zero_are_a_backlog() {
+        let root = tempfile::tempdir().unwrap();
+        let generation = open(root.path(), 1);
+        let (db, indexes) = (&generation.db, generation.family(Family::Indexes).unwrap());
+        db.set_options_cf(indexes, &[("disable_auto_compactions", "true")]).unwrap();
+        for _ in 0..BACKLOG_TABLES {
+            assert!(!has_backlog(&generation));
+            db.put_cf(indexes, b"key", b"").unwrap();
+            db.flush_cf(indexes).unwrap();
+        }
+        assert!(has_backlog(&generation));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::checkpoint::{self, Checkpoint};
 use super::core::Core;
+use super::level_zero::has_backlog;
 use super::view::Applied;
 use crate::fault::Fault;
 use crate::pending::Answer;
@@ -22,6 +23,7 @@ pub(super) enum UpkeepJob {
 /// Runs until the store is closed.
 pub(super) fn run(core: &Core, jobs: &Receiver<UpkeepJob>) {
     let mut unflushed_since = None;
+    let mut applied = core.applied();
     loop {
         match jobs.recv_timeout(TICK) {
             // Whoever asked may have stopped waiting.
@@ -30,6 +32,8 @@ pub(super) fn run(core: &Core, jobs: &Receiver<UpkeepJob>) {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => break,
         }
+        let is_writing = std::mem::replace(&mut applied, core.applied()) != applied;
+        core.shared.pacing.allow(is_writing && !has_backlog(&core.current()));
         unflushed_since = flush_if_due(core, unflushed_since);
         core.bury();
         core.clear_inbox();

@@ -1,0 +1,136 @@
+//! Paces compaction so that it delays requests little (ADR 0058).
+//!
+//! RocksDB's rate limiter counts bytes per file write, so a compaction still holds a core for
+//! milliseconds at a time. A compaction filter sees every key and can pause far more often.
+//! Flushes do not pass through it.
+
+use std::ffi::CStr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::time::{Duration, Instant};
+
+use rocksdb::compaction_filter::{CompactionFilter, Decision};
+use rocksdb::compaction_filter_factory::{CompactionFilterContext, CompactionFilterFactory};
+
+const NAME: &CStr = c"banyan.pacing";
+/// A paced compaction alternates between this much work and a pause.
+const SLICE: Duration = Duration::from_micros(150);
+const PAUSE: Duration = Duration::from_micros(400);
+const KEYS_PER_CLOCK_READ: u64 = 16;
+/// The command rate is measured over this time.
+const WINDOW: Duration = Duration::from_millis(100);
+
+/// Tells running compactions about the load.
+#[derive(Clone)]
+pub(crate) struct Pacing(Arc<Load>);
+
+struct Load {
+    quiet_rate: f64,
+    commands: AtomicU64,
+    allowed: AtomicBool,
+}
+
+impl Pacing {
+    pub(crate) fn new(quiet_commands_per_second: u32) -> Self {
+        Self(Arc::new(Load {
+            quiet_rate: quiet_commands_per_second.into(),
+            commands: AtomicU64::new(0),
+            allowed: AtomicBool::new(false),
+        }))
+    }
+
+    pub(crate) fn count(&self, commands: u64) {
+        self.0.commands.fetch_add(commands, Relaxed);
+    }
+
+    /// Sets whether compactions may pause. They never do above the quiet command rate.
+    pub(crate) fn allow(&self, allowed: bool) {
+        self.0.allowed.store(allowed, Relaxed);
+    }
+
+    fn start(&self, now: Instant) -> Pacer {
+        Pacer {
+            load: Arc::clone(&self.0),
+            keys: 0,
+            resumed: now,
+            window: (now, self.0.commands.load(Relaxed)),
+            quiet: true,
+        }
+    }
+}
+
+impl CompactionFilterFactory for Pacing {
+    type Filter = Pacer;
+
+    fn create(&mut self, _: CompactionFilterContext) -> Pacer {
+        self.start(Instant::now())
+    }
+
+    fn name(&self) -> &CStr {
+        NAME
+    }
+}
+
+/// The filter of one compaction. It keeps every key.
+pub(crate) struct Pacer {
+    load: Arc<Load>,
+    keys: u64,
+    resumed: Instant,
+    /// The start of the current window, and the command count at that time.
+    window: (Instant, u64),
+    quiet: bool,
+}
+
+impl Pacer {
+    fn should_pause(&mut self, now: Instant) -> bool {
+        let (since, before) = self.window;
+        if now - since >= WINDOW {
+            let commands = self.load.commands.load(Relaxed);
+            let rate = (commands - before) as f64 / (now - since).as_secs_f64();
+            self.quiet = rate <= self.load.quiet_rate;
+            self.window = (now, commands);
+        }
+        self.quiet && now - self.resumed >= SLICE && self.load.allowed.load(Relaxed)
+    }
+}
+
+impl CompactionFilter for Pacer {
+    fn filter(&mut self, _level: u32, _key: &[u8], _value: &[u8]) -> Decision {
+        self.keys += 1;
+        if self.keys.is_multiple_of(KEYS_PER_CLOCK_READ) && self.should_pause(Instant::now()) {
+            std::thread::sleep(PAUSE);
+            self.resumed = Instant::now();
+        }
+        Decision::Keep
+    }
+
+    fn name(&self) -> &CStr {
+        NAME
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_compaction_pauses_after_its_slice_if_allowed() {
+        let (pacing, start) = (Pacing::new(1_000), Instant::now());
+        let mut pacer = pacing.start(start);
+        assert!(!pacer.should_pause(start + SLICE));
+        pacing.allow(true);
+        assert!(!pacer.should_pause(start + SLICE / 2));
+        assert!(pacer.should_pause(start + SLICE));
+    }
+
+    #[test]
+    fn an_import_suspends_the_pauses_of_a_running_compaction() {
+        let (pacing, start) = (Pacing::new(1_000), Instant::now());
+        pacing.allow(true);
+        let mut pacer = pacing.start(start);
+        for (window, (commands, pauses)) in (1..).zip([(99, true), (101, false), (0, true)]) {
+            pacing.count(commands);
+            assert_eq!(pacer.should_pause(start + WINDOW * window), pauses);
+        }
+    }
+}
