@@ -19,6 +19,8 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(TARGET)/debug
 SHIPPED := $(TARGET)/release
 ROCKSDB := $(if $(filter /%,$(TARGET)),,$(CURDIR)/)$(TARGET)/rocksdb-$(shell sed -n '/^name = "librocksdb-sys"/{n;s/.*"\(.*\)"/\1/p}' Cargo.lock)
+# A changed recipe gets a new folder, which also makes cargo link the new archive.
+ROCKSDB := $(ROCKSDB)-$(firstword $(shell cat crates/storage/rocksdb.sh crates/storage/crc32c.cc | cksum))
 TOOLS := $(if $(filter /%,$(TARGET)),,$(CURDIR)/)$(TARGET)/tools
 ROCKSDB_BUILT := [ -f "$(ROCKSDB)/librocksdb.a" ]
 
@@ -33,7 +35,7 @@ MINUTES ?= 10
 SEEDS ?= 1000
 FROM ?= 301
 # Sizes of make bench-scale.
-PERSONS ?= 1000000,3000000,10000000
+PERSONS ?= 300000,3000000
 
 # What a cold and a warm build need, with the demo's data.
 DISK_GIB_COLD := 12
@@ -121,13 +123,11 @@ drills: programs prometheus ## Every drill on a cluster of its own; writes targe
 	@$(SCRIPTS)/drills.sh "$(BIN)/banyan" "$$($(FIND_PROMETHEUS) prometheus)"
 
 bench-tools:
-	@WITHOUT_ETCD="$(WITHOUT_ETCD)" $(SCRIPTS)/bench-tools.sh
+	@WITHOUT_ETCD="$(WITHOUT_ETCD)" $(SCRIPTS)/bench-tools.sh "$(TOOLS)"
 
-bench: rocksdb bench-tools ## etcd, PostgreSQL and this cluster measured in turn; writes docs/performance.md. QUICK=1 only tries it
+bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/performance.md. QUICK=1 runs a smoke test
 	@$(build_env)
-	# The other systems come as their makers ship them, and so does this one, in a profile of its own.
-	echo "Building what would be shipped, in $(SHIPPED). The first time it takes as long as the first build for tests."
-	cargo build --locked --release --workspace --bins
+	cargo build --locked --release --workspace --bin banyand --bin banyan-bench --bin banyan-bench-node
 	"$(SHIPPED)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick)
 	if [ -n "$(QUICK)" ]; then
 	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
@@ -138,10 +138,9 @@ bench: rocksdb bench-tools ## etcd, PostgreSQL and this cluster measured in turn
 
 # Other sizes are a trial, and write no document.
 bench-scale: WITHOUT_ETCD := 1
-bench-scale: rocksdb bench-tools ## Registries of 1, 3 and 10 M persons, measured one after the other; writes docs/capacity.md. PERSONS=n,... are the sizes
+bench-scale: rocksdb bench-tools ## Measure 300,000 and 3 M persons; updates docs/capacity.md. PERSONS=n,... tries other sizes
 	@$(build_env)
-	echo "Building what would be shipped, in $(SHIPPED). The first time it takes as long as the first build for tests."
-	cargo build --locked --release --workspace --bins
+	cargo build --locked --release --workspace --bin banyand --bin banyan-bench
 	"$(SHIPPED)/banyan-bench" scale --persons $(PERSONS)
 	"$(SHIPPED)/banyan-bench" capacity --to $(if $(filter file,$(origin PERSONS)),docs,target/bench)
 

@@ -148,9 +148,12 @@ impl Link {
         &self,
         request: v1::GetPersonRequest,
         time: Duration,
-    ) -> Result<v1::GetPersonResponse, Status> {
-        match self.call(Method::GetPerson(request), time).await? {
-            Answer::GetPerson(answer) => Ok(answer),
+    ) -> Result<Box<v1::GetPersonResponse>, Status> {
+        let Some(stream) = &self.stream else {
+            return Box::pin(crate::boxed::get_person(self.channel.clone(), timed(request, time))).await;
+        };
+        match stream.call_boxed(Method::GetPerson(request), time).await?.answer {
+            Some(Answer::GetPerson(answer)) => Ok(Box::new(answer)),
             _ => Err(other_method()),
         }
     }

@@ -83,6 +83,7 @@ pub struct Service {
     pub(crate) observations: Arc<Mutex<Observations>>,
     pub(crate) usage: Arc<Usage>,
     pub(crate) rates: Arc<Rates>,
+    pub(crate) standings: Arc<crate::directory::standing::Standings>,
     pub(crate) feed: Arc<crate::feed::dispatcher::Shared>,
     pub(crate) webhooks: Option<Arc<crate::feed::Webhooks>>,
     pub(crate) refusals: Arc<Refusals>,
@@ -118,6 +119,7 @@ impl Service {
             observations: Arc::default(),
             usage: Arc::default(),
             rates: Arc::default(),
+            standings: Arc::default(),
             feed: Arc::default(),
             webhooks: None,
             images: images.map(Arc::new),
@@ -149,10 +151,10 @@ impl Service {
 }
 
 impl ServiceParts {
-    pub(crate) fn view(&self) -> Result<ReadView, ErrorDetail> {
+    pub(crate) fn view(&self) -> Result<Arc<ReadView>, ErrorDetail> {
         self.stores
             .state
-            .view()
+            .shared_view()
             .map_err(|fault| errors::storage_detail(&fault))
     }
 
@@ -206,8 +208,7 @@ impl ServiceParts {
     /// # Errors
     /// The state cannot be read.
     pub fn units(&self) -> Result<KnownUnits, ErrorDetail> {
-        let view = self.stores.state.view();
-        let view = view.map_err(|fault| errors::storage_detail(&fault))?;
+        let view = self.view()?;
         let units = view.shared_units();
         let units = units.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
         Ok(KnownUnits {
