@@ -7,3 +7,4 @@ pub(crate) mod identity;
 pub(crate) mod limits;
 pub(crate) mod lookup;
 pub(crate) mod query;
+pub(crate) mod standing;
