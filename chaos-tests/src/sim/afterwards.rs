@@ -214,7 +214,9 @@ fn check_kept(
                 continue;
             }
             // The client checks that an approval is not used twice.
-            Ok(Accepted::Recorded(..)) if matches!(envelope.command, Command::Approval(_)) => continue,
+            Ok(Accepted::Recorded(..)) if matches!(envelope.command, Command::Approval(_)) => {
+                continue;
+            }
             Ok(Accepted::Recorded(person, number)) => {
                 // A resolved request may be stored under a record that was merged meanwhile.
                 let resolves =

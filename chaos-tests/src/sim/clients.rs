@@ -274,7 +274,8 @@ impl Client {
                 | CommandName::ReestablishPin
         );
         let principal = if decides { "centre-2" } else { "centre-1" };
-        let (principal, role) = approvals::officer(parsed.name()).unwrap_or((principal, Role::Centre));
+        let (principal, role) =
+            approvals::officer(parsed.name()).unwrap_or((principal, Role::Centre));
         let clock_error = self.rng.random_range(-2_000..2_000);
         let made = banyan_domain::Timestamp(true_time(now()).get() + clock_error);
         let mut random = [0; 10];

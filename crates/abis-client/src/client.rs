@@ -52,7 +52,11 @@ impl Client {
 
     /// Checks that the ABIS answers and accepts the credentials.
     pub async fn ping(&self) -> Result<(), Error> {
-        self.get(&["v1", "galleries"]).await?.json::<Vec<String>>().map(drop).map_err(misconfigured)
+        self.get(&["v1", "galleries"])
+            .await?
+            .json::<Vec<String>>()
+            .map(drop)
+            .map_err(misconfigured)
     }
 
     /// Whether `banyan-abis` has face models. OSIA has no such call, so other systems give `None`.
@@ -62,7 +66,13 @@ impl Client {
     }
 
     /// Creates or replaces an encounter.
-    pub async fn enrol(&self, gallery: &str, person: &str, encounter: &str, samples: &[Sample]) -> Result<(), Error> {
+    pub async fn enrol(
+        &self,
+        gallery: &str,
+        person: &str,
+        encounter: &str,
+        samples: &[Sample],
+    ) -> Result<(), Error> {
         let path = ["v1", "persons", person, "encounters", encounter];
         let body = json!({
             "status": "ACTIVE",
@@ -90,75 +100,157 @@ impl Client {
 
     /// Counts the single fingers of an encounter that have a template.
     pub async fn usable_fingers(&self, person: &str, encounter: &str) -> Result<usize, Error> {
-        let path = ["v1", "persons", person, "encounters", encounter, "templates"];
+        let path = [
+            "v1",
+            "persons",
+            person,
+            "encounters",
+            encounter,
+            "templates",
+        ];
         let templates: Vec<Template> = self.get(&path).await?.json()?;
-        let kinds = templates.iter().filter_map(|it| Kind::from_osia(&it.biometric_type, it.biometric_sub_type.as_deref()));
+        let kinds = templates
+            .iter()
+            .filter_map(|it| Kind::from_osia(&it.biometric_type, it.biometric_sub_type.as_deref()));
         // A finger may have templates in several formats.
         Ok(BTreeSet::from_iter(kinds.filter(|it| matches!(it, Kind::Finger(0..=10)))).len())
     }
 
     /// Returns one page of a gallery. An unknown gallery is empty.
-    pub async fn list(&self, gallery: &str, offset: usize, limit: usize) -> Result<Vec<Ids>, Error> {
+    pub async fn list(
+        &self,
+        gallery: &str,
+        offset: usize,
+        limit: usize,
+    ) -> Result<Vec<Ids>, Error> {
         let query = [("offset", offset), ("limit", limit)];
-        let reply = self.0.send(Method::GET, &["v1", "galleries", gallery], &query, None).await?;
+        let reply = self
+            .0
+            .send(Method::GET, &["v1", "galleries", gallery], &query, None)
+            .await?;
         Ok(found(reply.json())?.unwrap_or_default())
     }
 
     /// Compares samples with an enrolled person.
-    pub async fn verify(&self, gallery: &str, person: &str, probe: &[Sample]) -> Result<Comparison, Error> {
+    pub async fn verify(
+        &self,
+        gallery: &str,
+        person: &str,
+        probe: &[Sample],
+    ) -> Result<Comparison, Error> {
         let body = |face| Some(json!({"biometricData": modality(probe, face)?}));
-        self.comparison(&["v1", "verify", gallery, person], body(false), body(true)).await
+        self.comparison(&["v1", "verify", gallery, person], body(false), body(true))
+            .await
     }
 
     /// Compares two sets of samples, and stores neither.
-    pub async fn compare(&self, probe: &[Sample], reference: &[Sample]) -> Result<Comparison, Error> {
-        let body = |face| Some(json!({"biometricData1": modality(probe, face)?, "biometricData2": modality(reference, face)?}));
-        self.comparison(&["v1", "verify"], body(false), body(true)).await.map_err(misconfigured)
+    pub async fn compare(
+        &self,
+        probe: &[Sample],
+        reference: &[Sample],
+    ) -> Result<Comparison, Error> {
+        let body = |face| {
+            Some(
+                json!({"biometricData1": modality(probe, face)?, "biometricData2": modality(reference, face)?}),
+            )
+        };
+        self.comparison(&["v1", "verify"], body(false), body(true))
+            .await
+            .map_err(misconfigured)
     }
 
     /// Returns [`Error::Refused`] with a reason if the ABIS cannot use a portrait. OSIA has no
     /// quality check, so this compares the portrait with itself.
     pub async fn check_portrait(&self, image: &[u8]) -> Result<(), Error> {
-        let data = [Sample { kind: Kind::Face, image: image.into() }.to_osia()];
+        let data = [Sample {
+            kind: Kind::Face,
+            image: image.into(),
+        }
+        .to_osia()];
         let body = json!({"biometricData1": data, "biometricData2": data});
-        self.evidence(&["v1", "verify"], Some(body)).await.map(drop).map_err(misconfigured)
+        self.evidence(&["v1", "verify"], Some(body))
+            .await
+            .map(drop)
+            .map_err(misconfigured)
     }
 
     /// Returns up to `max` persons above the ABIS's thresholds, fingerprint hits first.
-    pub async fn identify(&self, gallery: &str, probe: &[Sample], max: usize) -> Result<Vec<Candidate>, Error> {
+    pub async fn identify(
+        &self,
+        gallery: &str,
+        probe: &[Sample],
+        max: usize,
+    ) -> Result<Vec<Candidate>, Error> {
         let fingers = self.search(gallery, modality(probe, false), max).await?;
         let faces = unless_refused(self.search(gallery, modality(probe, true), max).await)?;
         let mut candidates: Vec<Candidate> = Vec::new();
         for Hit { person_id, .. } in fingers.iter().chain(&faces) {
-            let score = |hits: &[Hit]| Some(hits.iter().find(|it| it.person_id == *person_id)?.score);
+            let score =
+                |hits: &[Hit]| Some(hits.iter().find(|it| it.person_id == *person_id)?.score);
             if candidates.len() < max && candidates.iter().all(|it| it.person_id != *person_id) {
-                candidates.push(Candidate { person_id: printable(person_id), fingers: score(&fingers), face: score(&faces) });
+                candidates.push(Candidate {
+                    person_id: printable(person_id),
+                    fingers: score(&fingers),
+                    face: score(&faces),
+                });
             }
         }
         Ok(candidates)
     }
 
-    async fn search(&self, gallery: &str, data: Option<Vec<Value>>, max: usize) -> Result<Vec<Hit>, Error> {
-        let Some(data) = data else { return Ok(Vec::new()) };
+    async fn search(
+        &self,
+        gallery: &str,
+        data: Option<Vec<Value>>,
+        max: usize,
+    ) -> Result<Vec<Hit>, Error> {
+        let Some(data) = data else {
+            return Ok(Vec::new());
+        };
         let body = json!({"filter": {}, "biometricData": data});
-        let reply = self.0.send(Method::POST, &["v1", "identify", gallery], &[("maxNbCand", max)], Some(&body)).await?;
+        let reply = self
+            .0
+            .send(
+                Method::POST,
+                &["v1", "identify", gallery],
+                &[("maxNbCand", max)],
+                Some(&body),
+            )
+            .await?;
         let mut hits: Vec<Hit> = reply.json().map_err(misconfigured)?;
         hits.sort_by_key(|it| it.rank);
         Ok(hits)
     }
 
-    async fn comparison(&self, path: &[&str], fingers: Option<Value>, face: Option<Value>) -> Result<Comparison, Error> {
+    async fn comparison(
+        &self,
+        path: &[&str],
+        fingers: Option<Value>,
+        face: Option<Value>,
+    ) -> Result<Comparison, Error> {
         Ok(Comparison {
             fingers: self.evidence(path, fingers).await?,
             face: unless_refused(self.evidence(path, face).await)?,
         })
     }
 
-    async fn evidence(&self, path: &[&str], body: Option<Value>) -> Result<Option<Evidence>, Error> {
+    async fn evidence(
+        &self,
+        path: &[&str],
+        body: Option<Value>,
+    ) -> Result<Option<Evidence>, Error> {
         let Some(body) = body else { return Ok(None) };
-        let Verification { decision, scores } = self.0.send(Method::POST, path, &[], Some(&body)).await?.json()?;
+        let Verification { decision, scores } = self
+            .0
+            .send(Method::POST, path, &[], Some(&body))
+            .await?
+            .json()?;
         // An optional extension of `banyan-abis`, which says why `decision` is false.
-        let reports = |outcome: &str| scores.iter().any(|it| it.others["banyanOutcome"] == outcome);
+        let reports = |outcome: &str| {
+            scores
+                .iter()
+                .any(|it| it.others["banyanOutcome"] == outcome)
+        };
         Ok((decision || !reports("INCONCLUSIVE")).then(|| Evidence {
             matched: decision || reports("SIMILAR_FACE"),
             score: scores.iter().map(|it| it.score).reduce(f32::max),

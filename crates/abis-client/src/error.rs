@@ -25,7 +25,10 @@ pub enum SetupError {
 impl SetupError {
     /// Returns a function that blames an error on a file.
     pub fn file<E: Display>(path: &Path) -> impl Fn(E) -> Self {
-        move |cause| Self::File { path: path.into(), cause: cause.to_string() }
+        move |cause| Self::File {
+            path: path.into(),
+            cause: cause.to_string(),
+        }
     }
 
     /// Wraps an error of the TLS library.

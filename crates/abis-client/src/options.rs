@@ -86,7 +86,9 @@ impl Options {
         let Some((certificate, key)) = &self.identity else {
             return Ok(builder.with_no_client_auth());
         };
-        builder.with_client_auth_cert(pem::read(certificate)?, pem::read(key)?.remove(0)).map_err(SetupError::file(key))
+        builder
+            .with_client_auth_cert(pem::read(certificate)?, pem::read(key)?.remove(0))
+            .map_err(SetupError::file(key))
     }
 }
 
@@ -108,9 +110,12 @@ fn bearer(path: &Path) -> Result<HeaderValue, SetupError> {
     let text = std::fs::read_to_string(path).map_err(SetupError::file(path))?;
     let token = text.trim_start_matches('\u{feff}').trim();
     if token.is_empty() || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
-        return Err(SetupError::file(path)("it must hold one token and nothing else"));
+        return Err(SetupError::file(path)(
+            "it must hold one token and nothing else",
+        ));
     }
-    let mut value = HeaderValue::try_from(format!("Bearer {token}")).map_err(SetupError::file(path))?;
+    let mut value =
+        HeaderValue::try_from(format!("Bearer {token}")).map_err(SetupError::file(path))?;
     value.set_sensitive(true);
     Ok(value)
 }

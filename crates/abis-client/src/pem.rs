@@ -12,7 +12,9 @@ use crate::SetupError;
 pub fn read<T: PemObject>(path: &Path) -> Result<Vec<T>, SetupError> {
     let items = T::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<T>, _>>);
     match items.map_err(SetupError::file(path))? {
-        items if items.is_empty() => Err(SetupError::file(path)("it holds no PEM item of the expected type")),
+        items if items.is_empty() => Err(SetupError::file(path)(
+            "it holds no PEM item of the expected type",
+        )),
         items => Ok(items),
     }
 }
@@ -28,5 +30,9 @@ pub fn roots(path: &Path) -> Result<RootCertStore, SetupError> {
 
 /// Reads revocation lists. The file may be missing, but not empty: that may be a failed copy.
 pub fn crls(path: &Path) -> Result<Vec<CertificateRevocationListDer<'static>>, SetupError> {
-    if path.try_exists().map_err(SetupError::file(path))? { read(path) } else { Ok(Vec::new()) }
+    if path.try_exists().map_err(SetupError::file(path))? {
+        read(path)
+    } else {
+        Ok(Vec::new())
+    }
 }

@@ -38,7 +38,9 @@ pub struct Ids {
 pub fn check_id(id: &str) -> Result<(), &'static str> {
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._:~-".contains(&byte);
     let valid = (1..=100).contains(&id.len()) && !id.starts_with('.') && id.bytes().all(allowed);
-    valid.then_some(()).ok_or("must be 1 to 100 letters, digits or . _ : ~ -, and not start with a dot")
+    valid
+        .then_some(())
+        .ok_or("must be 1 to 100 letters, digits or . _ : ~ -, and not start with a dot")
 }
 
 /// What an image shows.
@@ -55,7 +57,10 @@ impl Kind {
     pub fn from_osia(modality: &str, subtype: Option<&str>) -> Option<Self> {
         match (modality, subtype.unwrap_or("UNKNOWN")) {
             ("FACE", "PORTRAIT" | "UNKNOWN") => Some(Self::Face),
-            ("FINGER", name) => POSITIONS.iter().find(|it| it.1 == name).map(|it| Self::Finger(it.0)),
+            ("FINGER", name) => POSITIONS
+                .iter()
+                .find(|it| it.1 == name)
+                .map(|it| Self::Finger(it.0)),
             _ => None,
         }
     }
@@ -64,7 +69,13 @@ impl Kind {
     pub fn to_osia(self) -> Value {
         let (modality, subtype) = match self {
             Self::Face => ("FACE", "PORTRAIT"),
-            Self::Finger(code) => ("FINGER", POSITIONS.iter().find(|it| it.0 == code).map_or("UNKNOWN", |it| it.1)),
+            Self::Finger(code) => (
+                "FINGER",
+                POSITIONS
+                    .iter()
+                    .find(|it| it.0 == code)
+                    .map_or("UNKNOWN", |it| it.1),
+            ),
         };
         json!({"biometricType": modality, "biometricSubType": subtype})
     }
@@ -98,6 +109,9 @@ impl Sample {
 
 impl fmt::Debug for Sample {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_tuple("Sample").field(&self.kind).finish_non_exhaustive()
+        formatter
+            .debug_tuple("Sample")
+            .field(&self.kind)
+            .finish_non_exhaustive()
     }
 }

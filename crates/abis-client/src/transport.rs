@@ -37,24 +37,46 @@ impl Transport {
         })
     }
 
-    pub(crate) async fn send(&self, method: Method, path: &[&str], query: &[(&str, usize)], body: Option<&Value>) -> Result<Reply, Error> {
-        let mut request = self.http()?.request(method, self.url(path, query)?).header("accept", "application/json");
+    pub(crate) async fn send(
+        &self,
+        method: Method,
+        path: &[&str],
+        query: &[(&str, usize)],
+        body: Option<&Value>,
+    ) -> Result<Reply, Error> {
+        let mut request = self
+            .http()?
+            .request(method, self.url(path, query)?)
+            .header("accept", "application/json");
         if let Some(body) = body {
-            request = request.header("content-type", "application/json").body(body.to_string());
+            request = request
+                .header("content-type", "application/json")
+                .body(body.to_string());
         }
         let reply = Box::pin(exchange(request)).await;
-        if matches!(reply.as_ref().map(|it| it.status.as_u16()), Err(_) | Ok(401 | 403)) {
+        if matches!(
+            reply.as_ref().map(|it| it.status.as_u16()),
+            Err(_) | Ok(401 | 403)
+        ) {
             *self.http.lock().unwrap_or_else(PoisonError::into_inner) = None;
         }
         reply
     }
 
     fn url(&self, path: &[&str], query: &[(&str, usize)]) -> Result<Url, Error> {
-        path.iter().try_for_each(|id| check_id(id)).map_err(|rule| Error::Refused(format!("an id {rule}")))?;
+        path.iter()
+            .try_for_each(|id| check_id(id))
+            .map_err(|rule| Error::Refused(format!("an id {rule}")))?;
         let mut transaction = [0; 16];
-        SystemRandom::new().fill(&mut transaction).map_err(|_| Error::Unavailable("the system has no random numbers".into()))?;
+        SystemRandom::new()
+            .fill(&mut transaction)
+            .map_err(|_| Error::Unavailable("the system has no random numbers".into()))?;
         let mut url = self.base.clone();
-        url.set_path(&format!("{}/{}", self.base.path().trim_end_matches('/'), path.join("/")));
+        url.set_path(&format!(
+            "{}/{}",
+            self.base.path().trim_end_matches('/'),
+            path.join("/")
+        ));
         url.query_pairs_mut()
             .append_pair("transactionId", &hex::encode(transaction))
             .extend_pairs(query.iter().map(|(name, value)| (name, value.to_string())));
@@ -63,10 +85,15 @@ impl Transport {
 
     fn http(&self) -> Result<reqwest::Client, Error> {
         let mut cached = self.http.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((client, read_at)) = &*cached && read_at.elapsed() < RELOAD_INTERVAL {
+        if let Some((client, read_at)) = &*cached
+            && read_at.elapsed() < RELOAD_INTERVAL
+        {
             return Ok(client.clone());
         }
-        let client = self.options.http_client().map_err(|it| Error::Unavailable(it.to_string()))?;
+        let client = self
+            .options
+            .http_client()
+            .map_err(|it| Error::Unavailable(it.to_string()))?;
         *cached = Some((client.clone(), Instant::now()));
         Ok(client)
     }
@@ -79,14 +106,18 @@ impl Reply {
             200 | 201 | 204 => Ok(()),
             400 => Err(Error::Refused(self.message())),
             404 => Err(Error::NotFound),
-            status => Err(Error::Unavailable(format!("HTTP {status}: {}", self.message()))),
+            status => Err(Error::Unavailable(format!(
+                "HTTP {status}: {}",
+                self.message()
+            ))),
         }
     }
 
     pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, Error> {
         self.done()?;
         // The parser's message can quote the response.
-        serde_json::from_slice(&self.body).map_err(|_| Error::Unavailable("its response does not follow OSIA".into()))
+        serde_json::from_slice(&self.body)
+            .map_err(|_| Error::Unavailable("its response does not follow OSIA".into()))
     }
 
     fn message(&self) -> String {
@@ -101,18 +132,28 @@ async fn exchange(request: reqwest::RequestBuilder) -> Result<Reply, Error> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(failed)? {
         if body.len() + chunk.len() > RESPONSE_BYTES_MAX {
-            return Err(Error::Unavailable(format!("its response exceeds {RESPONSE_BYTES_MAX} bytes")));
+            return Err(Error::Unavailable(format!(
+                "its response exceeds {RESPONSE_BYTES_MAX} bytes"
+            )));
         }
         body.extend_from_slice(&chunk);
     }
-    Ok(Reply { status: response.status(), body })
+    Ok(Reply {
+        status: response.status(),
+        body,
+    })
 }
 
 fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
-    error.source().map_or_else(|| printable(&error.to_string()), root_cause)
+    error
+        .source()
+        .map_or_else(|| printable(&error.to_string()), root_cause)
 }
 
 /// Makes text from the ABIS safe for logs and terminals.
 pub(crate) fn printable(text: &str) -> String {
-    text.chars().filter(|it| !it.is_control()).take(MESSAGE_CHARS_MAX).collect()
+    text.chars()
+        .filter(|it| !it.is_control())
+        .take(MESSAGE_CHARS_MAX)
+        .collect()
 }

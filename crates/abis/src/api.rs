@@ -55,21 +55,33 @@ pub fn operation_id(method: &str, path: &str) -> Option<&'static str> {
 
 pub(crate) fn route(method: &str, path: &str) -> Option<Route> {
     let segments = path.strip_prefix("/v1/")?.split('/');
-    OPERATIONS.into_iter().find_map(|(operation, verb, pattern, handler)| {
-        let pairs = || pattern.split('/').zip(segments.clone());
-        let matches = verb == method
-            && pattern.split('/').count() == segments.clone().count()
-            && pairs().all(|(expected, found)| expected == "*" || expected == found);
-        // Clients escape no other character that an id may contain.
-        let ids = pairs().filter(|it| it.0 == "*").map(|it| it.1.replace("%3A", ":").replace("%7E", "~"));
-        matches.then(|| Route { operation, handler, ids: ids.collect() })
-    })
+    OPERATIONS
+        .into_iter()
+        .find_map(|(operation, verb, pattern, handler)| {
+            let pairs = || pattern.split('/').zip(segments.clone());
+            let matches = verb == method
+                && pattern.split('/').count() == segments.clone().count()
+                && pairs().all(|(expected, found)| expected == "*" || expected == found);
+            // Clients escape no other character that an id may contain.
+            let ids = pairs()
+                .filter(|it| it.0 == "*")
+                .map(|it| it.1.replace("%3A", ":").replace("%7E", "~"));
+            matches.then(|| Route {
+                operation,
+                handler,
+                ids: ids.collect(),
+            })
+        })
 }
 
 fn no_moves(_: &Database, _: &Request) -> Reply {
-    Err(Failure::invalid("not implemented: create the encounter under the other person, then delete the old one"))
+    Err(Failure::invalid(
+        "not implemented: create the encounter under the other person, then delete the old one",
+    ))
 }
 
 fn no_tasks(_: &Database, _: &Request) -> Reply {
-    Err(Failure::invalid("not implemented: every operation is synchronous, so there are no tasks"))
+    Err(Failure::invalid(
+        "not implemented: every operation is synchronous, so there are no tasks",
+    ))
 }

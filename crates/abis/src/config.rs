@@ -34,7 +34,10 @@ pub struct Config {
 impl Config {
     /// Reads and validates a file. Its paths are relative to its directory.
     pub fn load(path: &Path) -> Result<Self, StartError> {
-        let invalid = |cause: String| StartError::Config { path: path.into(), cause };
+        let invalid = |cause: String| StartError::Config {
+            path: path.into(),
+            cause,
+        };
         let text = fs::read_to_string(path).map_err(|it| invalid(it.to_string()))?;
         let mut config: Self = toml::from_str(&text).map_err(|it| invalid(it.to_string()))?;
         config.validate().map_err(invalid)?;
@@ -59,8 +62,16 @@ impl Config {
         let key_file = data_dir.join("abis.key");
         if !key_file.exists() {
             fs::create_dir_all(data_dir)?;
-            let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&key_file)?;
-            writeln!(file, "{}", hex::encode(StdRng::from_os_rng().random::<[u8; 32]>()))?;
+            let mut file = fs::File::options()
+                .write(true)
+                .create_new(true)
+                .mode(0o600)
+                .open(&key_file)?;
+            writeln!(
+                file,
+                "{}",
+                hex::encode(StdRng::from_os_rng().random::<[u8; 32]>())
+            )?;
         }
         Ok(Self {
             cluster: cluster.into(),
@@ -79,19 +90,38 @@ impl Config {
     }
 
     pub(crate) fn workers(&self) -> usize {
-        self.workers.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from))
+        self.workers
+            .unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from))
     }
 
     fn validate(&self) -> Result<(), String> {
         ClusterName::new(&self.cluster).map_err(|it| format!("cluster: {it}"))?;
         let positive = |value: Option<f32>| value.is_none_or(|it| it > 0.0 && it.is_finite());
         let rules = [
-            (positive(self.verify_threshold), "verify_threshold must be positive"),
-            (positive(self.identify_threshold), "identify_threshold must be positive"),
-            (self.workers.is_none_or(|it| (1..=256).contains(&it)), "workers must be 1 to 256"),
-            (self.encounters_max != Some(0), "encounters_max must be positive"),
-            (self.face_manifest.is_none() || self.face_models.is_some(), "face_manifest needs face_models"),
+            (
+                positive(self.verify_threshold),
+                "verify_threshold must be positive",
+            ),
+            (
+                positive(self.identify_threshold),
+                "identify_threshold must be positive",
+            ),
+            (
+                self.workers.is_none_or(|it| (1..=256).contains(&it)),
+                "workers must be 1 to 256",
+            ),
+            (
+                self.encounters_max != Some(0),
+                "encounters_max must be positive",
+            ),
+            (
+                self.face_manifest.is_none() || self.face_models.is_some(),
+                "face_manifest needs face_models",
+            ),
         ];
-        rules.iter().find(|rule| !rule.0).map_or(Ok(()), |rule| Err(rule.1.into()))
+        rules
+            .iter()
+            .find(|rule| !rule.0)
+            .map_or(Ok(()), |rule| Err(rule.1.into()))
     }
 }

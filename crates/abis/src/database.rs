@@ -44,7 +44,11 @@ impl Database {
             if let Ok((encounter, current_key)) = database.or_damaged(&ids, store.read(&ids)) {
                 let templates = database.matcher.decode(&encounter.items);
                 let mut index = database.index_mut();
-                index.insert(Entry { ids: ids.clone(), encounter, templates });
+                index.insert(Entry {
+                    ids: ids.clone(),
+                    encounter,
+                    templates,
+                });
                 index.old_key.extend((!current_key).then_some(ids));
             }
         }
@@ -62,14 +66,30 @@ impl Database {
         match (write, index.get(ids)) {
             _ if index.damaged.contains(ids) => Ok(()),
             (Write::Replace, found) => found.map(drop),
-            (Write::Create, Ok(_)) => Err(Failure::new(StatusCode::CONFLICT, "the encounter already exists")),
-            _ if index.ids_of(&ids.person_id).len() >= PERSON_ENCOUNTERS_MAX => Err(Failure::invalid(format!("a person has at most {PERSON_ENCOUNTERS_MAX} encounters"))),
-            _ if index.entries.len() >= self.encounters_max => Err(Failure::unavailable(format!("encounters_max ({}) is reached", self.encounters_max))),
+            (Write::Create, Ok(_)) => Err(Failure::new(
+                StatusCode::CONFLICT,
+                "the encounter already exists",
+            )),
+            _ if index.ids_of(&ids.person_id).len() >= PERSON_ENCOUNTERS_MAX => {
+                Err(Failure::invalid(format!(
+                    "a person has at most {PERSON_ENCOUNTERS_MAX} encounters"
+                )))
+            }
+            _ if index.entries.len() >= self.encounters_max => Err(Failure::unavailable(format!(
+                "encounters_max ({}) is reached",
+                self.encounters_max
+            ))),
             _ => Ok(()),
         }
     }
 
-    pub(crate) fn put(&self, ids: &Ids, write: Write, encounter: Encounter, samples: &[Sample]) -> Result<(), Failure> {
+    pub(crate) fn put(
+        &self,
+        ids: &Ids,
+        write: Write,
+        encounter: Encounter,
+        samples: &[Sample],
+    ) -> Result<(), Failure> {
         let store = self.store();
         self.check(ids, write)?;
         self.write(&store, ids, encounter, samples)
@@ -79,7 +99,11 @@ impl Database {
         self.read_from(&self.store(), ids)
     }
 
-    pub(crate) fn update(&self, ids: &Ids, change: impl FnOnce(&mut Encounter)) -> Result<(), Failure> {
+    pub(crate) fn update(
+        &self,
+        ids: &Ids,
+        change: impl FnOnce(&mut Encounter),
+    ) -> Result<(), Failure> {
         let store = self.store();
         let (entry, samples) = self.read_from(&store, ids)?;
         entry.templates()?;
@@ -97,7 +121,11 @@ impl Database {
             self.or_damaged(ids, store.delete(ids))?;
             self.index_mut().remove(ids);
         }
-        if all.is_empty() { Err(Failure::not_found("encounter")) } else { Ok(()) }
+        if all.is_empty() {
+            Err(Failure::not_found("encounter"))
+        } else {
+            Ok(())
+        }
     }
 
     /// Rewrites an encounter with current templates and the current key.
@@ -109,12 +137,23 @@ impl Database {
         }
         for (old, new) in entry.encounter.items.iter().zip(&encounter.items) {
             if let (Ok(_), Err(reason)) = (&old.template, &new.template) {
-                tracing::warn!(file = store::name(ids), reason, "an image no longer gives a template");
+                tracing::warn!(
+                    file = store::name(ids),
+                    reason,
+                    "an image no longer gives a template"
+                );
             }
         }
         let store = self.store();
-        let unchanged = self.index().get(ids).is_ok_and(|now| Arc::ptr_eq(&now, &entry));
-        if unchanged { self.write(&store, ids, encounter, &samples) } else { Ok(()) }
+        let unchanged = self
+            .index()
+            .get(ids)
+            .is_ok_and(|now| Arc::ptr_eq(&now, &entry));
+        if unchanged {
+            self.write(&store, ids, encounter, &samples)
+        } else {
+            Ok(())
+        }
     }
 
     fn read_from(&self, store: &Store, ids: &Ids) -> Result<(Arc<Entry>, Vec<Sample>), Failure> {
@@ -122,11 +161,21 @@ impl Database {
         Ok((entry, self.or_damaged(ids, store.read_images(ids))?))
     }
 
-    fn write(&self, store: &Store, ids: &Ids, encounter: Encounter, samples: &[Sample]) -> Result<(), Failure> {
+    fn write(
+        &self,
+        store: &Store,
+        ids: &Ids,
+        encounter: Encounter,
+        samples: &[Sample],
+    ) -> Result<(), Failure> {
         let templates = Some(self.matcher.decode_new(&encounter.items)?);
         store.stage(ids, &encounter, samples)?;
         self.or_damaged(ids, store.commit(ids))?;
-        self.index_mut().insert(Entry { ids: ids.clone(), encounter, templates });
+        self.index_mut().insert(Entry {
+            ids: ids.clone(),
+            encounter,
+            templates,
+        });
         Ok(())
     }
 

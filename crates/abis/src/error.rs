@@ -17,7 +17,10 @@ pub enum StartError {
     #[error("cannot use the data directory {path}")]
     Data { path: PathBuf, source: io::Error },
     #[error("cannot listen on {address}")]
-    Listen { address: SocketAddr, source: io::Error },
+    Listen {
+        address: SocketAddr,
+        source: io::Error,
+    },
     #[error(transparent)]
     Tls(#[from] banyan_abis_client::SetupError),
     #[error(transparent)]
@@ -33,7 +36,10 @@ pub(crate) struct Failure {
 
 impl Failure {
     pub(crate) fn new(status: StatusCode, message: impl Display) -> Self {
-        Self { status, message: message.to_string() }
+        Self {
+            status,
+            message: message.to_string(),
+        }
     }
 
     pub(crate) fn invalid(message: impl Display) -> Self {

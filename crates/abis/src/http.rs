@@ -32,16 +32,25 @@ pub(crate) async fn respond(shared: Arc<Shared>, caller: Caller, request: Reques
     let started = Instant::now();
     let (allowed, route) = match &caller {
         Caller::Monitor => (Ok(()), None),
-        Caller::Peer(chain) => (shared.tls.authorise(chain), api::route(request.method().as_str(), request.uri().path())),
+        Caller::Peer(chain) => (
+            shared.tls.authorise(chain),
+            api::route(request.method().as_str(), request.uri().path()),
+        ),
     };
     let operation = route.as_ref().map_or("other", |it| it.operation);
     let result = match (allowed, route) {
         (Err(failure), _) => Err(failure),
         (Ok(()), Some(route)) => call(&shared, route, request).await,
-        (Ok(()), None) => shared.blocking(move |shared| monitor::page(shared, &request)).await,
+        (Ok(()), None) => {
+            shared
+                .blocking(move |shared| monitor::page(shared, &request))
+                .await
+        }
     };
     let response = result.into_response();
-    shared.metrics.request(operation, response.status(), started.elapsed());
+    shared
+        .metrics
+        .request(operation, response.status(), started.elapsed());
     response
 }
 
@@ -49,14 +58,21 @@ async fn call(shared: &Arc<Shared>, route: Route, request: Request) -> Result<Re
     let Ok(admitted) = shared.requests.clone().try_acquire_owned() else {
         // Closing with an unread body would reset the connection and lose the response.
         let mut body = request.into_body().into_data_stream();
-        let _ = timeout(BODY_TIMEOUT, async { while let Some(Ok(_)) = body.next().await {} }).await;
+        let _ = timeout(BODY_TIMEOUT, async {
+            while let Some(Ok(_)) = body.next().await {}
+        })
+        .await;
         return Err(Failure::unavailable("too many requests are in progress"));
     };
     let (head, body) = request.into_parts();
     let body = timeout(BODY_TIMEOUT, axum::body::to_bytes(body, BODY_BYTES_MAX))
         .await
         .map_err(|_| Failure::unavailable("the body did not arrive in time"))?
-        .map_err(|_| Failure::invalid(format!("the body is incomplete or exceeds {BODY_BYTES_MAX} bytes")))?;
+        .map_err(|_| {
+            Failure::invalid(format!(
+                "the body is incomplete or exceeds {BODY_BYTES_MAX} bytes"
+            ))
+        })?;
     let request = api::Request::new(route.ids, head.uri.query().unwrap_or_default(), body)?;
     // Reads do no matching, so they need not queue behind it.
     let worker = match head.method {
@@ -75,12 +91,17 @@ pub(crate) fn json_response(value: &Value) -> Response {
     if value.is_null() {
         return StatusCode::NO_CONTENT.into_response();
     }
-    ([(header::CONTENT_TYPE, "application/json")], value.to_string()).into_response()
+    (
+        [(header::CONTENT_TYPE, "application/json")],
+        value.to_string(),
+    )
+        .into_response()
 }
 
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
-        let retry = (self.status == StatusCode::SERVICE_UNAVAILABLE).then_some([(header::RETRY_AFTER, "1")]);
+        let retry = (self.status == StatusCode::SERVICE_UNAVAILABLE)
+            .then_some([(header::RETRY_AFTER, "1")]);
         let body = json!({"code": self.status.as_u16(), "message": self.message});
         (self.status, retry, json_response(&body)).into_response()
     }

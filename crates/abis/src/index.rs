@@ -31,7 +31,9 @@ pub(crate) struct Index {
 
 impl Entry {
     pub(crate) fn templates(&self) -> Result<&Templates, Failure> {
-        self.templates.as_ref().ok_or_else(|| Failure::unavailable("the encounter's templates are being rebuilt"))
+        self.templates
+            .as_ref()
+            .ok_or_else(|| Failure::unavailable("the encounter's templates are being rebuilt"))
     }
 }
 
@@ -58,15 +60,24 @@ impl Index {
     }
 
     pub(crate) fn get(&self, ids: &Ids) -> Result<Arc<Entry>, Failure> {
-        self.entries.get(ids).cloned().ok_or_else(|| Failure::not_found("encounter"))
+        self.entries
+            .get(ids)
+            .cloned()
+            .ok_or_else(|| Failure::not_found("encounter"))
     }
 
     /// The ids of a person's encounters, including damaged ones.
     pub(crate) fn ids_of(&self, person: &str) -> Vec<Ids> {
-        let first = Ids { person_id: person.into(), encounter_id: String::new() };
+        let first = Ids {
+            person_id: person.into(),
+            encounter_id: String::new(),
+        };
         let same = |ids: &&Ids| ids.person_id == person;
         let readable = self.entries.range(&first..).map(|it| it.0).take_while(same);
-        readable.chain(self.damaged.range(&first..).take_while(same)).cloned().collect()
+        readable
+            .chain(self.damaged.range(&first..).take_while(same))
+            .cloned()
+            .collect()
     }
 
     /// Returns all of a person's encounters, or fails.
@@ -83,8 +94,12 @@ impl Index {
     pub(crate) fn check_complete(&self) -> Result<(), Failure> {
         match (self.damaged.len(), self.outdated.len()) {
             (0, 0) => Ok(()),
-            (0, count) => Err(Failure::unavailable(format!("the templates of {count} encounter(s) are being rebuilt"))),
-            (count, _) => Err(Failure::unavailable(format!("{count} damaged encounter(s) must be enrolled again or deleted; the log names them"))),
+            (0, count) => Err(Failure::unavailable(format!(
+                "the templates of {count} encounter(s) are being rebuilt"
+            ))),
+            (count, _) => Err(Failure::unavailable(format!(
+                "{count} damaged encounter(s) must be enrolled again or deleted; the log names them"
+            ))),
         }
     }
 }

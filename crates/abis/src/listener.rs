@@ -45,7 +45,9 @@ pub(crate) async fn accept(shared: Arc<Shared>, listener: TcpListener, port: Por
         while connections.try_join_next().is_some() {}
         addresses.retain(|_, counter| Arc::strong_count(counter) > 1);
         let counter = addresses.entry(from.ip()).or_default();
-        if connections.len() >= CONNECTIONS_MAX || Arc::strong_count(counter) > ADDRESS_CONNECTIONS_MAX {
+        if connections.len() >= CONNECTIONS_MAX
+            || Arc::strong_count(counter) > ADDRESS_CONNECTIONS_MAX
+        {
             shared.metrics.connection_refused();
             continue;
         }
@@ -60,7 +62,10 @@ pub(crate) async fn accept(shared: Arc<Shared>, listener: TcpListener, port: Por
         });
     }
     drop(listener);
-    let _ = timeout(DRAIN_TIMEOUT, async { while connections.join_next().await.is_some() {} }).await;
+    let _ = timeout(DRAIN_TIMEOUT, async {
+        while connections.join_next().await.is_some() {}
+    })
+    .await;
     connections.shutdown().await;
 }
 
@@ -72,7 +77,12 @@ async fn serve_tls(shared: &Arc<Shared>, stream: TcpStream) {
     let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await else {
         return shared.metrics.connection_refused();
     };
-    let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().into();
+    let chain = stream
+        .get_ref()
+        .1
+        .peer_certificates()
+        .unwrap_or_default()
+        .into();
     serve(shared, Box::new(stream), Caller::Peer(chain)).await;
 }
 
@@ -82,9 +92,17 @@ async fn serve(shared: &Arc<Shared>, stream: impl AsyncRead + AsyncWrite + Unpin
         let response = respond(owned.clone(), caller.clone(), request.map(Body::new));
         async move { Ok::<_, Infallible>(response.await) }
     });
-    let connection = http1::Builder::new().timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT).serve_connection(TokioIo::new(stream), service);
+    let connection = http1::Builder::new()
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEADER_TIMEOUT)
+        .serve_connection(TokioIo::new(stream), service);
     let mut connection = Box::pin(connection);
-    if shared.stop.run_until_cancelled(&mut connection).await.is_none() {
+    if shared
+        .stop
+        .run_until_cancelled(&mut connection)
+        .await
+        .is_none()
+    {
         connection.as_mut().graceful_shutdown();
         let _ = connection.await;
     }

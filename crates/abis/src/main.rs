@@ -42,7 +42,9 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let Err(error) = run(Arguments::parse()) else { return ExitCode::SUCCESS };
+    let Err(error) = run(Arguments::parse()) else {
+        return ExitCode::SUCCESS;
+    };
     let _ = writeln!(io::stderr(), "banyan-abis: {error:#}");
     ExitCode::from(match error.downcast_ref() {
         Some(StartError::Config { .. } | StartError::Models(_)) => 3,
@@ -58,10 +60,18 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     match arguments.command {
         Some(Command::Check { file }) => {
             let faces = Server::check(&Config::load(&file)?)?;
-            writeln!(output, "The configuration is valid. Face matching: {}", faces.as_deref().unwrap_or("off"))?;
+            writeln!(
+                output,
+                "The configuration is valid. Face matching: {}",
+                faces.as_deref().unwrap_or("off")
+            )?;
         }
-        Some(Command::Completions { shell }) => clap_complete::generate(shell, &mut Arguments::command(), "banyan-abis", &mut output),
-        Some(Command::Manual { directory }) => clap_mangen::generate_to(Arguments::command(), directory)?,
+        Some(Command::Completions { shell }) => {
+            clap_complete::generate(shell, &mut Arguments::command(), "banyan-abis", &mut output)
+        }
+        Some(Command::Manual { directory }) => {
+            clap_mangen::generate_to(Arguments::command(), directory)?
+        }
         None => serve(&arguments.config.unwrap_or_default())?,
     }
     Ok(io::stdout().write_all(&output)?)
@@ -72,8 +82,15 @@ async fn serve(config: &Path) -> anyhow::Result<()> {
     // A core file would hold the keys and all templates.
     setrlimit(Resource::RLIMIT_CORE, 0, 0)?;
     nix::sys::prctl::set_dumpable(false)?;
-    tracing_subscriber::fmt().json().flatten_event(true).with_writer(io::stderr).init();
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    tracing_subscriber::fmt()
+        .json()
+        .flatten_event(true)
+        .with_writer(io::stderr)
+        .init();
+    let (mut terminate, mut interrupt) = (
+        signal(SignalKind::terminate())?,
+        signal(SignalKind::interrupt())?,
+    );
     let server = Server::start(Config::load(config)?).await?;
     tokio::select! {
         _ = terminate.recv() => {}

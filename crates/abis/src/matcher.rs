@@ -28,7 +28,13 @@ pub(crate) struct Templates {
 impl Matcher {
     pub(crate) fn load(config: &Config) -> Result<Self, ModelError> {
         let faces = config.face_models.as_ref().map(|directory| {
-            Models::load(directory, config.face_manifest.as_ref().unwrap_or(&directory.join("manifest.toml")))
+            Models::load(
+                directory,
+                config
+                    .face_manifest
+                    .as_ref()
+                    .unwrap_or(&directory.join("manifest.toml")),
+            )
         });
         Ok(Self {
             faces: faces.transpose()?,
@@ -59,14 +65,21 @@ impl Matcher {
     pub(crate) fn decode(&self, items: &[Item]) -> Option<Templates> {
         let mut templates = Templates::default();
         for item in items {
-            let Some(algorithm) = self.algorithm(item.kind) else { continue };
+            let Some(algorithm) = self.algorithm(item.kind) else {
+                continue;
+            };
             if item.algorithm.as_deref() != Some(algorithm) {
                 return None;
             }
-            let Ok(template) = &item.template else { continue };
+            let Ok(template) = &item.template else {
+                continue;
+            };
             let bytes = BASE64_STANDARD.decode(template).ok()?;
             match item.kind {
-                Kind::Finger(position) => templates.fingers.insert(position, Template::from_bytes(&bytes).ok()?).ok()?,
+                Kind::Finger(position) => templates
+                    .fingers
+                    .insert(position, Template::from_bytes(&bytes).ok()?)
+                    .ok()?,
                 Kind::Face => templates.face = Some(Embedding::from_bytes(&bytes)?),
             }
         }
@@ -75,7 +88,8 @@ impl Matcher {
 
     /// Decodes the result of [`Matcher::extract`].
     pub(crate) fn decode_new(&self, items: &[Item]) -> Result<Templates, Failure> {
-        self.decode(items).ok_or_else(|| Failure::internal("cannot decode a new template"))
+        self.decode(items)
+            .ok_or_else(|| Failure::internal("cannot decode a new template"))
     }
 
     /// Refuses fingerprints of which none is usable, and an unusable portrait that came alone.
@@ -83,8 +97,13 @@ impl Matcher {
         let items = self.extract(samples)?;
         let templates = self.decode_new(&items)?;
         let finger = items.iter().find(|it| it.kind != Kind::Face);
-        match (finger.map(|it| &it.template), items.first().map(|it| &it.template)) {
-            (Some(Err(reason)), _) if templates.fingers.is_empty() => Err(Failure::invalid(format!("no fingerprint is usable: {reason}"))),
+        match (
+            finger.map(|it| &it.template),
+            items.first().map(|it| &it.template),
+        ) {
+            (Some(Err(reason)), _) if templates.fingers.is_empty() => Err(Failure::invalid(
+                format!("no fingerprint is usable: {reason}"),
+            )),
             (None, Some(Err(reason))) if self.faces.is_some() => Err(Failure::invalid(reason)),
             _ => Ok(templates),
         }
@@ -93,7 +112,10 @@ impl Matcher {
     /// Returns a score of at most 1, and whether the faces are similar.
     pub(crate) fn compare_faces(&self, a: &Templates, b: &Templates) -> Option<(f32, bool)> {
         let distance = a.face.as_ref()?.distance(b.face.as_ref()?);
-        Some((1.0 / (1.0 + distance), distance <= self.faces.as_ref()?.threshold()))
+        Some((
+            1.0 / (1.0 + distance),
+            distance <= self.faces.as_ref()?.threshold(),
+        ))
     }
 
     /// The version that is applied to this kind of image.
@@ -105,17 +127,23 @@ impl Matcher {
     }
 
     fn face_template(&self, file: &[u8]) -> Result<Result<Vec<u8>, String>, Failure> {
-        let Some(models) = &self.faces else { return Ok(Err(FACES_OFF.into())) };
-        Ok(match image::portrait_rgb(file).map(|image| models.embed(&image)) {
-            Ok(Ok(embedding)) => Ok(embedding.to_bytes()),
-            Ok(Err(error @ FaceError::Model(_))) => return Err(Failure::internal(error)),
-            Ok(Err(reason)) => Err(reason.to_string()),
-            Err(reason) => Err(reason.to_string()),
-        })
+        let Some(models) = &self.faces else {
+            return Ok(Err(FACES_OFF.into()));
+        };
+        Ok(
+            match image::portrait_rgb(file).map(|image| models.embed(&image)) {
+                Ok(Ok(embedding)) => Ok(embedding.to_bytes()),
+                Ok(Err(error @ FaceError::Model(_))) => return Err(Failure::internal(error)),
+                Ok(Err(reason)) => Err(reason.to_string()),
+                Err(reason) => Err(reason.to_string()),
+            },
+        )
     }
 }
 
 fn finger_template(file: &[u8]) -> Result<Vec<u8>, String> {
     let image = image::fingerprint(file).map_err(|it| it.to_string())?;
-    Ok(Template::extract(&image).map_err(|it| it.to_string())?.to_bytes())
+    Ok(Template::extract(&image)
+        .map_err(|it| it.to_string())?
+        .to_bytes())
 }

@@ -26,7 +26,10 @@ const GAUGES: [(&str, &str); 8] = [
     ("outdated", "Encounters whose templates await a rebuild"),
     ("old_key", "Encounters encrypted with an older key"),
     ("damaged", "Unreadable encounters"),
-    ("certificate_expiry_seconds", "Unix time at which the certificate expires"),
+    (
+        "certificate_expiry_seconds",
+        "Unix time at which the certificate expires",
+    ),
 ];
 
 type Labels = [(&'static str, String); 2];
@@ -40,9 +43,14 @@ pub(crate) struct Metrics {
 
 impl Metrics {
     pub(crate) fn request(&self, operation: &str, status: StatusCode, elapsed: Duration) {
-        let labels = [("operation", operation.into()), ("status", status.as_str().into())];
+        let labels = [
+            ("operation", operation.into()),
+            ("status", status.as_str().into()),
+        ];
         self.requests.get_or_create(&labels).inc();
-        self.seconds.get_or_create(&labels).inc_by(elapsed.as_secs_f64());
+        self.seconds
+            .get_or_create(&labels)
+            .inc_by(elapsed.as_secs_f64());
     }
 
     pub(crate) fn connection_refused(&self) {
@@ -52,14 +60,25 @@ impl Metrics {
     fn scrape(&self, status: &Value) -> Result<Response, Failure> {
         let mut registry = Registry::with_prefix("banyan_abis");
         registry.register("requests", "Answered requests", self.requests.clone());
-        registry.register("request_seconds", "Time spent on requests", self.seconds.clone());
-        registry.register("connections_refused", "Failed handshakes and excess connections", self.refused.clone());
+        registry.register(
+            "request_seconds",
+            "Time spent on requests",
+            self.seconds.clone(),
+        );
+        registry.register(
+            "connections_refused",
+            "Failed handshakes and excess connections",
+            self.refused.clone(),
+        );
         for (name, help) in GAUGES {
-            let value = status[name].as_i64().unwrap_or((status[name] == true).into());
+            let value = status[name]
+                .as_i64()
+                .unwrap_or((status[name] == true).into());
             registry.register(name, help, ConstGauge::new(value));
         }
         let mut text = String::new();
-        prometheus_client::encoding::text::encode(&mut text, &registry).map_err(Failure::internal)?;
+        prometheus_client::encoding::text::encode(&mut text, &registry)
+            .map_err(Failure::internal)?;
         Ok(([(header::CONTENT_TYPE, OPENMETRICS)], text).into_response())
     }
 }
@@ -78,9 +97,16 @@ pub(crate) fn page(shared: &Shared, request: &Request) -> Result<Response, Failu
 }
 
 fn status(shared: &Shared) -> Value {
-    let expiry = shared.tls.load().map(|it| it.1).map_err(|it| it.to_string());
+    let expiry = shared
+        .tls
+        .load()
+        .map(|it| it.1)
+        .map_err(|it| it.to_string());
     let (index, matcher) = (shared.database.index(), &shared.database.matcher);
-    let problem = expiry.clone().err().or(index.check_complete().err().map(|it| it.message));
+    let problem = expiry
+        .clone()
+        .err()
+        .or(index.check_complete().err().map(|it| it.message));
     json!({
         "ready": problem.is_none(),
         "problem": problem,

@@ -65,10 +65,18 @@ impl Server {
         for share in to_rebuild.chunks(to_rebuild.len() / config.workers() + 1) {
             tasks.spawn(rebuild(shared.clone(), share.into()));
         }
-        let face_matching = shared.database.matcher.algorithm(Kind::Face).unwrap_or("off");
+        let face_matching = shared
+            .database
+            .matcher
+            .algorithm(Kind::Face)
+            .unwrap_or("off");
         let (encounters, to_rebuild) = (index.entries.len(), to_rebuild.len());
         tracing::info!(%address, encounters, to_rebuild, face_matching, "serving OSIA");
-        Ok(Self { address, tasks, stop: shared.stop.clone().drop_guard() })
+        Ok(Self {
+            address,
+            tasks,
+            stop: shared.stop.clone().drop_guard(),
+        })
     }
 
     /// The address of the OSIA listener.
@@ -92,7 +100,11 @@ impl Server {
 impl Shared {
     fn open(config: &Config) -> Result<Arc<Self>, StartError> {
         let (tls, keys, matcher) = load(config)?;
-        let database = Database::open(config, keys, matcher).map_err(|source| StartError::Data { path: config.data_dir.clone(), source })?;
+        let database =
+            Database::open(config, keys, matcher).map_err(|source| StartError::Data {
+                path: config.data_dir.clone(),
+                source,
+            })?;
         Ok(Arc::new(Self {
             database,
             tls,
@@ -105,14 +117,23 @@ impl Shared {
     }
 
     /// Runs blocking work, for which a shutdown waits.
-    pub(crate) async fn blocking<T: Send + 'static>(self: &Arc<Self>, work: impl FnOnce(&Self) -> Result<T, Failure> + Send + 'static) -> Result<T, Failure> {
+    pub(crate) async fn blocking<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<T, Failure> {
         let shared = self.clone();
-        self.tasks.spawn_blocking(move || work(&shared)).await.map_err(|_| Failure::internal("the handler panicked"))?
+        self.tasks
+            .spawn_blocking(move || work(&shared))
+            .await
+            .map_err(|_| Failure::internal("the handler panicked"))?
     }
 }
 
 fn load(config: &Config) -> Result<(Tls, Keys, Matcher), StartError> {
-    let tls = Tls { directory: config.tls_dir.clone(), cluster: config.cluster.clone() };
+    let tls = Tls {
+        directory: config.tls_dir.clone(),
+        cluster: config.cluster.clone(),
+    };
     tls.load()?;
     Ok((tls, Keys::load(&config.key_file)?, Matcher::load(config)?))
 }
@@ -126,13 +147,20 @@ async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartErr
 
 /// Rebuilds each encounter, retrying until it is current, damaged or deleted.
 async fn rebuild(shared: Arc<Shared>, mut queue: Vec<Ids>) {
-    while !shared.stop.is_cancelled() && let Some(ids) = queue.pop() {
+    while !shared.stop.is_cancelled()
+        && let Some(ids) = queue.pop()
+    {
         let (worker, next) = (shared.workers.acquire().await, ids.clone());
-        let result = shared.blocking(move |shared| shared.database.rebuild(&next)).await;
+        let result = shared
+            .blocking(move |shared| shared.database.rebuild(&next))
+            .await;
         drop(worker);
         if result.is_err_and(|it| it.status.is_server_error()) {
             queue.insert(0, ids);
-            shared.stop.run_until_cancelled(tokio::time::sleep(REBUILD_RETRY_DELAY)).await;
+            shared
+                .stop
+                .run_until_cancelled(tokio::time::sleep(REBUILD_RETRY_DELAY))
+                .await;
         }
     }
 }

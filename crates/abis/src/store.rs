@@ -30,13 +30,20 @@ pub(crate) struct Store {
 
 impl Store {
     pub(crate) fn open(root: &Path, keys: Keys, cluster: &str) -> io::Result<Self> {
-        DirBuilder::new().recursive(true).mode(0o700).create(root.join(ENCOUNTERS))?;
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(root.join(ENCOUNTERS))?;
         let lock = File::open(root)?;
         lock.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => io::Error::other("another banyan-abis is using it"),
             TryLockError::Error(error) => error,
         })?;
-        let store = Self { root: root.into(), keys, lock };
+        let store = Self {
+            root: root.into(),
+            keys,
+            lock,
+        };
         store.claim(&format!("format 1 of cluster {cluster}"))?;
         Ok(store)
     }
@@ -45,11 +52,20 @@ impl Store {
         let parse = |entry: io::Result<fs::DirEntry>| {
             let name = entry?.file_name();
             match name.to_str().and_then(|it| it.split_once('+')) {
-                Some((person, encounter)) if check_id(person).and(check_id(encounter)).is_ok() => Ok(Ids { person_id: person.into(), encounter_id: encounter.into() }),
-                _ => Err(io::Error::other(format!("{name:?} does not belong in {ENCOUNTERS}/"))),
+                Some((person, encounter)) if check_id(person).and(check_id(encounter)).is_ok() => {
+                    Ok(Ids {
+                        person_id: person.into(),
+                        encounter_id: encounter.into(),
+                    })
+                }
+                _ => Err(io::Error::other(format!(
+                    "{name:?} does not belong in {ENCOUNTERS}/"
+                ))),
             }
         };
-        fs::read_dir(self.root.join(ENCOUNTERS))?.map(parse).collect()
+        fs::read_dir(self.root.join(ENCOUNTERS))?
+            .map(parse)
+            .collect()
     }
 
     /// Returns the encounter, and whether it is encrypted with the current key.
@@ -65,15 +81,27 @@ impl Store {
         let images = self.keys.unseal(&(name(ids) + "/images"), &sealed)?;
         let mut rest = &images[..];
         let samples = encounter.items.iter().map(|item| {
-            let image = rest.split_off(..item.image_bytes).ok_or(ErrorKind::UnexpectedEof)?;
-            Ok(Sample { kind: item.kind, image: image.into() })
+            let image = rest
+                .split_off(..item.image_bytes)
+                .ok_or(ErrorKind::UnexpectedEof)?;
+            Ok(Sample {
+                kind: item.kind,
+                image: image.into(),
+            })
         });
         samples.collect()
     }
 
     /// Writes and syncs the file that [`Store::commit`] puts in place.
-    pub(crate) fn stage(&self, ids: &Ids, encounter: &Encounter, samples: &[Sample]) -> io::Result<()> {
-        let head = self.keys.seal(&name(ids), &serde_json::to_vec(encounter)?)?;
+    pub(crate) fn stage(
+        &self,
+        ids: &Ids,
+        encounter: &Encounter,
+        samples: &[Sample],
+    ) -> io::Result<()> {
+        let head = self
+            .keys
+            .seal(&name(ids), &serde_json::to_vec(encounter)?)?;
         let images = Vec::from_iter(samples.iter().map(|it| &it.image[..])).concat();
         let images = self.keys.seal(&(name(ids) + "/images"), &images)?;
         self.write_staged(&[&(head.len() as u32).to_be_bytes(), &head, &images])
@@ -94,7 +122,10 @@ impl Store {
         let path = self.root.join(FORMAT);
         if path.try_exists()? {
             let sealed = fs::read(&path)?;
-            let found = self.keys.unseal(FORMAT, &sealed).map_err(|it| io::Error::other(format!("key_file does not decrypt it: {it}")))?;
+            let found = self
+                .keys
+                .unseal(FORMAT, &sealed)
+                .map_err(|it| io::Error::other(format!("key_file does not decrypt it: {it}")))?;
             let found = String::from_utf8_lossy(&found);
             if found != expected {
                 return Err(io::Error::other(format!("it has {found}, not {expected}")));
@@ -113,7 +144,8 @@ impl Store {
     fn read_head(&self, ids: &Ids, file: &mut File) -> io::Result<(Encounter, bool)> {
         let (mut length, mut sealed) = ([0; 4], Vec::new());
         file.read_exact(&mut length)?;
-        file.take(u32::from_be_bytes(length).into()).read_to_end(&mut sealed)?;
+        file.take(u32::from_be_bytes(length).into())
+            .read_to_end(&mut sealed)?;
         let json = self.keys.unseal(&name(ids), &sealed)?;
         let encounter = serde_json::from_slice(&json).map_err(|_| ErrorKind::InvalidData)?;
         Ok((encounter, self.keys.is_current(&sealed)))
@@ -123,7 +155,11 @@ impl Store {
         let path = self.root.join(STAGED);
         // After a power loss, a leftover may be a second link to a committed file.
         remove(&path)?;
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
+        let mut file = File::options()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(path)?;
         parts.iter().try_for_each(|part| file.write_all(part))?;
         file.sync_all()
     }

@@ -30,7 +30,11 @@ impl Tls {
     pub(crate) fn load(&self) -> Result<(ServerConfig, i64), SetupError> {
         let [path, key] = &["server.pem", "server.key"].map(|name| self.directory.join(name));
         let chain: Vec<CertificateDer<'_>> = pem::read(path)?;
-        let expiry = parse_x509_certificate(&chain[0]).map_err(SetupError::file(path))?.1.validity().not_after;
+        let expiry = parse_x509_certificate(&chain[0])
+            .map_err(SetupError::file(path))?
+            .1
+            .validity()
+            .not_after;
         if expiry.timestamp() < UnixTime::now().as_secs().cast_signed() {
             return Err(SetupError::file(path)(format!("it expired on {expiry}")));
         }
@@ -46,12 +50,27 @@ impl Tls {
     /// Checks that a connection's certificate is still valid and is a voter's.
     pub(crate) fn authorise(&self, chain: &[CertificateDer<'_>]) -> Result<(), Failure> {
         let verifier = self.verifier().map_err(Failure::internal)?;
-        let refused = || Failure::new(StatusCode::FORBIDDEN, "the caller needs a valid certificate of one of this cluster's voters");
+        let refused = || {
+            Failure::new(
+                StatusCode::FORBIDDEN,
+                "the caller needs a valid certificate of one of this cluster's voters",
+            )
+        };
         let (leaf, intermediates) = chain.split_first().ok_or_else(refused)?;
-        verifier.verify_client_cert(leaf, intermediates, UnixTime::now()).map_err(|_| refused())?;
+        verifier
+            .verify_client_cert(leaf, intermediates, UnixTime::now())
+            .map_err(|_| refused())?;
         let Identity { cluster, subject } = identity(leaf).ok_or_else(refused)?;
-        let voter = matches!(subject, Subject::Peer { standing: PermittedRole::Voter, .. });
-        (voter && cluster.as_str() == self.cluster).then_some(()).ok_or_else(refused)
+        let voter = matches!(
+            subject,
+            Subject::Peer {
+                standing: PermittedRole::Voter,
+                ..
+            }
+        );
+        (voter && cluster.as_str() == self.cluster)
+            .then_some(())
+            .ok_or_else(refused)
     }
 
     fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, SetupError> {
@@ -59,8 +78,16 @@ impl Tls {
         let (crls, mut issuers) = (pem::crls(path)?, BTreeSet::new());
         for crl in &crls {
             // webpki would ignore the second list.
-            if !issuers.insert(parse_x509_crl(crl).map_err(SetupError::file(path))?.1.issuer().to_string()) {
-                return Err(SetupError::file(path)("a CA has more than one revocation list"));
+            if !issuers.insert(
+                parse_x509_crl(crl)
+                    .map_err(SetupError::file(path))?
+                    .1
+                    .issuer()
+                    .to_string(),
+            ) {
+                return Err(SetupError::file(path)(
+                    "a CA has more than one revocation list",
+                ));
             }
         }
         let roots = pem::roots(&self.directory.join("peer-ca.pem"))?;
@@ -74,7 +101,17 @@ impl Tls {
 
 fn identity(der: &[u8]) -> Option<Identity> {
     let (_, certificate) = parse_x509_certificate(der).ok()?;
-    let names = &certificate.subject_alternative_name().ok()??.value.general_names;
-    let uris = names.iter().filter_map(|name| if let GeneralName::URI(uri) = name { Some(*uri) } else { None });
+    let names = &certificate
+        .subject_alternative_name()
+        .ok()??
+        .value
+        .general_names;
+    let uris = names.iter().filter_map(|name| {
+        if let GeneralName::URI(uri) = name {
+            Some(*uri)
+        } else {
+            None
+        }
+    });
     Identity::of_uris(uris).ok()
 }

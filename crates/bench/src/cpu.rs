@@ -32,7 +32,10 @@ impl Cpu {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
         let stats = entries.filter_map(|entry| fs::read_to_string(entry.path().join("stat")).ok());
         let totals = fs::read_to_string("/proc/stat").unwrap_or_default();
-        let steal = totals.split_whitespace().nth(8).and_then(|ticks| ticks.parse().ok());
+        let steal = totals
+            .split_whitespace()
+            .nth(8)
+            .and_then(|ticks| ticks.parse().ok());
         Cpu {
             stolen: steal.unwrap_or(0.0) * TICK_US,
             ..Cpu::sum(std::process::id(), &stats.collect::<Vec<_>>())
@@ -40,7 +43,10 @@ impl Cpu {
     }
 
     fn sum(generator: u32, stats: &[String]) -> Cpu {
-        let all: BTreeMap<_, _> = stats.iter().filter_map(|stat| Process::parse(stat)).collect();
+        let all: BTreeMap<_, _> = stats
+            .iter()
+            .filter_map(|stat| Process::parse(stat))
+            .collect();
         let mut cpu = Cpu::default();
         for (id, process) in &all {
             // PostgreSQL's backends are children of the server that we started.
@@ -88,7 +94,8 @@ pub(crate) async fn wait_until_idle() {
         let before = Cpu::now();
         tokio::time::sleep(IDLE_INTERVAL).await;
         let used = Cpu::now().since(before, 1);
-        if used.banyan + used.etcd + used.postgres <= IDLE_SHARE * IDLE_INTERVAL.as_micros() as f64 {
+        if used.banyan + used.etcd + used.postgres <= IDLE_SHARE * IDLE_INTERVAL.as_micros() as f64
+        {
             return;
         }
     }
@@ -124,7 +131,8 @@ mod tests {
 
     #[test]
     fn only_our_own_servers_are_counted() {
-        let stat = |id, name, parent| format!("{id} ({name}) S {parent} 0 0 0 -1 0 0 0 0 0 1 2 3 4 20");
+        let stat =
+            |id, name, parent| format!("{id} ({name}) S {parent} 0 0 0 -1 0 0 0 0 0 1 2 3 4 20");
         let stats = [
             stat(10, "a (b) c", 1),
             stat(11, "postgres", 10),

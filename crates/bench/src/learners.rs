@@ -74,11 +74,7 @@ impl Learners {
                 runtime.block_on(async move {
                     let mut tasks = JoinSet::new();
                     for part in parts {
-                        let Part {
-                            server,
-                            voters,
-                            at,
-                        } = part;
+                        let Part { server, voters, at } = part;
                         let learner = Learner {
                             counters: Arc::clone(&shared),
                             leader: Arc::default(),
@@ -235,7 +231,8 @@ impl Learner {
         self.counters.entries.fetch_add(count, Ordering::Relaxed);
         let last = request.entries.into_iter().next_back();
         let position = last.map_or(request.previous, |entry| entry.position);
-        let [held, committed] = [position, request.committed].map(|it| it.unwrap_or_default().index);
+        let [held, committed] =
+            [position, request.committed].map(|it| it.unwrap_or_default().index);
         self.committed
             .send_modify(|index| *index = held.min(committed).max(*index));
         wire::AppendReply {

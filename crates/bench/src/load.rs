@@ -154,7 +154,8 @@ pub(crate) async fn closed<T: Target>(target: &Arc<T>, slots: usize, window: Win
             }
         });
     }
-    span.measure(&recorder, std::future::pending::<()>(), callers.join_all()).await
+    span.measure(&recorder, std::future::pending::<()>(), callers.join_all())
+        .await
 }
 
 /// So many calls, with `slots` under way at once, and nothing measured.
@@ -222,7 +223,9 @@ pub(crate) async fn open_until<T: Target>(
         let interval = 1.0 / per_second.max(0.001);
         for number in 0_u64.. {
             let due = start + Duration::from_secs_f64(interval * number as f64);
-            let wait = due.min(span.until).saturating_duration_since(Instant::now());
+            let wait = due
+                .min(span.until)
+                .saturating_duration_since(Instant::now());
             if !wait.is_zero() {
                 std::thread::sleep(wait);
             }

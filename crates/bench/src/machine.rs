@@ -88,10 +88,16 @@ pub(crate) fn profile() -> String {
 
 /// Names the profile and the commit that is checked out, which the make targets have just built.
 pub(crate) fn build() -> String {
-    let git = Command::new("git").args(["describe", "--always", "--dirty"]).output();
+    let git = Command::new("git")
+        .args(["describe", "--always", "--dirty"])
+        .output();
     let commit = git.ok().filter(|git| git.status.success());
     let commit = commit.and_then(|git| String::from_utf8(git.stdout).ok());
-    format!("{} build of commit {}", profile(), commit.as_deref().unwrap_or("unknown").trim())
+    format!(
+        "{} build of commit {}",
+        profile(),
+        commit.as_deref().unwrap_or("unknown").trim()
+    )
 }
 
 fn fdatasync_median(folder: &Path) -> anyhow::Result<u64> {

@@ -7,7 +7,8 @@ use anyhow::{Context as _, Result};
 
 /// Writes `page` into the directory `to`, with the named blocks replaced.
 pub(crate) fn update(page: &Path, to: &Path, blocks: &[(&str, String)]) -> Result<()> {
-    let mut text = fs::read_to_string(page).with_context(|| format!("cannot read {}", page.display()))?;
+    let mut text =
+        fs::read_to_string(page).with_context(|| format!("cannot read {}", page.display()))?;
     for (name, content) in blocks {
         text = replace(&text, name, content)
             .with_context(|| format!("{} has no complete block named {name}", page.display()))?;
@@ -22,7 +23,9 @@ fn replace(text: &str, name: &str, content: &str) -> Option<String> {
     let marker = format!("<!-- generated: {name} -->");
     let (before, rest) = text.split_once(&marker)?;
     let after = &rest[rest.find("<!--")?..];
-    after.starts_with("<!-- end -->").then(|| format!("{before}{marker}\n\n{}\n\n{after}", content.trim_end()))
+    after
+        .starts_with("<!-- end -->")
+        .then(|| format!("{before}{marker}\n\n{}\n\n{after}", content.trim_end()))
 }
 
 /// Formats a table. The header and the rows have their cells separated by `|`.
@@ -54,7 +57,8 @@ mod tests {
 
     #[test]
     fn only_a_complete_block_is_replaced() {
-        let page = "<!-- generated: a -->\nProse\n<!-- generated: b -->\n\nold\n\n<!-- end -->\nMore";
+        let page =
+            "<!-- generated: a -->\nProse\n<!-- generated: b -->\n\nold\n\n<!-- end -->\nMore";
         assert_eq!(replace(page, "b", "new"), Some(page.replace("old", "new")));
         assert_eq!(replace(page, "a", "new"), None);
         assert_eq!(replace(page, "c", "new"), None);
@@ -63,6 +67,9 @@ mod tests {
     #[test]
     fn numbers_are_rounded_and_grouped() {
         let found = [0.456, 12.34, 99.98, 999.6, 300e3, 3e6].map(|value| number(Some(value)));
-        assert_eq!(found, ["0.46", "12.3", "100", "1,000", "300,000", "3,000,000"]);
+        assert_eq!(
+            found,
+            ["0.46", "12.3", "100", "1,000", "300,000", "3,000,000"]
+        );
     }
 }

@@ -74,7 +74,10 @@ pub(crate) async fn run(arguments: &Peers) -> anyhow::Result<()> {
 async fn measure(arguments: &Peers) -> anyhow::Result<()> {
     let started = Instant::now();
     let plans = arguments.selection.plans();
-    ensure!(!plans.is_empty(), "none of these rows runs on these systems");
+    ensure!(
+        !plans.is_empty(),
+        "none of these rows runs on these systems"
+    );
     arguments.nodes.install();
     let (out, data) = folder::of_run(&arguments.out, arguments.keep)?;
     let persons = Arc::new(Persons::new()?);
@@ -89,7 +92,10 @@ async fn measure(arguments: &Peers) -> anyhow::Result<()> {
     let mut failures = BTreeMap::new();
     for plan in plans {
         let name = format!("{:?}", plan.phase).to_lowercase();
-        say(&format!("phase {name}, at {} s", started.elapsed().as_secs()));
+        say(&format!(
+            "phase {name}, at {} s",
+            started.elapsed().as_secs()
+        ));
         let folder = Data::create(data.path().join(&name))?.keep(arguments.keep);
         let mut bench = Bench {
             plan,
@@ -112,9 +118,15 @@ async fn measure(arguments: &Peers) -> anyhow::Result<()> {
         results.write(&out.join("peers.json"))?;
     }
     for (name, spread) in &results.spreads {
-        say(&format!("{name:48} {:.2} {:.2?}", spread.median, spread.each));
+        say(&format!(
+            "{name:48} {:.2} {:.2?}",
+            spread.median, spread.each
+        ));
     }
-    failures.into_values().next().map_or(Ok(()), |reason| Err(anyhow!(reason)))
+    failures
+        .into_values()
+        .next()
+        .map_or(Ok(()), |reason| Err(anyhow!(reason)))
 }
 
 impl Bench {
@@ -136,7 +148,13 @@ impl Bench {
     }
 
     /// Records and prints a run, then pauses so that its last writes reach the followers.
-    pub(crate) async fn note(&mut self, row: Row, system: System, alternation: u32, figures: Figures) {
+    pub(crate) async fn note(
+        &mut self,
+        row: Row,
+        system: System,
+        alternation: u32,
+        figures: Figures,
+    ) {
         let run = Run {
             row,
             system,
@@ -173,13 +191,25 @@ fn summary(run: &Run) -> String {
     );
     if let Some(cpu) = figures.cpu_us {
         let (servers, generator) = (cpu.of(run.system.product()), cpu.generator);
-        let _ = write!(text, "; CPU us/op: servers {servers:.1}, generator {generator:.1}, stolen {:.1}", cpu.stolen);
+        let _ = write!(
+            text,
+            "; CPU us/op: servers {servers:.1}, generator {generator:.1}, stolen {:.1}",
+            cpu.stolen
+        );
     }
     if let Some(sending) = &figures.sending {
-        let _ = write!(text, "; sent {:.0}/s, p99 {} us late", sending.per_second, sending.late_p99_us);
+        let _ = write!(
+            text,
+            "; sent {:.0}/s, p99 {} us late",
+            sending.per_second, sending.late_p99_us
+        );
     }
     if let Some(refused) = &figures.refusals {
-        let _ = write!(text, "; refused {:.0}/s, p99 {} us", refused.per_second, refused.p99_us);
+        let _ = write!(
+            text,
+            "; refused {:.0}/s, p99 {} us",
+            refused.per_second, refused.p99_us
+        );
     }
     if let Some(stop) = figures.stop_ms {
         let _ = write!(text, "; stopped for {stop:.0} ms");

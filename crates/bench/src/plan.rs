@@ -5,9 +5,9 @@ use std::time::Duration;
 use clap::{Args, value_parser};
 
 use crate::load::Window;
+use crate::rows::Product;
 use crate::rows::Row::{self, *};
 use crate::rows::System::{self, *};
-use crate::rows::Product;
 
 /// A group of rows that share their servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,7 +88,9 @@ impl Selection {
     fn plan(&self, rows: &[(Phase, Row, u32, &[System])]) -> Option<Plan> {
         let mut runs = Vec::new();
         for &(_, row, default, systems) in rows {
-            let count = self.alternations.unwrap_or(if self.quick { 1 } else { default });
+            let count = self
+                .alternations
+                .unwrap_or(if self.quick { 1 } else { default });
             for &system in systems {
                 if selects(&self.only, &row) && selects(&self.systems, &system.product()) {
                     runs.extend((1..=count).map(|alternation| (row, system, alternation)));
@@ -129,7 +131,10 @@ impl Plan {
 
     /// Returns what one alternation measures on a product.
     pub(crate) fn rows_of(&self, product: Product) -> Vec<(Row, System)> {
-        let first = self.runs.iter().filter(|run| run.2 == 1 && run.1.product() == product);
+        let first = self
+            .runs
+            .iter()
+            .filter(|run| run.2 == 1 && run.1.product() == product);
         first.map(|&(row, system, _)| (row, system)).collect()
     }
 }
@@ -141,7 +146,11 @@ mod tests {
 
     #[test]
     fn default_plan_measures_every_ratio_at_least_three_times() {
-        let runs: Vec<_> = Selection::default().plans().iter().flat_map(Plan::runs).collect();
+        let runs: Vec<_> = Selection::default()
+            .plans()
+            .iter()
+            .flat_map(Plan::runs)
+            .collect();
         for key in KEYS {
             for Side(row, system, _) in key.sides() {
                 assert!(runs.contains(&(row, system, 3)), "{}", key.name);
@@ -159,6 +168,9 @@ mod tests {
         };
         let runs: Vec<_> = selection.plans().iter().flat_map(Plan::runs).collect();
         let expected = [(Etcd, 1), (Banyan, 1), (Etcd, 2), (Banyan, 2)];
-        assert_eq!(runs, expected.map(|(system, number)| (LocalRead64, system, number)));
+        assert_eq!(
+            runs,
+            expected.map(|(system, number)| (LocalRead64, system, number))
+        );
     }
 }

@@ -35,17 +35,31 @@ pub(crate) struct Report {
 /// Fails on the results of a smoke test without `--draft`, or on an I/O error.
 pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
     let results = Results::read(&arguments.from)?;
-    ensure!(!results.quick || arguments.draft, "these results are from a smoke test; pass --draft to use them");
+    ensure!(
+        !results.quick || arguments.draft,
+        "these results are from a smoke test; pass --draft to use them"
+    );
     let ratios = |with_goal: bool| {
-        let keys = KEYS.iter().filter(move |key| key.goal.is_some() == with_goal);
+        let keys = KEYS
+            .iter()
+            .filter(move |key| key.goal.is_some() == with_goal);
         keys.map(|key| ratio(key, &results))
     };
-    let province = results.settings.get("province").map(|text| format!("Provincial reads: {text}."));
+    let province = results
+        .settings
+        .get("province")
+        .map(|text| format!("Provincial reads: {text}."));
     let mut blocks = vec![
         ("conditions", conditions(&results)),
         ("province", province.unwrap_or_default()),
-        ("goals", table("Measure | Result | Range | Runs | Goal", ratios(true))),
-        ("ratios", table("Measure | Result | Range | Runs", ratios(false))),
+        (
+            "goals",
+            table("Measure | Result | Range | Runs | Goal", ratios(true)),
+        ),
+        (
+            "ratios",
+            table("Measure | Result | Range | Runs", ratios(false)),
+        ),
     ];
     blocks.extend(figures(&results));
     markdown::update(&arguments.page, &arguments.to, &blocks)
@@ -53,13 +67,19 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
 
 fn conditions(results: &Results) -> String {
     let runs = results.runs.iter().map(|run| &run.figures);
-    let stolen: Vec<_> = runs.filter_map(|run| Some(run.cpu_us?.stolen * run.per_second / 1e6)).collect();
+    let stolen: Vec<_> = runs
+        .filter_map(|run| Some(run.cpu_us?.stolen * run.per_second / 1e6))
+        .collect();
     let version = |name: &str| results.versions.get(name).map_or("not run", String::as_str);
     format!(
         "- Banyan: {}, measured on {}{}\n- Compared with: etcd {}, PostgreSQL {}\n- Machine: {}\n- CPU steal: {} cores in the median run",
         results.build,
         results.finished.split('T').next().unwrap_or_default(),
-        if results.quick { " (**smoke test only**)" } else { "" },
+        if results.quick {
+            " (**smoke test only**)"
+        } else {
+            ""
+        },
         version("etcd"),
         version("postgresql"),
         results.machine,
@@ -70,11 +90,17 @@ fn conditions(results: &Results) -> String {
 fn ratio(key: &Key, results: &Results) -> String {
     let spread = results.spreads.get(key.name);
     let cells = spread.map_or("not measured | – | 0".to_owned(), |spread| {
-        let [result, least, greatest] = [spread.median, spread.least, spread.greatest].map(Some).map(number);
+        let [result, least, greatest] = [spread.median, spread.least, spread.greatest]
+            .map(Some)
+            .map(number);
         format!("{result} | {least} to {greatest} | {}", spread.each.len())
     });
     match key.goal {
-        Some(goal) => format!("{} | {cells} | {}", key.title, goal.verdict(spread.map(|spread| spread.median))),
+        Some(goal) => format!(
+            "{} | {cells} | {}",
+            key.title,
+            goal.verdict(spread.map(|spread| spread.median))
+        ),
         None => format!("{} | {cells}", key.title),
     }
 }
@@ -83,26 +109,44 @@ fn ratio(key: &Key, results: &Results) -> String {
 fn figures(results: &Results) -> [(&'static str, String); 3] {
     let mut groups: BTreeMap<(Row, System), Vec<&Figures>> = BTreeMap::new();
     for run in &results.runs {
-        groups.entry((run.row, run.system)).or_default().push(&run.figures);
+        groups
+            .entry((run.row, run.system))
+            .or_default()
+            .push(&run.figures);
     }
     let (mut throughput, mut stress, mut failover) = (Vec::new(), Vec::new(), Vec::new());
     let mut previous = None;
     for ((row, system), runs) in groups {
         let cell = |of: &dyn Fn(&Figures) -> Option<f64>| {
-            number(median(&runs.iter().filter_map(|run| of(run)).collect::<Vec<_>>()))
+            number(median(
+                &runs.iter().filter_map(|run| of(run)).collect::<Vec<_>>(),
+            ))
         };
         let errors: u64 = runs.iter().map(|run| run.errors).sum();
         let common = format!(
             "{} | {} | {} | {} | {} | {errors}",
-            if previous.replace(row) == Some(row) { "" } else { row.title() },
+            if previous.replace(row) == Some(row) {
+                ""
+            } else {
+                row.title()
+            },
             system.title(),
             cell(&|run| Some(run.per_second)),
             cell(&|run| Some(run.p50_us as f64 / 1e3)),
             cell(&|run| Some(run.p99_us as f64 / 1e3)),
         );
         match row {
-            Row::LeaderKill => failover.push(format!("{} | {} | {errors}", system.title(), cell(&|run| run.stop_ms))),
-            Row::Overload | Row::TransferWrites | Row::LearnerWrites | Row::CompactionWrites | Row::SteadyWrites | Row::DelayedWrites => stress.push(common),
+            Row::LeaderKill => failover.push(format!(
+                "{} | {} | {errors}",
+                system.title(),
+                cell(&|run| run.stop_ms)
+            )),
+            Row::Overload
+            | Row::TransferWrites
+            | Row::LearnerWrites
+            | Row::CompactionWrites
+            | Row::SteadyWrites
+            | Row::DelayedWrites => stress.push(common),
             _ => throughput.push(format!(
                 "{common} | {} | {}",
                 cell(&|run| Some(run.cpu_us?.of(system.product()))),
@@ -112,9 +156,18 @@ fn figures(results: &Results) -> [(&'static str, String); 3] {
     }
     let header = "Workload | System | Per second | p50, ms | p99, ms | Errors";
     [
-        ("throughput", table(&format!("{header} | Server CPU, µs | Client CPU, µs"), throughput)),
+        (
+            "throughput",
+            table(
+                &format!("{header} | Server CPU, µs | Client CPU, µs"),
+                throughput,
+            ),
+        ),
         ("stress", table(header, stress)),
-        ("failover", table("System | Failover time, ms | Errors", failover)),
+        (
+            "failover",
+            table("System | Failover time, ms | Errors", failover),
+        ),
     ]
 }
 
@@ -135,7 +188,13 @@ mod tests {
                 calls: 100,
                 p50_us: 1500,
                 p99_us: 4000,
-                cpu_us: Some(Cpu { generator: 20.0, banyan: 1.0, etcd: 300.0, postgres: 2.0, stolen: 1000.0 }),
+                cpu_us: Some(Cpu {
+                    generator: 20.0,
+                    banyan: 1.0,
+                    etcd: 300.0,
+                    postgres: 2.0,
+                    stolen: 1000.0,
+                }),
                 ..Figures::default()
             },
         };
@@ -159,7 +218,10 @@ mod tests {
         };
         results.write(&arguments.from).unwrap();
         assert_eq!(Results::read(&arguments.from).unwrap(), results);
-        assert!(super::run(&arguments).is_err(), "a smoke test needs --draft");
+        assert!(
+            super::run(&arguments).is_err(),
+            "a smoke test needs --draft"
+        );
         arguments.draft = true;
         super::run(&arguments).unwrap();
         let text = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();

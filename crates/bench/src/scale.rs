@@ -260,11 +260,16 @@ impl Registry {
         let joined = province::join(&mut self.banyan, &node, &target, WRITES_PER_SECOND).await;
         let (arrival, meanwhile) = known("a transfer", joined).unzip();
         let arrival = arrival.flatten();
-        let writes_meanwhile = meanwhile.filter(|writes| known("writes during a transfer", check(writes)).is_some());
+        let writes_meanwhile =
+            meanwhile.filter(|writes| known("writes during a transfer", check(writes)).is_some());
         // Something that it has only in its logs when it is killed.
         let _ = known("writes", self.import(UNFLUSHED).await);
         let both = [node.clone(), leader.clone()];
-        let caught_up = self.banyan.cluster.wait_caught_up(&both, banyan::READY_WITHIN).await;
+        let caught_up = self
+            .banyan
+            .cluster
+            .wait_caught_up(&both, banyan::READY_WITHIN)
+            .await;
         let _ = known("catching up", caught_up.map_err(Into::into));
         let pin = self.persons.registration(0).pin;
         let restarts = restart::ready(&mut self.banyan, &node, &pin).await;
@@ -328,7 +333,11 @@ impl Registry {
     }
 
     /// The longest time without an acknowledgement to any writer, from `event` on.
-    async fn pause(&self, window: Window, event: impl AsyncFnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
+    async fn pause(
+        &self,
+        window: Window,
+        event: impl AsyncFnOnce() -> anyhow::Result<()>,
+    ) -> anyhow::Result<f64> {
         let target = banyan::registrations(self.banyan.streams(WRITERS)?, self.source.clone());
         let before = window.warm_up;
         let window = Window {

@@ -26,8 +26,14 @@ pub(crate) struct Edge {
 }
 
 pub(crate) fn of_reference(minutiae: &[Minutia]) -> Vec<Edge> {
-    let edge = |ends| Edge { key: key(features(minutiae, ends)), ends };
-    neighbours(minutiae, REFERENCE_NEIGHBOURS).into_iter().map(edge).collect()
+    let edge = |ends| Edge {
+        key: key(features(minutiae, ends)),
+        ends,
+    };
+    neighbours(minutiae, REFERENCE_NEIGHBOURS)
+        .into_iter()
+        .map(edge)
+        .collect()
 }
 
 /// The edges of a probe, in both directions, under their own and all adjacent keys.
@@ -44,7 +50,10 @@ impl<'a> EdgeTable<'a> {
     pub(crate) fn new(probe: &'a Template) -> Self {
         let minutiae = probe.minutiae();
         let mut edges = Vec::new();
-        for ends in neighbours(minutiae, PROBE_NEIGHBOURS).into_iter().flat_map(|[a, b]| [[a, b], [b, a]]) {
+        for ends in neighbours(minutiae, PROBE_NEIGHBOURS)
+            .into_iter()
+            .flat_map(|[a, b]| [[a, b], [b, a]])
+        {
             let [length, bearing, turn] = features(minutiae, ends).map(|bin| bin - 1);
             let keys = (0..27).map(|i| key([length + i / 9, bearing + i / 3 % 3, turn + i % 3]));
             edges.extend(keys.map(|key| Edge { key, ends }));
@@ -62,7 +71,11 @@ impl<'a> EdgeTable<'a> {
             *start -= 1;
             ends[usize::from(*start)] = edge.ends;
         }
-        Self { minutiae, starts, ends }
+        Self {
+            minutiae,
+            starts,
+            ends,
+        }
     }
 
     /// Returns a score that is scaled to resemble BOZORTH3's for unrelated fingers.
@@ -70,11 +83,20 @@ impl<'a> EdgeTable<'a> {
         let mut hits = Vec::with_capacity(2_048);
         for edge in &*reference.edges {
             let [start, end] = [0, 1].map(|i| usize::from(self.starts[usize::from(edge.key) + i]));
-            let pair = |ends: &[u8; 2], i: usize| u16::from(ends[i]) * MINUTIAE_MAX as u16 + u16::from(edge.ends[i]);
-            hits.extend(self.ends[start..end].iter().map(|ends| [pair(ends, 0), pair(ends, 1)]));
+            let pair = |ends: &[u8; 2], i: usize| {
+                u16::from(ends[i]) * MINUTIAE_MAX as u16 + u16::from(edge.ends[i])
+            };
+            hits.extend(
+                self.ends[start..end]
+                    .iter()
+                    .map(|ends| [pair(ends, 0), pair(ends, 1)]),
+            );
         }
         let pairs = self.best_pairs(&hits, reference.minutiae());
-        let aligned = pairs.iter().take(ALIGNMENTS).map(|anchor| anchor.aligned_support(&pairs));
+        let aligned = pairs
+            .iter()
+            .take(ALIGNMENTS)
+            .map(|anchor| anchor.aligned_support(&pairs));
         // Dense or regular prints collect more hits by chance.
         7.0 * aligned.max().unwrap_or(0) as f32 / (hits.len() as f32 + 50.0).sqrt()
     }
@@ -92,7 +114,8 @@ impl<'a> EdgeTable<'a> {
             for (pair, opposite) in [(a, b), (b, a)] {
                 support[pair] = support[pair].saturating_add(votes[opposite] - 1);
                 let best = &mut best[pair / MINUTIAE_MAX];
-                *best = (usize::from(support[pair]) * MINUTIAE_MAX + pair % MINUTIAE_MAX).max(*best);
+                *best =
+                    (usize::from(support[pair]) * MINUTIAE_MAX + pair % MINUTIAE_MAX).max(*best);
             }
         }
         let mut pairs = Vec::with_capacity(MINUTIAE_MAX);
@@ -101,7 +124,13 @@ impl<'a> EdgeTable<'a> {
             if support > 0 {
                 let reference = reference[index];
                 let rotation = (360 + reference.degrees - probe.degrees) % 360;
-                pairs.push(Pair { probe, reference, index: index as u8, rotation, support: support as u32 });
+                pairs.push(Pair {
+                    probe,
+                    reference,
+                    index: index as u8,
+                    rotation,
+                    support: support as u32,
+                });
             }
         }
         pairs.sort_by_key(|pair| Reverse(pair.support));
@@ -128,7 +157,10 @@ impl Pair {
             if (26..335).contains(&pair.rotation.abs_diff(self.rotation)) {
                 continue;
             }
-            let ([x, y], [u, v]) = (offset(self.probe, pair.probe), offset(self.reference, pair.reference));
+            let ([x, y], [u, v]) = (
+                offset(self.probe, pair.probe),
+                offset(self.reference, pair.reference),
+            );
             let error = length([x * cos - y * sin - u, x * sin + y * cos - v]);
             // Skin stretches, so the tolerance grows with distance.
             if error < 8.0 + 0.15 * length([x, y]) && !used[usize::from(pair.index)] {
@@ -145,9 +177,17 @@ fn neighbours(minutiae: &[Minutia], count: usize) -> Vec<[u8; 2]> {
     let (mut edges, mut near) = (Vec::new(), Vec::new());
     for (&from, a) in minutiae.iter().zip(0_u8..) {
         let distances = minutiae.iter().map(|&to| length(offset(from, to)));
-        near.extend(distances.zip(0_u8..).filter(|(distance, _)| LENGTH.contains(distance)));
+        near.extend(
+            distances
+                .zip(0_u8..)
+                .filter(|(distance, _)| LENGTH.contains(distance)),
+        );
         near.sort_by(|a, b| a.0.total_cmp(&b.0));
-        edges.extend(near.drain(..).take(count).map(|(_, b)| [a.min(b), a.max(b)]));
+        edges.extend(
+            near.drain(..)
+                .take(count)
+                .map(|(_, b)| [a.min(b), a.max(b)]),
+        );
     }
     edges.sort_unstable_by_key(|&ends| u16::from_be_bytes(ends));
     edges.dedup();
@@ -160,15 +200,25 @@ fn features(minutiae: &[Minutia], ends: [u8; 2]) -> [i32; 3] {
     let [x, y] = offset(from, to);
     let relative = |degrees: f32| (degrees - f32::from(from.degrees)) * BINS as f32 / 360.0;
     let size = 25.0 * (length([x, y]) / 50.0 + 1.0).ln();
-    [size, relative(y.atan2(x).to_degrees()), relative(to.degrees.into())].map(|bin| bin.round() as i32)
+    [
+        size,
+        relative(y.atan2(x).to_degrees()),
+        relative(to.degrees.into()),
+    ]
+    .map(|bin| bin.round() as i32)
 }
 
 fn key(features: [i32; 3]) -> u16 {
-    features.iter().fold(0, |key, bin| key * BINS + bin.rem_euclid(BINS)) as u16
+    features
+        .iter()
+        .fold(0, |key, bin| key * BINS + bin.rem_euclid(BINS)) as u16
 }
 
 fn offset(from: Minutia, to: Minutia) -> [f32; 2] {
-    [f32::from(to.x) - f32::from(from.x), f32::from(to.y) - f32::from(from.y)]
+    [
+        f32::from(to.x) - f32::from(from.x),
+        f32::from(to.y) - f32::from(from.y),
+    ]
 }
 
 fn length([x, y]: [f32; 2]) -> f32 {

@@ -35,13 +35,16 @@ impl Fingers {
             return Err(FingersError::TooMany);
         }
         self.0.push((position, template));
-        self.0.sort_by_key(|(position, template)| (Reverse(template.reliable_count()), *position));
+        self.0
+            .sort_by_key(|(position, template)| (Reverse(template.reliable_count()), *position));
         Ok(())
     }
 
     /// Returns the positions and templates, clearest first.
     pub fn iter(&self) -> impl Iterator<Item = (u8, &Template)> {
-        self.0.iter().map(|(position, template)| (*position, template))
+        self.0
+            .iter()
+            .map(|(position, template)| (*position, template))
     }
 
     pub fn len(&self) -> usize {

@@ -70,15 +70,27 @@ impl<K: Ord + Clone> Gallery<K> {
     }
 
     /// Like [`Self::search`], but fully compares and returns every admitted entry.
-    pub fn search_exhaustively(&self, probe: &Fingers, keep: impl Fn(&K) -> bool) -> Vec<(K, Comparison)> {
-        Self::compare_all(&Probe::new(probe), self.0.iter().filter(|(key, _)| keep(key)))
+    pub fn search_exhaustively(
+        &self,
+        probe: &Fingers,
+        keep: impl Fn(&K) -> bool,
+    ) -> Vec<(K, Comparison)> {
+        Self::compare_all(
+            &Probe::new(probe),
+            self.0.iter().filter(|(key, _)| keep(key)),
+        )
     }
 
-    fn compare_all<'a>(probe: &Probe<'_>, entries: impl Iterator<Item = (&'a K, &'a Fingers)>) -> Vec<(K, Comparison)>
+    fn compare_all<'a>(
+        probe: &Probe<'_>,
+        entries: impl Iterator<Item = (&'a K, &'a Fingers)>,
+    ) -> Vec<(K, Comparison)>
     where
         K: 'a,
     {
-        let mut found: Vec<_> = entries.map(|(key, fingers)| (key.clone(), probe.compare(fingers))).collect();
+        let mut found: Vec<_> = entries
+            .map(|(key, fingers)| (key.clone(), probe.compare(fingers)))
+            .collect();
         found.sort_by(|a, b| b.1.score.total_cmp(&a.1.score));
         found
     }

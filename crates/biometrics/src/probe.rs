@@ -40,19 +40,29 @@ struct Pair<'a> {
 
 impl<'a> Probe<'a> {
     pub(crate) fn new(fingers: &'a Fingers) -> Self {
-        Self(fingers.iter().map(|(position, template)| (position, template, EdgeTable::new(template))).collect())
+        Self(
+            fingers
+                .iter()
+                .map(|(position, template)| (position, template, EdgeTable::new(template)))
+                .collect(),
+        )
     }
 
     /// Estimates the fused score without BOZORTH3, stopping after `limit` labelled pairs.
     pub(crate) fn estimate(&self, reference: &Fingers, limit: usize) -> f32 {
-        let [direct, swapped] = [false, true].map(|swap| estimate(&self.pair(reference, swap, limit)));
+        let [direct, swapped] =
+            [false, true].map(|swap| estimate(&self.pair(reference, swap, limit)));
         direct.max(swapped - SWAP_MARGIN)
     }
 
     pub(crate) fn compare(&self, reference: &Fingers) -> Comparison {
         let [direct, swapped] = [false, true].map(|swap| self.pair(reference, swap, FINGERS_MAX));
         let evidence = evidence(&direct, self.0.len() + reference.len());
-        let pairs = if estimate(&swapped) - SWAP_MARGIN > estimate(&direct) { swapped } else { direct };
+        let pairs = if estimate(&swapped) - SWAP_MARGIN > estimate(&direct) {
+            swapped
+        } else {
+            direct
+        };
         let score = |pair: &Pair<'_>| FingerScore {
             probe: pair.positions[0],
             reference: pair.positions[1],
@@ -60,7 +70,11 @@ impl<'a> Probe<'a> {
         };
         let fingers: Vec<_> = pairs.iter().map(score).collect();
         let total = fingers.iter().map(|finger| finger.score as f32).sum();
-        Comparison { score: fuse(&pairs, total, EDGES_AND_BOZORTH), fingers, evidence }
+        Comparison {
+            score: fuse(&pairs, total, EDGES_AND_BOZORTH),
+            fingers,
+            evidence,
+        }
     }
 
     /// Pairs equal positions first, then unknown ones by similarity. No finger is used twice.
@@ -71,12 +85,20 @@ impl<'a> Probe<'a> {
         }
         let mut compared = 0;
         for (i, &(position, template, ref table)) in self.0.iter().enumerate() {
-            let wanted = if swap_hands { (position + 4) % 10 + 1 } else { position };
+            let wanted = if swap_hands {
+                (position + 4) % 10 + 1
+            } else {
+                position
+            };
             let before = pairs.len();
             for (j, (other, counterpart)) in reference.iter().enumerate() {
                 let guessed = position == UNKNOWN || other == UNKNOWN;
                 if guessed || other == wanted {
-                    let choices = if guessed { self.0.len().max(reference.len()) } else { 1 };
+                    let choices = if guessed {
+                        self.0.len().max(reference.len())
+                    } else {
+                        1
+                    };
                     pairs.push(Pair {
                         indices: [i, j],
                         positions: [position, other],
@@ -92,7 +114,11 @@ impl<'a> Probe<'a> {
                 break;
             }
         }
-        pairs.sort_by(|a, b| a.is_guessed().cmp(&b.is_guessed()).then(b.similarity.total_cmp(&a.similarity)));
+        pairs.sort_by(|a, b| {
+            a.is_guessed()
+                .cmp(&b.is_guessed())
+                .then(b.similarity.total_cmp(&a.similarity))
+        });
         let mut used = [[false; FINGERS_MAX]; 2];
         pairs.retain(|pair| {
             let [i, j] = pair.indices;
@@ -120,7 +146,11 @@ impl Pair<'_> {
 }
 
 fn estimate(pairs: &[Pair<'_>]) -> f32 {
-    fuse(pairs, pairs.iter().map(|pair| pair.similarity).sum(), EDGES_ONLY)
+    fuse(
+        pairs,
+        pairs.iter().map(|pair| pair.similarity).sum(),
+        EDGES_ONLY,
+    )
 }
 
 fn fuse(pairs: &[Pair<'_>], total: f32, Baseline(mean, deviation): Baseline) -> f32 {
@@ -134,6 +164,14 @@ fn fuse(pairs: &[Pair<'_>], total: f32, Baseline(mean, deviation): Baseline) -> 
 /// one that the other side lacks, unless the two sides have more than ten fingers in total.
 fn evidence(pairs: &[Pair<'_>], fingers_total: usize) -> usize {
     let known = pairs.iter().filter(|pair| !pair.is_guessed()).count();
-    let common = pairs.iter().take(known.max(fingers_total.saturating_sub(FINGERS_MAX)));
-    common.map(|pair| pair.templates[0].reliable_count().min(pair.templates[1].reliable_count())).sum()
+    let common = pairs
+        .iter()
+        .take(known.max(fingers_total.saturating_sub(FINGERS_MAX)));
+    common
+        .map(|pair| {
+            pair.templates[0]
+                .reliable_count()
+                .min(pair.templates[1].reliable_count())
+        })
+        .sum()
 }

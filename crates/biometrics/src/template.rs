@@ -67,8 +67,15 @@ impl Template {
     /// Finds the minutiae in a 500 ppi image of one finger.
     pub fn extract(image: &Grey) -> Result<Self, TemplateError> {
         let [columns, rows] = window(image);
-        let lines = image.pixels().chunks_exact(image.width()).take(rows.end).skip(rows.start);
-        let pixels: Vec<u8> = lines.flat_map(|line| &line[columns.clone()]).copied().collect();
+        let lines = image
+            .pixels()
+            .chunks_exact(image.width())
+            .take(rows.end)
+            .skip(rows.start);
+        let pixels: Vec<u8> = lines
+            .flat_map(|line| &line[columns.clone()])
+            .copied()
+            .collect();
         let image = GrayImage::new(&pixels, columns.len(), rows.len(), PPI)
             .map_err(|_| TemplateError::TooFewMinutiae)?;
         let minutiae = detect_minutiae(image).into_iter().map(|found| Minutia {
@@ -82,7 +89,9 @@ impl Template {
 
     /// Keeps the best of the given minutiae.
     pub fn from_minutiae(mut minutiae: Vec<Minutia>) -> Result<Self, TemplateError> {
-        let invalid = |m: &Minutia| usize::from(m.x.max(m.y)) > SIDE_MAX || m.degrees >= 360 || m.quality > 100;
+        let invalid = |m: &Minutia| {
+            usize::from(m.x.max(m.y)) > SIDE_MAX || m.degrees >= 360 || m.quality > 100
+        };
         if let Some(index) = minutiae.iter().position(invalid) {
             return Err(TemplateError::Minutia(index));
         }
@@ -92,19 +101,29 @@ impl Template {
         minutiae.sort_by_key(|minutia| Reverse(minutia.quality));
         let usable = minutiae.partition_point(|minutia| minutia.quality >= QUALITY_MIN);
         minutiae.truncate(usable.clamp(FILL, MINUTIAE_MAX));
-        Ok(Self { edges: edges::of_reference(&minutiae).into(), minutiae: minutiae.into() })
+        Ok(Self {
+            edges: edges::of_reference(&minutiae).into(),
+            minutiae: minutiae.into(),
+        })
     }
 
     /// Reads what [`Self::to_bytes`] wrote.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, TemplateError> {
         let records = match *bytes {
-            [VERSION, count, ref records @ ..] if records.len() == 7 * usize::from(count) => records,
+            [VERSION, count, ref records @ ..] if records.len() == 7 * usize::from(count) => {
+                records
+            }
             [] | [VERSION, ..] => return Err(TemplateError::Length(bytes.len())),
             [version, ..] => return Err(TemplateError::Version(version)),
         };
         let minutiae = records.chunks_exact(7).map(|record| {
             let [x, y, degrees] = [0, 2, 4].map(|i| u16::from_be_bytes([record[i], record[i + 1]]));
-            Minutia { x, y, degrees, quality: record[6] }
+            Minutia {
+                x,
+                y,
+                degrees,
+                quality: record[6],
+            }
         });
         Self::from_minutiae(minutiae.collect())
     }
@@ -112,7 +131,11 @@ impl Template {
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = vec![VERSION, self.minutiae.len() as u8];
         for minutia in self.minutiae() {
-            bytes.extend([minutia.x, minutia.y, minutia.degrees].map(u16::to_be_bytes).as_flattened());
+            bytes.extend(
+                [minutia.x, minutia.y, minutia.degrees]
+                    .map(u16::to_be_bytes)
+                    .as_flattened(),
+            );
             bytes.push(minutia.quality);
         }
         bytes
@@ -123,12 +146,20 @@ impl Template {
     }
 
     pub(crate) fn reliable_count(&self) -> usize {
-        self.minutiae.partition_point(|minutia| minutia.quality >= QUALITY_RELIABLE)
+        self.minutiae
+            .partition_point(|minutia| minutia.quality >= QUALITY_RELIABLE)
     }
 
     pub(crate) fn bozorth(&self, reference: &Self) -> u32 {
-        let convert = |m: &Minutia| fprint_bozorth3::Minutia::from_xyt(m.x.into(), m.y.into(), m.degrees.into());
-        let [probe, reference] = [self, reference].map(|side| uncrowded(&side.minutiae).iter().map(convert).collect::<Vec<_>>());
+        let convert = |m: &Minutia| {
+            fprint_bozorth3::Minutia::from_xyt(m.x.into(), m.y.into(), m.degrees.into())
+        };
+        let [probe, reference] = [self, reference].map(|side| {
+            uncrowded(&side.minutiae)
+                .iter()
+                .map(convert)
+                .collect::<Vec<_>>()
+        });
         match fprint_bozorth3::match_score(&probe, &reference) {
             BOZORTH_OVERFLOW => 0,
             score => score,
@@ -149,7 +180,8 @@ fn uncrowded(minutiae: &[Minutia]) -> &[Minutia] {
     let mut pairs = 0;
     for (index, a) in minutiae.iter().enumerate() {
         let crowds = |b: &&Minutia| {
-            a.x.abs_diff(b.x).max(a.y.abs_diff(b.y)) <= 75 && !(13..348).contains(&a.degrees.abs_diff(b.degrees))
+            a.x.abs_diff(b.x).max(a.y.abs_diff(b.y)) <= 75
+                && !(13..348).contains(&a.degrees.abs_diff(b.degrees))
         };
         pairs += minutiae[..index].iter().filter(crowds).count();
         if pairs > PARALLEL_PAIRS_MAX {

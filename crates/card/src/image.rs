@@ -127,7 +127,10 @@ pub fn displayable(bytes: &[u8]) -> Result<(&'static str, Vec<u8>), ImageError> 
         _ => {
             let Decoded { info, samples, .. } = decode(Kind::Fingerprint, bytes)?;
             let size = (info.width.into(), info.height.into());
-            Ok(("image/png", grey_png(&samples, size, png::BitDepth::Eight).map_err(corrupt)?))
+            Ok((
+                "image/png",
+                grey_png(&samples, size, png::BitDepth::Eight).map_err(corrupt)?,
+            ))
         }
     }
 }
@@ -149,7 +152,8 @@ impl Portrait {
             height,
             ..
         } = image.info;
-        let small = usize::from(width.max(height)) <= PORTRAIT_SIDE_MAX && bytes.len() <= PORTRAIT_BYTES_MAX;
+        let small = usize::from(width.max(height)) <= PORTRAIT_SIDE_MAX
+            && bytes.len() <= PORTRAIT_BYTES_MAX;
         let orientation = orientation(bytes);
         if small && orientation == 1 && format == Format::Jpeg && image.channels == 3 {
             return Ok(Self {
@@ -215,7 +219,9 @@ impl Decoded {
             };
             (0..width * height).map(luma).collect()
         };
-        let image = Grey::new(width, height, pixels).ok_or(ImageError::Corrupt)?.scaled_from(self.info.ppi);
+        let image = Grey::new(width, height, pixels)
+            .ok_or(ImageError::Corrupt)?
+            .scaled_from(self.info.ppi);
         capture::check(&image)?;
         Ok(image)
     }
@@ -244,7 +250,11 @@ impl Decoded {
                 ));
             }
         }
-        Rgb { width: width.into(), height: height.into(), pixels }
+        Rgb {
+            width: width.into(),
+            height: height.into(),
+            pixels,
+        }
     }
 
     /// Returns the mean RGB colour of a square, over a white background.

@@ -26,10 +26,10 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
-    access, backup, biometric, birth, card, cluster, completions, correction, death, demo, digest, directory,
-    drill, duplicate, events, explain, household, import, leader, link, member, officer, person,
-    pin, pki, quality, recover, residence, stats, stay, subscription, synth, unit, upgrade, verify,
-    whoami,
+    access, backup, biometric, birth, card, cluster, completions, correction, death, demo, digest,
+    directory, drill, duplicate, events, explain, household, import, leader, link, member, officer,
+    person, pin, pki, quality, recover, residence, stats, stay, subscription, synth, unit, upgrade,
+    verify, whoami,
 };
 use exit::Exit;
 use failure::Failure;

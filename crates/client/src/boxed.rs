@@ -18,21 +18,36 @@ use tonic::{Request, Status, Streaming};
 use crate::channels::Channel;
 use crate::link::ANSWER_BYTES_MAX;
 
-pub(crate) async fn get_person(channel: Channel, request: Request<v1::GetPersonRequest>) -> Result<Box<v1::GetPersonResponse>, Status> {
+pub(crate) async fn get_person(
+    channel: Channel,
+    request: Request<v1::GetPersonRequest>,
+) -> Result<Box<v1::GetPersonResponse>, Status> {
     let path = PathAndQuery::from_static("/banyan.v1.Registry/GetPerson");
     let mut client = ready(channel).await?;
-    Ok(client.unary(request, path, Boxed(PhantomData)).await?.into_inner())
+    Ok(client
+        .unary(request, path, Boxed(PhantomData))
+        .await?
+        .into_inner())
 }
 
-pub(crate) async fn calls(channel: Channel, calls: impl Stream<Item = v1::Call> + Send + 'static) -> Result<Streaming<Box<v1::CallAnswer>>, Status> {
+pub(crate) async fn calls(
+    channel: Channel,
+    calls: impl Stream<Item = v1::Call> + Send + 'static,
+) -> Result<Streaming<Box<v1::CallAnswer>>, Status> {
     let path = PathAndQuery::from_static("/banyan.v1.Registry/Calls");
     let mut client = ready(channel).await?;
-    Ok(client.streaming(Request::new(calls), path, Boxed(PhantomData)).await?.into_inner())
+    Ok(client
+        .streaming(Request::new(calls), path, Boxed(PhantomData))
+        .await?
+        .into_inner())
 }
 
 async fn ready(channel: Channel) -> Result<Grpc<Channel>, Status> {
     let mut client = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
-    client.ready().await.map_err(|error| Status::unknown(format!("the connection is not ready: {error}")))?;
+    client
+        .ready()
+        .await
+        .map_err(|error| Status::unknown(format!("the connection is not ready: {error}")))?;
     Ok(client)
 }
 
@@ -59,8 +74,13 @@ impl<T, U: Message + Default> Decoder for Boxed<T, U> {
 
     fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Box<U>>, Status> {
         // prost reads a slice faster than tonic's buffer.
-        let (bytes, mut message) = (buffer.copy_to_bytes(buffer.remaining()), Box::<U>::default());
-        message.merge(&bytes[..]).map_err(|error| Status::internal(error.to_string()))?;
+        let (bytes, mut message) = (
+            buffer.copy_to_bytes(buffer.remaining()),
+            Box::<U>::default(),
+        );
+        message
+            .merge(&bytes[..])
+            .map_err(|error| Status::internal(error.to_string()))?;
         Ok(Some(message))
     }
 }

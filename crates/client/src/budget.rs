@@ -20,7 +20,10 @@ pub(crate) struct RetryBudget {
 
 impl RetryBudget {
     pub(crate) fn new() -> Self {
-        Self { retries: Semaphore::new(SAVED_MAX), first: Mutex::new(()) }
+        Self {
+            retries: Semaphore::new(SAVED_MAX),
+            first: Mutex::new(()),
+        }
     }
 
     /// Credits an answer. A successful retry earns two, so that a backlog drains ever faster.
@@ -49,7 +52,8 @@ mod tests {
     #[tokio::test]
     async fn retries_are_earned_up_to_a_bound_and_an_empty_budget_still_probes() {
         let budget = RetryBudget::new();
-        let spend_all = || std::iter::from_fn(|| unconstrained(budget.spend()).now_or_never()).count();
+        let spend_all =
+            || std::iter::from_fn(|| unconstrained(budget.spend()).now_or_never()).count();
         budget.earn(false);
         assert_eq!(spend_all(), SAVED_MAX);
         budget.spend().await;

@@ -156,9 +156,17 @@ impl Link {
         time: Duration,
     ) -> Result<Box<v1::GetPersonResponse>, Status> {
         let Some(stream) = &self.stream else {
-            return Box::pin(crate::boxed::get_person(self.channel.clone(), timed(request, time))).await;
+            return Box::pin(crate::boxed::get_person(
+                self.channel.clone(),
+                timed(request, time),
+            ))
+            .await;
         };
-        match stream.call_boxed(Method::GetPerson(request), time).await?.answer {
+        match stream
+            .call_boxed(Method::GetPerson(request), time)
+            .await?
+            .answer
+        {
             Some(Answer::GetPerson(answer)) => Ok(Box::new(answer)),
             _ => Err(other_method()),
         }

@@ -56,7 +56,10 @@ impl Client {
             async move { link.get_person(request, time).await }
         })
         .await
-        .map(|Read { answer, stats }| Read { answer: *answer, stats })
+        .map(|Read { answer, stats }| Read {
+            answer: *answer,
+            stats,
+        })
     }
 
     /// Up to 1,000 persons by number, from the home endpoints first. One answer for each number, in their order.

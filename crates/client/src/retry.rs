@@ -93,7 +93,10 @@ impl<'a> Journey<'a> {
 
     /// Lets one attempt take the rest of the deadline, for slow work that a retry would restart.
     pub(crate) fn without_try_timeout(self) -> Self {
-        Self { try_timeout: Duration::MAX, ..self }
+        Self {
+            try_timeout: Duration::MAX,
+            ..self
+        }
     }
 
     /// Ends the call as soon as a try may have been served without its answer reaching us.
@@ -219,7 +222,10 @@ impl<'a> Journey<'a> {
         }
         if matches!(trouble.next, Next::Wait(_)) {
             let within = self.left().saturating_sub(TRY_TIME_MIN);
-            if Box::pin(timeout(within, self.shared.budget.spend())).await.is_err() {
+            if Box::pin(timeout(within, self.shared.budget.spend()))
+                .await
+                .is_err()
+            {
                 sleep(self.left()).await;
                 return Err(End::Expired(Some(trouble)));
             }

@@ -77,11 +77,7 @@ impl CallStream {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .take();
-        let Some(Unopened {
-            channel,
-            outgoing,
-        }) = unopened
-        else {
+        let Some(Unopened { channel, outgoing }) = unopened else {
             return;
         };
         let closing = Closing(Arc::clone(&self.desk));
@@ -108,10 +104,17 @@ impl CallStream {
     }
 
     pub(crate) async fn call(&self, method: Method, time: Duration) -> Result<Answer, Status> {
-        self.call_boxed(method, time).await?.answer.ok_or_else(other_method)
+        self.call_boxed(method, time)
+            .await?
+            .answer
+            .ok_or_else(other_method)
     }
 
-    pub(crate) async fn call_boxed(&self, method: Method, time: Duration) -> Result<Box<CallAnswer>, Status> {
+    pub(crate) async fn call_boxed(
+        &self,
+        method: Method,
+        time: Duration,
+    ) -> Result<Box<CallAnswer>, Status> {
         self.open();
         let _permit = self.unanswered.acquire().await;
         let (waiting, answer) = oneshot::channel();

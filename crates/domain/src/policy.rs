@@ -276,7 +276,9 @@ pub fn decide(
         (_, _, Resource::Cluster) | (_, Action::AdministerCluster | Action::ReadMetrics, _) => {
             Err(Denial::Role)
         }
-        (role, Action::Submit(command), _) if command.metadata().submitters == Submitters::Agencies => {
+        (role, Action::Submit(command), _)
+            if command.metadata().submitters == Submitters::Agencies =>
+        {
             // Denying `UnreadRecord` keeps agencies out of `Submit`.
             let allowed = matches!((role, resource), (Role::Agency, Resource::Units));
             allowed.then_some(Fields::All).ok_or(Denial::Role)

@@ -31,13 +31,19 @@ pub enum Refusal {
 
 /// Checks a 500 ppi image of one or several fingers.
 pub fn check(image: &Grey) -> Result<(), Refusal> {
-    let [columns, rows] = [image.width, image.height].map(|side| side.saturating_sub(2 * MARGIN) / BLOCK);
+    let [columns, rows] =
+        [image.width, image.height].map(|side| side.saturating_sub(2 * MARGIN) / BLOCK);
     let mut textured = 0;
     let mut map = vec![None; columns * rows];
     for (i, ridges) in map.iter_mut().enumerate() {
         let (x, y) = (MARGIN + i % columns * BLOCK, MARGIN + i / columns * BLOCK);
-        let block = Block { image, start: y * image.width + x };
-        if block.difference(3, 0).max(block.difference(0, 3)) >= CONTRAST_MIN * (BLOCK * BLOCK) as u32 {
+        let block = Block {
+            image,
+            start: y * image.width + x,
+        };
+        if block.difference(3, 0).max(block.difference(0, 3))
+            >= CONTRAST_MIN * (BLOCK * BLOCK) as u32
+        {
             textured += 1;
             *ridges = block.ridges();
         }
@@ -73,7 +79,12 @@ fn continuous(map: &[Option<Ridges>], columns: usize) -> Vec<Ridges> {
     let at = |x: usize, y: usize| *map.chunks_exact(columns).nth(y)?.get(x)?;
     let continued = |i: usize| {
         let (x, y, ridges) = (i % columns, i / columns, map[i]?);
-        let neighbours = [at(x.wrapping_sub(1), y), at(x + 1, y), at(x, y.wrapping_sub(1)), at(x, y + 1)];
+        let neighbours = [
+            at(x.wrapping_sub(1), y),
+            at(x + 1, y),
+            at(x, y.wrapping_sub(1)),
+            at(x, y + 1),
+        ];
         let parallel = |other: &Ridges| (other.normal - ridges.normal).sin().abs() < 0.45;
         (neighbours.into_iter().flatten().filter(parallel).count() >= 2).then_some(ridges)
     };
@@ -89,16 +100,21 @@ struct Block<'a> {
 impl Block<'_> {
     fn ridges(&self) -> Option<Ridges> {
         let energy = |x, y| (self.difference(x, y) as f32).powi(2);
-        let normal = (energy(1, 1) - energy(1, -1)).atan2(2.0 * (energy(1, 0) - energy(0, 1))) / 2.0;
+        let normal =
+            (energy(1, 1) - energy(1, -1)).atan2(2.0 * (energy(1, 0) - energy(0, 1))) / 2.0;
         let (sin, cos) = normal.sin_cos();
-        let shifted = |x: f32, y: f32| self.difference(x.round() as isize, y.round() as isize) as f32;
+        let shifted =
+            |x: f32, y: f32| self.difference(x.round() as isize, y.round() as isize) as f32;
         let along = shifted(-4.0 * sin, 4.0 * cos);
         // The difference peaks at half a period and falls to a trough at a whole one.
         let (mut peak, mut previous) = (0.0_f32, 0.0);
         for distance in (2..=MARGIN).map(|distance| distance as f32) {
             let across = shifted(distance * cos, distance * sin);
             if across > previous && previous < 0.87 * peak {
-                return (along < 0.72 * peak).then_some(Ridges { normal, period: distance - 1.0 });
+                return (along < 0.72 * peak).then_some(Ridges {
+                    normal,
+                    period: distance - 1.0,
+                });
             }
             (peak, previous) = (peak.max(across), across);
         }
@@ -110,7 +126,9 @@ impl Block<'_> {
         let Grey { width, pixels, .. } = self.image;
         let other = self.start.wrapping_add_signed(y * *width as isize + x);
         let row = |offset: usize| {
-            let pairs = pixels[self.start + offset..][..BLOCK].iter().zip(&pixels[other + offset..][..BLOCK]);
+            let pairs = pixels[self.start + offset..][..BLOCK]
+                .iter()
+                .zip(&pixels[other + offset..][..BLOCK]);
             // An overflow check would prevent vectorisation.
             pairs.fold(0_u32, |sum, (a, b)| sum.wrapping_add(a.abs_diff(*b).into()))
         };

@@ -16,8 +16,11 @@ pub struct Grey {
 impl Grey {
     /// Returns `None` if the image is empty or the pixels do not match the dimensions.
     pub fn new(width: usize, height: usize, pixels: Vec<u8>) -> Option<Self> {
-        (!pixels.is_empty() && width.checked_mul(height) == Some(pixels.len()))
-            .then_some(Self { width, height, pixels })
+        (!pixels.is_empty() && width.checked_mul(height) == Some(pixels.len())).then_some(Self {
+            width,
+            height,
+            pixels,
+        })
     }
 
     pub fn width(&self) -> usize {
@@ -55,7 +58,11 @@ impl Grey {
                 pixels[column * self.height + y] = ((sum + target / 2) / target) as u8;
             }
         }
-        Self { width: self.height, height: columns, pixels }
+        Self {
+            width: self.height,
+            height: columns,
+            pixels,
+        }
     }
 }
 

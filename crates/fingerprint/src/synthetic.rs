@@ -36,7 +36,11 @@ pub fn print(subject: u64, finger: u8, impression: u32) -> Grey {
             (255.0 * (1.0 - contact * (pressure + 0.7 * ridge).clamp(0.0, 1.0))) as u8
         }));
     }
-    Grey { width: WIDTH, height: HEIGHT, pixels }
+    Grey {
+        width: WIDTH,
+        height: HEIGHT,
+        pixels,
+    }
 }
 
 /// Ridges run around a spine that descends from the core. Coordinates are pixels from the centre.
@@ -59,7 +63,10 @@ impl Pattern {
         let mut minutiae: Vec<[f32; 2]> = Vec::new();
         while minutiae.len() < MINUTIAE {
             let (x, y) = (random.within(130.0), random.within(160.0));
-            if minutiae.iter().all(|[u, v]| length(x - u, y - v) >= MINUTIA_SPACING_MIN) {
+            if minutiae
+                .iter()
+                .all(|[u, v]| length(x - u, y - v) >= MINUTIA_SPACING_MIN)
+            {
                 minutiae.push([x, y]);
             }
         }
@@ -79,10 +86,17 @@ impl Pattern {
         // scale keeps the product within the range of `f32`.
         const SCALE: f32 = 1.0 / 150.0;
         let (mut real, mut imaginary) = ([1.0_f32; WIDTH], [0.0_f32; WIDTH]);
-        for ([x, y], winding) in self.minutiae.iter().zip([SCALE, -SCALE].into_iter().cycle()) {
+        for ([x, y], winding) in self
+            .minutiae
+            .iter()
+            .zip([SCALE, -SCALE].into_iter().cycle())
+        {
             for i in 0..WIDTH {
                 let (u, v) = ((xs[i] - x) * SCALE, (ys[i] - y) * winding);
-                (real[i], imaginary[i]) = (real[i] * u - imaginary[i] * v, real[i] * v + imaginary[i] * u);
+                (real[i], imaginary[i]) = (
+                    real[i] * u - imaginary[i] * v,
+                    real[i] * v + imaginary[i] * u,
+                );
             }
         }
         from_fn(|i| {
@@ -90,7 +104,8 @@ impl Pattern {
             let across = x - y * (self.slant + self.bend * y.max(0.0));
             let distance = length(across, y - y.clamp(0.0, self.spine_length));
             let (sin, cos) = (distance * self.radians_per_pixel).sin_cos();
-            (real[i] * cos - imaginary[i] * sin) / length(real[i], imaginary[i]).max(f32::MIN_POSITIVE)
+            (real[i] * cos - imaginary[i] * sin)
+                / length(real[i], imaginary[i]).max(f32::MIN_POSITIVE)
         })
     }
 }

@@ -101,7 +101,10 @@ impl Decoder {
     fn read_tables(&mut self, mut segment: Reader<'_>) -> Result<(), DecodeError> {
         while !segment.rest().is_empty() {
             let unknown = segment.error(Cause::Corrupt("Huffman table number"));
-            let slot = self.tables.get_mut(usize::from(segment.u8()?)).ok_or(unknown)?;
+            let slot = self
+                .tables
+                .get_mut(usize::from(segment.u8()?))
+                .ok_or(unknown)?;
             *slot = Some(Table::read(&mut segment)?);
         }
         Ok(())
@@ -109,7 +112,10 @@ impl Decoder {
 
     fn read_block(&mut self, file: &mut Reader<'_>) -> Result<(), DecodeError> {
         let at = *file;
-        let frame = self.frame.as_ref().ok_or(at.error(Cause::Missing("frame header")))?;
+        let frame = self
+            .frame
+            .as_ref()
+            .ok_or(at.error(Cause::Missing("frame header")))?;
         let Some(Some(table)) = self.tables.get(usize::from(file.segment()?.u8()?)) else {
             return Err(at.error(Cause::Missing("Huffman table")));
         };
@@ -117,13 +123,23 @@ impl Decoder {
     }
 
     fn finish(self) -> Result<Decoded, Cause> {
-        let Frame { width, height, mean, scale } = self.frame.ok_or(Cause::Missing("frame header"))?;
+        let Frame {
+            width,
+            height,
+            mean,
+            scale,
+        } = self.frame.ok_or(Cause::Missing("frame header"))?;
         let filters = self.filters.ok_or(Cause::Missing("transform table"))?;
         let bins = self.bins.ok_or(Cause::Missing("quantisation table"))?;
         let layout = Layout::new(width, height);
         let mut plane = vec![0.0; width * height];
         let mut coefficients = self.coefficients.into_iter();
-        for (band, bins) in layout.bands.iter().zip(bins).filter(|(_, bins)| bins.width > 0.0) {
+        for (band, bins) in layout
+            .bands
+            .iter()
+            .zip(bins)
+            .filter(|(_, bins)| bins.width > 0.0)
+        {
             for row in band.rows(width) {
                 for sample in &mut plane[row] {
                     *sample = bins.value(coefficients.next().ok_or(Cause::CoefficientCount)?);
@@ -136,8 +152,18 @@ impl Decoder {
         for region in &layout.splits {
             filters.join(&mut plane, width, region);
         }
-        let pixels = plane.iter().map(|sample| (sample * scale + mean + 0.5) as u8).collect();
-        Ok(Decoded { image: Grey { width, height, pixels }, ppi: self.ppi })
+        let pixels = plane
+            .iter()
+            .map(|sample| (sample * scale + mean + 0.5) as u8)
+            .collect();
+        Ok(Decoded {
+            image: Grey {
+                width,
+                height,
+                pixels,
+            },
+            ppi: self.ppi,
+        })
     }
 }
 
@@ -177,7 +203,13 @@ impl Bins {
     fn read_table(mut segment: Reader<'_>) -> Result<Vec<Self>, DecodeError> {
         let centre = segment.decimal(2)?;
         (0..64)
-            .map(|_| Ok(Self { centre, width: segment.decimal(2)?, zero_width: segment.decimal(2)? }))
+            .map(|_| {
+                Ok(Self {
+                    centre,
+                    width: segment.decimal(2)?,
+                    zero_width: segment.decimal(2)?,
+                })
+            })
             .collect()
     }
 
@@ -189,6 +221,8 @@ impl Bins {
 
 fn resolution(comment: &[u8]) -> Option<u32> {
     let fields = String::from_utf8_lossy(comment.strip_prefix(b"NIST_COM")?);
-    let value = fields.split(['\n', '\0']).find_map(|line| line.strip_prefix("PPI "))?;
+    let value = fields
+        .split(['\n', '\0'])
+        .find_map(|line| line.strip_prefix("PPI "))?;
     value.trim().parse().ok()
 }

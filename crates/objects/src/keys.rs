@@ -53,7 +53,8 @@ impl Keys {
 
     /// Encrypts data for a caller that stores it by itself. The result opens only under `name`.
     pub fn seal(&self, name: &str, data: &[u8]) -> io::Result<Bytes> {
-        self.encrypt(name, data).map_err(|_| io::Error::other("encryption failed"))
+        self.encrypt(name, data)
+            .map_err(|_| io::Error::other("encryption failed"))
     }
 
     /// Authenticates and decrypts the result of [`Keys::seal`].
@@ -63,7 +64,9 @@ impl Keys {
 
     /// Whether an object was encrypted with the first key.
     pub fn is_current(&self, object: &[u8]) -> bool {
-        object.strip_prefix(MAGIC_AND_VERSION).is_some_and(|rest| rest.starts_with(&self.0[0].id))
+        object
+            .strip_prefix(MAGIC_AND_VERSION)
+            .is_some_and(|rest| rest.starts_with(&self.0[0].id))
     }
 
     pub(crate) fn encrypt(&self, name: &str, data: &[u8]) -> Result<Bytes, Unspecified> {

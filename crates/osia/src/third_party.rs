@@ -74,10 +74,10 @@ async fn verify(request: &Request) -> Reply {
     let matched = if request.large_json::<Members>()?.biometric_data.is_some() {
         verify_prints(request).await?
     } else {
-    let expressions = Expression::equalities(request.json::<AttributeSet>()?.biographic_data)?;
-    require_known(&expressions)?;
-    let results = request.check(uin(request)?, &expressions).await?;
-    results.iter().all(|it| *it == Some(true))
+        let expressions = Expression::equalities(request.json::<AttributeSet>()?.biographic_data)?;
+        require_known(&expressions)?;
+        let results = request.check(uin(request)?, &expressions).await?;
+        results.iter().all(|it| *it == Some(true))
     };
     let (code, message) = if matched {
         (0, "Match")
@@ -90,21 +90,45 @@ async fn verify(request: &Request) -> Reply {
 async fn verify_prints(request: &Request) -> Result<bool> {
     let images = probe(&request.large_json::<Prints>()?.biometric_data)?;
     let purpose = request.granted_purpose().await?.id;
-    let v1::QueryPersonRequest { purpose, pin, name, birth_date, .. } = request.agency_query(uin(request)?, purpose, &[])?;
-    Ok(request.call(v1::VerifyBiometricsRequest { purpose, pin, name, birth_date, images }).await?.matched)
+    let v1::QueryPersonRequest {
+        purpose,
+        pin,
+        name,
+        birth_date,
+        ..
+    } = request.agency_query(uin(request)?, purpose, &[])?;
+    Ok(request
+        .call(v1::VerifyBiometricsRequest {
+            purpose,
+            pin,
+            name,
+            birth_date,
+            images,
+        })
+        .await?
+        .matched)
 }
 
 /// OSIA has no operation for the second officer, who approves through another API.
 async fn identify(request: &Request) -> Reply {
     let search: Search = request.large_json()?;
-    let case = request.header("banyan-case").ok_or_else(|| Error::invalid("Banyan-Case", "must be given"))?;
-    let found = request.call(v1::IdentifyRequest {
-        purpose: search.output_attribute_set_name,
-        case_number: case.into(),
-        images: probe(&search.attribute_set.biometric_data)?,
-    }).await?;
+    let case = request
+        .header("banyan-case")
+        .ok_or_else(|| Error::invalid("Banyan-Case", "must be given"))?;
+    let found = request
+        .call(v1::IdentifyRequest {
+            purpose: search.output_attribute_set_name,
+            case_number: case.into(),
+            images: probe(&search.attribute_set.biometric_data)?,
+        })
+        .await?;
     let sets = found.candidates.into_iter().map(|it| {
-        let person = v1::PersonVersion { pin: it.pin, data: it.data, life_status: it.life_status, ..Default::default() };
+        let person = v1::PersonVersion {
+            pin: it.pin,
+            data: it.data,
+            life_status: it.life_status,
+            ..Default::default()
+        };
         json!({"biographicData": attributes::of(&person)})
     });
     reply::json(&sets.collect::<Vec<_>>())

@@ -78,8 +78,18 @@ impl Directory {
     }
 
     /// Issues or renews the server certificate of the biometric matching service at `host`.
-    pub fn issue_abis(&self, host: &str, topology: &Topology, days: u32) -> Result<Certificate, PkiError> {
-        let is_label = |it: &str| !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
+    pub fn issue_abis(
+        &self,
+        host: &str,
+        topology: &Topology,
+        days: u32,
+    ) -> Result<Certificate, PkiError> {
+        let is_label = |it: &str| {
+            !it.is_empty()
+                && it
+                    .bytes()
+                    .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+        };
         if host.parse::<IpAddr>().is_err() && !host.split('.').all(is_label) {
             return Err(PkiError::AbisHost);
         }
@@ -87,7 +97,12 @@ impl Directory {
             return Err(PkiError::NameTaken { name: ABIS.into() });
         }
         let authority = Authority::read(&self.path, "server")?;
-        let leaf = self.maker(topology, days)?.leaf(ABIS, host_names(host, ABIS), &[ServerAuth], &authority)?;
+        let leaf = self.maker(topology, days)?.leaf(
+            ABIS,
+            host_names(host, ABIS),
+            &[ServerAuth],
+            &authority,
+        )?;
         let folder = node_directory(&self.path, ABIS);
         if !self.dry_run {
             files::make_directory(&folder)?;

@@ -102,7 +102,9 @@ pub enum PkiError {
     OtherIssuer { path: PathBuf },
     #[error(transparent)]
     Identity(#[from] banyan_wire::identity::IdentityFault),
-    #[error("the ABIS certificate needs an IP address or DNS name, without a port: run `banyan pki abis HOST`")]
+    #[error(
+        "the ABIS certificate needs an IP address or DNS name, without a port: run `banyan pki abis HOST`"
+    )]
     AbisHost,
     #[error("{path} is damaged: {cause}")]
     Damaged { path: PathBuf, cause: String },
@@ -384,7 +386,12 @@ impl Maker<'_> {
             Ok(names)
         });
         let peer = self.leaf(node.name(), peer_names, &[ServerAuth, ClientAuth], peers)?;
-        let server = self.leaf(node.name(), host_names(node.host(), node.name()), &[ServerAuth], servers)?;
+        let server = self.leaf(
+            node.name(),
+            host_names(node.host(), node.name()),
+            &[ServerAuth],
+            servers,
+        )?;
         Ok([("peer", peer), ("server", server)])
     }
 

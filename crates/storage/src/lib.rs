@@ -71,10 +71,10 @@ pub use settings::Setting;
 pub use staging::Staging;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
-    DigestState, EntryKind, EntryResult, Found, GroupBounds, Incoming, InstallError, InstallStep,
-    IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest, ManifestError, EncodedVersion, NameMatch,
-    NameQuery, RawValue, ReadView, ReadersBusy, Records, Rewind, Snapshot, StateEntry, StateStore,
-    StateView, TimeChange, UpgradeStep, VerifiedCheckpoint, VerifyError, Violation, decide, open,
-    schema,
+    DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Incoming,
+    InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest,
+    ManifestError, NameMatch, NameQuery, RawValue, ReadView, ReadersBusy, Records, Rewind,
+    Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep, VerifiedCheckpoint,
+    VerifyError, Violation, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{
-    Approval, BiometricFinding, Capture, CaptureRef, Card, CardCause, CardEvent, CardGround, CardId, CardState, Checks, FindingKind, Hash,
-    ImagePosition, MadeCard, MissingReason, ReviewDecision,
+    Approval, BiometricFinding, Capture, CaptureRef, Card, CardCause, CardEvent, CardGround,
+    CardId, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard, MissingReason,
+    ReviewDecision,
 };
 use banyan_domain::{
     AreaCode, FieldFault, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp,
@@ -233,18 +234,27 @@ pub fn finding_to_wire(finding: &BiometricFinding) -> v1::BiometricFinding {
         other_card: finding.other.map_or(0, |it| it.card.get()),
         other_round: finding.other.map_or(0, |it| it.round),
         score_milli: finding.score_milli,
-        officer: finding.officer.as_ref().map_or("", Principal::as_str).to_owned(),
+        officer: finding
+            .officer
+            .as_ref()
+            .map_or("", Principal::as_str)
+            .to_owned(),
         decision: finding.decision.map_or(0, ReviewDecision::code),
         ..Default::default()
     }
 }
 
-pub(crate) fn read_finding(finding: &v1::BiometricFinding) -> Result<BiometricFinding, Vec<FieldFault>> {
+pub(crate) fn read_finding(
+    finding: &v1::BiometricFinding,
+) -> Result<BiometricFinding, Vec<FieldFault>> {
     let mut gather = Gather::default();
     let kind = gather.code("kind", finding.kind, FindingKind::from_code);
     let finding = kind.map(|kind| BiometricFinding {
         kind,
-        other: given(finding.other_card).map(|card| CaptureRef { card: CardId(card), round: finding.other_round }),
+        other: given(finding.other_card).map(|card| CaptureRef {
+            card: CardId(card),
+            round: finding.other_round,
+        }),
         score_milli: finding.score_milli,
         round: finding.round,
         officer: gather.optional("officer", &finding.officer, Principal::new),

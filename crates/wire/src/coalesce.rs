@@ -19,7 +19,11 @@ pub struct Coalesced<S: Stream> {
 impl<S: Stream> Coalesced<S> {
     /// Wraps a stream of outgoing messages.
     pub fn new(stream: S) -> Self {
-        Self { stream, held: None, in_burst: false }
+        Self {
+            stream,
+            held: None,
+            in_burst: false,
+        }
     }
 }
 
@@ -58,7 +62,10 @@ mod tests {
             sender.unbounded_send(first).unwrap();
             assert_eq!(frames.next().now_or_never(), None);
             sender.unbounded_send(first + 1).unwrap();
-            assert_eq!(frames.next().now_or_never(), Some(Some(vec![first, first + 1])));
+            assert_eq!(
+                frames.next().now_or_never(),
+                Some(Some(vec![first, first + 1]))
+            );
         }
         drop(sender);
         assert_eq!(frames.next().now_or_never(), Some(None));

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use banyan_domain::cards::Hash;
 use banyan_domain::directory::{
-    ApprovalCommand,
-    Correction, CorrectionCommand, CorrectionStep, Details, DirectoryChange, Entry, EntryId,
-    EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Title,
+    ApprovalCommand, Correction, CorrectionCommand, CorrectionStep, Details, DirectoryChange,
+    Entry, EntryId, EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Title,
 };
 use banyan_domain::{Actor, Command, FieldFault, Pin, Reason, Role, ValueFault, VersionNumber};
 
@@ -218,7 +217,10 @@ pub(crate) fn read_approval(command: &v1::SearchApproval) -> Result<Command, Fau
     let search = gather.nested("", read_search(&command.search));
     let officer = gather.optional("officer", &command.officer, entry_id);
     let search = gather.finish(search)?;
-    Ok(Command::Approval(Box::new(ApprovalCommand { search, officer })))
+    Ok(Command::Approval(Box::new(ApprovalCommand {
+        search,
+        officer,
+    })))
 }
 
 /// An approval command for the wire.

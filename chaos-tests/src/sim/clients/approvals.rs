@@ -23,16 +23,39 @@ impl Client {
     pub(super) async fn use_approval_twice(&mut self) -> Option<()> {
         let basis = LegalBasis::LocalGovernment;
         for id in [APPROVER, SEARCHER] {
-            let officer = Some(v1::Officer { organisation: ORGANISATION.into(), role: "agency".into(), ..Default::default() });
-            let entry = Some(v1::DirectoryEntry { id: id.into(), officer, ..Default::default() });
-            self.file(basis, Kind::ChangeDirectory(Box::new(v1::ChangeDirectory { entry, expected_version: 0 }))).await?;
+            let officer = Some(v1::Officer {
+                organisation: ORGANISATION.into(),
+                role: "agency".into(),
+                ..Default::default()
+            });
+            let entry = Some(v1::DirectoryEntry {
+                id: id.into(),
+                officer,
+                ..Default::default()
+            });
+            self.file(
+                basis,
+                Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
+                    entry,
+                    expected_version: 0,
+                })),
+            )
+            .await?;
         }
         let search: [u8; 32] = self.rng.random();
-        let step = |officer: &str| Kind::SearchApproval(Box::new(v1::SearchApproval { search: search.to_vec().into(), officer: officer.into() }));
+        let step = |officer: &str| {
+            Kind::SearchApproval(Box::new(v1::SearchApproval {
+                search: search.to_vec().into(),
+                officer: officer.into(),
+            }))
+        };
         self.file(basis, step(SEARCHER)).await?;
         self.file(basis, step("")).await?;
         if self.file(basis, step("")).await.is_some() {
-            self.nation.observer().violated(Invariant::AcknowledgedIsKept, "an approval was used twice".to_owned());
+            self.nation.observer().violated(
+                Invariant::AcknowledgedIsKept,
+                "an approval was used twice".to_owned(),
+            );
         }
         Some(())
     }

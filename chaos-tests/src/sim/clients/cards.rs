@@ -16,12 +16,20 @@ use crate::sim::runtime::{Simulated, now};
 
 impl Client {
     pub(super) async fn run_card_office(mut self, until: Duration) {
-        let settings = v1::ConfigureCards { enrolment: Some(Default::default()), ..Default::default() };
+        let settings = v1::ConfigureCards {
+            enrolment: Some(Default::default()),
+            ..Default::default()
+        };
         let has_matcher = v1::Command {
             kind: Some(v1::command::Kind::ConfigureCards(settings.into())),
             ..command("C06", CARD_FILE, Default::default())
         };
-        while now() < until && self.write_one(&has_matcher).await.is_none_or(|it| it.result.is_err()) {
+        while now() < until
+            && self
+                .write_one(&has_matcher)
+                .await
+                .is_none_or(|it| it.result.is_err())
+        {
             Simulated::sleep(Duration::from_secs(1)).await;
         }
         while now() < until {
@@ -92,8 +100,15 @@ impl Client {
                 .sometimes("a card worker lost its lease");
         }
         self.card_step(produce(serial)).await?;
-        let result = Some(v1::MatchResult { round: 1, findings: Vec::new() });
-        self.card_step(v1::CardCommand { result, ..of_file(CardStep::RecordHolderCheck) }).await?;
+        let result = Some(v1::MatchResult {
+            round: 1,
+            findings: Vec::new(),
+        });
+        self.card_step(v1::CardCommand {
+            result,
+            ..of_file(CardStep::RecordHolderCheck)
+        })
+        .await?;
         self.card_step(v1::CardCommand {
             serial,
             ..of_file(CardStep::Deliver)
@@ -110,21 +125,39 @@ impl Client {
         if self.rng.random_bool(0.7) {
             return self.card_step(record(Vec::new())).await;
         }
-        let hit = v1::BiometricFinding { kind: v1::FindingKind::Duplicate.into(), ..Default::default() };
+        let hit = v1::BiometricFinding {
+            kind: v1::FindingKind::Duplicate.into(),
+            ..Default::default()
+        };
         self.approve_early(of_file(CardStep::Approve)).await;
         let expected_version = self.card_step(record(vec![hit])).await?.version.get();
-        let clear = v1::CardCommand { expected_version, reason: "the ridges differ".into(), ..of_file(CardStep::Clear) };
+        let clear = v1::CardCommand {
+            expected_version,
+            reason: "the ridges differ".into(),
+            ..of_file(CardStep::Clear)
+        };
         // The version keeps a delayed attempt from taking effect after the review.
-        self.approve_early(v1::CardCommand { expected_version, ..of_file(CardStep::Approve) }).await;
+        self.approve_early(v1::CardCommand {
+            expected_version,
+            ..of_file(CardStep::Approve)
+        })
+        .await;
         let cleared = self.card_step(clear).await?;
-        self.nation.observer().sometimes("a biometric hit was cleared");
+        self.nation
+            .observer()
+            .sometimes("a biometric hit was cleared");
         Some(cleared)
     }
 
     async fn approve_early(&mut self, approve: v1::CardCommand) {
         if let Some(made) = self.card_step(approve).await {
-            let what = format!("card file {} was approved before its biometric check", made.card);
-            self.nation.observer().violated(Invariant::OneValidCard, what);
+            let what = format!(
+                "card file {} was approved before its biometric check",
+                made.card
+            );
+            self.nation
+                .observer()
+                .violated(Invariant::OneValidCard, what);
         }
     }
 

@@ -57,7 +57,12 @@ impl<'a> Score<'a> {
             Decision::NoMatch => Outcome::NoMatch,
             Decision::Inconclusive => Outcome::Inconclusive,
         };
-        Self { modality: "FINGER", outcome, value: comparison.score, entry }
+        Self {
+            modality: "FINGER",
+            outcome,
+            value: comparison.score,
+            entry,
+        }
     }
 
     fn face(comparison: Option<(f32, bool)>, entry: Option<&'a Entry>) -> Self {
@@ -66,7 +71,12 @@ impl<'a> Score<'a> {
             Some((value, false)) => (value, Outcome::NoMatch),
             None => (0.0, Outcome::Inconclusive),
         };
-        Self { modality: "FACE", outcome, value, entry }
+        Self {
+            modality: "FACE",
+            outcome,
+            value,
+            entry,
+        }
     }
 
     fn to_osia(&self) -> Value {
@@ -82,17 +92,27 @@ impl<'a> Score<'a> {
 
 pub(super) fn verify(database: &Database, request: &Request) -> Reply {
     let (matcher, body) = (&database.matcher, request.object::<Pair>()?);
-    let (first, second) = (samples("biometricData1", body.biometric_data1)?, samples("biometricData2", body.biometric_data2)?);
+    let (first, second) = (
+        samples("biometricData1", body.biometric_data1)?,
+        samples("biometricData2", body.biometric_data2)?,
+    );
     let probe = matcher.probe(&first)?;
     // Clients check a portrait by comparing it with itself.
-    let reference = if first == second { &probe } else { &matcher.probe(&second)? };
+    let reference = if first == second {
+        &probe
+    } else {
+        &matcher.probe(&second)?
+    };
     decide(matcher, request, &probe, &[(reference, None)])
 }
 
 pub(super) fn verify_stored(database: &Database, request: &Request) -> Reply {
     let probe = probe(&database.matcher, request)?;
     let entries = active_encounters(database, &request.path[1], &request.path[0])?;
-    let references: Result<Vec<_>, Failure> = entries.iter().map(|it| Ok((it.templates()?, Some(&**it)))).collect();
+    let references: Result<Vec<_>, Failure> = entries
+        .iter()
+        .map(|it| Ok((it.templates()?, Some(&**it))))
+        .collect();
     decide(&database.matcher, request, &probe, &references?)
 }
 
@@ -113,22 +133,37 @@ pub(super) fn identify_stored(database: &Database, request: &Request) -> Reply {
         None => active_encounters(database, &request.path[1], ALL)?,
         Some(id) => {
             let mut all = database.index().person(&request.path[1])?.into_iter();
-            vec![all.find(|it| it.ids.encounter_id == *id).ok_or_else(|| Failure::not_found("encounter"))?]
+            vec![
+                all.find(|it| it.ids.encounter_id == *id)
+                    .ok_or_else(|| Failure::not_found("encounter"))?,
+            ]
         }
     };
     let probes: Vec<_> = Result::from_iter(entries.iter().map(|it| it.templates()))?;
-    if probes.iter().all(|it| it.fingers.is_empty() && it.face.is_none()) {
+    if probes
+        .iter()
+        .all(|it| it.fingers.is_empty() && it.face.is_none())
+    {
         return Err(Failure::invalid("the stored images have no templates"));
     }
     search(database, request, &probes)
 }
 
-fn decide(matcher: &Matcher, request: &Request, probe: &Templates, references: &[(&Templates, Option<&Entry>)]) -> Reply {
+fn decide(
+    matcher: &Matcher,
+    request: &Request,
+    probe: &Templates,
+    references: &[(&Templates, Option<&Entry>)],
+) -> Reply {
     let threshold = threshold(request, matcher.verify_threshold)?;
     let mut scores = Vec::new();
     for &(reference, entry) in references {
         if !probe.fingers.is_empty() {
-            scores.push(Score::fingers(&compare(&probe.fingers, &reference.fingers), threshold, entry));
+            scores.push(Score::fingers(
+                &compare(&probe.fingers, &reference.fingers),
+                threshold,
+                entry,
+            ));
         }
         if probe.fingers.is_empty() || probe.face.is_some() {
             scores.push(Score::face(matcher.compare_faces(probe, reference), entry));
@@ -143,19 +178,32 @@ fn search(database: &Database, request: &Request, probes: &[&Templates]) -> Repl
     let matcher = &database.matcher;
     let threshold = threshold(request, matcher.identify_threshold)?;
     let limit = request.number("maxNbCand", 1..=CANDIDATES_MAX, 10)?;
-    let wanted = |entry: &Entry| entry.encounter.is_active_in(&request.path[0]) && request.path.get(1) != Some(&entry.ids.person_id);
+    let wanted = |entry: &Entry| {
+        entry.encounter.is_active_in(&request.path[0])
+            && request.path.get(1) != Some(&entry.ids.person_id)
+    };
     let index = database.index();
     index.check_complete()?;
     let mut hits = Vec::new();
     for probe in probes {
         if !probe.fingers.is_empty() {
-            for (ids, comparison) in index.fingers.search(&probe.fingers, |ids| wanted(&index.entries[ids])) {
-                hits.push(Score::fingers(&comparison, threshold, Some(&index.entries[&ids])));
+            for (ids, comparison) in index
+                .fingers
+                .search(&probe.fingers, |ids| wanted(&index.entries[ids]))
+            {
+                hits.push(Score::fingers(
+                    &comparison,
+                    threshold,
+                    Some(&index.entries[&ids]),
+                ));
             }
         }
         if probe.face.is_some() {
             for entry in index.entries.values().filter(|it| wanted(it)) {
-                hits.push(Score::face(matcher.compare_faces(probe, entry.templates()?), Some(entry)));
+                hits.push(Score::face(
+                    matcher.compare_faces(probe, entry.templates()?),
+                    Some(entry),
+                ));
             }
         }
         hits.retain(|it| it.outcome >= Outcome::SimilarFace);
@@ -181,10 +229,18 @@ fn candidates(mut hits: Vec<Score<'_>>, limit: usize) -> Value {
     candidates.collect()
 }
 
-fn active_encounters(database: &Database, person: &str, gallery: &str) -> Result<Vec<Arc<Entry>>, Failure> {
+fn active_encounters(
+    database: &Database,
+    person: &str,
+    gallery: &str,
+) -> Result<Vec<Arc<Entry>>, Failure> {
     let mut entries = database.index().person(person)?;
     entries.retain(|it| it.encounter.is_active_in(gallery));
-    if entries.is_empty() { Err(Failure::not_found("active person in the gallery")) } else { Ok(entries) }
+    if entries.is_empty() {
+        Err(Failure::not_found("active person in the gallery"))
+    } else {
+        Ok(entries)
+    }
 }
 
 fn probe(matcher: &Matcher, request: &Request) -> Result<Templates, Failure> {
@@ -198,5 +254,8 @@ fn threshold(request: &Request, default: f32) -> Result<f32, Failure> {
 }
 
 fn check_filter(filter: &Members) -> Result<(), Failure> {
-    filter.is_empty().then_some(()).ok_or_else(|| Failure::invalid("filter must be empty: no biographic data is stored"))
+    filter
+        .is_empty()
+        .then_some(())
+        .ok_or_else(|| Failure::invalid("filter must be empty: no biographic data is stored"))
 }

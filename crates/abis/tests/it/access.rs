@@ -8,12 +8,27 @@ use crate::fixture::{Abis, assert_unavailable};
 async fn only_voters_of_the_cluster_are_admitted() {
     let mut abis = Abis::start().await;
     let ping = async |stem: Option<&str>| {
-        let identity = stem.map(|it| (abis.path(&format!("pki/{it}.pem")), abis.path(&format!("pki/{it}.key"))));
-        Client::new(Options { identity, ..abis.options() }).unwrap().ping().await
+        let identity = stem.map(|it| {
+            (
+                abis.path(&format!("pki/{it}.pem")),
+                abis.path(&format!("pki/{it}.key")),
+            )
+        });
+        Client::new(Options {
+            identity,
+            ..abis.options()
+        })
+        .unwrap()
+        .ping()
+        .await
     };
     assert_eq!(ping(Some("nodes/recovery-1/peer")).await, Ok(()));
     assert_unavailable(ping(Some("nodes/nghe-an-1/peer")).await, "403");
-    for stem in [None, Some("clients/centre@central"), Some("clients/operator@central")] {
+    for stem in [
+        None,
+        Some("clients/centre@central"),
+        Some("clients/operator@central"),
+    ] {
         assert_unavailable(ping(stem).await, "");
     }
     abis.config.cluster = "other".into();
@@ -34,7 +49,13 @@ async fn revocation_and_renewal_need_no_restart() {
 
     abis.pki().revoke(&["abis".into()], false).unwrap();
     assert_unavailable(abis.client().ping().await, "Revoked");
-    assert!(abis.pki().issue_abis("127.0.0.1:7800", &abis.topology, 1).is_err());
-    abis.pki().issue_abis("127.0.0.1", &abis.topology, 1).unwrap();
+    assert!(
+        abis.pki()
+            .issue_abis("127.0.0.1:7800", &abis.topology, 1)
+            .is_err()
+    );
+    abis.pki()
+        .issue_abis("127.0.0.1", &abis.topology, 1)
+        .unwrap();
     assert_eq!(abis.client().ping().await, Ok(()));
 }

@@ -13,22 +13,52 @@ use crate::fixture::{Abis, assert_unavailable, fingers};
 async fn unusable_fingers_are_skipped_and_never_count_as_a_mismatch() {
     let abis = Abis::start().await;
     let (client, mut samples) = (abis.client(), fingers(1, 1));
-    samples.push(Sample { kind: Kind::Finger(1), image: b"not an image".into() });
+    samples.push(Sample {
+        kind: Kind::Finger(1),
+        image: b"not an image".into(),
+    });
     for _retry in 0..2 {
         client.enrol("g", "p1", "e", &samples).await.unwrap();
     }
     assert_eq!(client.usable_fingers("p1", "e").await, Ok(2));
-    assert!(client.verify("g", "p1", &fingers(1, 2)).await.unwrap().is_match());
-    assert!(!client.compare(&samples, &fingers(2, 1)).await.unwrap().fingers.unwrap().matched);
-    assert!(matches!(client.identify("g", &samples[2..], 5).await, Err(Error::Refused(_))));
+    assert!(
+        client
+            .verify("g", "p1", &fingers(1, 2))
+            .await
+            .unwrap()
+            .is_match()
+    );
+    assert!(
+        !client
+            .compare(&samples, &fingers(2, 1))
+            .await
+            .unwrap()
+            .fingers
+            .unwrap()
+            .matched
+    );
+    assert!(matches!(
+        client.identify("g", &samples[2..], 5).await,
+        Err(Error::Refused(_))
+    ));
 
     client.enrol("g", "p1", "e", &samples[2..]).await.unwrap();
-    assert_eq!(client.verify("g", "p1", &samples[..1]).await.unwrap().fingers, None);
+    assert_eq!(
+        client
+            .verify("g", "p1", &samples[..1])
+            .await
+            .unwrap()
+            .fingers,
+        None
+    );
     abis.wait_for("without_fingers", 1).await;
     for _retry in 0..2 {
         client.delete("p1", "e").await.unwrap();
     }
-    assert_eq!(client.verify("g", "p1", &samples[..1]).await, Err(Error::NotFound));
+    assert_eq!(
+        client.verify("g", "p1", &samples[..1]).await,
+        Err(Error::NotFound)
+    );
 }
 
 #[tokio::test]
@@ -41,7 +71,11 @@ async fn a_vendor_needs_only_mandatory_fields_and_its_failures_are_not_results()
         ..abis.options()
     };
     let mut vendor = async |status: u16, body: &str| {
-        let reply = (StatusCode::from_u16(status).unwrap(), [("location", "/")], body.to_owned());
+        let reply = (
+            StatusCode::from_u16(status).unwrap(),
+            [("location", "/")],
+            body.to_owned(),
+        );
         let handler = move |headers: HeaderMap| async move {
             assert_eq!(headers["authorization"], "Bearer secret");
             reply
@@ -52,15 +86,32 @@ async fn a_vendor_needs_only_mandatory_fields_and_its_failures_are_not_results()
         servers.spawn(axum::serve(listener, router).into_future());
         client
     };
-    let [finger, face] = [Kind::Finger(2), Kind::Face].map(|kind| [Sample { kind, image: vec![1] }]);
+    let [finger, face] = [Kind::Finger(2), Kind::Face].map(|kind| {
+        [Sample {
+            kind,
+            image: vec![1],
+        }]
+    });
 
     let client = vendor(200, r#"{"decision": true}"#).await;
     assert!(client.verify("g", "p", &finger).await.unwrap().is_match());
     assert!(!client.verify("g", "p", &face).await.unwrap().is_match());
     assert_eq!(client.face_matching().await, Ok(None));
     let hits = r#"[{"personId":"b","rank":2,"score":1},{"personId":"a","rank":1,"score":9}]"#;
-    let found = vendor(200, hits).await.identify("g", &finger, 1).await.unwrap();
-    assert_eq!((found.len(), &*found[0].person_id, found[0].fingers, found[0].face), (1, "a", Some(9.0), None));
+    let found = vendor(200, hits)
+        .await
+        .identify("g", &finger, 1)
+        .await
+        .unwrap();
+    assert_eq!(
+        (
+            found.len(),
+            &*found[0].person_id,
+            found[0].fingers,
+            found[0].face
+        ),
+        (1, "a", Some(9.0), None)
+    );
 
     for (status, body, cause) in [
         (200, "<html>", "does not follow OSIA"),
@@ -70,17 +121,28 @@ async fn a_vendor_needs_only_mandatory_fields_and_its_failures_are_not_results()
         (404, "[]", "404"),
         (500, r#"{"message": "a\u001b\nb"}"#, "500: ab"),
     ] {
-        assert_unavailable(vendor(status, body).await.identify("g", &finger, 1).await, cause);
+        assert_unavailable(
+            vendor(status, body).await.identify("g", &finger, 1).await,
+            cause,
+        );
     }
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let client = Client::new(Options { timeout: Duration::from_millis(50), ..options(&silent) });
+    let client = Client::new(Options {
+        timeout: Duration::from_millis(50),
+        ..options(&silent)
+    });
     assert_unavailable(client.unwrap().ping().await, "timed out");
 }
 
 #[test]
 fn a_url_must_be_encrypted_and_plain() {
     assert!(parse_url("https://abis.example/osia").is_ok());
-    for url in ["http://abis.example", "https://a:b@abis.example", "https://abis.example?a", "abis:7800"] {
+    for url in [
+        "http://abis.example",
+        "https://a:b@abis.example",
+        "https://abis.example?a",
+        "abis:7800",
+    ] {
         assert!(parse_url(url).is_err(), "{url}");
     }
 }

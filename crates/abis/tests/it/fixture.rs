@@ -22,12 +22,32 @@ pub(crate) struct Abis {
 impl Abis {
     pub(crate) fn prepare() -> Self {
         let root = tempfile::tempdir().unwrap();
-        let topology = Topology::parse(include_str!("../../../../cluster/local.toml")).unwrap().topology;
+        let topology = Topology::parse(include_str!("../../../../cluster/local.toml"))
+            .unwrap()
+            .topology;
         let directory = &root.path().join("pki");
-        banyan_pki::create(&banyan_pki::Options { directory, topology: &topology, valid_days: 1 }).unwrap();
-        let config = Config::local(&root.path().join("data"), &directory.join("nodes/abis"), topology.cluster()).unwrap();
-        let abis = Self { config, topology, url: String::new(), server: None, root };
-        abis.pki().issue_abis("127.0.0.1", &abis.topology, 1).unwrap();
+        banyan_pki::create(&banyan_pki::Options {
+            directory,
+            topology: &topology,
+            valid_days: 1,
+        })
+        .unwrap();
+        let config = Config::local(
+            &root.path().join("data"),
+            &directory.join("nodes/abis"),
+            topology.cluster(),
+        )
+        .unwrap();
+        let abis = Self {
+            config,
+            topology,
+            url: String::new(),
+            server: None,
+            root,
+        };
+        abis.pki()
+            .issue_abis("127.0.0.1", &abis.topology, 1)
+            .unwrap();
         abis
     }
 
@@ -45,7 +65,10 @@ impl Abis {
 
     pub(crate) async fn restart(&mut self) {
         self.stop().await;
-        self.url = self.server.insert(Server::start(self.config.clone()).await.unwrap()).url();
+        self.url = self
+            .server
+            .insert(Server::start(self.config.clone()).await.unwrap())
+            .url();
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -66,7 +89,9 @@ impl Abis {
 
     /// Enrols a subject's first impressions as the person `pN`, encounter `e`, in the gallery `g`.
     pub(crate) async fn enrol(&self, subject: u64) -> Result<(), Error> {
-        self.client().enrol("g", &format!("p{subject}"), "e", &fingers(subject, 1)).await
+        self.client()
+            .enrol("g", &format!("p{subject}"), "e", &fingers(subject, 1))
+            .await
     }
 
     /// Searches for a subject's second impressions.
@@ -80,27 +105,49 @@ impl Abis {
         let (method, target) = line.split_once(' ').unwrap();
         let separator = if target.contains('?') { '&' } else { '?' };
         let url = format!("{}{target}{separator}transactionId=1", self.url);
-        let request = self.options().http_client().unwrap().request(method.parse().unwrap(), url);
+        let request = self
+            .options()
+            .http_client()
+            .unwrap()
+            .request(method.parse().unwrap(), url);
         let response = request.body(body).send().await.unwrap();
-        let media_type = response.headers().get("content-type").map_or("", |it| it.to_str().unwrap());
-        (response.status().as_u16(), media_type.into(), response.text().await.unwrap())
+        let media_type = response
+            .headers()
+            .get("content-type")
+            .map_or("", |it| it.to_str().unwrap());
+        (
+            response.status().as_u16(),
+            media_type.into(),
+            response.text().await.unwrap(),
+        )
     }
 
     /// Waits until a count in the status has a value.
     pub(crate) async fn wait_for(&self, count: &str, value: u64) {
-        let status = async || self.send("GET /status", String::new()).await.2.parse::<Value>().unwrap();
+        let status = async || {
+            self.send("GET /status", String::new())
+                .await
+                .2
+                .parse::<Value>()
+                .unwrap()
+        };
         let reached = async {
             while status().await[count] != value {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(60), reached).await.expect(count);
+        tokio::time::timeout(Duration::from_secs(60), reached)
+            .await
+            .expect(count);
     }
 }
 
 /// Both index fingers.
 pub(crate) fn fingers(subject: u64, impression: u32) -> Vec<Sample> {
-    let sample = |finger| Sample { kind: Kind::Finger(finger), image: synthetic::fingerprint(subject, finger, impression) };
+    let sample = |finger| Sample {
+        kind: Kind::Finger(finger),
+        image: synthetic::fingerprint(subject, finger, impression),
+    };
     vec![sample(2), sample(7)]
 }
 
@@ -110,5 +157,8 @@ pub(crate) fn osia(samples: &[Sample]) -> Value {
 
 #[track_caller]
 pub(crate) fn assert_unavailable<T: std::fmt::Debug>(result: Result<T, Error>, text: &str) {
-    assert!(matches!(&result, Err(Error::Unavailable(cause)) if cause.contains(text)), "{result:?}");
+    assert!(
+        matches!(&result, Err(Error::Unavailable(cause)) if cause.contains(text)),
+        "{result:?}"
+    );
 }

@@ -23,7 +23,11 @@ tls_dir = "pki/nodes/abis"
 fn command(abis: &Abis, verb: &str, config: &str) -> Command {
     fs::write(abis.path("abis.toml"), config).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_banyan-abis"));
-    command.arg(verb).arg(abis.path("abis.toml")).stderr(Stdio::piped()).kill_on_drop(true);
+    command
+        .arg(verb)
+        .arg(abis.path("abis.toml"))
+        .stderr(Stdio::piped())
+        .kill_on_drop(true);
     command
 }
 
@@ -33,7 +37,12 @@ async fn spawn(abis: &mut Abis) -> (Child, String) {
     let mut lines = BufReader::new(child.stderr.as_mut().unwrap()).lines();
     let mut url = async |scheme: &str| {
         let line = lines.next_line().await.unwrap().unwrap();
-        format!("{scheme}://{}", line.parse::<Value>().expect(&line)["address"].as_str().unwrap())
+        format!(
+            "{scheme}://{}",
+            line.parse::<Value>().expect(&line)["address"]
+                .as_str()
+                .unwrap()
+        )
     };
     let monitor = url("http").await;
     abis.url = url("https").await;
@@ -55,10 +64,21 @@ async fn acknowledged_changes_survive_a_kill() {
     abis.url = monitor;
     assert_eq!(abis.send("GET /v1/galleries", String::new()).await.0, 404);
     let metrics = abis.send("GET /metrics", String::new()).await.2;
-    for line in ["ready 1", "encounters 1", r#"requests_total{operation="identify",status="200"} 1"#] {
-        assert!(metrics.contains(&format!("banyan_abis_{line}\n")), "{metrics}");
+    for line in [
+        "ready 1",
+        "encounters 1",
+        r#"requests_total{operation="identify",status="200"} 1"#,
+    ] {
+        assert!(
+            metrics.contains(&format!("banyan_abis_{line}\n")),
+            "{metrics}"
+        );
     }
-    kill(Pid::from_raw(second.id().unwrap().cast_signed()), Signal::SIGTERM).unwrap();
+    kill(
+        Pid::from_raw(second.id().unwrap().cast_signed()),
+        Signal::SIGTERM,
+    )
+    .unwrap();
     assert!(second.wait().await.unwrap().success());
 }
 
@@ -66,16 +86,27 @@ async fn acknowledged_changes_survive_a_kill() {
 async fn the_check_names_what_is_wrong() {
     let abis = Abis::prepare();
     for (config, code, text) in [
-        (format!("\u{feff}{}", CONFIG.replace('\n', "\r\n")), 0, "Face matching: off"),
+        (
+            format!("\u{feff}{}", CONFIG.replace('\n', "\r\n")),
+            0,
+            "Face matching: off",
+        ),
         (format!("{CONFIG}face_model = 'x'"), 3, "face_model"),
         (format!("{CONFIG}face_models = 'x'"), 3, "x/manifest.toml"),
         (format!("{CONFIG}workers = 0"), 3, "workers"),
-        (format!("{CONFIG}identify_threshold = inf"), 3, "identify_threshold"),
+        (
+            format!("{CONFIG}identify_threshold = inf"),
+            3,
+            "identify_threshold",
+        ),
         (CONFIG.replace("abis.key", "missing.key"), 6, "missing.key"),
         (CONFIG.replace("nodes/abis", "nodes"), 6, "server.pem"),
     ] {
         let output = command(&abis, "check", &config).output().await.unwrap();
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert!(output.status.code() == Some(code) && printed.contains(text), "{printed}");
+        assert!(
+            output.status.code() == Some(code) && printed.contains(text),
+            "{printed}"
+        );
     }
 }

@@ -29,7 +29,10 @@ async fn a_damaged_encounter_stops_searches_until_it_is_replaced_or_deleted() {
 async fn templates_of_another_algorithm_stop_searches_until_they_are_rebuilt() {
     let mut abis = Abis::start().await;
     abis.enrol(1).await.unwrap();
-    let (name, keys) = ("encounters/p1+e", Keys::load(&abis.config.key_file).unwrap());
+    let (name, keys) = (
+        "encounters/p1+e",
+        Keys::load(&abis.config.key_file).unwrap(),
+    );
     let path = abis.path("data").join(name);
     let file = fs::read(&path).unwrap();
     for plain in [ALGORITHM.as_bytes(), &fingers(1, 1)[0].image[..16]] {
@@ -38,8 +41,14 @@ async fn templates_of_another_algorithm_stop_searches_until_they_are_rebuilt() {
     let (length, rest) = file.split_first_chunk().unwrap();
     let (head, images) = rest.split_at(u32::from_be_bytes(*length) as usize);
     let json = String::from_utf8(keys.unseal(name, head).unwrap()).unwrap();
-    let head = keys.seal(name, json.replace(ALGORITHM, "older").as_bytes()).unwrap();
-    fs::write(&path, [&(head.len() as u32).to_be_bytes(), &head[..], images].concat()).unwrap();
+    let head = keys
+        .seal(name, json.replace(ALGORITHM, "older").as_bytes())
+        .unwrap();
+    fs::write(
+        &path,
+        [&(head.len() as u32).to_be_bytes(), &head[..], images].concat(),
+    )
+    .unwrap();
 
     // This makes every write fail, which holds the rebuild back.
     fs::create_dir(abis.path("data/staged")).unwrap();
@@ -61,7 +70,9 @@ async fn a_new_key_replaces_the_old_one() {
     let old = fs::read_to_string(&file).unwrap();
     fs::write(&file, &new).unwrap();
     let refused = Server::start(abis.config.clone()).await;
-    assert!(matches!(refused, Err(StartError::Data { source, .. }) if source.to_string().contains("key_file")));
+    assert!(
+        matches!(refused, Err(StartError::Data { source, .. }) if source.to_string().contains("key_file"))
+    );
     abis.config.encounters_max = Some(1);
     for keys in [format!("{new}\n{old}"), new] {
         fs::write(&file, keys).unwrap();
@@ -69,6 +80,11 @@ async fn a_new_key_replaces_the_old_one() {
         abis.wait_for("old_key", 0).await;
     }
     assert_eq!(abis.find(1).await.unwrap(), ["p1"]);
-    assert_eq!(abis.send("GET /v1/persons/p1/encounters/e", String::new()).await.0, 200);
+    assert_eq!(
+        abis.send("GET /v1/persons/p1/encounters/e", String::new())
+            .await
+            .0,
+        200
+    );
     assert_unavailable(abis.enrol(2).await, "encounters_max");
 }

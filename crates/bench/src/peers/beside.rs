@@ -44,7 +44,9 @@ pub(super) fn callers(row: Row) -> usize {
 /// Makes a few calls to open the connections, and returns the row's load.
 pub(super) async fn prepare<T: Target>(row: Row, target: Arc<T>) -> Result<Load> {
     let callers = callers(row);
-    send(&target, callers, 2 * callers as u64).await.context(row.title())?;
+    send(&target, callers, 2 * callers as u64)
+        .await
+        .context(row.title())?;
     Ok(Box::new(move |window| {
         let target = Arc::clone(&target);
         Box::pin(async move { load::closed(&target, callers, window).await })
@@ -58,7 +60,11 @@ async fn send<T: Target>(target: &Arc<T>, callers: usize, calls: u64) -> Result<
 
 /// Starts and fills the selected systems, then measures them.
 pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
-    let default = if bench.plan.quick { PERSONS_QUICK } else { PERSONS };
+    let default = if bench.plan.quick {
+        PERSONS_QUICK
+    } else {
+        PERSONS
+    };
     let persons = bench.plan.persons.unwrap_or(default);
     let pins = (0..persons).map(|number| bench.persons.registration(number).pin);
     let mut loads = Loads {
@@ -69,8 +75,12 @@ pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
     };
     let _servers = (
         Box::pin(loads.start_etcd(bench)).await.context("etcd")?,
-        Box::pin(loads.start_postgres(bench)).await.context("PostgreSQL")?,
-        Box::pin(loads.start_banyan(bench)).await.context("Banyan")?,
+        Box::pin(loads.start_postgres(bench))
+            .await
+            .context("PostgreSQL")?,
+        Box::pin(loads.start_banyan(bench))
+            .await
+            .context("Banyan")?,
     );
     let window = bench.plan.window;
     let mut capacity = None;
@@ -78,7 +88,8 @@ pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
         cpu::wait_until_idle().await;
         let figures = match &loads.steady {
             Some(target) if row == Row::SteadyWrites => {
-                let capacity: f64 = capacity.context("steady_writes needs registry_stream_writes")?;
+                let capacity: f64 =
+                    capacity.context("steady_writes needs registry_stream_writes")?;
                 load::open(target, callers(row), capacity * STEADY, window).await
             }
             _ => loads.closed[&(row, system)](window).await,
@@ -154,7 +165,13 @@ impl Loads {
             };
             let load = match row {
                 Row::LocalRead64 | Row::LocalStreamRead => {
-                    prepare(row, postgres.reads(connections, self.pins.clone(), logged).await?).await?
+                    prepare(
+                        row,
+                        postgres
+                            .reads(connections, self.pins.clone(), logged)
+                            .await?,
+                    )
+                    .await?
                 }
                 _ => prepare(row, writes(connections).await?).await?,
             };
@@ -171,18 +188,33 @@ impl Loads {
         let mut banyan = Banyan::start(&bench.folder.join("banyan"), banyan::Timing::Local).await?;
         bench.version("banyan", banyan.version().await?);
         let source = Source::new(Arc::clone(&bench.persons));
-        let batches = |clients| Arc::new(Batches { clients, source: source.clone() });
+        let batches = |clients| {
+            Arc::new(Batches {
+                clients,
+                source: source.clone(),
+            })
+        };
         let count = self.persons.div_ceil(BATCH as u64);
-        send(&batches(banyan.unary(1)?), callers(Row::RegistryBatch), count).await?;
+        send(
+            &batches(banyan.unary(1)?),
+            callers(Row::RegistryBatch),
+            count,
+        )
+        .await?;
         banyan.caught_up().await?;
         let leader = banyan.leader().await?;
         for (row, system) in rows {
             let clients = match row {
-                Row::RegistryStreamWrites | Row::LocalStreamRead | Row::SteadyWrites => banyan.streams(1)?,
+                Row::RegistryStreamWrites | Row::LocalStreamRead | Row::SteadyWrites => {
+                    banyan.streams(1)?
+                }
                 _ => banyan.unary(callers(row))?,
             };
             let load = match row {
-                Row::RegistryWrites256 | Row::RegistryStreamWrites | Row::RegistryWrite1 | Row::SteadyWrites => {
+                Row::RegistryWrites256
+                | Row::RegistryStreamWrites
+                | Row::RegistryWrite1
+                | Row::SteadyWrites => {
                     let target = banyan::registrations(clients, source.clone());
                     if row == Row::SteadyWrites {
                         self.steady = Some(Arc::clone(&target));
@@ -195,7 +227,16 @@ impl Loads {
                     let mut nodes = VOTERS.map(str::to_owned).to_vec();
                     nodes.retain(|node| !linearizable || *node != leader);
                     let pins = self.pins.clone();
-                    prepare(row, Arc::new(banyan::Reads { clients, nodes, pins, linearizable })).await?
+                    prepare(
+                        row,
+                        Arc::new(banyan::Reads {
+                            clients,
+                            nodes,
+                            pins,
+                            linearizable,
+                        }),
+                    )
+                    .await?
                 }
                 _ => bail!("{row:?} belongs to another phase"),
             };

@@ -40,15 +40,24 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
     let mut banyan = Banyan::start_with(&folder, Timing::Local, 0, small).await?;
     let source = Source::new(Arc::clone(&bench.persons));
     let target = banyan::registrations(banyan.streams(1)?, source.clone());
-    let batches = Arc::new(Batches { clients: banyan.unary(1)?, source });
-    let import = async |calls| load::drain(&batches, 2, calls).await.map_err(anyhow::Error::msg);
+    let batches = Arc::new(Batches {
+        clients: banyan.unary(1)?,
+        source,
+    });
+    let import = async |calls| {
+        load::drain(&batches, 2, calls)
+            .await
+            .map_err(anyhow::Error::msg)
+    };
     let default = if bench.plan.quick { 0 } else { PERSONS };
     import(bench.plan.persons.unwrap_or(default) / BATCH as u64).await?;
     let mut threads = Threads::named(&mut banyan, "rocksdb:low")?;
     let mut flushers = Threads::named(&mut banyan, "rocksdb:high")?;
     bench.setting(
         "compaction",
-        format!("{PER_SECOND} registrations a second while at least one voter compacts; 4 MiB memtables"),
+        format!(
+            "{PER_SECOND} registrations a second while at least one voter compacts; 4 MiB memtables"
+        ),
     );
     let mut alternation = 1;
     for _ in 0..bench.plan.alternations + SPARE_ATTEMPTS {
@@ -58,11 +67,17 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
             let mut busy = 0;
             while busy < 2 {
                 import(1).await?;
-                busy = if threads.sample()? < BUSY { 0 } else { busy + 1 };
+                busy = if threads.sample()? < BUSY {
+                    0
+                } else {
+                    busy + 1
+                };
             }
             anyhow::Ok(())
         };
-        tokio::time::timeout(DURING.counted, provoking).await.context("no compaction started")??;
+        tokio::time::timeout(DURING.counted, provoking)
+            .await
+            .context("no compaction started")??;
         let (mut replaced, before) = (state_tables(&banyan)?, threads.used);
         flushers.sample()?;
         let stop = Arc::new(AtomicBool::new(false));
@@ -98,12 +113,23 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
                 break figures;
             }
             repeats += 1;
-            ensure!(repeats <= SPARE_ATTEMPTS, "compaction kept running during the control");
+            ensure!(
+                repeats <= SPARE_ATTEMPTS,
+                "compaction kept running during the control"
+            );
             say("another compaction started, so the control is repeated");
         };
-        say(&format!("flushes used {flushing:.0?} of CPU, and {:.0?} in the control", flushers.sample()?));
-        for (system, figures) in [(System::Banyan, control), (System::BanyanCompacting, during)] {
-            bench.note(Row::CompactionWrites, system, alternation, figures).await;
+        say(&format!(
+            "flushes used {flushing:.0?} of CPU, and {:.0?} in the control",
+            flushers.sample()?
+        ));
+        for (system, figures) in [
+            (System::Banyan, control),
+            (System::BanyanCompacting, during),
+        ] {
+            bench
+                .note(Row::CompactionWrites, system, alternation, figures)
+                .await;
         }
         if alternation == bench.plan.alternations {
             return Ok(());
@@ -116,7 +142,9 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
 fn state_tables(banyan: &Banyan) -> anyhow::Result<BTreeMap<PathBuf, u64>> {
     let mut all = BTreeMap::new();
     for voter in VOTERS {
-        all.extend(tables(&banyan.cluster.layout().node(voter).join("data/state"))?);
+        all.extend(tables(
+            &banyan.cluster.layout().node(voter).join("data/state"),
+        )?);
     }
     Ok(all)
 }
@@ -134,7 +162,8 @@ impl Threads {
         for process in banyan.cluster.process_ids().values() {
             for task in fs::read_dir(format!("/proc/{process}/task"))? {
                 let task = task?.path();
-                if fs::read(task.join("comm")).is_ok_and(|name| name.starts_with(prefix.as_bytes())) {
+                if fs::read(task.join("comm")).is_ok_and(|name| name.starts_with(prefix.as_bytes()))
+                {
                     threads.statistics.push(task.join("schedstat"));
                 }
             }

@@ -89,7 +89,11 @@ async fn read_at_a_province(bench: &mut Bench) -> anyhow::Result<()> {
         let begun = Instant::now();
         while begun.elapsed() < window.counted / 2 {
             let person = source.next();
-            let token = target.clients[0].submit(new_key(), person.command).await?.outcome.token;
+            let token = target.clients[0]
+                .submit(new_key(), person.command)
+                .await?
+                .outcome
+                .token;
             request.number = Some(v1::get_person_request::Number::Pin(person.pin));
             request.consistency = Some(v1::Consistency {
                 level: Some(v1::consistency::Level::Session(v1::Session { token })),

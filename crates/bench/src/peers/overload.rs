@@ -65,7 +65,9 @@ async fn alternate(bench: &mut Bench, banyan: &mut Banyan) -> anyhow::Result<()>
         let target = Arc::new(Flood::connect(&context, &leader, source.clone()).await?);
         let capacity = load::closed(&target, OUTSTANDING, bench.plan.window).await;
         let rate = capacity.per_second * OVERLOAD;
-        bench.note(Row::Overload, System::Banyan, alternation, capacity).await;
+        bench
+            .note(Row::Overload, System::Banyan, alternation, capacity)
+            .await;
         let figures = load::open(&target, CONNECTIONS, rate, bench.plan.window).await;
         let sent = figures.sending.clone().unwrap_or_default();
         let refused = figures.refusals.clone().unwrap_or_default();
@@ -77,7 +79,14 @@ async fn alternate(bench: &mut Bench, banyan: &mut Banyan) -> anyhow::Result<()>
             bench.plan.quick || sent.per_second >= SENT_SHARE_MIN * rate,
             "the generator could not send {rate:.0} calls a second"
         );
-        bench.note(Row::Overload, System::BanyanOverloaded, alternation, figures).await;
+        bench
+            .note(
+                Row::Overload,
+                System::BanyanOverloaded,
+                alternation,
+                figures,
+            )
+            .await;
     }
     Ok(())
 }
@@ -92,7 +101,10 @@ struct Flood {
 
 impl Flood {
     async fn connect(context: &Context, node: &str, source: Source) -> anyhow::Result<Self> {
-        let url = &context.target(node).context("the leader has no endpoint")?.url;
+        let url = &context
+            .target(node)
+            .context("the leader has no endpoint")?
+            .url;
         let uri: Uri = format!("{url}/banyan.v1.Registry/Submit").parse()?;
         let address = uri.authority().context("the endpoint has no host")?;
         let name = ServerName::try_from(address.host().to_owned())?;
@@ -108,7 +120,12 @@ impl Flood {
             senders.push(sender);
             connections.spawn(connection);
         }
-        Ok(Self { uri, senders, source, _connections: connections })
+        Ok(Self {
+            uri,
+            senders,
+            source,
+            _connections: connections,
+        })
     }
 
     /// The outer error is the transport's.
@@ -124,18 +141,27 @@ impl Flood {
         let _ = body.send_data(message, true);
         let mut response = response.await?;
         if let Some(status) = tonic::Status::from_header_map(response.headers()) {
-            let Some(detail) = errors::from_status(&status).filter(|it| it.known_code() == Some(Code::Overloaded)) else {
+            let Some(detail) =
+                errors::from_status(&status).filter(|it| it.known_code() == Some(Code::Overloaded))
+            else {
                 bail!("{}", status.message());
             };
-            return Ok(Err(Failure::Refused { hint: detail.retry_after().is_some() }));
+            return Ok(Err(Failure::Refused {
+                hint: detail.retry_after().is_some(),
+            }));
         }
         let mut bytes = Vec::new();
         while let Some(chunk) = response.body_mut().data().await.transpose()? {
-            response.body_mut().flow_control().release_capacity(chunk.len())?;
+            response
+                .body_mut()
+                .flow_control()
+                .release_capacity(chunk.len())?;
             bytes.extend_from_slice(&chunk);
         }
         let answer = v1::SubmitResponse::decode(bytes.get(PREFIX_BYTES..).unwrap_or_default())?;
-        Ok(banyan::accepted(answer.outcome.unwrap_or_default()).map(|_| 1).map_err(Failure::from))
+        Ok(banyan::accepted(answer.outcome.unwrap_or_default())
+            .map(|_| 1)
+            .map_err(Failure::from))
     }
 }
 
@@ -158,6 +184,8 @@ impl Target for Flood {
     }
 
     async fn call(&self, slot: usize, message: Bytes) -> Result<u64, Failure> {
-        self.submit(slot, message).await.map_err(|error| error.to_string())?
+        self.submit(slot, message)
+            .await
+            .map_err(|error| error.to_string())?
     }
 }

@@ -24,12 +24,16 @@ pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
     let mut etcd = Etcd::start(&folder.join("etcd"), authority, etcd::Timing::Default).await?;
     let postgres = Postgres::start(&folder.join("postgres"), authority).await?;
     let with_program = |options| cluster::Options { banyand, ..options };
-    let mut banyan = Banyan::start_with(&folder.join("banyan"), Timing::Local, 0, with_program).await?;
+    let mut banyan =
+        Banyan::start_with(&folder.join("banyan"), Timing::Local, 0, with_program).await?;
     let nodes = RawNodes::of(&banyan)?;
     let source = RawSource::default();
     let mut others = BTreeMap::new();
     for (row, system) in bench.plan.rows_of(Product::Etcd) {
-        let puts = etcd::Puts::new(etcd.clients(callers(row)).await?, Values::Raw(source.clone()));
+        let puts = etcd::Puts::new(
+            etcd.clients(callers(row)).await?,
+            Values::Raw(source.clone()),
+        );
         others.insert((row, system), prepare(row, puts).await?);
     }
     for (row, system) in bench.plan.rows_of(Product::Postgres) {
@@ -53,7 +57,12 @@ pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
 }
 
 /// Connects to the current leader, because the raw service does not forward writes.
-async fn connect(row: Row, nodes: &RawNodes, banyan: &mut Banyan, source: RawSource) -> Result<Load> {
+async fn connect(
+    row: Row,
+    nodes: &RawNodes,
+    banyan: &mut Banyan,
+    source: RawSource,
+) -> Result<Load> {
     let leader = banyan.leader().await?;
     if row == Row::RawStreamWrites {
         let stream = PutStream::open(nodes.client(banyan, &leader)?, source).await?;

@@ -18,10 +18,17 @@ const PER_SECOND: f64 = 100.0;
 
 /// Each alternation starts another empty province.
 pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
-    let default = if bench.plan.quick { QUICK_PERSONS } else { PERSONS };
+    let default = if bench.plan.quick {
+        QUICK_PERSONS
+    } else {
+        PERSONS
+    };
     let count = bench.plan.persons.unwrap_or(default);
     say(&format!("starting Banyan with {count} persons"));
-    let (folder, provinces) = (bench.folder.join("transfer"), bench.plan.alternations as usize);
+    let (folder, provinces) = (
+        bench.folder.join("transfer"),
+        bench.plan.alternations as usize,
+    );
     let forms = |path: &Path| bench.persons.write_forms(path, count);
     let (mut banyan, _) = beginning::with_provinces(&folder, count, provinces, forms).await?;
     let source = Source::after(Arc::clone(&bench.persons), count);
@@ -37,7 +44,9 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
         // Leftover writeback would inflate the control.
         nix::unistd::sync();
         let control = load::open(&target, 1, PER_SECOND, bench.plan.window).await;
-        bench.note(Row::TransferWrites, System::Banyan, alternation, control).await;
+        bench
+            .note(Row::TransferWrites, System::Banyan, alternation, control)
+            .await;
         let node = format!("{}-1", learner_site(number));
         let (arrival, writes) = province::join(&mut banyan, &node, &target, PER_SECOND).await?;
         let arrival = arrival.context("the province received no snapshot")?;
@@ -47,7 +56,14 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
             arrival.installing.as_secs_f64()
         ));
         banyan.cluster.kill(&[node]).await?;
-        bench.note(Row::TransferWrites, System::BanyanTransferring, alternation, writes).await;
+        bench
+            .note(
+                Row::TransferWrites,
+                System::BanyanTransferring,
+                alternation,
+                writes,
+            )
+            .await;
     }
     Ok(())
 }

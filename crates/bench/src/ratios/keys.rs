@@ -71,7 +71,13 @@ pub(crate) const KEYS: &[Key] = &[
         SteadyWrites, Banyan, P99).over(SteadyWrites, Banyan, P50).worst(),
 ];
 
-const fn key(name: &'static str, title: &'static str, row: Row, system: System, measure: Measure) -> Key {
+const fn key(
+    name: &'static str,
+    title: &'static str,
+    row: Row,
+    system: System,
+    measure: Measure,
+) -> Key {
     Key {
         name,
         title,

@@ -40,7 +40,9 @@ pub(crate) async fn with_provinces(
     fs::write(&topology, banyan::topology(Timing::Wide, provinces))?;
     let options = cluster::Options {
         ready_within: LEVEL_WITHIN,
-        simulated: (0..provinces).map(|number| banyan::learner_site(number) + "-1").collect(),
+        simulated: (0..provinces)
+            .map(|number| banyan::learner_site(number) + "-1")
+            .collect(),
         ..banyan::local(topology, &folder.join("cluster"))
     };
     let prepared = LocalCluster::prepare(&options)?;

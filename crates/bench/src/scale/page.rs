@@ -70,18 +70,25 @@ pub(crate) struct Page {
 pub(crate) fn write(arguments: &Page) -> anyhow::Result<()> {
     let from = arguments.from.display();
     let text = std::fs::read(&arguments.from).with_context(|| format!("cannot read {from}"))?;
-    let report: Report = serde_json::from_slice(&text).with_context(|| format!("cannot parse {from}"))?;
+    let report: Report =
+        serde_json::from_slice(&text).with_context(|| format!("cannot parse {from}"))?;
     let largest = report.sizes.last().context("nothing was measured")?;
     let cells = |of: fn(&Size) -> Option<f64>| {
         let cells: Vec<_> = report.sizes.iter().map(of).map(number).collect();
         cells.join(" | ")
     };
-    let header = format!("Persons | {} | Goal at the largest size", cells(|size| Some(size.persons as f64)));
+    let header = format!(
+        "Persons | {} | Goal at the largest size",
+        cells(|size| Some(size.persons as f64))
+    );
     let rows = ROWS.iter().map(|&(title, goal, of)| {
         let verdict = goal.map(|goal| goal.verdict(of(largest)));
         format!("{title} | {} | {}", cells(of), verdict.unwrap_or_default())
     });
-    let postgres = largest.postgres.as_ref().map_or("not run", |postgres| &postgres.version);
+    let postgres = largest
+        .postgres
+        .as_ref()
+        .map_or("not run", |postgres| &postgres.version);
     let conditions = format!(
         "- Banyan: {}\n- Compared with: PostgreSQL {postgres}\n- Machine: {}",
         report.build, report.machine
@@ -98,21 +105,34 @@ pub(crate) fn write(arguments: &Page) -> anyhow::Result<()> {
 fn estimates(size: &Size, command_bytes: u64) -> String {
     let state = size.bytes_per_person * NATION;
     let transfer = state * 8.0 / PROVINCE_LINE / 3_600.0;
-    let install = size.install_s.map(|seconds| seconds * NATION / size.persons as f64 / 3_600.0);
+    let install = size
+        .install_s
+        .map(|seconds| seconds * NATION / size.persons as f64 / 3_600.0);
     let rounds = (PROVINCES / JOINING_AT_ONCE).ceil();
     let entry = command_bytes as f64 + ENVELOPE_BYTES;
     let link = CENTRE_LINE / 8.0 / (entry * (PROVINCES + OTHER_VOTERS));
-    let import = size.online_import_per_s.map(|rate| NATION / rate.min(link) / 3_600.0);
+    let import = size
+        .online_import_per_s
+        .map(|rate| NATION / rate.min(link) / 3_600.0);
     let rows = [
         ("State on each node, GB", Some(state / 1e9)),
         ("Transfer to one province, hours", Some(transfer)),
         ("Installation at one province, hours", install),
-        ("All provinces join, hours", install.map(|install| rounds * (transfer + install))),
+        (
+            "All provinces join, hours",
+            install.map(|install| rounds * (transfer + install)),
+        ),
         ("Log entry of one registration, bytes", Some(entry)),
-        ("Registrations per second that the leader's link carries", Some(link)),
+        (
+            "Registrations per second that the leader's link carries",
+            Some(link),
+        ),
         ("Online import of everyone, hours", import),
     ];
-    table("Quantity | Estimate", rows.map(|(title, value)| format!("{title} | {}", number(value))))
+    table(
+        "Quantity | Estimate",
+        rows.map(|(title, value)| format!("{title} | {}", number(value))),
+    )
 }
 
 #[cfg(test)]
@@ -139,10 +159,12 @@ mod tests {
 
     #[test]
     fn page_shows_sizes_goals_and_national_estimates() {
-        let size = |persons: u64, pause: u64| json!({
-            "persons": persons, "snapshot_pause_ms": pause, "rss_mb": 200,
-            "bytes_per_person": 300, "online_import_per_s": 5000,
-        });
+        let size = |persons: u64, pause: u64| {
+            json!({
+                "persons": persons, "snapshot_pause_ms": pause, "rss_mb": 200,
+                "bytes_per_person": 300, "online_import_per_s": 5000,
+            })
+        };
         let text = page(&[size(300_000, 40), size(3_000_000, 60)]).unwrap();
         for part in [
             "| Persons | 300,000 | 3,000,000 |",

@@ -51,7 +51,10 @@ impl Delayed {
         }
         drop(banyan);
         // The proxy now listens on the peer ports, so they are not expected to be free.
-        let behind_proxy = |options| Options { ports: PortPolicy::Given, ..options };
+        let behind_proxy = |options| Options {
+            ports: PortPolicy::Given,
+            ..options
+        };
         let banyan = Banyan::start_with(folder, timing, 0, behind_proxy).await?;
         Ok(Delayed {
             banyan,

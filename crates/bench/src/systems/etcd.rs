@@ -109,10 +109,7 @@ impl Etcd {
                 url: format!("https://127.0.0.1:{client}"),
             });
         }
-        let mut etcd = Etcd {
-            members,
-            tls,
-        };
+        let mut etcd = Etcd { members, tls };
         etcd.leader().await?;
         Ok(etcd)
     }
@@ -145,7 +142,9 @@ impl Etcd {
     /// Like [`Etcd::channels`], but a single client connects to the leader.
     pub(crate) async fn clients(&mut self, count: usize) -> anyhow::Result<Vec<Channel>> {
         let leader = self.leader().await?;
-        (0..count).map(|client| self.channel(leader + client)).collect()
+        (0..count)
+            .map(|client| self.channel(leader + client))
+            .collect()
     }
 
     async fn status(&self, member: usize) -> Result<StatusResponse, String> {

@@ -317,19 +317,35 @@ impl Postgres {
     ///
     /// # Errors
     /// Fails if a server refuses a connection.
-    pub(crate) async fn reads(&self, clients: usize, pins: Pins, logged: bool) -> anyhow::Result<Arc<Reads>> {
-        let (role, query) = if logged { (Role::Primary, LOGGED_READ) } else { (Role::Standbys, READ) };
+    pub(crate) async fn reads(
+        &self,
+        clients: usize,
+        pins: Pins,
+        logged: bool,
+    ) -> anyhow::Result<Arc<Reads>> {
+        let (role, query) = if logged {
+            (Role::Primary, LOGGED_READ)
+        } else {
+            (Role::Standbys, READ)
+        };
         let sessions = self.sessions(clients, role, query).await?;
         for session in &sessions {
             // Banyan, too, syncs an access record only on the node that answers.
-            session.client.batch_execute("set synchronous_commit = local").await?;
+            session
+                .client
+                .batch_execute("set synchronous_commit = local")
+                .await?;
         }
         Ok(Arc::new(Reads { sessions, pins }))
     }
 
     /// Updates the planner's statistics and the visibility maps after a bulk load.
     pub(crate) async fn analyze(&self) -> anyhow::Result<()> {
-        Ok(self.connect(0).await?.batch_execute("vacuum analyze").await?)
+        Ok(self
+            .connect(0)
+            .await?
+            .batch_execute("vacuum analyze")
+            .await?)
     }
 
     /// Raw values from so many clients.
@@ -351,9 +367,12 @@ impl Postgres {
     /// That they do not.
     pub(crate) async fn caught_up(&self) -> anyhow::Result<()> {
         let primary = self.connect(0).await?;
-        let position = primary.query_one("select pg_current_wal_flush_lsn()::text", &[]).await?;
+        let position = primary
+            .query_one("select pg_current_wal_flush_lsn()::text", &[])
+            .await?;
         let position: String = position.get(0);
-        let replayed = "select count(*) from pg_stat_replication where replay_lsn >= $1::text::pg_lsn";
+        let replayed =
+            "select count(*) from pg_stat_replication where replay_lsn >= $1::text::pg_lsn";
         wait_for::condition("up-to-date standbys", READY_WITHIN, async || {
             let row = primary.query_one(replayed, &[&position]).await;
             match row.map_err(|error| error.to_string())?.get::<_, i64>(0) {
@@ -390,14 +409,24 @@ fn give_to_user(place: &Place<'_>) -> anyhow::Result<()> {
 
 /// Finds the programs that `make bench-tools` installed, or else the distribution's newest.
 fn find_binaries() -> anyhow::Result<PathBuf> {
-    #[expect(clippy::disallowed_methods, reason = "the Makefile says where its tools are")]
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the Makefile says where its tools are"
+    )]
     let tools = std::env::var_os("BANYAN_TOOLS").unwrap_or_else(|| "target/tools".into());
-    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    let versions = fs::read_dir("/usr/lib/postgresql")
+        .into_iter()
+        .flatten()
+        .flatten();
     let mut prefixes: Vec<_> = versions.map(|entry| entry.path()).collect();
     prefixes.sort();
     prefixes.push(std::path::absolute(tools)?.join("postgresql"));
-    let found = prefixes.iter().rfind(|prefix| prefix.join("bin/postgres").is_file());
-    Ok(found.context("PostgreSQL is not installed; run make bench-tools")?.join("bin"))
+    let found = prefixes
+        .iter()
+        .rfind(|prefix| prefix.join("bin/postgres").is_file());
+    Ok(found
+        .context("PostgreSQL is not installed; run make bench-tools")?
+        .join("bin"))
 }
 
 fn tls_config(place: &Place<'_>) -> anyhow::Result<rustls::ClientConfig> {

@@ -7,7 +7,9 @@ use super::manifest::Detector;
 use super::network::{Network, failed};
 
 const STRIDES: [usize; 3] = [8, 16, 32];
-pub(super) const OUTPUTS: [&str; 9] = ["cls_8", "obj_8", "kps_8", "cls_16", "obj_16", "kps_16", "cls_32", "obj_32", "kps_32"];
+pub(super) const OUTPUTS: [&str; 9] = [
+    "cls_8", "obj_8", "kps_8", "cls_16", "obj_16", "kps_16", "cls_32", "obj_32", "kps_32",
+];
 const TILT_DEGREES_MAX: f32 = 25.0;
 
 /// Why a portrait has no embedding.
@@ -34,7 +36,11 @@ pub enum FaceError {
 }
 
 /// Returns the landmarks of every detection, best first. Neighbouring cells report the same face.
-pub(super) fn detect(network: &Network, settings: &Detector, image: &Rgb) -> Result<Vec<Landmarks>, FaceError> {
+pub(super) fn detect(
+    network: &Network,
+    settings: &Detector,
+    image: &Rgb,
+) -> Result<Vec<Landmarks>, FaceError> {
     let size = settings.model.size;
     let scale = image.width.max(image.height).max(size) as f32 / size as f32;
     let outputs = network.run(image, |point| point.map(|it| (it + 0.5) * scale - 0.5))?;
@@ -42,12 +48,18 @@ pub(super) fn detect(network: &Network, settings: &Detector, image: &Rgb) -> Res
     for (stride, [class, object, points]) in STRIDES.into_iter().zip(outputs.as_chunks().0) {
         let columns = size / stride;
         if [class.len(), object.len(), points.len() / 10] != [columns * columns; 3] {
-            return Err(failed("the detector's outputs do not fit detector.model.size"));
+            return Err(failed(
+                "the detector's outputs do not fit detector.model.size",
+            ));
         }
         for (cell, offsets) in points.chunks_exact(10).enumerate() {
             let score = (class[cell] * object[cell]).sqrt();
             let origin = [cell % columns, cell / columns];
-            let point = |index: usize| [0, 1].map(|axis: usize| (offsets[2 * index + axis] + origin[axis] as f32) * stride as f32 * scale);
+            let point = |index: usize| {
+                [0, 1].map(|axis: usize| {
+                    (offsets[2 * index + axis] + origin[axis] as f32) * stride as f32 * scale
+                })
+            };
             if score >= settings.score_min {
                 found.push((score, std::array::from_fn(point)));
             }
@@ -57,11 +69,18 @@ pub(super) fn detect(network: &Network, settings: &Detector, image: &Rgb) -> Res
     Ok(found.into_iter().map(|it| it.1).collect())
 }
 
-pub(super) fn only_face(detections: &[Landmarks], settings: &Detector, image: &Rgb) -> Result<Landmarks, FaceError> {
+pub(super) fn only_face(
+    detections: &[Landmarks],
+    settings: &Detector,
+    image: &Rgb,
+) -> Result<Landmarks, FaceError> {
     let mut faces: Vec<Landmarks> = Vec::new();
     for next in detections {
         // The distance from eye to mouth measures a face even in profile.
-        if faces.iter().all(|face| distance(centre(face), centre(next)) > distance(face[0], face[3])) {
+        if faces
+            .iter()
+            .all(|face| distance(centre(face), centre(next)) > distance(face[0], face[3]))
+        {
             faces.push(*next);
         }
     }
@@ -74,7 +93,9 @@ pub(super) fn only_face(detections: &[Landmarks], settings: &Detector, image: &R
     let nose_between_eyes = ((nose[0] - left[0]) * x + (nose[1] - left[1]) * y) / (x * x + y * y);
     if !face.iter().all(|point| contains(image, *point)) {
         Err(FaceError::Cropped)
-    } else if y.atan2(x).to_degrees().abs() > TILT_DEGREES_MAX || !(0.1..0.9).contains(&nose_between_eyes) {
+    } else if y.atan2(x).to_degrees().abs() > TILT_DEGREES_MAX
+        || !(0.1..0.9).contains(&nose_between_eyes)
+    {
         Err(FaceError::NotFrontal)
     } else if distance(left, right) < settings.eye_distance_min {
         Err(FaceError::TooSmall)
@@ -91,7 +112,11 @@ mod tests {
     #[test]
     fn a_portrait_needs_one_whole_frontal_face() {
         let manifest = Manifest::parse(EXAMPLE).unwrap();
-        let image = Rgb { width: 400, height: 400, pixels: Vec::new() };
+        let image = Rgb {
+            width: 400,
+            height: 400,
+            pixels: Vec::new(),
+        };
         let check = |faces: &[Landmarks]| only_face(faces, &manifest.detector, &image);
         let face = manifest.recogniser.landmarks;
         let shifted = |by: f32| face.map(|[x, y]| [x + by, y]);
@@ -99,10 +124,19 @@ mod tests {
         turned[2][0] = 105.0;
         assert_eq!(check(&[face, shifted(3.0)]), Ok(face));
         assert_eq!(check(&[]), Err(FaceError::NoFace));
-        assert_eq!(check(&[face, shifted(120.0), shifted(122.0)]), Err(FaceError::SeveralFaces(2)));
+        assert_eq!(
+            check(&[face, shifted(120.0), shifted(122.0)]),
+            Err(FaceError::SeveralFaces(2))
+        );
         assert_eq!(check(&[shifted(-50.0)]), Err(FaceError::Cropped));
         assert_eq!(check(&[turned]), Err(FaceError::NotFrontal));
-        assert_eq!(check(&[face.map(|[x, y]| [200.0 - y, x])]), Err(FaceError::NotFrontal));
-        assert_eq!(check(&[face.map(|[x, y]| [x / 3.0, y / 3.0])]), Err(FaceError::TooSmall));
+        assert_eq!(
+            check(&[face.map(|[x, y]| [200.0 - y, x])]),
+            Err(FaceError::NotFrontal)
+        );
+        assert_eq!(
+            check(&[face.map(|[x, y]| [x / 3.0, y / 3.0])]),
+            Err(FaceError::TooSmall)
+        );
     }
 }

@@ -10,17 +10,27 @@ impl Embedding {
         if self.0.len() != other.0.len() {
             return f32::INFINITY;
         }
-        self.0.iter().zip(&other.0).map(|(a, b)| (a - b) * (a - b)).sum::<f32>().sqrt()
+        self.0
+            .iter()
+            .zip(&other.0)
+            .map(|(a, b)| (a - b) * (a - b))
+            .sum::<f32>()
+            .sqrt()
     }
 
     /// Encodes the values as little-endian floats.
     pub fn to_bytes(&self) -> Vec<u8> {
-        self.0.iter().flat_map(|value| value.to_le_bytes()).collect()
+        self.0
+            .iter()
+            .flat_map(|value| value.to_le_bytes())
+            .collect()
     }
 
     /// Decodes the result of [`Embedding::to_bytes`].
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let (values, []) = bytes.as_chunks() else { return None };
+        let (values, []) = bytes.as_chunks() else {
+            return None;
+        };
         Self::new(values.iter().copied().map(f32::from_le_bytes).collect())
     }
 

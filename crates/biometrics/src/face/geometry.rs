@@ -36,7 +36,12 @@ pub(super) fn similarity(from: Landmarks, to: Landmarks) -> impl Fn(Point) -> Po
 pub(super) fn sample(image: &Rgb, [x, y]: Point) -> [f32; 3] {
     let (left, top) = (x.floor(), y.floor());
     let mut colour = [0.0; 3];
-    for (column, row) in [(left, top), (left + 1.0, top), (left, top + 1.0), (left + 1.0, top + 1.0)] {
+    for (column, row) in [
+        (left, top),
+        (left + 1.0, top),
+        (left, top + 1.0),
+        (left + 1.0, top + 1.0),
+    ] {
         if contains(image, [column, row]) {
             let weight = (1.0 - (x - column).abs()) * (1.0 - (y - row).abs());
             let pixel = &image.pixels[3 * (row as usize * image.width + column as usize)..];
@@ -60,12 +65,21 @@ mod tests {
     fn a_known_transform_is_recovered() {
         let known = |[x, y]: Point| [1.2 * x - 0.5 * y + 7.0, 0.5 * x + 1.2 * y - 3.0];
         let from = [[1.0, 1.0], [9.0, 1.0], [5.0, 5.0], [2.0, 8.0], [8.0, 9.0]];
-        assert!(distance(similarity(from, from.map(known))([40.0, 3.0]), known([40.0, 3.0])) < 1e-3);
+        assert!(
+            distance(
+                similarity(from, from.map(known))([40.0, 3.0]),
+                known([40.0, 3.0])
+            ) < 1e-3
+        );
     }
 
     #[test]
     fn sampling_blends_neighbours_and_pads_with_black() {
-        let image = Rgb { width: 2, height: 1, pixels: vec![0, 40, 80, 100, 40, 0] };
+        let image = Rgb {
+            width: 2,
+            height: 1,
+            pixels: vec![0, 40, 80, 100, 40, 0],
+        };
         assert_eq!(sample(&image, [0.25, 0.0]), [25.0, 40.0, 60.0]);
         assert_eq!(sample(&image, [1.0, -0.5]), [50.0, 20.0, 0.0]);
         assert_eq!(sample(&image, [f32::NAN, 1e30]), [0.0; 3]);

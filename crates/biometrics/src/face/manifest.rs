@@ -17,7 +17,10 @@ pub struct ModelError {
 
 impl ModelError {
     pub(super) fn at<E: Display>(path: &Path) -> impl Fn(E) -> Self {
-        move |cause| Self { path: path.into(), cause: cause.to_string() }
+        move |cause| Self {
+            path: path.into(),
+            cause: cause.to_string(),
+        }
     }
 }
 
@@ -69,28 +72,50 @@ pub(super) enum Channels {
 impl Manifest {
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let manifest: Self = toml::from_str(text).map_err(|error| error.to_string())?;
-        let Self { threshold, detector, recogniser } = &manifest;
+        let Self {
+            threshold,
+            detector,
+            recogniser,
+        } = &manifest;
         let positive = |value: f32| value > 0.0 && value.is_finite();
-        for (name, model) in [("detector", &detector.model), ("recogniser", &recogniser.model)] {
+        for (name, model) in [
+            ("detector", &detector.model),
+            ("recogniser", &recogniser.model),
+        ] {
             if !(32..=1024).contains(&model.size) {
                 return Err(format!("{name}.model.size must be 32 to 1024"));
             }
             if !model.mean.is_finite() || !positive(model.scale) {
-                return Err(format!("{name}.model needs a finite mean and a positive scale"));
+                return Err(format!(
+                    "{name}.model needs a finite mean and a positive scale"
+                ));
             }
         }
         let (points, inside) = (recogniser.landmarks, 0.0..recogniser.model.size as f32);
         let rules = [
             (positive(*threshold), "threshold must be positive"),
-            (positive(detector.score_min) && detector.score_min < 1.0, "detector.score_min must be between 0 and 1"),
-            (positive(detector.eye_distance_min), "detector.eye_distance_min must be positive"),
-            (detector.model.size.is_multiple_of(32), "detector.model.size must be a multiple of 32"),
             (
-                points.as_flattened().iter().all(|it| inside.contains(it)) && distance(points[0], points[1]) > 2.0,
+                positive(detector.score_min) && detector.score_min < 1.0,
+                "detector.score_min must be between 0 and 1",
+            ),
+            (
+                positive(detector.eye_distance_min),
+                "detector.eye_distance_min must be positive",
+            ),
+            (
+                detector.model.size.is_multiple_of(32),
+                "detector.model.size must be a multiple of 32",
+            ),
+            (
+                points.as_flattened().iter().all(|it| inside.contains(it))
+                    && distance(points[0], points[1]) > 2.0,
                 "recogniser.landmarks must be distinct pixel positions within the input",
             ),
         ];
-        rules.iter().find(|rule| !rule.0).map_or(Ok(manifest), |rule| Err(rule.1.into()))
+        rules
+            .iter()
+            .find(|rule| !rule.0)
+            .map_or(Ok(manifest), |rule| Err(rule.1.into()))
     }
 }
 

@@ -28,12 +28,26 @@ impl Models {
         let manifest = Manifest::parse(&text).map_err(ModelError::at(path))?;
         let detector = Network::load(directory, &manifest.detector.model, &OUTPUTS)?;
         let recogniser = Network::load(directory, &manifest.recogniser.model, &[])?;
-        let inputs = (&manifest.detector, &manifest.recogniser, detector.hash.as_bytes(), recogniser.hash.as_bytes());
+        let inputs = (
+            &manifest.detector,
+            &manifest.recogniser,
+            detector.hash.as_bytes(),
+            recogniser.hash.as_bytes(),
+        );
         let hash = blake3::hash(&serde_json::to_vec(&inputs).map_err(ModelError::at(path))?);
         let version = format!("{PIPELINE}-{}", &hash.to_hex()[..16]);
-        let models = Self { manifest, detector, recogniser, version };
+        let models = Self {
+            manifest,
+            detector,
+            recogniser,
+            version,
+        };
 
-        let grey = Rgb { width: 32, height: 32, pixels: vec![100; 3 * 32 * 32] };
+        let grey = Rgb {
+            width: 32,
+            height: 32,
+            pixels: vec![100; 3 * 32 * 32],
+        };
         detect(&models.detector, &models.manifest.detector, &grey)
             .and_then(|_| models.embed_at(&grey, models.manifest.recogniser.landmarks))
             .map_err(ModelError::at(path))?;
@@ -62,7 +76,10 @@ impl Models {
 
     fn embed_at(&self, image: &Rgb, face: Landmarks) -> Result<Embedding, FaceError> {
         let settings = &self.manifest.recogniser;
-        let mut values = self.recogniser.run(image, similarity(settings.landmarks, face))?.concat();
+        let mut values = self
+            .recogniser
+            .run(image, similarity(settings.landmarks, face))?
+            .concat();
         if settings.normalise {
             let length = values.iter().map(|it| it * it).sum::<f32>().sqrt();
             values.iter_mut().for_each(|it| *it /= length);
@@ -95,22 +112,39 @@ mod tests {
         let data = Path::new(&data);
         let read = |name: &str| std::fs::read(data.join(name)).unwrap();
         let image = |name: &str| portrait_rgb(&read(name)).unwrap();
-        let models = Models::load(&data.join("face_models"), Path::new("face-manifest.toml")).unwrap();
-        let reference: Reference = serde_json::from_slice(&read("face_models/reference.json")).unwrap();
+        let models =
+            Models::load(&data.join("face_models"), Path::new("face-manifest.toml")).unwrap();
+        let reference: Reference =
+            serde_json::from_slice(&read("face_models/reference.json")).unwrap();
         let expected = Embedding(reference.embedding_by_dlib);
         let error = |embedding: Result<Embedding, _>| embedding.unwrap().distance(&expected);
 
-        let chip = error(models.embed_at(&image("face_models/reference_chip.png"), reference.alignment_targets));
+        let chip = error(models.embed_at(
+            &image("face_models/reference_chip.png"),
+            reference.alignment_targets,
+        ));
         let portrait = image(&reference.image);
-        let found = models.locate(&portrait).unwrap().into_iter().zip(reference.landmarks);
+        let found = models
+            .locate(&portrait)
+            .unwrap()
+            .into_iter()
+            .zip(reference.landmarks);
         let pixels = found.map(|(a, b)| distance(a, b)).fold(0.0, f32::max);
         let whole = error(models.embed(&portrait));
         println!("errors: chip {chip}, landmarks {pixels} px, whole pipeline {whole}");
         assert!(chip < 1e-4 && pixels < 2.0 && whole < 0.1);
         assert!(error(models.embed(&image("faces/composites/m_white.jpg"))) > models.threshold());
 
-        let pixels = portrait.pixels.chunks(3 * portrait.width).flat_map(|row| row.repeat(2)).collect();
-        let mut twins = Rgb { width: 2 * portrait.width, height: portrait.height, pixels };
+        let pixels = portrait
+            .pixels
+            .chunks(3 * portrait.width)
+            .flat_map(|row| row.repeat(2))
+            .collect();
+        let mut twins = Rgb {
+            width: 2 * portrait.width,
+            height: portrait.height,
+            pixels,
+        };
         assert_eq!(models.embed(&twins).err(), Some(FaceError::SeveralFaces(2)));
         twins.pixels.fill(200);
         assert_eq!(models.embed(&twins).err(), Some(FaceError::NoFace));

@@ -11,8 +11,14 @@ fn finger(subject: u64, position: u8, impression: u64) -> Template {
     let seed = 16 * subject + u64::from(position);
     let [mut shape, mut noise] = [seed, seed + (impression << 32)].map(StdRng::seed_from_u64);
     let minutiae = (0..50).filter_map(|_| {
-        let [x, y, degrees] = [250, 300, 350].map(|end| shape.random_range(0..end) + noise.random_range(0..8));
-        noise.random_bool(0.8).then_some(Minutia { x, y, degrees, quality: 60 })
+        let [x, y, degrees] =
+            [250, 300, 350].map(|end| shape.random_range(0..end) + noise.random_range(0..8));
+        noise.random_bool(0.8).then_some(Minutia {
+            x,
+            y,
+            degrees,
+            quality: 60,
+        })
     });
     Template::from_minutiae(minutiae.collect()).unwrap()
 }
@@ -30,11 +36,17 @@ fn hands(subject: u64, positions: std::ops::RangeInclusive<u8>, impression: u64)
 }
 
 fn relabel(fingers: &Fingers, label: fn(u8) -> u8) -> Fingers {
-    set(fingers.iter().map(|(position, template)| (label(position), template.clone())))
+    set(fingers
+        .iter()
+        .map(|(position, template)| (label(position), template.clone())))
 }
 
 fn swap(position: u8) -> u8 {
-    if position > 5 { position - 5 } else { position + 5 }
+    if position > 5 {
+        position - 5
+    } else {
+        position + 5
+    }
 }
 
 fn decide(probe: &Fingers, reference: &Fingers) -> Decision {
@@ -45,20 +57,28 @@ fn decide(probe: &Fingers, reference: &Fingers) -> Decision {
 fn sample_images_match_only_the_same_finger() {
     let extract = |file: &[u8]| Template::extract(&image::fingerprint(file).unwrap()).unwrap();
     let xyt = |template: &Template| -> Vec<_> {
-        let convert = |m: &Minutia| fprint_bozorth3::Minutia::from_xyt(m.x.into(), m.y.into(), m.degrees.into());
+        let convert = |m: &Minutia| {
+            fprint_bozorth3::Minutia::from_xyt(m.x.into(), m.y.into(), m.degrees.into())
+        };
         template.minutiae().iter().map(convert).collect()
     };
     let reference = extract(&synthetic::fingerprint(1, 2, 1));
     for (file, expected) in [
         (synthetic::fingerprint(1, 2, 3), Match),
-        (include_bytes!("../../../fingerprint/tests/synthetic.wsq").to_vec(), Match),
+        (
+            include_bytes!("../../../fingerprint/tests/synthetic.wsq").to_vec(),
+            Match,
+        ),
         (synthetic::fingerprint(1, 3, 1), NoMatch),
         (synthetic::fingerprint(2, 2, 1), NoMatch),
     ] {
         let probe = extract(&file);
         let nbis = fprint_bozorth3::match_score(&xyt(&probe), &xyt(&reference));
         assert_eq!(nbis >= 40, expected == Match, "{nbis}");
-        assert_eq!(decide(&set([(2, probe)]), &set([(2, reference.clone())])), expected);
+        assert_eq!(
+            decide(&set([(2, probe)]), &set([(2, reference.clone())])),
+            expected
+        );
     }
 }
 
@@ -68,7 +88,8 @@ fn a_print_matches_upside_down_at_the_end_of_a_large_image() {
     let mut pixels = vec![255; 256 * 1_680];
     pixels.extend(print.pixels().iter().rev());
     let large = Grey::new(256, 2_000, pixels).unwrap();
-    let [probe, reference] = [large, print].map(|image| set([(1, Template::extract(&image).unwrap())]));
+    let [probe, reference] =
+        [large, print].map(|image| set([(1, Template::extract(&image).unwrap())]));
     assert_eq!(decide(&probe, &reference), Match);
 }
 
@@ -93,7 +114,10 @@ fn too_little_evidence_is_inconclusive() {
     for probe in [relabel(&left, |_| 0), left, set([(1, fragment)])] {
         assert_eq!(decide(&probe, &right), Inconclusive);
     }
-    assert_eq!(compare(&Fingers::default(), &right).decision(0.0), Inconclusive);
+    assert_eq!(
+        compare(&Fingers::default(), &right).decision(0.0),
+        Inconclusive
+    );
 }
 
 #[test]
@@ -105,7 +129,11 @@ fn a_repeated_print_counts_once() {
 #[test]
 fn positions_are_checked() {
     let mut full = hands(1, 1..=10, 1);
-    for (position, error) in [(11, FingersError::Position(11)), (3, FingersError::Repeated(3)), (0, FingersError::TooMany)] {
+    for (position, error) in [
+        (11, FingersError::Position(11)),
+        (3, FingersError::Repeated(3)),
+        (0, FingersError::TooMany),
+    ] {
         assert_eq!(full.insert(position, finger(1, 1, 1)), Err(error));
     }
 }
@@ -118,15 +146,24 @@ fn templates_round_trip_and_survive_damage() {
         let mut bytes = template.to_bytes();
         assert_eq!(Template::from_bytes(&bytes).as_ref(), Ok(&template));
         let at = rng.random_range(2..bytes.len());
-        assert_eq!(Template::from_bytes(&bytes[..at]), Err(TemplateError::Length(at)));
+        assert_eq!(
+            Template::from_bytes(&bytes[..at]),
+            Err(TemplateError::Length(at))
+        );
         bytes[at] = rng.random();
         match Template::from_bytes(&bytes) {
             Ok(damaged) => assert_eq!(decide(&set([(1, damaged)]), &set([(1, template)])), Match),
             Err(error) => assert_eq!(error, TemplateError::Minutia((at - 2) / 7)),
         }
     }
-    assert_eq!(Template::from_bytes(&[2, 0]), Err(TemplateError::Version(2)));
-    assert_eq!(Template::from_bytes(&[1, 0]), Err(TemplateError::TooFewMinutiae));
+    assert_eq!(
+        Template::from_bytes(&[2, 0]),
+        Err(TemplateError::Version(2))
+    );
+    assert_eq!(
+        Template::from_bytes(&[1, 0]),
+        Err(TemplateError::TooFewMinutiae)
+    );
 }
 
 #[test]
@@ -137,15 +174,23 @@ fn search_finds_the_mate_until_it_is_removed() {
     }
     gallery.insert(149, hands(149, 10..=10, 1));
     let hits = |found: Vec<(u64, Comparison)>| -> Vec<u64> {
-        let matches = found.iter().filter(|entry| entry.1.decision(IDENTIFY_THRESHOLD) == Match);
+        let matches = found
+            .iter()
+            .filter(|entry| entry.1.decision(IDENTIFY_THRESHOLD) == Match);
         matches.map(|entry| entry.0).collect()
     };
     for subject in [140, 149] {
         let probe = hands(subject, 1..=10, 2);
         let exhaustive = gallery.search_exhaustively(&probe, |&key| key >= 140);
         assert_eq!(gallery.search(&probe, |_| true)[0], exhaustive[0]);
-        assert_eq!(hits(gallery.search(&relabel(&probe, swap), |_| true)), [subject]);
-        assert_eq!(hits(gallery.search(&relabel(&probe, |_| 0), |_| true)), [subject]);
+        assert_eq!(
+            hits(gallery.search(&relabel(&probe, swap), |_| true)),
+            [subject]
+        );
+        assert_eq!(
+            hits(gallery.search(&relabel(&probe, |_| 0), |_| true)),
+            [subject]
+        );
         assert!(hits(gallery.search(&probe, |&key| key != subject)).is_empty());
         assert!(gallery.remove(&subject) && !gallery.remove(&subject));
         assert!(hits(gallery.search(&probe, |_| true)).is_empty());
@@ -154,5 +199,8 @@ fn search_finds_the_mate_until_it_is_removed() {
     for key in 200..225 {
         gallery.insert(key, hands(200, 1..=2, key));
     }
-    assert_eq!(hits(gallery.search(&hands(200, 1..=2, 1), |_| true)).len(), 25);
+    assert_eq!(
+        hits(gallery.search(&hands(200, 1..=2, 1), |_| true)).len(),
+        25
+    );
 }

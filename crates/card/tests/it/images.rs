@@ -153,7 +153,9 @@ fn portraits_follow_their_exif_orientation() {
 
 #[test]
 fn synthetic_capture_is_about_200_kb() {
-    let fingers: usize = (0..13).map(|finger| synthetic::fingerprint(0, finger, 1).len()).sum();
+    let fingers: usize = (0..13)
+        .map(|finger| synthetic::fingerprint(0, finger, 1).len())
+        .sum();
     let total = synthetic::portrait(0).len() + fingers;
     assert!((195_000..220_000).contains(&total), "{total}");
 }
@@ -161,7 +163,10 @@ fn synthetic_capture_is_about_200_kb() {
 #[test]
 fn other_images_are_not_fingerprints() {
     for file in [synthetic::portrait(1), png(200, 200, ColorType::Rgba)] {
-        assert!(matches!(check(Kind::Fingerprint, &file), Err(ImageError::NotFingerprint(_))));
+        assert!(matches!(
+            check(Kind::Fingerprint, &file),
+            Err(ImageError::NotFingerprint(_))
+        ));
     }
 }
 
@@ -181,13 +186,24 @@ fn the_declared_resolution_is_applied_or_refused() {
         let mut encoder = png::Encoder::new(&mut file, 2 * width as u32, 2 * height as u32);
         encoder.set_color(ColorType::Rgb);
         encoder.set_compression(png::Compression::Fastest);
-        encoder.set_pixel_dims(Some(png::PixelDimensions { xppu: per_metre, yppu: per_metre, unit: png::Unit::Meter }));
+        encoder.set_pixel_dims(Some(png::PixelDimensions {
+            xppu: per_metre,
+            yppu: per_metre,
+            unit: png::Unit::Meter,
+        }));
         let rows = print.pixels().chunks(width).flat_map(|row| row.repeat(2));
         let samples: Vec<u8> = rows.flat_map(|pixel| [pixel; 6]).collect();
-        encoder.write_header().unwrap().write_image_data(&samples).unwrap();
+        encoder
+            .write_header()
+            .unwrap()
+            .write_image_data(&samples)
+            .unwrap();
         file
     };
-    assert!(matches!(fingerprint(&doubled(2_835)), Err(ImageError::NotFingerprint(_))));
+    assert!(matches!(
+        fingerprint(&doubled(2_835)),
+        Err(ImageError::NotFingerprint(_))
+    ));
     let file = doubled(39_370);
     assert_eq!(fingerprint(&file).unwrap(), print);
     let mut f = Fixture::new();
@@ -199,7 +215,12 @@ fn the_declared_resolution_is_applied_or_refused() {
 
     let mut file = Vec::new();
     jpeg_encoder::Encoder::new(&mut file, 80)
-        .encode(print.pixels(), width as u16, height as u16, jpeg_encoder::ColorType::Luma)
+        .encode(
+            print.pixels(),
+            width as u16,
+            height as u16,
+            jpeg_encoder::ColorType::Luma,
+        )
         .unwrap();
     for (unit_and_density, expected) in [
         ([1, 0, 96, 0, 96], Ok(500)),
@@ -209,6 +230,9 @@ fn the_declared_resolution_is_applied_or_refused() {
         ([1, 2, 88, 1, 244], Err(ImageError::Resolution(600, 500))),
     ] {
         file[13..18].copy_from_slice(&unit_and_density);
-        assert_eq!(check(Kind::Fingerprint, &file).map(|info| info.ppi), expected);
+        assert_eq!(
+            check(Kind::Fingerprint, &file).map(|info| info.ppi),
+            expected
+        );
     }
 }

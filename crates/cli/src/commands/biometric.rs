@@ -33,7 +33,10 @@ pub(crate) enum Command {
 }
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
-    let setting = |mode: MatchingMode| v1::ConfigureCards { matching: mode.into(), ..Default::default() };
+    let setting = |mode: MatchingMode| v1::ConfigureCards {
+        matching: mode.into(),
+        ..Default::default()
+    };
     match command {
         Command::Status => status::run(global).await,
         Command::Review(it) => review::show(global, &it).await,

@@ -105,7 +105,11 @@ fn word(label: &str) -> String {
     label.trim().to_lowercase().replace(['_', ' '], "-")
 }
 
-pub(super) fn find<T: Copy>(all: &[T], label: fn(T) -> &'static str, text: &str) -> Result<T, String> {
+pub(super) fn find<T: Copy>(
+    all: &[T],
+    label: fn(T) -> &'static str,
+    text: &str,
+) -> Result<T, String> {
     let words: Vec<String> = all.iter().map(|value| word(label(*value))).collect();
     let at = words.iter().position(|known| *known == word(text));
     at.map(|at| all[at])

@@ -152,7 +152,9 @@ async fn start(global: &Global, up: Up) -> Result<Exit, Failure> {
     options.ready_within = Duration::from_secs(up.wait);
     if up.abis && !up.dry_run {
         let cluster = find(&up.dir).map_or_else(|| LocalCluster::prepare(&options), Ok);
-        cluster.and_then(|mut it| it.add_abis()).map_err(|error| cluster_failure(&error))?;
+        cluster
+            .and_then(|mut it| it.add_abis())
+            .map_err(|error| cluster_failure(&error))?;
     }
     let mut here = find(&up.dir);
     if let Some(cluster) = &mut here
@@ -230,7 +232,8 @@ fn find(directory: &Path) -> Option<LocalCluster> {
 fn lacks_some(cluster: &mut LocalCluster) -> bool {
     let running = cluster.running();
     let runs = |name: &String| running.contains(name);
-    !running.is_empty() && (!cluster.nodes_left().iter().all(runs) || cluster.abis_runs() == Some(false))
+    !running.is_empty()
+        && (!cluster.nodes_left().iter().all(runs) || cluster.abis_runs() == Some(false))
 }
 
 /// Starts the nodes that a running cluster lacks.

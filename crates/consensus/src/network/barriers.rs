@@ -24,7 +24,10 @@ pub(crate) struct Reads {
 }
 
 /// The barrier service. An interceptor must identify and admit the caller.
-pub(crate) fn service(leader: Arc<LeaderBarriers>, pacer: Pacer) -> reads_server::ReadsServer<Reads> {
+pub(crate) fn service(
+    leader: Arc<LeaderBarriers>,
+    pacer: Pacer,
+) -> reads_server::ReadsServer<Reads> {
     reads_server::ReadsServer::new(Reads { leader, pacer })
         .max_decoding_message_size(REQUEST_BYTES_MAX)
 }
@@ -41,7 +44,9 @@ impl reads_server::Reads for Reads {
         } else {
             Urgency::Now
         };
-        let confirmed = self.pacer.barrier(node, urgency, self.leader.confirm(urgency));
+        let confirmed = self
+            .pacer
+            .barrier(node, urgency, self.leader.confirm(urgency));
         let position = confirmed.await.map_err(|error| {
             let text = error.to_string();
             match error {

@@ -20,7 +20,11 @@ use openraft::{
 };
 use openraft_rt::{AsyncRuntime, Instant as _};
 
-use crate::{reads::barrier::{BarrierError, Urgency}, settings::Timing, types::TypeConfig};
+use crate::{
+    reads::barrier::{BarrierError, Urgency},
+    settings::Timing,
+    types::TypeConfig,
+};
 
 /// The interval between two turns. With `n` learners, each waits at most `n` times this.
 const TURN: Duration = Duration::from_millis(1);

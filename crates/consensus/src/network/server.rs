@@ -33,8 +33,8 @@ use crate::{
     clock::Clock,
     cluster::disk_space::DiskSpace,
     network::{
-        CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, HTTP2_FRAME_BYTES, PENDING_RESETS_MAX, Reloadable,
-        STREAM_WINDOW_BYTES, STREAMS_MAX,
+        CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, HTTP2_FRAME_BYTES, PENDING_RESETS_MAX,
+        Reloadable, STREAM_WINDOW_BYTES, STREAMS_MAX,
         admission::{Admission, Peer},
         barriers,
         client::PeerNetwork,
@@ -173,8 +173,8 @@ where
         let shipping = forwarded
             .clone()
             .map(|handler| InterceptedService::new(shipping::service(handler), members.clone()));
-        let forwards =
-            forwarded.map(|handler| InterceptedService::new(forwards::service(handler, pacer), members));
+        let forwards = forwarded
+            .map(|handler| InterceptedService::new(forwards::service(handler, pacer), members));
         let service = peer_server::PeerServer::new(self)
             .max_decoding_message_size(FRAME_BYTES_MAX)
             .max_encoding_message_size(FRAME_BYTES_MAX);

@@ -2,7 +2,9 @@
 
 use std::{collections::BTreeSet, convert::Infallible, time::Duration};
 
-use banyan_consensus::{Consensus, LogPolicy, MemberChange, MemberChangeError, Status, Timing, network::Pacer};
+use banyan_consensus::{
+    Consensus, LogPolicy, MemberChange, MemberChangeError, Status, Timing, network::Pacer,
+};
 use banyan_domain::NodeId;
 
 use crate::cluster::{Cluster, PATIENCE};

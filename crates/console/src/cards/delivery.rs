@@ -38,7 +38,11 @@ pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) ->
                 (file.subtitle(&page))
                 .notice.bad.narrow role="alert" { h2 { (page.t("biometrics.unverified")) } p { (page.t("biometrics.keep_card")) } }
             };
-            Ok((StatusCode::CONFLICT, page.render(page.t("biometrics.not_delivered"), body)).into_response())
+            Ok((
+                StatusCode::CONFLICT,
+                page.render(page.t("biometrics.not_delivered"), body),
+            )
+                .into_response())
         }
         Err(detail) => {
             if !is_temporary(&detail) {
@@ -50,12 +54,25 @@ pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) ->
 }
 
 /// Returns false if the file went to review instead.
-async fn deliver(page: &Page, card: &v1::Card, input: &Input, mut files: BTreeMap<String, Bytes>) -> Result<bool, ErrorDetail> {
+async fn deliver(
+    page: &Page,
+    card: &v1::Card,
+    input: &Input,
+    mut files: BTreeMap<String, Bytes>,
+) -> Result<bool, ErrorDetail> {
     if files.values().map(Bytes::len).sum::<usize>() > IMAGE_BYTES_PER_CALL {
-        return Err(ErrorDetail::new(Code::InvalidFields, page.t("biometrics.too_large")));
+        return Err(ErrorDetail::new(
+            Code::InvalidFields,
+            page.t("biometrics.too_large"),
+        ));
     }
     let serial = input.digits("serial").parse().unwrap_or(0);
-    let images = fingers(card).filter_map(|it| Some(v1::CardImage { position: it.code(), content: files.remove(&it.word())? }));
+    let images = fingers(card).filter_map(|it| {
+        Some(v1::CardImage {
+            position: it.code(),
+            content: files.remove(&it.word())?,
+        })
+    });
     let check = v1::VerifyCardHolderRequest {
         pin: card.pin.clone(),
         serial,
@@ -67,15 +84,28 @@ async fn deliver(page: &Page, card: &v1::Card, input: &Input, mut files: BTreeMa
     if card.state() != v1::CardState::Active && !page.call(check).await?.matched {
         return Ok(false);
     }
-    let step = v1::CardCommand { pin: card.pin.clone(), step: v1::CardStep::Deliver.into(), card: card.card, serial, ..Default::default() };
-    page.submit(input.get("key"), command(input.get("office"), "", step)).await?;
+    let step = v1::CardCommand {
+        pin: card.pin.clone(),
+        step: v1::CardStep::Deliver.into(),
+        card: card.card,
+        serial,
+        ..Default::default()
+    };
+    page.submit(input.get("key"), command(input.get("office"), "", step))
+        .await?;
     Ok(true)
 }
 
 /// The single fingers that the file has prints of.
 fn fingers(card: &v1::Card) -> impl Iterator<Item = ImagePosition> {
-    let taken = card.capture.iter().flat_map(|it| &it.images).filter(|it| it.missing == 0);
-    taken.filter_map(|it| ImagePosition::from_code(it.position)).filter(|it| *it <= ImagePosition::LeftLittle)
+    let taken = card
+        .capture
+        .iter()
+        .flat_map(|it| &it.images)
+        .filter(|it| it.missing == 0);
+    taken
+        .filter_map(|it| ImagePosition::from_code(it.position))
+        .filter(|it| *it <= ImagePosition::LeftLittle)
 }
 
 fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) -> Response {
@@ -85,8 +115,11 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
         "office" => page.t("field.office"),
         "reason" => page.t("field.reason"),
         _ => {
-            let mut sent = fingers(&file.card).filter(|it| input.checked(&it.word())).enumerate();
-            sent.find(|(at, _)| field == format!("images[{at}]")).map_or(page.t("biometrics.live"), |(_, it)| label(it))
+            let mut sent = fingers(&file.card)
+                .filter(|it| input.checked(&it.word()))
+                .enumerate();
+            sent.find(|(at, _)| field == format!("images[{at}]"))
+                .map_or(page.t("biometrics.live"), |(_, it)| label(it))
         }
     };
     let body = html! {

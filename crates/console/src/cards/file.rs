@@ -169,7 +169,10 @@ pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
 
 pub(super) fn event(page: &Page, event: &v1::CardEvent) -> Markup {
     // Biometric steps mostly leave the state as it is, so they have titles of their own.
-    let title = event.provenance.as_ref().and_then(|it| page.language.find(&format!("card_event.{}", it.command)));
+    let title = event
+        .provenance
+        .as_ref()
+        .and_then(|it| page.language.find(&format!("card_event.{}", it.command)));
     html! {
         li {
             h3 { (title.unwrap_or_else(|| page.t(event.state().as_str_name()))) }

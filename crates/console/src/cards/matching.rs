@@ -25,7 +25,12 @@ pub(super) async fn status(page: Page) -> Reply {
     let rows = [
         ("biometrics.waiting", page.number(status.waiting)),
         ("biometrics.in_review", page.number(status.in_review)),
-        ("biometrics.enrolled", [status.enrolled, status.captures].map(|it| page.number(it)).join(" / ")),
+        (
+            "biometrics.enrolled",
+            [status.enrolled, status.captures]
+                .map(|it| page.number(it))
+                .join(" / "),
+        ),
         ("biometrics.skipped", page.number(status.skipped)),
         ("biometrics.faces", page.t(faces).to_owned()),
     ];

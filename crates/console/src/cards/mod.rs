@@ -36,7 +36,10 @@ fn routes() -> Router<Console> {
         .route("/console/cards/matcher", get(matching::status))
         .route("/console/cards/reviews", get(review::queue))
         .route("/console/cards/{card}/review", get(review::show))
-        .route("/console/cards/{card}/delivery", get(delivery::show).post(delivery::submit))
+        .route(
+            "/console/cards/{card}/delivery",
+            get(delivery::show).post(delivery::submit),
+        )
         .route("/console/cards/apply", get(steps::apply).post(steps::apply))
         .route("/console/cards/{card}", get(file::show))
         .route(

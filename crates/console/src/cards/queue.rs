@@ -74,8 +74,10 @@ pub(super) async fn show(page: Page, mut input: Input) -> Reply {
 
 /// `current` is a queue's name, or `None` for the other pages.
 pub(super) fn tabs(page: &Page, current: Option<&str>) -> Markup {
-    let tab = |label: &str, path: &str| html! {
-        a href=(path) aria-current=[(page.uri.path() == path).then_some("page")] { (page.t(label)) }
+    let tab = |label: &str, path: &str| {
+        html! {
+            a href=(path) aria-current=[(page.uri.path() == path).then_some("page")] { (page.t(label)) }
+        }
     };
     html! {
         nav.tabs aria-label=(page.t("cards.title")) {
@@ -91,7 +93,10 @@ pub(super) fn tabs(page: &Page, current: Option<&str>) -> Markup {
     }
 }
 
-pub(super) async fn names(page: &Page, cards: &[v1::Card]) -> Result<BTreeMap<u64, String>, ErrorDetail> {
+pub(super) async fn names(
+    page: &Page,
+    cards: &[v1::Card],
+) -> Result<BTreeMap<u64, String>, ErrorDetail> {
     let pins: BTreeSet<_> = cards.iter().map(|card| card.pin.clone()).collect();
     if pins.is_empty() {
         return Ok(BTreeMap::new());

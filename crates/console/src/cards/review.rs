@@ -18,8 +18,18 @@ fn is_open(finding: &BiometricFinding) -> bool {
     finding.decision() == ReviewDecision::Unspecified
 }
 
-async fn list(page: &Page, card: u64, after: u64) -> Result<v1::ListBiometricReviewsResponse, Failure> {
-    let request = v1::ListBiometricReviewsRequest { card, after, limit: PAGE_SIZE, purpose: page.purpose(), ..Default::default() };
+async fn list(
+    page: &Page,
+    card: u64,
+    after: u64,
+) -> Result<v1::ListBiometricReviewsResponse, Failure> {
+    let request = v1::ListBiometricReviewsRequest {
+        card,
+        after,
+        limit: PAGE_SIZE,
+        purpose: page.purpose(),
+        ..Default::default()
+    };
     let listed = page.call(request).await?;
     page.saw(listed.as_of.as_ref());
     Ok(listed)
@@ -27,9 +37,19 @@ async fn list(page: &Page, card: u64, after: u64) -> Result<v1::ListBiometricRev
 
 pub(super) async fn queue(page: Page, input: Input) -> Reply {
     let listed = list(&page, 0, input.number("after")).await?;
-    let cards: Vec<_> = listed.reviews.iter().map(|it| it.card.clone().unwrap_or_default()).collect();
+    let cards: Vec<_> = listed
+        .reviews
+        .iter()
+        .map(|it| it.card.clone().unwrap_or_default())
+        .collect();
     let names = names(&page, &cards).await?;
-    let heads = ["cards.file", "field.name", "biometrics.finding", "field.status", "cards.due"];
+    let heads = [
+        "cards.file",
+        "field.name",
+        "biometrics.finding",
+        "field.status",
+        "cards.due",
+    ];
     let rows = html! {
         @for (card, review) in cards.iter().zip(&listed.reviews) {
             @let kinds = review.findings.iter().filter(|it| is_open(it)).map(BiometricFinding::kind);
@@ -56,9 +76,18 @@ pub(super) async fn queue(page: Page, input: Input) -> Reply {
 
 /// Shows one finding at a time, because each image of a candidate is a logged access.
 pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply {
-    let v1::BiometricReview { card, findings } = list(&page, id, 0).await?.reviews.pop().ok_or(Failure::NotFound)?;
+    let v1::BiometricReview { card, findings } = list(&page, id, 0)
+        .await?
+        .reviews
+        .pop()
+        .ok_or(Failure::NotFound)?;
     let file = File::read(&page, id).await?;
-    let shown = input.get("finding").parse().ok().or(findings.iter().position(is_open)).unwrap_or(0);
+    let shown = input
+        .get("finding")
+        .parse()
+        .ok()
+        .or(findings.iter().position(is_open))
+        .unwrap_or(0);
     let finding = findings.get(shown).ok_or(Failure::NotFound)?;
     let other = match given(finding.other_card) {
         Some(other) => Some(File::read(&page, other).await?),
@@ -105,7 +134,13 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
 }
 
 fn table(page: &Page, findings: &[BiometricFinding], shown: usize) -> Markup {
-    let heads = ["biometrics.finding", "biometrics.compared", "biometrics.score", "biometrics.officer", "field.status"];
+    let heads = [
+        "biometrics.finding",
+        "biometrics.compared",
+        "biometrics.score",
+        "biometrics.officer",
+        "field.status",
+    ];
     let rows = html! {
         @for (at, it) in findings.iter().enumerate() {
             @let kind = page.t(it.kind().as_str_name());
@@ -118,7 +153,11 @@ fn table(page: &Page, findings: &[BiometricFinding], shown: usize) -> Markup {
             }
         }
     };
-    ui::table(page.t("biometrics.review"), &heads.map(|key| page.t(key)), rows)
+    ui::table(
+        page.t("biometrics.review"),
+        &heads.map(|key| page.t(key)),
+        rows,
+    )
 }
 
 fn portraits(page: &Page, sides: &[(&File, u32)]) -> Markup {
@@ -141,10 +180,21 @@ fn portraits(page: &Page, sides: &[(&File, u32)]) -> Markup {
 
 /// An image of the capture that was compared, which may not be the file's latest.
 fn image(page: &Page, (File { card, .. }, round): (&File, u32), position: ImagePosition) -> Markup {
-    let mut captures = card.capture.iter().chain(card.history.iter().filter_map(|it| it.superseded.as_ref()));
+    let mut captures = card
+        .capture
+        .iter()
+        .chain(card.history.iter().filter_map(|it| it.superseded.as_ref()));
     let capture = captures.find(|it| it.round == round);
-    let missing = capture.and_then(|it| it.images.iter().find(|it| it.position() == position && it.missing != 0));
-    let source = format!("{}/images/{}?round={round}", path(card.card), i32::from(position));
+    let missing = capture.and_then(|it| {
+        it.images
+            .iter()
+            .find(|it| it.position() == position && it.missing != 0)
+    });
+    let source = format!(
+        "{}/images/{}?round={round}",
+        path(card.card),
+        i32::from(position)
+    );
     html! {
         @if let Some(image) = missing {
             .no-image { (page.t(image.missing().as_str_name())) }

@@ -34,7 +34,10 @@ fn offered(state: State) -> &'static [Step] {
 }
 
 fn is_centre_only(step: Step) -> bool {
-    matches!(step, Step::Approve | Step::Reject | Step::Revoke | Step::Clear | Step::Confirm)
+    matches!(
+        step,
+        Step::Approve | Step::Reject | Step::Revoke | Step::Clear | Step::Confirm
+    )
 }
 
 fn needs_decision(step: Step) -> bool {
@@ -129,7 +132,13 @@ pub(super) async fn take(
     let has_form = |step: &Step| {
         !matches!(
             step,
-            Step::Unspecified | Step::Apply | Step::Capture | Step::Lease | Step::Produce | Step::RecordScreening | Step::RecordHolderCheck
+            Step::Unspecified
+                | Step::Apply
+                | Step::Capture
+                | Step::Lease
+                | Step::Produce
+                | Step::RecordScreening
+                | Step::RecordHolderCheck
         )
     };
     let step = step.filter(has_form).ok_or(Failure::NotFound)?;
@@ -151,7 +160,9 @@ pub(super) async fn take(
         Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke => {
             Field::textarea("reason", "field.reason")
         }
-        Step::Clear | Step::Confirm => Field::textarea("reason", "field.reason").hint("biometrics.reason_hint"),
+        Step::Clear | Step::Confirm => {
+            Field::textarea("reason", "field.reason").hint("biometrics.reason_hint")
+        }
         _ => Field::text("reason", "cards.note").optional(),
     });
     fields.push(Field::text("office", "field.office"));

@@ -51,7 +51,11 @@ pub(super) async fn compare(page: Page, Path(id): Path<u64>) -> Reply {
     ))
 }
 
-pub(crate) fn side_by_side(page: &Page, one: &v1::PersonVersion, other: &v1::PersonVersion) -> Markup {
+pub(crate) fn side_by_side(
+    page: &Page,
+    one: &v1::PersonVersion,
+    other: &v1::PersonVersion,
+) -> Markup {
     let pairs = person::rows(page, one)
         .into_iter()
         .zip(person::rows(page, other));

@@ -44,7 +44,8 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
 }
 
 fn is_same_visit(a: &AccessEntry, b: &AccessEntry) -> bool {
-    (&a.principal, &a.organisation, &a.case_number) == (&b.principal, &b.organisation, &b.case_number)
+    (&a.principal, &a.organisation, &a.case_number)
+        == (&b.principal, &b.organisation, &b.case_number)
         && a.time_ms.abs_diff(b.time_ms) < VISIT_GAP_MS
 }
 

@@ -39,7 +39,10 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         }
         CardStep::Review(_) => {
             let mut files = work.view.files_of(&person)?.into_iter();
-            (files.find(|file| Some(file.id) == command.card), CardRule::OtherCard)
+            (
+                files.find(|file| Some(file.id) == command.card),
+                CardRule::OtherCard,
+            )
         }
         _ => (latest, CardRule::NoApplication),
     };
@@ -92,11 +95,12 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         }
     }
     // A passed check keeps the version, so that it cannot conflict with an officer's next step.
-    let made = if command.step.name().is_of_matcher() && card.checks.findings == before.checks.findings {
-        writer.store(Some(&before), card)
-    } else {
-        writer.update(&before, card, None)
-    };
+    let made =
+        if command.step.name().is_of_matcher() && card.checks.findings == before.checks.findings {
+            writer.store(Some(&before), card)
+        } else {
+            writer.update(&before, card, None)
+        };
     Ok(Ok(Change::without_version(
         Accepted::Card(made),
         writer.finish()?,
@@ -278,8 +282,12 @@ fn advance<V: View>(
         (CardStep::Hold, Active) => Held,
         (CardStep::Release, Held) => Active,
         (CardStep::Revoke, Active | Held) => CardState::Revoked,
-        (CardStep::RecordScreening(result), _) => biometrics::record_screening(work, person, card, result)?,
-        (CardStep::RecordHolderCheck(result), Produced) => biometrics::record_holder(work, card, result)?,
+        (CardStep::RecordScreening(result), _) => {
+            biometrics::record_screening(work, person, card, result)?
+        }
+        (CardStep::RecordHolderCheck(result), Produced) => {
+            biometrics::record_holder(work, card, result)?
+        }
         (CardStep::Review(decision), _) => biometrics::review(work, card, *decision)?,
         _ => return Err(CardRule::State),
     })

@@ -3,8 +3,8 @@
 use super::change::Change;
 use super::work::{Decided, Work};
 use crate::directory::{
-    ApprovalCommand, Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _,
-    Entry, EntryKind, EntryVersion,
+    ApprovalCommand, Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue,
+    DirectoryView as _, Entry, EntryKind, EntryVersion,
 };
 use crate::policy::Resource;
 use crate::{Accepted, Mutation, Rejection, VersionNumber, View, ViewFault};
@@ -60,7 +60,10 @@ pub(super) fn decide_approval<V: View>(work: &Work<'_, V>, command: &ApprovalCom
     };
     let key = DirectoryKey::Approvals(command.officer.as_ref().unwrap_or(submitter).clone());
     let value = (!unused.is_empty()).then_some(DirectoryValue::Approvals(unused));
-    Ok(Ok(Change::without_version(Accepted::Recorded(None, 1), vec![Mutation::SetDirectory(key, value)])))
+    Ok(Ok(Change::without_version(
+        Accepted::Recorded(None, 1),
+        vec![Mutation::SetDirectory(key, value)],
+    )))
 }
 
 pub(super) fn enabled<V>(work: &Work<'_, V>) -> Result<(), Rejection> {

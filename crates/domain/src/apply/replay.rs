@@ -255,9 +255,10 @@ fn of_one<'a, V>(
             pin: command.number.issued(),
         },
         Command::RegisterBirth(command) => Resource::BirthPlace(&command.birth_registration_place),
-        Command::ReformUnits(_) | Command::ConfigureCards(_) | Command::Directory(_) | Command::Approval(_) => {
-            Resource::Units
-        }
+        Command::ReformUnits(_)
+        | Command::ConfigureCards(_)
+        | Command::Directory(_)
+        | Command::Approval(_) => Resource::Units,
         Command::CorrectionRequest(_) => judged.map_or(Resource::UnreadRecord, |person| {
             Resource::record(&work.envelope.actor, person, day)
         }),

@@ -69,7 +69,14 @@ pub struct BiometricFinding {
 
 impl From<FindingKind> for BiometricFinding {
     fn from(kind: FindingKind) -> Self {
-        Self { kind, other: None, score_milli: 0, round: 0, officer: None, decision: None }
+        Self {
+            kind,
+            other: None,
+            score_milli: 0,
+            round: 0,
+            officer: None,
+            decision: None,
+        }
     }
 }
 
@@ -104,7 +111,8 @@ impl Checks {
     }
 
     pub(crate) fn drop_quality_findings(&mut self) {
-        self.findings.retain(|it| it.decision.is_some() || !it.kind.is_quality());
+        self.findings
+            .retain(|it| it.decision.is_some() || !it.kind.is_quality());
     }
 }
 

@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Capture, CardGround, CardId, EnrolmentProgress, Hash, MatchResult, MatchingMode, ReviewDecision, Serial};
+use super::{
+    Capture, CardGround, CardId, EnrolmentProgress, Hash, MatchResult, MatchingMode,
+    ReviewDecision, Serial,
+};
 use crate::values::codes::coded;
 use crate::{CalendarDate, CommandName, Pin, ProvinceCode, Reason, VersionNumber};
 

@@ -14,7 +14,9 @@ pub use card::{
 };
 pub use checks::{BiometricFinding, Checks, FindingKind, MatchResult, ReviewDecision};
 pub use command::{CardCommand, CardRule, CardSettings, CardStep, LEASE_SECONDS_MAX};
-pub use enrolment::{Backlog, CaptureRef, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId};
-pub(crate) use law::{eligible, is_small_child};
+pub use enrolment::{
+    Backlog, CaptureRef, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId,
+};
 pub use law::{CardGround, deadline, expiry};
+pub(crate) use law::{eligible, is_small_child};
 pub use state::{CardKey, CardValue, CardView, Queue};

@@ -2,8 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::{Backlog, Capture, Card, CardEvent, CardId, CardState, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId};
-use crate::{CalendarDate, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View, ViewFault};
+use super::{
+    Backlog, Capture, Card, CardEvent, CardId, CardState, Enrolment, EnrolmentProgress,
+    MatchingField, MatchingMode, SubjectId,
+};
+use crate::{
+    CalendarDate, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View, ViewFault,
+};
 
 /// A work queue. Each file is in its province's and in its office's.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,7 +71,9 @@ impl Card {
     /// The backlogs that list the file.
     pub fn backlogs(&self) -> impl Iterator<Item = Backlog> {
         let screening = self.awaits_screening().then_some(Backlog::Screening);
-        screening.into_iter().chain(self.awaits_review().then_some(Backlog::Review))
+        screening
+            .into_iter()
+            .chain(self.awaits_review().then_some(Backlog::Review))
     }
 
     /// The file's queue entries. Current cards are ordered by expiry and other files by deadline.
@@ -147,7 +154,10 @@ pub trait CardView: View {
         for record in person.all_records() {
             let mut next = self.latest_card(record)?;
             while let Some(card) = next {
-                next = card.previous.map(|id| self.referenced_card(id)).transpose()?;
+                next = card
+                    .previous
+                    .map(|id| self.referenced_card(id))
+                    .transpose()?;
                 files.push(card);
             }
         }
@@ -177,7 +187,9 @@ pub trait CardView: View {
     fn enrolment(&self, number: u64) -> Result<Enrolment, ViewFault> {
         match self.card_entry(&CardKey::Enrolment(number))? {
             Some(CardValue::Enrolment(enrolment)) => Ok(enrolment),
-            _ => Err(ViewFault::Unreadable(format!("enrolment {number} is missing"))),
+            _ => Err(ViewFault::Unreadable(format!(
+                "enrolment {number} is missing"
+            ))),
         }
     }
 

@@ -251,7 +251,10 @@ impl CommandName {
     /// [`authorise`](crate::policy::authorise) refuses them from every caller.
     #[must_use]
     pub const fn is_of_matcher(self) -> bool {
-        matches!(self, Self::RecordScreening | Self::RecordHolderCheck | Self::RecordEnrolment)
+        matches!(
+            self,
+            Self::RecordScreening | Self::RecordHolderCheck | Self::RecordEnrolment
+        )
     }
 
     /// Whether the command is about residence.

@@ -53,7 +53,9 @@ impl ApprovalCommand {
         for approval in stored {
             // The age is negative after the registry's time was moved back.
             let age = now.get().saturating_sub(approval.time.get());
-            if (0..Approval::VALID_MS).contains(&age) && are_colleagues(view, officer, &approval.approver)? {
+            if (0..Approval::VALID_MS).contains(&age)
+                && are_colleagues(view, officer, &approval.approver)?
+            {
                 valid.push(approval);
             }
         }
@@ -69,7 +71,11 @@ impl ApprovalCommand {
         } else if valid.len() >= UNUSED_MAX {
             Err(DirectoryRule::ApprovalsFull)
         } else {
-            let given = Approval { search: self.search, approver: submitter.clone(), time: now };
+            let given = Approval {
+                search: self.search,
+                approver: submitter.clone(),
+                time: now,
+            };
             valid.push(given.clone());
             Ok((given, valid))
         })
@@ -83,7 +89,11 @@ fn are_colleagues(view: &impl View, one: &Principal, other: &Principal) -> Resul
 }
 
 fn agency_of(view: &impl View, officer: &Principal) -> Result<Option<EntryId>, ViewFault> {
-    let active = view.entry(EntryKind::Officer, officer)?.filter(|it| !it.entry.suspended);
+    let active = view
+        .entry(EntryKind::Officer, officer)?
+        .filter(|it| !it.entry.suspended);
     let officer = active.as_ref().and_then(|it| it.entry.officer());
-    Ok(officer.filter(|it| it.role == Role::Agency).map(|it| it.organisation.clone()))
+    Ok(officer
+        .filter(|it| it.role == Role::Agency)
+        .map(|it| it.organisation.clone()))
 }

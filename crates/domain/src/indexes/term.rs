@@ -27,10 +27,10 @@ impl Term {
             let signs = text.chars().filter(|sign| *sign != ' ');
             let mut folded = String::with_capacity(text.len());
             folded.extend(signs.map(|sign| match lower(sign) {
-                    'ð' => 'đ',
-                    '\u{2010}'..='\u{2015}' | '\u{2212}' => '-',
-                    other => other,
-                }));
+                'ð' => 'đ',
+                '\u{2010}'..='\u{2015}' | '\u{2212}' => '-',
+                other => other,
+            }));
             folded
         };
         let (office, number) = (fold(office.as_str()), fold(document.number.as_str()));

@@ -83,7 +83,10 @@ pub(crate) fn lower(character: char) -> char {
         return character.to_ascii_lowercase();
     }
     static LOWER: LazyLock<Vec<char>> = LazyLock::new(|| TABULATED.map(search_lower).collect());
-    LOWER.get(character as usize).copied().unwrap_or_else(|| search_lower(character))
+    LOWER
+        .get(character as usize)
+        .copied()
+        .unwrap_or_else(|| search_lower(character))
 }
 
 fn search_lower(character: char) -> char {

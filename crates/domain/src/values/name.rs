@@ -144,7 +144,13 @@ impl PersonName {
     #[must_use]
     pub fn spelling(text: &str) -> String {
         let mut key = String::with_capacity(text.len());
-        key.extend(text.chars().map(|sign| if ETH.contains(&sign) { 'đ' } else { lower(sign) }));
+        key.extend(text.chars().map(|sign| {
+            if ETH.contains(&sign) {
+                'đ'
+            } else {
+                lower(sign)
+            }
+        }));
         common(&key)
     }
 

@@ -61,7 +61,9 @@ pub(crate) fn spellings(key: &str) -> Vec<String> {
 pub fn fold(text: &str) -> String {
     /// The result for each character that folds to exactly one.
     static FOLDED: LazyLock<Vec<Option<char>>> = LazyLock::new(|| {
-        TABULATED.map(|sign| fold_by_decomposing(&sign.to_string()).parse().ok()).collect()
+        TABULATED
+            .map(|sign| fold_by_decomposing(&sign.to_string()).parse().ok())
+            .collect()
     });
     let mut folded = String::with_capacity(text.len());
     for sign in text.chars().filter(|sign| *sign != ' ') {
@@ -91,7 +93,8 @@ fn fold_by_decomposing(text: &str) -> String {
 /// What all spellings of a name have in common.
 pub(crate) fn common(key: &str) -> String {
     let is_older_habit = |(first, second)| {
-        matches!(second, 'a' | 'e' | 'y') && TONES.iter().any(|[older, _]| *older == [first, second])
+        matches!(second, 'a' | 'e' | 'y')
+            && TONES.iter().any(|[older, _]| *older == [first, second])
     };
     if !key.contains(APOSTROPHES[1]) && !key.chars().zip(key.chars().skip(1)).any(is_older_habit) {
         return key.to_owned();
@@ -170,7 +173,10 @@ mod tests {
                 let letters = ['Đ', ' ', sign, next];
                 let text = String::from_iter(letters);
                 assert_eq!(fold(&text), fold_by_decomposing(&text));
-                assert_eq!(common(&text), spelt(&letters, &varying(&letters), u32::MAX, '\''));
+                assert_eq!(
+                    common(&text),
+                    spelt(&letters, &varying(&letters), u32::MAX, '\'')
+                );
             }
         }
     }

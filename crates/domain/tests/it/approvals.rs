@@ -1,8 +1,15 @@
 //! The two-officer rule for biometric searches.
 
-use banyan_domain::directory::DirectoryRule::{self, AlreadyApproved, ApprovalsFull, NotApproved, SecondOfficer};
-use banyan_domain::directory::{Approval, ApprovalCommand, Details, DirectoryChange, Entry, Officer, Organisation};
-use banyan_domain::{Actor, Command, Envelope, FeatureLevel, MemoryView, Principal, Rejection, Role, Text, VersionNumber, apply};
+use banyan_domain::directory::DirectoryRule::{
+    self, AlreadyApproved, ApprovalsFull, NotApproved, SecondOfficer,
+};
+use banyan_domain::directory::{
+    Approval, ApprovalCommand, Details, DirectoryChange, Entry, Officer, Organisation,
+};
+use banyan_domain::{
+    Actor, Command, Envelope, FeatureLevel, MemoryView, Principal, Rejection, Role, Text,
+    VersionNumber, apply,
+};
 
 use crate::fixtures::{NOON, actor, centre, context, envelope};
 
@@ -17,17 +24,32 @@ fn id(name: &str) -> Principal {
 }
 
 fn officer(organisation: &str) -> Details {
-    Details::Officer(Officer { organisation: id(organisation), role: Role::Agency, subject: None })
+    Details::Officer(Officer {
+        organisation: id(organisation),
+        role: Role::Agency,
+        subject: None,
+    })
 }
 
 impl Registry {
     fn new() -> Self {
-        let mut registry = Self { view: MemoryView::at_level(FeatureLevel::LATEST), commands: 0, elapsed_ms: 0 };
+        let mut registry = Self {
+            view: MemoryView::at_level(FeatureLevel::LATEST),
+            commands: 0,
+            elapsed_ms: 0,
+        };
         for name in ["police", "bank"] {
-            let organisation = Organisation { title: Text::new(name).unwrap(), purposes: [].into() };
+            let organisation = Organisation {
+                title: Text::new(name).unwrap(),
+                purposes: [].into(),
+            };
             registry.enter(name, 0, false, Details::Organisation(organisation));
         }
-        for (name, organisation) in [("chief", "police"), ("detective", "police"), ("teller", "bank")] {
+        for (name, organisation) in [
+            ("chief", "police"),
+            ("detective", "police"),
+            ("teller", "bank"),
+        ] {
             registry.enter(name, 0, false, officer(organisation));
         }
         registry
@@ -37,7 +59,15 @@ impl Registry {
         self.commands += 1;
         let mut context = context(self.commands, 0);
         context.time.0 = NOON.0 + self.elapsed_ms;
-        let transition = apply(&self.view, &context, &Envelope { actor, ..envelope(self.commands, 0, command) }).unwrap();
+        let transition = apply(
+            &self.view,
+            &context,
+            &Envelope {
+                actor,
+                ..envelope(self.commands, 0, command)
+            },
+        )
+        .unwrap();
         self.view.absorb(transition.mutations);
         match transition.outcome.result.err()? {
             Rejection::DirectoryRefused { rule } => Some(rule),
@@ -46,13 +76,29 @@ impl Registry {
     }
 
     fn enter(&mut self, name: &str, version: u32, suspended: bool, details: Details) {
-        let change = DirectoryChange { entry: Entry { id: id(name), suspended, details }, expected_version: VersionNumber(version) };
-        assert_eq!(self.submit(centre(), Command::Directory(Box::new(change))), None);
+        let change = DirectoryChange {
+            entry: Entry {
+                id: id(name),
+                suspended,
+                details,
+            },
+            expected_version: VersionNumber(version),
+        };
+        assert_eq!(
+            self.submit(centre(), Command::Directory(Box::new(change))),
+            None
+        );
     }
 
     fn step(&mut self, by: &str, search: u8, officer: Option<&str>) -> Option<DirectoryRule> {
-        let command = ApprovalCommand { search: [search; 32], officer: officer.map(id) };
-        self.submit(actor(by, Role::Agency), Command::Approval(Box::new(command)))
+        let command = ApprovalCommand {
+            search: [search; 32],
+            officer: officer.map(id),
+        };
+        self.submit(
+            actor(by, Role::Agency),
+            Command::Approval(Box::new(command)),
+        )
     }
 }
 
@@ -73,7 +119,12 @@ fn an_approval_is_for_one_search_by_one_colleague() {
         ("detective", 1, None, None),
         ("detective", 1, None, Some(NotApproved)),
     ] {
-        assert_eq!(registry.step(by, search, officer), refusal, "command {}", registry.commands);
+        assert_eq!(
+            registry.step(by, search, officer),
+            refusal,
+            "command {}",
+            registry.commands
+        );
     }
 }
 
@@ -81,7 +132,10 @@ fn an_approval_is_for_one_search_by_one_colleague() {
 fn approvals_expire_and_are_bounded() {
     let mut registry = Registry::new();
     for search in 0..=20 {
-        assert_eq!(registry.step("chief", search, DETECTIVE), (search == 20).then_some(ApprovalsFull));
+        assert_eq!(
+            registry.step("chief", search, DETECTIVE),
+            (search == 20).then_some(ApprovalsFull)
+        );
     }
     registry.elapsed_ms = Approval::VALID_MS - 1;
     assert_eq!(registry.step("detective", 0, None), None);

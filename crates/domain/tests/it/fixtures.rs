@@ -111,7 +111,10 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         CommandName::RequestCorrection | CommandName::ResolveCorrection => {
             (LegalBasis::Correction, DocumentKind::Other)
         }
-        CommandName::NameOfficer | CommandName::ChangeDirectory | CommandName::ApproveSearch | CommandName::UseApproval => {
+        CommandName::NameOfficer
+        | CommandName::ChangeDirectory
+        | CommandName::ApproveSearch
+        | CommandName::UseApproval => {
             (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision)
         }
         CommandName::ReformUnits => (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision),

@@ -25,21 +25,42 @@ impl LocalCluster {
             return Ok(());
         }
         if let running @ 1.. = self.running().len() {
-            return Err(ClusterError::Running { path: self.layout.directory.clone(), running });
+            return Err(ClusterError::Running {
+                path: self.layout.directory.clone(),
+                running,
+            });
         }
         self.abis_program()?;
-        let voters = self.topology.voters().map(|node| self.layout.node_config(node.name()));
-        let voters: Vec<_> = Result::from_iter(voters.map(|path| fs::read_to_string(&path).map(|text| (path, text)))).map_err(cannot_start)?;
-        if voters.iter().any(|(_, text)| text.contains("[abis]") || !text.contains("[images]")) {
-            return Err(cannot_start(io::Error::other("every voter needs an [images] section and no [abis] section")));
+        let voters = self
+            .topology
+            .voters()
+            .map(|node| self.layout.node_config(node.name()));
+        let voters: Vec<_> = Result::from_iter(
+            voters.map(|path| fs::read_to_string(&path).map(|text| (path, text))),
+        )
+        .map_err(cannot_start)?;
+        if voters
+            .iter()
+            .any(|(_, text)| text.contains("[abis]") || !text.contains("[images]"))
+        {
+            return Err(cannot_start(io::Error::other(
+                "every voter needs an [images] section and no [abis] section",
+            )));
         }
         Directory::open(&self.layout.pki(), false)?.issue_abis(HOST, &self.topology, VALID_DAYS)?;
         fs::create_dir_all(self.abis_file("")).map_err(cannot_start)?;
         files::write_key(self.abis_file("abis.key"), &files::new_key())?;
-        let address = || free_port(HOST).and_then(|it| it.local_addr()).map_err(cannot_start);
+        let address = || {
+            free_port(HOST)
+                .and_then(|it| it.local_addr())
+                .map_err(cannot_start)
+        };
         let (listen, monitor, cluster) = (address()?, address()?, self.topology.cluster());
         for (path, text) in voters {
-            files::write(&path, &format!("{text}\n[abis]\nurl = \"https://{listen}\"\n"))?;
+            files::write(
+                &path,
+                &format!("{text}\n[abis]\nurl = \"https://{listen}\"\n"),
+            )?;
         }
         let config = format!(
             "cluster = \"{cluster}\"\nlisten = \"{listen}\"\nmonitor_listen = \"{monitor}\"\n\
@@ -50,7 +71,9 @@ impl LocalCluster {
 
     /// Whether `banyan-abis` is running, or `None` if the cluster has none.
     pub fn abis_runs(&self) -> Option<bool> {
-        self.abis_file(CONFIG).exists().then(|| self.abis_process().is_some_and(ProcessMark::runs))
+        self.abis_file(CONFIG)
+            .exists()
+            .then(|| self.abis_process().is_some_and(ProcessMark::runs))
     }
 
     /// Starts `banyan-abis` if it is configured and not running, and waits until it serves.
@@ -62,7 +85,8 @@ impl LocalCluster {
             return Ok(());
         }
         let log = self.abis_file("abis.log");
-        let starts = |log: &Path| fs::read_to_string(log).map_or(0, |it| it.matches("serving OSIA").count());
+        let starts =
+            |log: &Path| fs::read_to_string(log).map_or(0, |it| it.matches("serving OSIA").count());
         let earlier = starts(&log);
         let launch = Launch {
             banyand: self.abis_program()?,
@@ -73,20 +97,32 @@ impl LocalCluster {
             first_start: false,
         };
         let mut process = self.starter.start(launch).map_err(cannot_start)?;
-        files::write(&self.abis_file(PROCESS), &serde_json::json!(process.mark()).to_string())?;
+        files::write(
+            &self.abis_file(PROCESS),
+            &serde_json::json!(process.mark()).to_string(),
+        )?;
         wait_for::condition("the start of banyan-abis", within, async || {
-            (!process.runs() || starts(&log) > earlier).then_some(()).ok_or_else(|| "it is still loading".to_owned())
+            (!process.runs() || starts(&log) > earlier)
+                .then_some(())
+                .ok_or_else(|| "it is still loading".to_owned())
         })
         .await?;
         match process.exit_status() {
-            Some(status) => Err(ClusterError::Ended { node: ABIS.into(), how: status.to_string(), tail: files::tail(&log), log }),
+            Some(status) => Err(ClusterError::Ended {
+                node: ABIS.into(),
+                how: status.to_string(),
+                tail: files::tail(&log),
+                log,
+            }),
             None => Ok(()),
         }
     }
 
     /// Stops `banyan-abis` if it is running. Returns whether it had to be killed after `grace`.
     pub async fn stop_abis(&self, grace: Duration) -> bool {
-        let Some(mut process) = self.abis_process().map(NodeProcess::Found) else { return false };
+        let Some(mut process) = self.abis_process().map(NodeProcess::Found) else {
+            return false;
+        };
         let stopped = process.signal(Signal::SIGTERM).is_ok() && process.ended_within(grace).await;
         process.end_now();
         !stopped
@@ -111,5 +147,8 @@ impl LocalCluster {
 }
 
 fn cannot_start(source: io::Error) -> ClusterError {
-    ClusterError::Start { node: ABIS.into(), source }
+    ClusterError::Start {
+        node: ABIS.into(),
+        source,
+    }
 }

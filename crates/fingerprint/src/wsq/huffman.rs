@@ -17,7 +17,9 @@ impl Table {
         let counts = segment.take(16)?.to_vec();
         let unused = |codes: u32, &count: &u8| (2 * codes).checked_sub(count.into());
         counts.iter().try_fold(1, unused).ok_or(overfull)?;
-        let symbols = segment.take(counts.iter().copied().map(usize::from).sum())?.to_vec();
+        let symbols = segment
+            .take(counts.iter().copied().map(usize::from).sum())?
+            .to_vec();
         Ok(Self { counts, symbols })
     }
 
@@ -28,7 +30,11 @@ impl Table {
         output: &mut Vec<i32>,
         limit: usize,
     ) -> Result<(), DecodeError> {
-        let mut bits = Bits { file, byte: 0, unread: 0 };
+        let mut bits = Bits {
+            file,
+            byte: 0,
+            unread: 0,
+        };
         while !bits.only_padding_remains() {
             let (value, count) = match self.symbol(&mut bits)? {
                 run @ 1..=100 => (0, run.into()),

@@ -21,8 +21,16 @@ impl Span {
     fn halves(self) -> [Self; 2] {
         let first = (self.length + usize::from(!self.mirrored)) / 2;
         [
-            Self { start: self.start, length: first, mirrored: false },
-            Self { start: self.start + first, length: self.length - first, mirrored: true },
+            Self {
+                start: self.start,
+                length: first,
+                mirrored: false,
+            },
+            Self {
+                start: self.start + first,
+                length: self.length - first,
+                mirrored: true,
+            },
         ]
     }
 }
@@ -53,7 +61,11 @@ pub(super) struct Layout {
 
 impl Layout {
     pub(super) fn new(width: usize, height: usize) -> Self {
-        let [x, y] = [width, height].map(|length| Span { start: 0, length, mirrored: false });
+        let [x, y] = [width, height].map(|length| Span {
+            start: 0,
+            length,
+            mirrored: false,
+        });
         let mut layout = Self::default();
         layout.visit(Region { x, y }, &[]);
         layout
@@ -63,7 +75,10 @@ impl Layout {
     fn visit(&mut self, region: Region, path: &[usize]) {
         if matches!(path, [] | [_] | [0, 0..=2] | [0, 0..=2, _] | [0, 0, 0, 0]) {
             for quadrant in 0..4 {
-                let (x, y) = (region.x.halves()[quadrant % 2], region.y.halves()[quadrant / 2]);
+                let (x, y) = (
+                    region.x.halves()[quadrant % 2],
+                    region.y.halves()[quadrant / 2],
+                );
                 self.visit(Region { x, y }, &[path, &[quadrant]].concat());
             }
             self.splits.push(region);
@@ -100,11 +115,18 @@ impl Filters {
 
     /// Replaces the four quadrants of a region with the signal that they encode.
     pub(super) fn join(&self, plane: &mut [f32], stride: usize, region: &Region) {
-        let mut samples = region.rows(stride).map(|row| &plane[row]).collect::<Vec<_>>().concat();
+        let mut samples = region
+            .rows(stride)
+            .map(|row| &plane[row])
+            .collect::<Vec<_>>()
+            .concat();
         for span in [region.y, region.x] {
             samples = self.join_and_transpose(&samples, span);
         }
-        for (row, joined) in region.rows(stride).zip(samples.chunks_exact(region.x.length)) {
+        for (row, joined) in region
+            .rows(stride)
+            .zip(samples.chunks_exact(region.x.length))
+        {
             plane[row].copy_from_slice(joined);
         }
     }
@@ -112,7 +134,11 @@ impl Filters {
     /// Interleaves the lowpass and highpass rows, reflects them at both ends and filters them.
     fn join_and_transpose(&self, input: &[f32], span: Span) -> Vec<f32> {
         let (width, height) = (input.len() / span.length, span.length);
-        let starts = if span.mirrored { [height / 2, 0] } else { [0, height.div_ceil(2)] };
+        let starts = if span.mirrored {
+            [height / 2, 0]
+        } else {
+            [0, height.div_ceil(2)]
+        };
         let period = 2 * (height - 1);
         let reach = isize::from(TAPS_MAX / 2);
         let (mut output, mut sums) = (vec![0.0; input.len()], vec![0.0; width]);

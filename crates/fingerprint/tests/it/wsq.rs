@@ -10,38 +10,66 @@ use rand::{Rng, SeedableRng, rngs::StdRng};
 const FILE: &[u8] = include_bytes!("../synthetic.wsq");
 
 fn marker(code: u8) -> usize {
-    FILE.windows(2).position(|pair| pair == [0xff, code]).unwrap()
+    FILE.windows(2)
+        .position(|pair| pair == [0xff, code])
+        .unwrap()
 }
 
 #[test]
 fn a_synthetic_print_decodes_as_in_nbis() {
     let decoded = decode(FILE).unwrap();
     let image = decoded.image;
-    assert_eq!((image.width(), image.height(), decoded.ppi), (177, 183, Some(500)));
-    let nbis_diagonal = [173, 255, 234, 83, 0, 0, 237, 253, 240, 35, 0, 215, 41, 3, 29, 70, 224, 155, 5, 1, 5, 0, 47];
+    assert_eq!(
+        (image.width(), image.height(), decoded.ppi),
+        (177, 183, Some(500))
+    );
+    let nbis_diagonal = [
+        173, 255, 234, 83, 0, 0, 237, 253, 240, 35, 0, 215, 41, 3, 29, 70, 224, 155, 5, 1, 5, 0, 47,
+    ];
     assert!(image.pixels().iter().step_by(8 * 178).eq(&nbis_diagonal));
     let original = synthetic::print(1, 2, 2);
-    let crop = original.pixels().chunks(original.width()).skip(60).flat_map(|row| &row[40..217]);
-    let error: usize = crop.zip(image.pixels()).map(|(a, b)| usize::from(a.abs_diff(*b))).sum();
+    let crop = original
+        .pixels()
+        .chunks(original.width())
+        .skip(60)
+        .flat_map(|row| &row[40..217]);
+    let error: usize = crop
+        .zip(image.pixels())
+        .map(|(a, b)| usize::from(a.abs_diff(*b)))
+        .sum();
     assert!(error < 6 * image.pixels().len(), "{error}");
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "the environment locates the test data")]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the environment locates the test data"
+)]
 fn real_prints_decode_as_in_nbis() {
     let Some(data) = std::env::var_os("BANYAN_TEST_DATA") else {
         return eprintln!("skipped: BANYAN_TEST_DATA is not set");
     };
     for name in ["a001_02", "a002_07", "b001_02", "b002_07"] {
-        let read = |ending| fs::read(Path::new(&data).join(format!("fingerprints/wsq/{name}.{ending}"))).unwrap();
-        let mut png = png::Decoder::new(Cursor::new(read("decoded.png"))).read_info().unwrap();
+        let read = |ending| {
+            fs::read(Path::new(&data).join(format!("fingerprints/wsq/{name}.{ending}"))).unwrap()
+        };
+        let mut png = png::Decoder::new(Cursor::new(read("decoded.png")))
+            .read_info()
+            .unwrap();
         let mut expected = vec![0; png.output_buffer_size().unwrap()];
         png.next_frame(&mut expected).unwrap();
         let image = decode(&read("wsq")).unwrap().image;
         assert_eq!(image.pixels().len(), expected.len());
-        let errors = image.pixels().iter().zip(expected).map(|(a, b)| a.abs_diff(b));
+        let errors = image
+            .pixels()
+            .iter()
+            .zip(expected)
+            .map(|(a, b)| a.abs_diff(b));
         let errors: Vec<_> = errors.filter(|&error| error > 0).collect();
-        assert!(errors.len() <= 10 && errors.iter().all(|&error| error == 1), "{name}");
+        assert!(
+            errors.len() <= 10 && errors.iter().all(|&error| error == 1),
+            "{name}"
+        );
     }
 }
 
@@ -53,15 +81,41 @@ fn errors_give_the_offset_and_the_cause() {
         (1, 0xd8, 0, Cause::Missing("start marker")),
         (frame, 0, frame, Cause::Corrupt("marker")),
         (frame + 3, 1, frame + 2, Cause::Corrupt("segment length")),
-        (frame + 6, 0xff, frame + 6, Cause::Dimensions { width: 177, height: 0xffb7 }),
-        (frame + 7, 0, frame + 6, Cause::Dimensions { width: 177, height: 0 }),
+        (
+            frame + 6,
+            0xff,
+            frame + 6,
+            Cause::Dimensions {
+                width: 177,
+                height: 0xffb7,
+            },
+        ),
+        (
+            frame + 7,
+            0,
+            frame + 6,
+            Cause::Dimensions {
+                width: 177,
+                height: 0,
+            },
+        ),
         (frame + 7, 180, end, Cause::CoefficientCount),
         (frame + 7, 190, end, Cause::CoefficientCount),
         (block + 4, 7, block + 2, Cause::Missing("Huffman table")),
         (table + 5, 3, table + 5, Cause::Corrupt("Huffman table")),
         (filters + 1, 0xa8, end, Cause::Missing("transform table")),
-        (filters + 1, 0xa7, filters, Cause::Unsupported("restart intervals")),
-        (filters + 4, 8, filters + 4, Cause::Unsupported("filters of even length")),
+        (
+            filters + 1,
+            0xa7,
+            filters,
+            Cause::Unsupported("restart intervals"),
+        ),
+        (
+            filters + 4,
+            8,
+            filters + 4,
+            Cause::Unsupported("filters of even length"),
+        ),
     ] {
         let mut file = FILE.to_vec();
         file[at] = byte;
@@ -73,7 +127,10 @@ fn errors_give_the_offset_and_the_cause() {
 fn every_truncation_is_refused() {
     for length in 0..FILE.len() {
         let error = decode(&FILE[..length]).unwrap_err();
-        assert!(error.offset <= length && error.cause == Cause::Truncated, "{error}");
+        assert!(
+            error.offset <= length && error.cause == Cause::Truncated,
+            "{error}"
+        );
     }
 }
 

@@ -20,7 +20,12 @@ pub(super) struct RawAbis {
 }
 
 impl RawAbis {
-    pub(super) fn read(&self, tls_dir: &Path, has_images: bool, reader: &mut Reader<'_>) -> Option<Options> {
+    pub(super) fn read(
+        &self,
+        tls_dir: &Path,
+        has_images: bool,
+        reader: &mut Reader<'_>,
+    ) -> Option<Options> {
         if !has_images {
             reader.fault("abis", None, "needs an [images] section");
         }
@@ -40,7 +45,8 @@ impl RawAbis {
         }
         if self.cert_file.is_some() || self.key_file.is_some() {
             let certificate = reader.path("abis.cert_file", self.cert_file.as_ref());
-            options.identity = certificate.zip(reader.path("abis.key_file", self.key_file.as_ref()));
+            options.identity =
+                certificate.zip(reader.path("abis.key_file", self.key_file.as_ref()));
         }
         Some(options)
     }
@@ -68,12 +74,24 @@ mod tests {
             ("url = 'https://a.example'", false, "abis"),
             ("", true, "abis.url"),
             ("url = 'http://a.example'", true, "abis.url"),
-            ("url = 'https://a.example'\ncert_file = 'a'", true, "abis.key_file"),
+            (
+                "url = 'https://a.example'\ncert_file = 'a'",
+                true,
+                "abis.key_file",
+            ),
         ] {
             let base = Path::new(".");
-            let mut reader = Reader { base, faults: Vec::new() };
-            toml::from_str::<RawAbis>(text).unwrap().read(base, has_images, &mut reader);
-            assert_eq!(String::from_iter(reader.faults.into_iter().map(|it| it.key)), expected);
+            let mut reader = Reader {
+                base,
+                faults: Vec::new(),
+            };
+            toml::from_str::<RawAbis>(text)
+                .unwrap()
+                .read(base, has_images, &mut reader);
+            assert_eq!(
+                String::from_iter(reader.faults.into_iter().map(|it| it.key)),
+                expected
+            );
         }
     }
 }

@@ -260,7 +260,9 @@ fn build(
     };
     let endpoints = listen.endpoints(&node);
     // A province never leads, so it ignores the section.
-    let abis = raw.abis.filter(|_| site.role() != banyan_topology::SiteRole::Province);
+    let abis = raw
+        .abis
+        .filter(|_| site.role() != banyan_topology::SiteRole::Province);
     let abis = abis.and_then(|it| it.read(tls_dir.as_deref()?, raw.images.is_some(), reader));
     let images = raw
         .images

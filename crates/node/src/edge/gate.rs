@@ -54,7 +54,12 @@ pub struct Gated<S> {
 
 impl<S> Gated<S> {
     pub(super) fn new(gate: Arc<Gate>, tokens: Option<Arc<Tokens>>, inner: S) -> Self {
-        Self { gate, tokens, refusals: Arc::default(), inner }
+        Self {
+            gate,
+            tokens,
+            refusals: Arc::default(),
+            inner,
+        }
     }
 }
 
@@ -86,12 +91,23 @@ where
 {
     /// A copy for the requests of one connection.
     pub(super) fn for_connection(&self) -> Self {
-        Self { refusals: Arc::default(), ..self.clone() }
+        Self {
+            refusals: Arc::default(),
+            ..self.clone()
+        }
     }
 
     /// Serves one request. The inner service must be ready.
-    pub(super) fn serve(self, mut request: Request<Body>) -> BoxFuture<'static, Result<Response<Body>, E>> {
-        let Self { gate, tokens, refusals, mut inner } = self;
+    pub(super) fn serve(
+        self,
+        mut request: Request<Body>,
+    ) -> BoxFuture<'static, Result<Response<Body>, E>> {
+        let Self {
+            gate,
+            tokens,
+            refusals,
+            mut inner,
+        } = self;
         Box::pin(async move {
             let credential = Credential::of(
                 tokens.as_ref(),

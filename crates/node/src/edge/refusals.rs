@@ -42,8 +42,17 @@ mod tests {
     #[test]
     fn a_refusal_is_repeated_until_its_cause_or_hint_changes() {
         let refusals = Refusals::default();
-        for (text, hint, sent) in [("a", 20, 20), ("a", 30, 20), ("a", 40, 40), ("b", 41, 41), ("b", 20, 20)] {
-            let detail = |retry_after_ms| ErrorDetail { retry_after_ms, ..ErrorDetail::new(Code::Overloaded, text) };
+        for (text, hint, sent) in [
+            ("a", 20, 20),
+            ("a", 30, 20),
+            ("a", 40, 40),
+            ("b", 41, 41),
+            ("b", 20, 20),
+        ] {
+            let detail = |retry_after_ms| ErrorDetail {
+                retry_after_ms,
+                ..ErrorDetail::new(Code::Overloaded, text)
+            };
             let response = refusals.response(detail(hint));
             let status = tonic::Status::from_header_map(response.headers()).unwrap();
             assert_eq!(errors::from_status(&status), Some(detail(sent)));

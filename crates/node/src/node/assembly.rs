@@ -112,7 +112,11 @@ impl Node {
             .as_ref()
             .map(|images| images.open())
             .transpose()?;
-        let matcher = config.abis.clone().map(banyan_abis_client::Client::new).transpose()?;
+        let matcher = config
+            .abis
+            .clone()
+            .map(banyan_abis_client::Client::new)
+            .transpose()?;
         let providers = banyan_oidc::Providers::open(&config.oidc, config.data_dir(), &clock)?;
         let peer_tls = credentials.files.peer_tls()?;
 

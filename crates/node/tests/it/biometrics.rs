@@ -12,7 +12,9 @@ use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::CardGround::{Damaged, FirstIssue};
 use banyan_wire::v1::CardStep::{self, Approve, Clear, Confirm, Deliver};
-use banyan_wire::v1::FindingKind::{Duplicate, FewFingers, HolderMismatch, Inconclusive, Mismatch, Portrait};
+use banyan_wire::v1::FindingKind::{
+    Duplicate, FewFingers, HolderMismatch, Inconclusive, Mismatch, Portrait,
+};
 use banyan_wire::v1::{self, CardImage};
 use prost::Message as _;
 
@@ -33,7 +35,10 @@ fn one_person_one_card([first, second, stranger]: [Vec<CardImage>; 3]) -> Bureau
     bureau.apply(&holder, FirstIssue, &first);
     bureau.produce(&holder);
     assert_refused(bureau.step(&holder, Deliver), CardRule::HolderUnverified);
-    assert_eq!(bureau.verify_holder(&holder, &first[..4]), Err(Code::InvalidFields));
+    assert_eq!(
+        bureau.verify_holder(&holder, &first[..4]),
+        Err(Code::InvalidFields)
+    );
     assert_eq!(bureau.verify_holder(&holder, &second[..4]), Ok(true));
     bureau.step(&holder, Deliver).unwrap();
 
@@ -42,11 +47,34 @@ fn one_person_one_card([first, second, stranger]: [Vec<CardImage>; 3]) -> Bureau
     assert_eq!(bureau.findings(""), [(Duplicate, String::new())]);
     assert_refused(bureau.step(&alias, Approve), CardRule::ReviewOpen);
     assert_eq!(bureau.file(&alias).state(), v1::CardState::Checked);
-    assert_eq!(bureau.step(&alias, Confirm).unwrap().state(), v1::CardState::Rejected);
-    assert_eq!(bureau.file(&alias).history.pop().unwrap().provenance.unwrap().reason, "");
-    let journal = bureau.cluster.nodes[2].as_ref().unwrap().stores().journal.read_access(1, 1_000).unwrap();
-    let records = journal.into_iter().map(|it| StoredAccess::decode(it.bytes).unwrap());
-    let shown = records.filter(|it| it.method == "ListBiometricReviews").map(|it| it.person_ids);
+    assert_eq!(
+        bureau.step(&alias, Confirm).unwrap().state(),
+        v1::CardState::Rejected
+    );
+    assert_eq!(
+        bureau
+            .file(&alias)
+            .history
+            .pop()
+            .unwrap()
+            .provenance
+            .unwrap()
+            .reason,
+        ""
+    );
+    let journal = bureau.cluster.nodes[2]
+        .as_ref()
+        .unwrap()
+        .stores()
+        .journal
+        .read_access(1, 1_000)
+        .unwrap();
+    let records = journal
+        .into_iter()
+        .map(|it| StoredAccess::decode(it.bytes).unwrap());
+    let shown = records
+        .filter(|it| it.method == "ListBiometricReviews")
+        .map(|it| it.person_ids);
     assert_eq!(Vec::from_iter(shown), [vec![1, 2], vec![2]]);
 
     // An impostor's renewal stops, and his capture does not become the reference.
@@ -86,13 +114,20 @@ fn a_second_identity_stops_for_review_and_an_honest_renewal_passes() {
 fn newborn(number: u64, province: &str) -> v1::Command {
     let mut command = birth(number, province);
     if let Some(v1::command::Kind::RegisterBirth(it)) = &mut command.kind {
-        it.birth_date = Some(people::date(time::OffsetDateTime::now_utc().year() as u32 - 1, 1, 1));
+        it.birth_date = Some(people::date(
+            time::OffsetDateTime::now_utc().year() as u32 - 1,
+            1,
+            1,
+        ));
     }
     command
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "the environment locates the test data")]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the environment locates the test data"
+)]
 fn real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
     let Some(data) = std::env::var_os("BANYAN_TEST_DATA").map(PathBuf::from) else {
         return eprintln!("skipped: BANYAN_TEST_DATA is not set");
@@ -102,7 +137,10 @@ fn real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
         let mut images = scans(1, 1);
         images.retain(|it| ![1, 6, 15].contains(&it.position));
         for it in &mut images[..8] {
-            it.content = fs::read(data.join(format!("fingerprints/images/{card}_{:02}.jpg", it.position))).unwrap().into();
+            it.content =
+                fs::read(data.join(format!("fingerprints/images/{card}_{:02}.jpg", it.position)))
+                    .unwrap()
+                    .into();
         }
         images
     }));
@@ -110,7 +148,11 @@ fn real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
     bureau.start_matcher("abis");
     let pin = bureau.person(register);
     bureau.apply(&pin, FirstIssue, &scans(3, 1));
-    assert_eq!(bureau.findings(&pin), [(Portrait, String::new())], "a silhouette has no face");
+    assert_eq!(
+        bureau.findings(&pin),
+        [(Portrait, String::new())],
+        "a silhouette has no face"
+    );
     assert_eq!(bureau.wait(|it| it.ready).faces, Some(true));
 }
 
@@ -121,13 +163,23 @@ fn files_wait_for_the_matcher_and_a_matcher_that_lost_data_is_refilled() {
     bureau.apply(&early, FirstIssue, &scans(1, 1));
     bureau.produce(&early);
     bureau.step(&early, Deliver).unwrap();
-    bureau.submit(bureau.cluster.pki.centre(), people::death(1, &early)).unwrap();
+    bureau
+        .submit(bureau.cluster.pki.centre(), people::death(1, &early))
+        .unwrap();
     bureau.add_matcher();
 
     bureau.stop_matcher();
     bureau.apply(&damaged, FirstIssue, &scans(2, 1));
-    let objects = bureau.sites.iter().flat_map(|site| fs::read_dir(site.path().join("cards/0/0")).unwrap().flatten());
-    for object in objects.filter(|it| it.file_name().to_string_lossy().starts_with("2.1.left-ring")) {
+    let objects = bureau.sites.iter().flat_map(|site| {
+        fs::read_dir(site.path().join("cards/0/0"))
+            .unwrap()
+            .flatten()
+    });
+    for object in objects.filter(|it| {
+        it.file_name()
+            .to_string_lossy()
+            .starts_with("2.1.left-ring")
+    }) {
         fs::remove_file(object.path()).unwrap();
     }
     bureau.apply(&one, FirstIssue, &scans(3, 1));
@@ -146,7 +198,11 @@ fn files_wait_for_the_matcher_and_a_matcher_that_lost_data_is_refilled() {
 
     // The first data directory is now an old copy. The probe has fingers from before and after.
     bureau.start_matcher("abis");
-    bureau.apply(&heir, FirstIssue, &[&scans(1, 2)[..5], &scans(3, 3)[5..]].concat());
+    bureau.apply(
+        &heir,
+        FirstIssue,
+        &[&scans(1, 2)[..5], &scans(3, 3)[5..]].concat(),
+    );
     let mut expected = [early, one, other].map(|pin| (Duplicate, pin));
     let mut found = bureau.findings(&heir);
     expected.sort();
@@ -156,10 +212,19 @@ fn files_wait_for_the_matcher_and_a_matcher_that_lost_data_is_refilled() {
 
     // At least one of these two is a gap behind the anchor.
     let matcher = bureau.matcher();
-    for ids in bureau.cluster.run(matcher.list("banyan-cards", 0, 2)).unwrap() {
+    for ids in bureau
+        .cluster
+        .run(matcher.list("banyan-cards", 0, 2))
+        .unwrap()
+    {
         let id = &ids.person_id;
         bureau.cluster.run(matcher.delete(id, id)).unwrap();
-        bureau.until(async || matcher.usable_fingers(id, id).await.map_err(|it| it.to_string()));
+        bureau.until(async || {
+            matcher
+                .usable_fingers(id, id)
+                .await
+                .map_err(|it| it.to_string())
+        });
     }
 }
 
@@ -168,17 +233,47 @@ fn the_matchers_reports_are_refused_in_a_batch() {
     let cluster = crate::cluster::TestCluster::start(1);
     let result = |kind| {
         let result = Some(v1::MatchResult::default());
-        command("C06", "1", v1::CardCommand { card: 1, result, ..step("001090000001", kind) })
+        command(
+            "C06",
+            "1",
+            v1::CardCommand {
+                card: 1,
+                result,
+                ..step("001090000001", kind)
+            },
+        )
     };
-    let progress = v1::ConfigureCards { matching: v1::MatchingMode::Required.into(), enrolment: Some(Default::default()), ..Default::default() };
-    let progress = v1::Command { kind: Some(v1::command::Kind::ConfigureCards(progress.into())), ..result(Approve) };
-    let commands = [result(CardStep::RecordScreening), result(CardStep::RecordHolderCheck), progress];
-    let submissions = (1..).zip(commands).map(|(key, it)| people::submission(key, it)).collect();
-    let request = v1::SubmitBatchRequest { submissions, hint_leader: false };
+    let progress = v1::ConfigureCards {
+        matching: v1::MatchingMode::Required.into(),
+        enrolment: Some(Default::default()),
+        ..Default::default()
+    };
+    let progress = v1::Command {
+        kind: Some(v1::command::Kind::ConfigureCards(progress.into())),
+        ..result(Approve)
+    };
+    let commands = [
+        result(CardStep::RecordScreening),
+        result(CardStep::RecordHolderCheck),
+        progress,
+    ];
+    let submissions = (1..)
+        .zip(commands)
+        .map(|(key, it)| people::submission(key, it))
+        .collect();
+    let request = v1::SubmitBatchRequest {
+        submissions,
+        hint_leader: false,
+    };
     let response = cluster.run(async { cluster.centre(0).await.submit_batch(request).await });
-    let codes = response.unwrap().into_inner().answers.into_iter().map(|it| match it.answer? {
-        v1::batch_answer::Answer::Error(detail) => detail.known_code(),
-        v1::batch_answer::Answer::Outcome(_) => None,
-    });
+    let codes = response
+        .unwrap()
+        .into_inner()
+        .answers
+        .into_iter()
+        .map(|it| match it.answer? {
+            v1::batch_answer::Answer::Error(detail) => detail.known_code(),
+            v1::batch_answer::Answer::Outcome(_) => None,
+        });
     assert_eq!(Vec::from_iter(codes), [Some(Code::NotAuthorised); 3]);
 }

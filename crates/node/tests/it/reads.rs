@@ -92,9 +92,16 @@ fn stored_bytes_give_the_same_answer_as_the_general_handler() {
                 // A read that may be forwarded takes the general handler.
                 let mut read = async |forward| {
                     let level = Some(Level::Local(Local::default()));
-                    let request = GetPersonRequest { consistency: Some(Consistency { level, forward }), ..by_pin(pin) };
+                    let request = GetPersonRequest {
+                        consistency: Some(Consistency { level, forward }),
+                        ..by_pin(pin)
+                    };
                     let answer = reader.get_person(request).await.unwrap().into_inner();
-                    (answer.person.unwrap(), answer.replaced, answer.as_of.unwrap().node)
+                    (
+                        answer.person.unwrap(),
+                        answer.replaced,
+                        answer.as_of.unwrap().node,
+                    )
                 };
                 assert_eq!(read(false).await, read(true).await);
             }

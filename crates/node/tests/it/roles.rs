@@ -99,7 +99,8 @@ fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
 }
 
 fn search() -> Value {
-    let print = banyan_wire::json::token(include_bytes!("../../../fingerprint/tests/synthetic.wsq"));
+    let print =
+        banyan_wire::json::token(include_bytes!("../../../fingerprint/tests/synthetic.wsq"));
     json!({"purpose": "tax", "case_number": "1", "images": [{"content": print}]})
 }
 
@@ -234,7 +235,13 @@ async fn populate(cluster: &TestCluster) -> String {
         assert_eq!(response["version"], 1, "{response}");
     }
     let approval = json!({"idempotency_key": key(30), "officer": "agency", "search": search()});
-    let response = post(cluster, "client/chief/agency/-", "/biometrics/approve", &approval).await;
+    let response = post(
+        cluster,
+        "client/chief/agency/-",
+        "/biometrics/approve",
+        &approval,
+    )
+    .await;
     assert!(response["expires"].is_string(), "{response}");
     pin
 }
@@ -329,7 +336,9 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
             ];
             let is_right = match allowed.split(' ').any(|it| it == who) {
                 // This cluster has no matcher, which only an authorised caller learns.
-                true => code.as_deref().is_none_or(|it| it == errors::Code::MatchingOff.label()),
+                true => code
+                    .as_deref()
+                    .is_none_or(|it| it == errors::Code::MatchingOff.label()),
                 false => denials.iter().any(|it| code.as_deref() == Some(it.label())),
             };
             let line = format!("{who} {path} {code:?}");

@@ -40,15 +40,25 @@ struct Missing {
 pub(crate) fn probe(items: &[Biometric]) -> Result<Vec<v1::CardImage>> {
     let read = |item: &Biometric| {
         let content = item.content()?.ok_or(INLINE)?.into();
-        let position = match (item.biometric_type.as_str(), item.biometric_sub_type.as_deref()) {
+        let position = match (
+            item.biometric_type.as_str(),
+            item.biometric_sub_type.as_deref(),
+        ) {
             ("FINGER", None | Some("UNKNOWN")) => Some(0),
             ("FINGER", Some(name)) => finger(name).map(ImagePosition::code),
             _ => None,
         };
-        Ok(v1::CardImage { position: position.ok_or("must be a finger")?, content })
+        Ok(v1::CardImage {
+            position: position.ok_or("must be a finger")?,
+            content,
+        })
     };
     let invalid = |index, rule: &str| Error::invalid(&format!("biometricData[{index}]"), rule);
-    items.iter().enumerate().map(|(index, item)| read(item).map_err(|rule: &str| invalid(index, rule))).collect()
+    items
+        .iter()
+        .enumerate()
+        .map(|(index, item)| read(item).map_err(|rule: &str| invalid(index, rule)))
+        .collect()
 }
 
 impl Biometric {
@@ -56,7 +66,10 @@ impl Biometric {
         if self.encryption.is_some() || !self.integrity.is_empty() {
             return Err("encryption and integrity are not supported");
         }
-        let decoded = self.image.as_ref().map(|image| BASE64_STANDARD.decode(image));
+        let decoded = self
+            .image
+            .as_ref()
+            .map(|image| BASE64_STANDARD.decode(image));
         decoded.transpose().or(Err("image must be base64"))
     }
 }

@@ -29,7 +29,10 @@ const NAMES_BYTES_MAX: usize = 256;
 pub(crate) fn counts_as_query(record: &StoredAccess) -> bool {
     let is_miss = || record.outcome == Code::NotReleased.label() && record.asked > 0;
     events_in(record) > 0
-        || matches!(record.method.as_str(), "QueryPerson" | "VerifyBiometrics" | "Identify") && (record.outcome.is_empty() || is_miss())
+        || matches!(
+            record.method.as_str(),
+            "QueryPerson" | "VerifyBiometrics" | "Identify"
+        ) && (record.outcome.is_empty() || is_miss())
 }
 
 /// Today's anchored queries of an organisation under a purpose, on all nodes.
@@ -153,7 +156,10 @@ async fn advance(
                 && record.organisation.len() + record.purpose.len() <= NAMES_BYTES_MAX
             {
                 let (column, count) = match events_in(&record) {
-                    0 => (usize::from(record.mismatch || !record.outcome.is_empty()), 1),
+                    0 => (
+                        usize::from(record.mismatch || !record.outcome.is_empty()),
+                        1,
+                    ),
                     events => (2, events),
                 };
                 counts

@@ -9,9 +9,9 @@ use banyan_domain::{Actor, PersonRef, Role, Text};
 use banyan_storage::{AppendError, Pending};
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::internal_v1::StoredAccess;
-use banyan_wire::v1::{ErrorDetail, IdentifyRequest};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;
+use banyan_wire::v1::{ErrorDetail, IdentifyRequest};
 use prost::Message as _;
 
 use crate::identification::search::CaseNumber;
@@ -49,9 +49,13 @@ impl Service {
         let case = search(method).and_then(|it| CaseNumber::new(&it.case_number).ok());
         // The handler of agency queries records both causes of `NotReleased` itself.
         if error.known_code() != Some(Code::NotReleased)
-            && let Some(synced) =
-                self.refusals
-                    .record_case(context.actor(), method.row().name, subject(method), case, error)
+            && let Some(synced) = self.refusals.record_case(
+                context.actor(),
+                method.row().name,
+                subject(method),
+                case,
+                error,
+            )
         {
             let _ = synced.await;
         }
@@ -93,7 +97,10 @@ impl Refusals {
         error: &ErrorDetail,
     ) -> Option<Pending<u64, AppendError>> {
         // These tell an agency that the person whom it named exists.
-        let discloses = |code| actor.role == Role::Agency && matches!(code, Code::MatcherUnavailable | Code::MatchingOff);
+        let discloses = |code| {
+            actor.role == Role::Agency
+                && matches!(code, Code::MatcherUnavailable | Code::MatchingOff)
+        };
         let code = error
             .known_code()
             .filter(|code| code.kind() == Kind::Denied || discloses(*code))?;

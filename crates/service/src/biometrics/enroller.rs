@@ -37,11 +37,20 @@ pub(super) struct Enroller {
 
 impl Enroller {
     /// Enrols every capture made so far, starting again if the matcher has lost any.
-    pub(super) async fn catch_up(&mut self, gallery: Gallery<'_>, audit: u64) -> Result<EnrolmentProgress> {
+    pub(super) async fn catch_up(
+        &mut self,
+        gallery: Gallery<'_>,
+        audit: u64,
+    ) -> Result<EnrolmentProgress> {
         let mut progress = gallery.progress()?;
         if !gallery.is_intact(progress).await? || !self.audit(gallery, progress, audit).await? {
             tracing::warn!("the matcher lacks captures; checking and refilling its gallery");
-            record::progress(gallery.service, progress.enrolled, EnrolmentProgress::default()).await?;
+            record::progress(
+                gallery.service,
+                progress.enrolled,
+                EnrolmentProgress::default(),
+            )
+            .await?;
             progress = EnrolmentProgress::default();
         }
         let captures = gallery.service.read_local(|view| view.capture_count())?;
@@ -69,7 +78,12 @@ impl Enroller {
     }
 
     /// Looks for gaps behind the anchor, `count` captures at a time. Returns false if it finds one.
-    async fn audit(&mut self, gallery: Gallery<'_>, progress: EnrolmentProgress, count: u64) -> Result<bool> {
+    async fn audit(
+        &mut self,
+        gallery: Gallery<'_>,
+        progress: EnrolmentProgress,
+        count: u64,
+    ) -> Result<bool> {
         for _ in 0..count.min(progress.enrolled) {
             let number = self.audited % progress.enrolled + 1;
             if !self.skipped.contains(&number) && gallery.capture(number)?.1.finger_count() > 0 {
@@ -93,13 +107,20 @@ impl Enroller {
         let enrolled = if gallery.usable_fingers(number).await?.is_some() {
             Ok(Enrolled::Already)
         } else {
-            send(gallery, number, has_prints).await?.map(|()| Enrolled::Now)
+            send(gallery, number, has_prints)
+                .await?
+                .map(|()| Enrolled::Now)
         };
         if !has_prints {
             return Ok(Enrolled::WithoutPrints);
         }
         Ok(enrolled.unwrap_or_else(|cause| {
-            tracing::warn!(file = card.get(), round = capture.round, cause, "cannot enrol a capture");
+            tracing::warn!(
+                file = card.get(),
+                round = capture.round,
+                cause,
+                "cannot enrol a capture"
+            );
             self.skipped.insert(number);
             Enrolled::Skipped
         }))
@@ -107,9 +128,15 @@ impl Enroller {
 }
 
 /// The inner error is the capture's own fault. The outer one means that enrolment must wait.
-async fn send(gallery: Gallery<'_>, number: u64, has_prints: bool) -> Result<std::result::Result<(), String>> {
+async fn send(
+    gallery: Gallery<'_>,
+    number: u64,
+    has_prints: bool,
+) -> Result<std::result::Result<(), String>> {
     let Some(samples) = gallery.samples(number).await? else {
-        return Ok(Err("an image is lost; run `banyan card collect --verify`".to_owned()));
+        return Ok(Err(
+            "an image is lost; run `banyan card collect --verify`".to_owned()
+        ));
     };
     let (id, mut attempts) = (gallery.id(number)?, 0);
     while let Err(error) = gallery.client.enrol(GALLERY, &id, &id, &samples).await {
@@ -127,8 +154,21 @@ async fn send(gallery: Gallery<'_>, number: u64, has_prints: bool) -> Result<std
 
 /// Enrols and deletes a generated print, to tell a bad capture from a matcher that takes none.
 async fn canary(gallery: Gallery<'_>) -> Result<()> {
-    let image = tokio::task::spawn_blocking(|| synthetic::fingerprint(0, 1, 1)).await.map_err(unavailable)?;
-    let samples = [Sample { kind: Kind::Finger(1), image }];
-    gallery.client.enrol(GALLERY, CANARY, CANARY, &samples).await.map_err(unavailable)?;
-    gallery.client.delete(CANARY, CANARY).await.map_err(unavailable)
+    let image = tokio::task::spawn_blocking(|| synthetic::fingerprint(0, 1, 1))
+        .await
+        .map_err(unavailable)?;
+    let samples = [Sample {
+        kind: Kind::Finger(1),
+        image,
+    }];
+    gallery
+        .client
+        .enrol(GALLERY, CANARY, CANARY, &samples)
+        .await
+        .map_err(unavailable)?;
+    gallery
+        .client
+        .delete(CANARY, CANARY)
+        .await
+        .map_err(unavailable)
 }

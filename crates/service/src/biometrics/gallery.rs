@@ -2,7 +2,10 @@
 //! so the matcher never learns which captures belong to one record.
 
 use banyan_abis_client::{Client, Error, Evidence, Kind, Sample};
-use banyan_domain::cards::{Capture, CaptureRef, Card, CardId, CardKey, CardView as _, EnrolmentProgress, ImagePosition, MatchingMode, SubjectId};
+use banyan_domain::cards::{
+    Capture, CaptureRef, Card, CardId, CardKey, CardView as _, EnrolmentProgress, ImagePosition,
+    MatchingMode, SubjectId,
+};
 use banyan_domain::{PersonId, PersonVersion, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::cards::{given, object_name};
@@ -78,7 +81,9 @@ impl<'a> Gallery<'a> {
             let name = object_name(card, capture.round, position, &hash);
             match store(self.service)?.get(&name).await {
                 Ok(image) => samples.push(Sample { kind, image }),
-                Err(banyan_objects::Error::NotFound | banyan_objects::Error::Corrupt { .. }) => return Ok(None),
+                Err(banyan_objects::Error::NotFound | banyan_objects::Error::Corrupt { .. }) => {
+                    return Ok(None);
+                }
                 Err(error) => return Err(store_error("cannot read the images", &error)),
             }
         }
@@ -101,22 +106,36 @@ impl<'a> Gallery<'a> {
     }
 
     pub(super) async fn require_intact(self, progress: EnrolmentProgress) -> Result<()> {
-        self.is_intact(progress).await?.then_some(()).ok_or_else(incomplete)
+        self.is_intact(progress)
+            .await?
+            .then_some(())
+            .ok_or_else(incomplete)
     }
 
     /// Compares fingers with a file's latest capture; `None` if there is too little evidence.
     pub(super) async fn verify(self, card: &Card, fingers: &[Sample]) -> Result<Option<Evidence>> {
         let (number, progress) = (card.checks.enrolment, self.progress()?);
-        match self.client.verify(GALLERY, &self.id(number)?, fingers).await {
-            Err(Error::NotFound) if number > progress.enrolled || progress.skipped == 0 => Err(incomplete()),
+        match self
+            .client
+            .verify(GALLERY, &self.id(number)?, fingers)
+            .await
+        {
+            Err(Error::NotFound) if number > progress.enrolled || progress.skipped == 0 => {
+                Err(incomplete())
+            }
             Err(Error::NotFound) => self.require_intact(progress).await.map(|()| None),
             result => Ok(unless_refused(result)?.and_then(|it| it.fingers)),
         }
     }
 
     /// Returns the hits, best first, and whether they are all; `None` if the probe is unusable.
-    pub(super) async fn search(self, probe: &[Sample], max: usize) -> Result<Option<(Vec<Hit>, bool)>> {
-        let Some(candidates) = unless_refused(self.client.identify(GALLERY, probe, max).await)? else {
+    pub(super) async fn search(
+        self,
+        probe: &[Sample],
+        max: usize,
+    ) -> Result<Option<(Vec<Hit>, bool)>> {
+        let Some(candidates) = unless_refused(self.client.identify(GALLERY, probe, max).await)?
+        else {
             return Ok(None);
         };
         self.service.read_local(|view| {
@@ -149,8 +168,14 @@ fn resolve(view: &ReadView, id: &str, score: f32) -> std::result::Result<Option<
 }
 
 /// A person's record, or the one that it was merged into.
-pub(super) fn kept_record(view: &ReadView, person: PersonId) -> std::result::Result<PersonVersion, ViewFault> {
-    let record = |id| view.version(id)?.ok_or_else(|| ViewFault::Unreadable(format!("record {id} is missing")));
+pub(super) fn kept_record(
+    view: &ReadView,
+    person: PersonId,
+) -> std::result::Result<PersonVersion, ViewFault> {
+    let record = |id| {
+        view.version(id)?
+            .ok_or_else(|| ViewFault::Unreadable(format!("record {id} is missing")))
+    };
     let own = record(person)?;
     own.merged_into().map_or(Ok(own), record)
 }

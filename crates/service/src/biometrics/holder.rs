@@ -1,6 +1,8 @@
 //! Verifies the person who collects a card.
 
-use banyan_domain::cards::{Card, CardRule, CardState, CardStep, CardView as _, FindingKind, Serial};
+use banyan_domain::cards::{
+    Card, CardRule, CardState, CardStep, CardView as _, FindingKind, Serial,
+};
 use banyan_domain::{Command, Office, Pin, Reason, Rejection, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::v1;
@@ -13,7 +15,11 @@ use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
-pub(crate) async fn verify_card_holder(service: &Service, context: &CallContext, request: &v1::VerifyCardHolderRequest) -> Result<v1::VerifyCardHolderResponse> {
+pub(crate) async fn verify_card_holder(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::VerifyCardHolderRequest,
+) -> Result<v1::VerifyCardHolderResponse> {
     let mut faults = Faults::default();
     let pin = faults.take("pin", Pin::parse(&request.pin));
     let office = faults.take("office", Office::new(&request.office));
@@ -22,7 +28,10 @@ pub(crate) async fn verify_card_holder(service: &Service, context: &CallContext,
         return Err(v1::ErrorDetail::invalid_fields(&faults.0));
     };
     if request.images.is_empty() == reason.is_none() {
-        return Err(invalid("images", "give either the holder's fingers or a reason why there are none"));
+        return Err(invalid(
+            "images",
+            "give either the holder's fingers or a reason why there are none",
+        ));
     }
     let card = produced_card(service, context, &pin, Serial(request.serial)).await?;
     let finding = if request.images.is_empty() {
@@ -34,11 +43,24 @@ pub(crate) async fn verify_card_holder(service: &Service, context: &CallContext,
     let mut command = record::result(&card, CardStep::RecordHolderCheck, findings);
     command.reason = reason;
     // The caller learns the result only once it is recorded.
-    record::propose(service, context.actor().clone(), office, Command::Card(command)).await?;
-    Ok(v1::VerifyCardHolderResponse { matched: finding.is_none() })
+    record::propose(
+        service,
+        context.actor().clone(),
+        office,
+        Command::Card(command),
+    )
+    .await?;
+    Ok(v1::VerifyCardHolderResponse {
+        matched: finding.is_none(),
+    })
 }
 
-async fn produced_card(service: &Service, context: &CallContext, pin: &Pin, serial: Serial) -> Result<Card> {
+async fn produced_card(
+    service: &Service,
+    context: &CallContext,
+    pin: &Pin,
+    serial: Serial,
+) -> Result<Card> {
     if !service.consensus.leads() {
         return Err(errors::no_leader());
     }
@@ -59,23 +81,35 @@ async fn produced_card(service: &Service, context: &CallContext, pin: &Pin, seri
     Err(rejected(Rejection::CardRefused { rule, state: None }))
 }
 
-async fn compare(service: &Service, card: &Card, images: &[v1::CardImage]) -> Result<Option<FindingKind>> {
+async fn compare(
+    service: &Service,
+    card: &Card,
+    images: &[v1::CardImage],
+) -> Result<Option<FindingKind>> {
     let fingers = probe(images).await?;
     let mut is_comparable = false;
     for image in images {
         let hash = image_hash(&image.content);
         for (position, captured) in card.capture.iter().flat_map(|it| &it.images) {
             if *captured == hash {
-                return Err(invalid("images", "are files of the application; scan the holder's fingers now"));
+                return Err(invalid(
+                    "images",
+                    "are files of the application; scan the holder's fingers now",
+                ));
             }
             is_comparable |= position.is_finger() && [0, position.code()].contains(&image.position);
         }
     }
     if !is_comparable {
-        return Err(invalid("images", "show none of the fingers that the application has"));
+        return Err(invalid(
+            "images",
+            "show none of the fingers that the application has",
+        ));
     }
-    Ok(match Gallery::open(service)?.verify(card, &fingers).await? {
-        Some(evidence) => (!evidence.matched).then_some(FindingKind::HolderMismatch),
-        None => Some(FindingKind::HolderUnverified),
-    })
+    Ok(
+        match Gallery::open(service)?.verify(card, &fingers).await? {
+            Some(evidence) => (!evidence.matched).then_some(FindingKind::HolderMismatch),
+            None => Some(FindingKind::HolderUnverified),
+        },
+    )
 }

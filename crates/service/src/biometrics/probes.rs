@@ -27,7 +27,10 @@ pub(super) fn invalid(field: &str, rule: impl Into<String>) -> ErrorDetail {
 pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
     let bytes: usize = images.iter().map(|it| it.content.len()).sum();
     if !(1..=10).contains(&images.len()) || bytes > IMAGE_BYTES_PER_CALL {
-        return Err(invalid("images", format!("must be 1 to 10 prints, of at most {IMAGE_BYTES_PER_CALL} bytes in all")));
+        return Err(invalid(
+            "images",
+            format!("must be 1 to 10 prints, of at most {IMAGE_BYTES_PER_CALL} bytes in all"),
+        ));
     }
     decode_apart(images, |images| {
         let (mut faults, mut samples) = (Faults::default(), Vec::<Sample>::new());
@@ -35,13 +38,23 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
             let kind = Kind::Finger(image.position as u8);
             let fault = if !(0..=ImagePosition::LeftLittle.code()).contains(&image.position) {
                 Some("must be the print of a single finger".to_owned())
-            } else if samples.iter().any(|it| it.image == image.content || image.position != 0 && it.kind == kind) {
+            } else if samples
+                .iter()
+                .any(|it| it.image == image.content || image.position != 0 && it.kind == kind)
+            {
                 Some("repeats a finger or a file".to_owned())
             } else {
-                image::check(image::Kind::Fingerprint, &image.content).err().map(|error| error.to_string())
+                image::check(image::Kind::Fingerprint, &image.content)
+                    .err()
+                    .map(|error| error.to_string())
             };
-            faults.0.extend(fault.map(|rule| FieldFault::new(format!("images[{at}]"), rule)));
-            samples.push(Sample { kind, image: image.content.to_vec() });
+            faults
+                .0
+                .extend(fault.map(|rule| FieldFault::new(format!("images[{at}]"), rule)));
+            samples.push(Sample {
+                kind,
+                image: image.content.to_vec(),
+            });
         }
         faults.none(samples)
     })
@@ -49,21 +62,34 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
 }
 
 /// Whether the fingers are those of the person's last delivered card; `None` if not comparable.
-pub(crate) async fn verify(service: &Service, person: PersonId, fingers: &[Sample]) -> Result<Option<bool>> {
+pub(crate) async fn verify(
+    service: &Service,
+    person: PersonId,
+    fingers: &[Sample],
+) -> Result<Option<bool>> {
     let gallery = Gallery::open(service)?;
-    let Some(reference) = service.read_local(|view| view.reference_card(&kept_record(view, person)?))? else {
+    let Some(reference) =
+        service.read_local(|view| view.reference_card(&kept_record(view, person)?))?
+    else {
         return Ok(None);
     };
-    Ok(Box::pin(gallery.verify(&reference, fingers)).await?.map(|it| it.matched))
+    Ok(Box::pin(gallery.verify(&reference, fingers))
+        .await?
+        .map(|it| it.matched))
 }
 
 /// The persons, living or dead, to whom a card with these fingers was delivered; best first.
-pub(crate) async fn identify(service: &Service, fingers: &[Sample], max: usize) -> Result<Vec<(PersonId, f32)>> {
+pub(crate) async fn identify(
+    service: &Service,
+    fingers: &[Sample],
+    max: usize,
+) -> Result<Vec<(PersonId, f32)>> {
     let gallery = Gallery::open(service)?;
     let progress = gallery.progress()?;
     let captures = service.read_local(|view| view.capture_count())?;
     for number in progress.enrolled + 1..=captures {
-        let card = service.read_local(|view| view.referenced_card(view.enrolment(number)?.capture.card))?;
+        let card = service
+            .read_local(|view| view.referenced_card(view.enrolment(number)?.capture.card))?;
         if card.state.was_delivered() || captures - number >= UNENROLLED_MAX {
             return Err(incomplete());
         }
@@ -72,8 +98,11 @@ pub(crate) async fn identify(service: &Service, fingers: &[Sample], max: usize) 
     gallery.require_intact(progress).await?;
     let found = Box::pin(gallery.search(fingers, CANDIDATES_MAX)).await?;
     gallery.require_intact(progress).await?;
-    let (hits, _) = found.ok_or_else(|| invalid("images", "have too little detail to be searched"))?;
+    let (hits, _) =
+        found.ok_or_else(|| invalid("images", "have too little detail to be searched"))?;
     let mut seen = BTreeSet::new();
-    let hits = hits.into_iter().filter(|hit| hit.delivered && seen.insert(hit.person));
+    let hits = hits
+        .into_iter()
+        .filter(|hit| hit.delivered && seen.insert(hit.person));
     Ok(hits.take(max).map(|hit| (hit.person, hit.score)).collect())
 }

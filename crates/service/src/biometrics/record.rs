@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use banyan_domain::cards::{BiometricFinding, Card, CardCommand, CardSettings, CardStep, CardView as _, EnrolmentProgress, MatchResult};
+use banyan_domain::cards::{
+    BiometricFinding, Card, CardCommand, CardSettings, CardStep, CardView as _, EnrolmentProgress,
+    MatchResult,
+};
 use banyan_domain::{
-    Actor, Command, CommandHead, DocumentKind, Envelope, FeatureLevel, IdempotencyKey, LegalBasis, Office, Principal, Rejection, Role,
-    SourceDocument, Text, Timestamp, View as _,
+    Actor, Command, CommandHead, DocumentKind, Envelope, FeatureLevel, IdempotencyKey, LegalBasis,
+    Office, Principal, Rejection, Role, SourceDocument, Text, Timestamp, View as _,
 };
 use banyan_wire::command::{command_to_wire, fingerprint};
 use banyan_wire::errors::code_of_rejection;
@@ -23,7 +26,10 @@ const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Makes the checks mandatory for the cluster, the first time that a leader has a matcher.
 pub(crate) async fn require_matching(service: &Service) -> Result<()> {
     if service.matcher.client.is_some()
-        && service.read_local(|view| Ok(view.features()?.level >= FeatureLevel::RELEASE_0_2 && view.matching_mode()?.is_none()))?
+        && service.read_local(|view| {
+            Ok(view.features()?.level >= FeatureLevel::RELEASE_0_2
+                && view.matching_mode()?.is_none())
+        })?
     {
         progress(service, 0, EnrolmentProgress::default()).await?;
     }
@@ -31,19 +37,29 @@ pub(crate) async fn require_matching(service: &Service) -> Result<()> {
 }
 
 pub(super) async fn progress(service: &Service, from: u64, to: EnrolmentProgress) -> Result<()> {
-    let settings = CardSettings { enrolment: Some((from, to)), ..Default::default() };
+    let settings = CardSettings {
+        enrolment: Some((from, to)),
+        ..Default::default()
+    };
     as_matcher(service, Command::ConfigureCards(Box::new(settings))).await
 }
 
 /// A step that binds findings to the capture and serial that `card` had when it was checked.
-pub(super) fn result(card: &Card, step: fn(MatchResult) -> CardStep, findings: Vec<BiometricFinding>) -> Box<CardCommand> {
+pub(super) fn result(
+    card: &Card,
+    step: fn(MatchResult) -> CardStep,
+    findings: Vec<BiometricFinding>,
+) -> Box<CardCommand> {
     Box::new(CardCommand {
         pin: card.pin,
         card: Some(card.id),
         expected_version: None,
         serial: card.serial(),
         reason: None,
-        step: step(MatchResult { round: card.round(), findings }),
+        step: step(MatchResult {
+            round: card.round(),
+            findings,
+        }),
     })
 }
 
@@ -53,16 +69,31 @@ pub(super) async fn as_matcher(service: &Service, command: Command) -> Result<()
         role: Role::Centre,
         admitted_by: service.facts.id,
     };
-    propose(service, actor, Office::new(MATCHER).map_err(unavailable)?, command).await
+    propose(
+        service,
+        actor,
+        Office::new(MATCHER).map_err(unavailable)?,
+        command,
+    )
+    .await
 }
 
 /// Each call has a new key: these commands are harmless to repeat.
-pub(super) async fn propose(service: &Service, actor: Actor, office: Office, command: Command) -> Result<()> {
+pub(super) async fn propose(
+    service: &Service,
+    actor: Actor,
+    office: Office,
+    command: Command,
+) -> Result<()> {
     let number = Text::new("card file").map_err(unavailable)?;
     let head = CommandHead {
         office,
         legal_basis: LegalBasis::IdentityCard,
-        document: SourceDocument { kind: DocumentKind::Other, number, issued: None },
+        document: SourceDocument {
+            kind: DocumentKind::Other,
+            number,
+            issued: None,
+        },
     };
     let [random @ .., _, _, _, _, _, _] = service.scan_id().0;
     let envelopes = vec![Envelope {
@@ -76,7 +107,9 @@ pub(super) async fn propose(service: &Service, actor: Actor, office: Office, com
     require_confirmed(service, &envelopes)?;
     let outcomes = service.consensus.propose(envelopes, PROPOSE_TIMEOUT).await;
     let outcomes = outcomes.map_err(|error| errors::propose_detail(&error))?;
-    outcomes.into_iter().try_for_each(|it| it.result.map(drop).map_err(rejected))
+    outcomes
+        .into_iter()
+        .try_for_each(|it| it.result.map(drop).map_err(rejected))
 }
 
 pub(super) fn rejected(rejection: Rejection) -> ErrorDetail {

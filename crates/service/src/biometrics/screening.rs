@@ -18,7 +18,8 @@ pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<Biom
     let Some(samples) = gallery.samples(number).await? else {
         return Ok(vec![FindingKind::Inconclusive.into()]);
     };
-    let (portraits, fingers): (Vec<_>, Vec<_>) = samples.into_iter().partition(|it| it.kind == Kind::Face);
+    let (portraits, fingers): (Vec<_>, Vec<_>) =
+        samples.into_iter().partition(|it| it.kind == Kind::Face);
     let usable = gallery.usable_fingers(number).await?.unwrap_or_default();
     let mut findings = Vec::new();
     let is_known = compare_with_reference(gallery, card, &fingers, &mut findings).await?;
@@ -40,8 +41,15 @@ pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<Biom
 
 /// The 1:1 check. Returns whether the fingers are those of an earlier card that was itself
 /// screened with enough fingers, which makes another search unnecessary.
-async fn compare_with_reference(gallery: Gallery<'_>, card: &Card, fingers: &[Sample], findings: &mut Vec<BiometricFinding>) -> Result<bool> {
-    let reference = gallery.service.read_local(|view| view.reference_card(&kept_record(view, card.person)?))?;
+async fn compare_with_reference(
+    gallery: Gallery<'_>,
+    card: &Card,
+    fingers: &[Sample],
+    findings: &mut Vec<BiometricFinding>,
+) -> Result<bool> {
+    let reference = gallery
+        .service
+        .read_local(|view| view.reference_card(&kept_record(view, card.person)?))?;
     let Some(reference) = reference else {
         return Ok(false);
     };
@@ -50,26 +58,50 @@ async fn compare_with_reference(gallery: Gallery<'_>, card: &Card, fingers: &[Sa
         return Ok(false);
     }
     let (kind, score) = match gallery.verify(&reference, fingers).await? {
-        Some(it) if it.matched => return Ok(reference.checks.screened && usable >= Some(FINGERS_MIN)),
+        Some(it) if it.matched => {
+            return Ok(reference.checks.screened && usable >= Some(FINGERS_MIN));
+        }
         Some(it) => (FindingKind::Mismatch, it.score.unwrap_or_default()),
         None => (FindingKind::Inconclusive, 0.0),
     };
-    findings.push(finding(kind, CaptureRef { card: reference.id, round: reference.round() }, score));
+    findings.push(finding(
+        kind,
+        CaptureRef {
+            card: reference.id,
+            round: reference.round(),
+        },
+        score,
+    ));
     Ok(false)
 }
 
 /// The 1:N check: the best capture of each other person.
-async fn search(gallery: Gallery<'_>, card: &Card, probe: &[Sample], kind: FindingKind) -> Result<Vec<BiometricFinding>> {
-    let (mut hits, is_complete) = gallery.search(probe, CANDIDATES_MAX).await?.unwrap_or_default();
+async fn search(
+    gallery: Gallery<'_>,
+    card: &Card,
+    probe: &[Sample],
+    kind: FindingKind,
+) -> Result<Vec<BiometricFinding>> {
+    let (mut hits, is_complete) = gallery
+        .search(probe, CANDIDATES_MAX)
+        .await?
+        .unwrap_or_default();
     let mut seen = BTreeSet::from([card.person]);
     hits.retain(|hit| seen.insert(hit.person));
     // The applicant's own captures could otherwise push a hit off the list.
     if hits.is_empty() && !is_complete && kind == FindingKind::Duplicate {
         return Ok(vec![FindingKind::Inconclusive.into()]);
     }
-    Ok(hits.iter().map(|hit| finding(kind, hit.capture, hit.score)).collect())
+    Ok(hits
+        .iter()
+        .map(|hit| finding(kind, hit.capture, hit.score))
+        .collect())
 }
 
 fn finding(kind: FindingKind, other: CaptureRef, score: f32) -> BiometricFinding {
-    BiometricFinding { other: Some(other), score_milli: (score * 1_000.0) as u32, ..kind.into() }
+    BiometricFinding {
+        other: Some(other),
+        score_milli: (score * 1_000.0) as u32,
+        ..kind.into()
+    }
 }

@@ -22,14 +22,22 @@ pub(super) fn known(service: &Service) -> Result<Status> {
             captures: view.capture_count()?,
             enrolled: progress.enrolled,
             skipped: progress.skipped,
-            waiting: if mode == Some(MatchingMode::Required) { unscreened } else { 0 },
+            waiting: if mode == Some(MatchingMode::Required) {
+                unscreened
+            } else {
+                0
+            },
             in_review: view.card_number(&CardKey::PendingCount(Backlog::Review))?,
             ..Default::default()
         })
     })
 }
 
-pub(crate) async fn get_matching_status(service: &Service, context: &CallContext, _: &v1::GetMatchingStatusRequest) -> Result<Status> {
+pub(crate) async fn get_matching_status(
+    service: &Service,
+    context: &CallContext,
+    _: &v1::GetMatchingStatusRequest,
+) -> Result<Status> {
     if !service.consensus.leads() {
         return Err(errors::no_leader());
     }
@@ -46,7 +54,10 @@ pub(crate) async fn get_matching_status(service: &Service, context: &CallContext
     });
     let probed = tokio::time::timeout(PROBE_TIMEOUT, probe).await;
     match probed.unwrap_or_else(|_| Err(unavailable("the matcher does not respond"))) {
-        Ok(()) => status.ready = required && status.enrolled == status.captures && status.problem.is_empty(),
+        Ok(()) => {
+            status.ready =
+                required && status.enrolled == status.captures && status.problem.is_empty()
+        }
         Err(error) if required => status.problem = error.message,
         Err(_) => status.problem.clear(),
     }

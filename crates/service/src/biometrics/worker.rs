@@ -38,7 +38,10 @@ impl Service {
     /// Lets this node run biometric checks while it leads.
     #[must_use]
     pub fn with_matcher(mut self, client: Option<Arc<Client>>) -> Self {
-        self.matcher = Arc::new(Matcher { client, ..Default::default() });
+        self.matcher = Arc::new(Matcher {
+            client,
+            ..Default::default()
+        });
         self
     }
 
@@ -48,7 +51,9 @@ impl Service {
             loop {
                 sleep(TICK).await;
                 let status = self.consensus.leads().then(|| status::known(self).ok());
-                self.metrics.matching.set(&status.flatten().unwrap_or_default());
+                self.metrics
+                    .matching
+                    .set(&status.flatten().unwrap_or_default());
             }
         };
         let work = Box::pin(Worker::default().run(self));
@@ -95,16 +100,27 @@ impl Worker {
         let gallery = Gallery::open(service)?;
         gallery.client.ping().await.map_err(unavailable)?;
         // Enrolment comes first, so of two captures of one person the later always finds the other.
-        let audit = if self.failed.is_empty() { AUDIT_USUAL } else { AUDIT_FAILING };
+        let audit = if self.failed.is_empty() {
+            AUDIT_USUAL
+        } else {
+            AUDIT_FAILING
+        };
         let progress = Box::pin(self.enroller.catch_up(gallery, audit)).await?;
         let after = self.after;
-        let files = service.read_local(|view| view.card_backlog(Backlog::Screening, after, FILES_PER_PASS))?;
+        let files = service
+            .read_local(|view| view.card_backlog(Backlog::Screening, after, FILES_PER_PASS))?;
         let last = files.get(FILES_PER_PASS - 1).copied();
         self.after = last.unwrap_or_default();
-        self.failed.retain(|id, _| *id <= after || last.is_some_and(|last| *id > last) || files.contains(id));
+        self.failed.retain(|id, _| {
+            *id <= after || last.is_some_and(|last| *id > last) || files.contains(id)
+        });
         for id in files {
             let begun = service.clock.monotonic();
-            if self.failed.get(&id).is_some_and(|(retry, _)| begun < *retry) {
+            if self
+                .failed
+                .get(&id)
+                .is_some_and(|(retry, _)| begun < *retry)
+            {
                 continue;
             }
             self.failed.remove(&id);
@@ -113,7 +129,8 @@ impl Worker {
                 gallery.require_intact(progress).await?;
                 let now = service.clock.monotonic();
                 let cause = format!("card file {id}: {}", error.message);
-                self.failed.insert(id, (now + (now - begun) * BACKOFF_FACTOR, cause));
+                self.failed
+                    .insert(id, (now + (now - begun) * BACKOFF_FACTOR, cause));
             }
         }
         Ok(())
@@ -121,7 +138,9 @@ impl Worker {
 }
 
 async fn screen(gallery: Gallery<'_>, progress: EnrolmentProgress, id: CardId) -> Result<()> {
-    let card = gallery.service.read_local(|view| view.referenced_card(id))?;
+    let card = gallery
+        .service
+        .read_local(|view| view.referenced_card(id))?;
     if !card.awaits_screening() || card.checks.enrolment > progress.enrolled {
         return Ok(());
     }

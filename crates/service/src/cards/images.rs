@@ -99,13 +99,17 @@ pub(crate) async fn put_card_images(
 }
 
 /// Runs a function that decodes images on a blocking thread.
-pub(crate) async fn decode_apart<T: Send + 'static>(images: &[v1::CardImage], decode: fn(&[v1::CardImage]) -> Result<T, ErrorDetail>) -> Result<T, ErrorDetail> {
+pub(crate) async fn decode_apart<T: Send + 'static>(
+    images: &[v1::CardImage],
+    decode: fn(&[v1::CardImage]) -> Result<T, ErrorDetail>,
+) -> Result<T, ErrorDetail> {
     let (permit, images) = (DECODERS.acquire().await, images.to_vec());
     let decoded = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         decode(&images)
     });
-    let undecodable = |_| ErrorDetail::invalid_fields(&[FieldFault::new("images", "cannot be decoded")]);
+    let undecodable =
+        |_| ErrorDetail::invalid_fields(&[FieldFault::new("images", "cannot be decoded")]);
     decoded.await.map_err(undecodable)?
 }
 

@@ -2,8 +2,8 @@
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::{
-    Cmnd, CommandName, Ethnicity, PersonId, Pin, Place, RelatedPerson, Religion, Role, Text, UnitsOn, VersionNumber,
-    View as _, ViewFault,
+    Cmnd, CommandName, Ethnicity, PersonId, Pin, Place, RelatedPerson, Religion, Role, Text,
+    UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
@@ -50,7 +50,9 @@ pub(crate) async fn get_cards(
         }
         let mut shown = viewer.show(card);
         if request.history {
-            shown.history = viewer.reading.read(|view| history(view, card, in_area, viewer.actor.role))?;
+            shown.history = viewer
+                .reading
+                .read(|view| history(view, card, in_area, viewer.actor.role))?;
         }
         if let Some(approval) = card.approval.filter(|_| request.printed && in_area) {
             shown.printed = viewer
@@ -102,13 +104,24 @@ fn find(
     Ok((person.map(|person| person.person), files))
 }
 
-fn history(view: &ReadView, card: &Card, in_area: bool, role: Role) -> Result<Vec<v1::CardEvent>, ViewFault> {
+fn history(
+    view: &ReadView,
+    card: &Card,
+    in_area: bool,
+    role: Role,
+) -> Result<Vec<v1::CardEvent>, ViewFault> {
     let last = card.version.get();
     let event = |version| {
         let mut event = view.card_event(card.id, version)?;
         // A reviewer's reason may name the other person.
-        let is_review = matches!(event.provenance.command, CommandName::ClearFindings | CommandName::ConfirmFindings);
-        event.provenance.reason.take_if(|_| is_review && role != Role::Centre);
+        let is_review = matches!(
+            event.provenance.command,
+            CommandName::ClearFindings | CommandName::ConfirmFindings
+        );
+        event
+            .provenance
+            .reason
+            .take_if(|_| is_review && role != Role::Centre);
         let mut event = event_to_wire(version, &event);
         // The provenance of a change to the record is part of that record.
         event.provenance = event.provenance.filter(|_| in_area || event.cause == 0);

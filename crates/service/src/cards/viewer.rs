@@ -70,7 +70,11 @@ impl Viewer {
     pub(crate) fn show(&self, card: &Card) -> v1::Card {
         let mode = self.reading.read(|view| view.matching_mode());
         let required = matches!(mode, Ok(Some(MatchingMode::Required)));
-        let retake = card.checks.open().map(|it| it.kind).filter(|it| it.is_quality());
+        let retake = card
+            .checks
+            .open()
+            .map(|it| it.kind)
+            .filter(|it| it.is_quality());
         v1::Card {
             screening: screening(card, required).into(),
             retake: retake.map(|it| it.code()).collect(),

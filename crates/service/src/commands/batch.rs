@@ -63,7 +63,11 @@ fn refused(actor: &Actor, command: CommandName, denial: Denial) -> ErrorDetail {
     ErrorDetail::new(Code::NotAuthorised, denial.reason())
 }
 
-pub(crate) fn parse(actor: &Actor, request: &SubmitRequest, salt: u64) -> Result<Envelope, ErrorDetail> {
+pub(crate) fn parse(
+    actor: &Actor,
+    request: &SubmitRequest,
+    salt: u64,
+) -> Result<Envelope, ErrorDetail> {
     // Its age is judged in apply alone, by replicated time: this node's clock may be wrong.
     let key = key_from_wire(&request.idempotency_key).map_err(|fault| ErrorDetail {
         faults: faults_to_wire(std::slice::from_ref(&fault)),

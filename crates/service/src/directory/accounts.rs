@@ -89,7 +89,10 @@ impl Service {
             return self.check_citizen(actor, method);
         }
         let standing = self.standings.of(&self.view()?, &actor.principal);
-        let Standing { organisation, is_active } = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
+        let Standing {
+            organisation,
+            is_active,
+        } = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
         context.organisation = organisation;
         self.rates
             .admit(actor, method.row().effect, self.clock.now_ms())?;

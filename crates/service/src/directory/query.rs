@@ -28,7 +28,12 @@ pub(crate) async fn query_person(
     let mut faults = Faults::default();
     let id = faults.take("purpose", entry_id(&request.purpose));
     let stated = id.and_then(|id| faults.purpose(id.as_str())).flatten();
-    let identity = Identity::parse(&request.pin, request.name.as_ref(), request.birth_date.as_ref(), &mut faults);
+    let identity = Identity::parse(
+        &request.pin,
+        request.name.as_ref(),
+        request.birth_date.as_ref(),
+        &mut faults,
+    );
     let fields = request.fields.iter().map(|it| SharedField::parse(it));
     let fields: BTreeSet<_> = faults.take("fields", fields.collect()).unwrap_or_default();
     let claims = Claims::parse(request, &mut faults);

@@ -21,7 +21,11 @@ pub(super) struct Standing {
 pub(crate) struct Standings(Mutex<(Weak<ReadView>, BTreeMap<Principal, Standing>)>);
 
 impl Standings {
-    pub(super) fn of(&self, view: &Arc<ReadView>, caller: &Principal) -> Result<Standing, ViewFault> {
+    pub(super) fn of(
+        &self,
+        view: &Arc<ReadView>,
+        caller: &Principal,
+    ) -> Result<Standing, ViewFault> {
         let lock = || {
             let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             if !std::ptr::eq(known.0.as_ptr(), Arc::as_ptr(view)) {
@@ -41,10 +45,16 @@ impl Standings {
 fn read(view: &ReadView, caller: &Principal) -> Result<Standing, ViewFault> {
     // A certificate without an entry keeps the rights of its role.
     let Some(own) = view.entry(EntryKind::Officer, caller)? else {
-        return Ok(Standing { organisation: None, is_active: true });
+        return Ok(Standing {
+            organisation: None,
+            is_active: true,
+        });
     };
     let Some(id) = own.entry.officer().map(|it| &it.organisation) else {
-        return Ok(Standing { organisation: None, is_active: false });
+        return Ok(Standing {
+            organisation: None,
+            is_active: false,
+        });
     };
     let organisation = view.entry(EntryKind::Organisation, id)?;
     Ok(Standing {

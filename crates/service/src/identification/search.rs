@@ -34,16 +34,34 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    async fn open(service: &Service, context: &CallContext, request: &'a IdentifyRequest) -> Result<Self, ErrorDetail> {
+    async fn open(
+        service: &Service,
+        context: &CallContext,
+        request: &'a IdentifyRequest,
+    ) -> Result<Self, ErrorDetail> {
         let mut faults = Faults::default();
         faults.take("purpose", entry_id(&request.purpose));
         let case = faults.take("case_number", CaseNumber::new(&request.case_number));
-        let case = faults.none(case)?.ok_or_else(|| incomplete("a case number is required"))?;
+        let case = faults
+            .none(case)?
+            .ok_or_else(|| incomplete("a case number is required"))?;
         let reading = service.open_latest(context).await?;
         let purpose = reading.read(|view| granted(view, context, &request.purpose))?;
-        let forbidden = || ErrorDetail::new(Code::NotAuthorised, "the purpose is not granted, or does not allow identification");
-        let purpose = purpose.filter(|it| it.biometric_identify).ok_or_else(forbidden)?;
-        Ok(Self { request, case, purpose, reading })
+        let forbidden = || {
+            ErrorDetail::new(
+                Code::NotAuthorised,
+                "the purpose is not granted, or does not allow identification",
+            )
+        };
+        let purpose = purpose
+            .filter(|it| it.biometric_identify)
+            .ok_or_else(forbidden)?;
+        Ok(Self {
+            request,
+            case,
+            purpose,
+            reading,
+        })
     }
 
     /// Covers everything that an officer approves.
@@ -52,7 +70,12 @@ impl<'a> Search<'a> {
         for text in [self.request.purpose.as_str(), self.case.as_str()] {
             hasher.update(blake3::hash(text.as_bytes()).as_bytes());
         }
-        let mut images: Vec<_> = self.request.images.iter().map(|it| (it.position, image_hash(&it.content))).collect();
+        let mut images: Vec<_> = self
+            .request
+            .images
+            .iter()
+            .map(|it| (it.position, image_hash(&it.content)))
+            .collect();
         images.sort_unstable();
         for (position, hash) in images {
             hasher.update(&position.to_be_bytes()).update(&hash);
@@ -60,13 +83,28 @@ impl<'a> Search<'a> {
         hasher.finalize().into()
     }
 
-    fn admit(&self, service: &Service, context: &CallContext, found: Option<bool>) -> Result<(), ErrorDetail> {
-        let (key, now) = ((context.organisation(), self.request.purpose.as_str()), service.clock.now_ms());
+    fn admit(
+        &self,
+        service: &Service,
+        context: &CallContext,
+        found: Option<bool>,
+    ) -> Result<(), ErrorDetail> {
+        let (key, now) = (
+            (context.organisation(), self.request.purpose.as_str()),
+            service.clock.now_ms(),
+        );
         let reported = self.reading.read(|view| used_today(view, key, now))?;
-        service.usage.admit(key, &self.purpose, reported, found, now)
+        service
+            .usage
+            .admit(key, &self.purpose, reported, found, now)
     }
 
-    fn access(&self, method: &'static str, other_officer: &Principal, persons: Vec<PersonId>) -> Access {
+    fn access(
+        &self,
+        method: &'static str,
+        other_officer: &Principal,
+        persons: Vec<PersonId>,
+    ) -> Access {
         let mut access = Access::new(method, Text::new(&self.request.purpose).ok(), persons);
         access.case_number = self.case.as_str().into();
         access.other_officer = other_officer.as_str().into();
@@ -74,27 +112,53 @@ impl<'a> Search<'a> {
     }
 }
 
-pub(crate) async fn approve_identification(service: &Service, context: &CallContext, request: &v1::ApproveIdentificationRequest) -> Result<Logged<v1::ApproveIdentificationResponse>, ErrorDetail> {
+pub(crate) async fn approve_identification(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::ApproveIdentificationRequest,
+) -> Result<Logged<v1::ApproveIdentificationResponse>, ErrorDetail> {
     let invalid = |fault| ErrorDetail::invalid_fields(&[fault]);
     let key = key_from_wire(&request.idempotency_key).map_err(invalid)?;
     let officer = entry_id(&request.officer).map_err(|fault| invalid(fault.at("officer")))?;
-    let wanted = request.search.as_ref().ok_or_else(|| incomplete("a search is required"))?;
+    let wanted = request
+        .search
+        .as_ref()
+        .ok_or_else(|| incomplete("a search is required"))?;
     let search = Search::open(service, context, wanted).await?;
     let access = search.access("ApproveIdentification", &officer, Vec::new());
-    let command = ApprovalCommand { search: search.hash(), officer: Some(officer) };
+    let command = ApprovalCommand {
+        search: search.hash(),
+        officer: Some(officer),
+    };
     // A retry gets its first outcome, even if the approval has been used since.
-    if search.reading.read(|view| view.outcome(&context.actor().principal, &key))?.is_none() {
+    if search
+        .reading
+        .read(|view| view.outcome(&context.actor().principal, &key))?
+        .is_none()
+    {
         approval::check(service, context, &search.reading, &command)?;
         biometrics::probe(&wanted.images).await?;
     }
-    let expires_ms = approval::commit(service, context, key, &command).await?.get() + Approval::VALID_MS;
-    let logged = service.disclose(context, search.reading, access, |_| v1::ApproveIdentificationResponse { expires_ms });
+    let expires_ms = approval::commit(service, context, key, &command)
+        .await?
+        .get()
+        + Approval::VALID_MS;
+    let logged = service.disclose(context, search.reading, access, |_| {
+        v1::ApproveIdentificationResponse { expires_ms }
+    });
     logged.await.map_err(ErrorDetail::with_outcome_unknown)
 }
 
-pub(crate) async fn identify(service: &Service, context: &CallContext, request: &IdentifyRequest) -> Result<Logged<v1::IdentifyResponse>, ErrorDetail> {
+pub(crate) async fn identify(
+    service: &Service,
+    context: &CallContext,
+    request: &IdentifyRequest,
+) -> Result<Logged<v1::IdentifyResponse>, ErrorDetail> {
     let search = Search::open(service, context, request).await?;
-    let command = ApprovalCommand { search: search.hash(), officer: None };
+    let command = ApprovalCommand {
+        search: search.hash(),
+        officer: None,
+    };
     approval::check(service, context, &search.reading, &command)?;
     search.admit(service, context, None)?;
     drop(search);
@@ -106,21 +170,41 @@ pub(crate) async fn identify(service: &Service, context: &CallContext, request: 
     let approver = approval::check(service, context, &search.reading, &command)?.approver;
     let (mut persons, mut candidates) = (Vec::new(), Vec::new());
     for (id, score) in hits {
-        let (is_hidden, person) = search.reading.read(|view| Ok((view.is_hidden(id)?, view.version(id)?)))?;
-        let Some(mut person) = person.filter(|_| !is_hidden) else { continue };
+        let (is_hidden, person) = search
+            .reading
+            .read(|view| Ok((view.is_hidden(id)?, view.version(id)?)))?;
+        let Some(mut person) = person.filter(|_| !is_hidden) else {
+            continue;
+        };
         keep_current_stay(&mut person, service.clock.now_ms());
-        let v1::QueryPersonResponse { data, life_status, .. } = release(&person, &search.purpose.released);
-        candidates.push(v1::IdentifiedPerson { pin: person.whose().text(), score, data, life_status });
+        let v1::QueryPersonResponse {
+            data, life_status, ..
+        } = release(&person, &search.purpose.released);
+        candidates.push(v1::IdentifiedPerson {
+            pin: person.whose().text(),
+            score,
+            data,
+            life_status,
+        });
         persons.push(id);
     }
     search.admit(service, context, Some(true))?;
     // The approval is used last, so that a failed matcher does not waste it. The key is new, so
     // only one of several concurrent calls is accepted.
     let mut random = [0; 10];
-    service.randomness.lock().unwrap_or_else(PoisonError::into_inner).fill_bytes(&mut random);
+    service
+        .randomness
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .fill_bytes(&mut random);
     let key = IdempotencyKey::new(Timestamp(service.clock.now_ms()), random);
     approval::commit(service, context, key, &command).await?;
     let access = search.access("Identify", &approver, persons);
-    let response = |_| v1::IdentifyResponse { candidates, approved_by: approver.as_str().into() };
-    service.disclose(context, search.reading, access, response).await
+    let response = |_| v1::IdentifyResponse {
+        candidates,
+        approved_by: approver.as_str().into(),
+    };
+    service
+        .disclose(context, search.reading, access, response)
+        .await
 }

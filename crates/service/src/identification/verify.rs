@@ -13,11 +13,20 @@ use crate::{CallContext, Service, biometrics};
 
 const METHOD: &str = "VerifyBiometrics";
 
-pub(crate) async fn verify_biometrics(service: &Service, context: &CallContext, request: &VerifyBiometricsRequest) -> Result<Logged<VerifyBiometricsResponse>, ErrorDetail> {
+pub(crate) async fn verify_biometrics(
+    service: &Service,
+    context: &CallContext,
+    request: &VerifyBiometricsRequest,
+) -> Result<Logged<VerifyBiometricsResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let id = faults.take("purpose", entry_id(&request.purpose));
     let stated = id.and_then(|id| faults.purpose(id.as_str())).flatten();
-    let identity = Identity::parse(&request.pin, request.name.as_ref(), request.birth_date.as_ref(), &mut faults);
+    let identity = Identity::parse(
+        &request.pin,
+        request.name.as_ref(),
+        request.birth_date.as_ref(),
+        &mut faults,
+    );
     faults.none(())?;
 
     let reading = service.open_latest(context).await?;
@@ -26,7 +35,10 @@ pub(crate) async fn verify_biometrics(service: &Service, context: &CallContext, 
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
     };
     let admit = |found| {
-        let (key, now) = ((context.organisation(), request.purpose.as_str()), service.clock.now_ms());
+        let (key, now) = (
+            (context.organisation(), request.purpose.as_str()),
+            service.clock.now_ms(),
+        );
         let reported = reading.read(|view| used_today(view, key, now))?;
         service.usage.admit(key, &purpose, reported, found, now)
     };
@@ -36,7 +48,9 @@ pub(crate) async fn verify_biometrics(service: &Service, context: &CallContext, 
     let mut access = Access::new(METHOD, stated, holder).hidden_for(purpose.disclosure_delay_days);
     let Some(person) = found else {
         admit(Some(false))?;
-        service.disclose(context, reading, access.refused(Code::NotReleased), drop).await?;
+        service
+            .disclose(context, reading, access.refused(Code::NotReleased), drop)
+            .await?;
         return Err(not_released());
     };
     let matched = biometrics::verify(service, person.person, &probe).await?;

@@ -8,11 +8,31 @@ use super::Unsigned;
 type Reader = fn(&GetMatchingStatusResponse) -> u64;
 
 const GAUGES: [(&str, &str, Reader); 5] = [
-    ("biometric_failing", "1 if the leader cannot screen card files", |it| (!it.problem.is_empty()).into()),
-    ("biometric_suspended", "1 if the centre has turned the checks off", |it| (it.mode() == MatchingMode::Suspended).into()),
-    ("biometric_waiting_files", "Card files waiting for the matcher", |it| it.waiting),
-    ("biometric_review_files", "Card files waiting for an officer's review", |it| it.in_review),
-    ("biometric_skipped_captures", "Captures whose prints could not be enrolled", |it| it.skipped),
+    (
+        "biometric_failing",
+        "1 if the leader cannot screen card files",
+        |it| (!it.problem.is_empty()).into(),
+    ),
+    (
+        "biometric_suspended",
+        "1 if the centre has turned the checks off",
+        |it| (it.mode() == MatchingMode::Suspended).into(),
+    ),
+    (
+        "biometric_waiting_files",
+        "Card files waiting for the matcher",
+        |it| it.waiting,
+    ),
+    (
+        "biometric_review_files",
+        "Card files waiting for an officer's review",
+        |it| it.in_review,
+    ),
+    (
+        "biometric_skipped_captures",
+        "Captures whose prints could not be enrolled",
+        |it| it.skipped,
+    ),
 ];
 
 #[derive(Debug, Default)]

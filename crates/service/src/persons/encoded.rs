@@ -26,9 +26,15 @@ impl Service {
     ///
     /// # Errors
     /// The same as executing the request as an [`Operation`](crate::operation::Operation).
-    pub async fn get_person_encoded(&self, mut context: CallContext, request: GetPersonRequest) -> Result<Vec<u8>, ErrorDetail> {
+    pub async fn get_person_encoded(
+        &self,
+        mut context: CallContext,
+        request: GetPersonRequest,
+    ) -> Result<Vec<u8>, ErrorDetail> {
         let Some((pin, purpose)) = plain_look_up(context.actor(), &request) else {
-            return Ok(Box::pin(request.execute(self, context)).await?.encode_to_vec());
+            return Ok(Box::pin(request.execute(self, context))
+                .await?
+                .encode_to_vec());
         };
         let (consistency, method) = (request.consistency.clone(), Method::GetPerson(request));
         let look_up = async {
@@ -52,7 +58,14 @@ impl Service {
 
 /// The arguments of a valid request by an office, for the present, that is never forwarded.
 fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purpose)> {
-    let GetPersonRequest { number: Some(Number::Pin(pin)), known_at_ms: 0, true_on: None, consistency, purpose } = request else {
+    let GetPersonRequest {
+        number: Some(Number::Pin(pin)),
+        known_at_ms: 0,
+        true_on: None,
+        consistency,
+        purpose,
+    } = request
+    else {
         return None;
     };
     let is_office = matches!(actor.role, Role::Centre | Role::Registrar { .. });
@@ -63,7 +76,11 @@ fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purp
 }
 
 /// The person found, if any, and the response without `as_of`.
-fn find(reading: &ReadSnapshot, actor: &Actor, pin: &Pin) -> Result<(Vec<PersonId>, Vec<u8>), ErrorDetail> {
+fn find(
+    reading: &ReadSnapshot,
+    actor: &Actor,
+    pin: &Pin,
+) -> Result<(Vec<PersonId>, Vec<u8>), ErrorDetail> {
     let Some(found) = reading.read(|view| view.encoded_by_pin(pin))? else {
         return Ok(Default::default());
     };
@@ -71,7 +88,13 @@ fn find(reading: &ReadSnapshot, actor: &Actor, pin: &Pin) -> Result<(Vec<PersonI
     // Policy shows the centre every record. For a registrar, it needs the person's addresses.
     if actor.role != Role::Centre {
         let whole = reading.read(|_| found.decode())?;
-        let fields = judge(reading.units()?, actor, Action::ReadPerson, &whole, reading.day())?;
+        let fields = judge(
+            reading.units()?,
+            actor,
+            Action::ReadPerson,
+            &whole,
+            reading.day(),
+        )?;
         if fields != Fields::All {
             let shown = with_fields(&whole, fields);
             redacted = Some((shown.pin.clone(), shown.encode_to_vec()));

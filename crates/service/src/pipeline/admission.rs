@@ -208,12 +208,11 @@ impl Gate {
         } else {
             self.places.take(principal, self.clock.monotonic())
         };
-        let place = place
-            .map_err(|retry_after| {
-                let text =
-                    "node or caller concurrency limit reached; unread responses count towards it";
-                ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after)
-            })?;
+        let place = place.map_err(|retry_after| {
+            let text =
+                "node or caller concurrency limit reached; unread responses count towards it";
+            ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after)
+        })?;
         let allowed = asked.map_or(self.deadline_max, |asked| asked.min(self.deadline_max));
         let now = Instant::now();
         let margin = (allowed / 10).min(ANSWER_MARGIN_MAX);

@@ -68,7 +68,10 @@ impl ServiceParts {
         let incarnation = self.consensus.incarnation();
         let level = self.level(consistency)?;
         let state = State(self);
-        let open = || self.consensus.open_reading(level, context.remaining(), &state);
+        let open = || {
+            self.consensus
+                .open_reading(level, context.remaining(), &state)
+        };
         // Most reads need no barrier, and their futures should not carry the room for one.
         let at_once = (level == ReadLevel::Any).then(|| open().now_or_never());
         let opened = match at_once.flatten() {

@@ -133,7 +133,12 @@ impl<K: Ord + Clone> ConcurrencyLimiter<K> {
 
     /// The permits that a caller holds.
     pub(crate) fn held_by(&self, whose: &K) -> usize {
-        self.taken.shares().each.get(whose).copied().unwrap_or_default()
+        self.taken
+            .shares()
+            .each
+            .get(whose)
+            .copied()
+            .unwrap_or_default()
     }
 
     fn take_of(&self, count: usize, whose: &K, now: Instant) -> Result<Permit<K>, Duration> {

@@ -45,7 +45,9 @@ impl Ahead {
         let sorted = keys.iter().map(|(_, key)| key);
         let values = db.batched_multi_get_cf_opt(indexes, sorted, true, &reader.options);
         // A failed read is repeated, and reported, only if a command needs the key.
-        let values = values.into_iter().map(|value| Some(value.ok()?.map(|value| value.to_vec())));
+        let values = values
+            .into_iter()
+            .map(|value| Some(value.ok()?.map(|value| value.to_vec())));
         Self {
             values: values.collect(),
             keys,
@@ -58,7 +60,9 @@ impl Ahead {
         let wanted = head(key);
         let mut at = self.keys.partition_point(|(head, _)| *head < wanted);
         if self.keys.get(at)?.1 != key {
-            at += self.keys[at..].binary_search_by(|(_, other)| other[..].cmp(key)).ok()?;
+            at += self.keys[at..]
+                .binary_search_by(|(_, other)| other[..].cmp(key))
+                .ok()?;
         }
         self.values[at].as_ref().map(Option::as_deref)
     }

@@ -245,7 +245,8 @@ impl Incoming {
         target
             .write_all_at(data, offset)
             .map_err(InstallError::Receive)?;
-        if !self.apart.is_offline() && (end == entry.size || end / SYNC_BYTES > offset / SYNC_BYTES) {
+        if !self.apart.is_offline() && (end == entry.size || end / SYNC_BYTES > offset / SYNC_BYTES)
+        {
             target.sync_data().map_err(|error| self.unsynced(&error))?;
         }
         Ok(())
@@ -280,7 +281,9 @@ impl Incoming {
     fn remove_damaged(&self) -> Result<(), InstallError> {
         let mut first = None;
         let files = &self.manifest.files;
-        let checks = self.apart.map(files, |file| verify_file(&self.directory, file));
+        let checks = self
+            .apart
+            .map(files, |file| verify_file(&self.directory, file));
         for (file, check) in files.iter().zip(checks) {
             let Err(error) = check else {
                 continue;

@@ -31,7 +31,8 @@ const BACKLOG_BYTES: u64 = 8 << 30;
 /// Whether compaction has fallen so far behind that it must run at full speed.
 pub(super) fn has_backlog(generation: &Generation) -> bool {
     Family::ALL.into_iter().any(|family| {
-        let read = |property| int_property(&generation.db, generation.family(family).ok(), property);
+        let read =
+            |property| int_property(&generation.db, generation.family(family).ok(), property);
         read("rocksdb.num-files-at-level0") >= BACKLOG_TABLES
             || read("rocksdb.estimate-pending-compaction-bytes") >= BACKLOG_BYTES
     })
@@ -125,7 +126,8 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let generation = open(root.path(), 1);
         let (db, indexes) = (&generation.db, generation.family(Family::Indexes).unwrap());
-        db.set_options_cf(indexes, &[("disable_auto_compactions", "true")]).unwrap();
+        db.set_options_cf(indexes, &[("disable_auto_compactions", "true")])
+            .unwrap();
         for _ in 0..BACKLOG_TABLES {
             assert!(!has_backlog(&generation));
             db.put_cf(indexes, b"key", b"").unwrap();

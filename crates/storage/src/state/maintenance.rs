@@ -33,7 +33,9 @@ pub(super) fn run(core: &Core, jobs: &Receiver<UpkeepJob>) {
             Err(RecvTimeoutError::Disconnected) => break,
         }
         let is_writing = std::mem::replace(&mut applied, core.applied()) != applied;
-        core.shared.pacing.allow(is_writing && !has_backlog(&core.current()));
+        core.shared
+            .pacing
+            .allow(is_writing && !has_backlog(&core.current()));
         unflushed_since = flush_if_due(core, unflushed_since);
         core.bury();
         core.clear_inbox();

@@ -50,4 +50,4 @@ pub use store::StateStore;
 pub use time::{Rewind, TimeChange};
 pub use upgrade::UpgradeStep;
 pub use verify::VerifyError;
-pub use view::{Applied, Found, EncodedVersion, NameMatch, NameQuery, ReadView, StateView};
+pub use view::{Applied, EncodedVersion, Found, NameMatch, NameQuery, ReadView, StateView};

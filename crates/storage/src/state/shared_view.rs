@@ -25,7 +25,10 @@ impl SharedView {
             return Ok(Arc::clone(&latest.view));
         }
         let view = Arc::new(ReadView::of(generation)?);
-        let latest = Latest { revision, view: Arc::clone(&view) };
+        let latest = Latest {
+            revision,
+            view: Arc::clone(&view),
+        };
         let _dropped_unlocked = self.latest().replace(latest);
         Ok(view)
     }

@@ -115,7 +115,11 @@ impl Apart {
         check: impl Fn(&I) -> T + Sync,
     ) -> Vec<T> {
         let cores = thread::available_parallelism().map_or(1, usize::from);
-        let (threads, nice) = if self.is_offline() { (cores, 0) } else { (cores / 2, NICE) };
+        let (threads, nice) = if self.is_offline() {
+            (cores, 0)
+        } else {
+            (cores / 2, NICE)
+        };
         let slots: Vec<_> = items.iter().map(|item| (item, OnceLock::new())).collect();
         let next = AtomicUsize::new(0);
         thread::scope(|scope| {

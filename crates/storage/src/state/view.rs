@@ -122,7 +122,9 @@ impl<S: Records> StateView<S> {
         if let Some(applied) = self.applied.get() {
             return Ok(*applied);
         }
-        let stored = self.records.get(Family::Markers, &schema::APPLIED_KEY, decode_applied)?;
+        let stored = self
+            .records
+            .get(Family::Markers, &schema::APPLIED_KEY, decode_applied)?;
         Ok(*self.applied.get_or_init(|| stored))
     }
 

@@ -41,7 +41,9 @@ fn records_are_numbered_kept_and_read_back() {
 fn results_arrive_through_a_runtime_and_after_it_has_shut_down() {
     let directory = tempfile::tempdir().unwrap();
     let stores = open(directory.path());
-    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap();
     stores.journal.answer_on(runtime.handle().clone());
     let append = || stores.journal.append_access(vec![1]);
     assert_eq!(runtime.block_on(append()).unwrap(), 1);

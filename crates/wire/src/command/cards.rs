@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::cards::{
-    CardCommand, CardGround, CardId, CardSettings, CardStep, EnrolmentProgress, LEASE_SECONDS_MAX, MatchResult, MatchingMode, ReviewDecision, Serial,
+    CardCommand, CardGround, CardId, CardSettings, CardStep, EnrolmentProgress, LEASE_SECONDS_MAX,
+    MatchResult, MatchingMode, ReviewDecision, Serial,
 };
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
 
 use super::Faults;
-use crate::cards::{capture_to_wire, finding_to_wire, given, read_capture, read_finding, read_hash};
+use crate::cards::{
+    capture_to_wire, finding_to_wire, given, read_capture, read_finding, read_hash,
+};
 use crate::gather::Gather;
 use crate::person::{date_to_wire, read_date};
 use crate::v1::{self, CardStep as Step, command::Kind};
@@ -71,12 +74,19 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
 fn read_result(result: &v1::MatchResult) -> Result<MatchResult, Faults> {
     Ok(MatchResult {
         round: result.round,
-        findings: result.findings.iter().map(read_finding).collect::<Result<_, _>>()?,
+        findings: result
+            .findings
+            .iter()
+            .map(read_finding)
+            .collect::<Result<_, _>>()?,
     })
 }
 
 fn result_to_wire(result: &MatchResult) -> v1::MatchResult {
-    v1::MatchResult { round: result.round, findings: result.findings.iter().map(finding_to_wire).collect() }
+    v1::MatchResult {
+        round: result.round,
+        findings: result.findings.iter().map(finding_to_wire).collect(),
+    }
 }
 
 /// Requires the fields that the step needs and refuses those that it would ignore.
@@ -92,7 +102,12 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
     let record = matches!(step, Step::RecordScreening | Step::RecordHolderCheck);
     let lease = step == Step::Lease;
     for (field, present, allowed, required) in [
-        ("card", command.card != 0, existing, step == Step::Capture || review || record),
+        (
+            "card",
+            command.card != 0,
+            existing,
+            step == Step::Capture || review || record,
+        ),
         (
             "expected_version",
             command.expected_version != 0,
@@ -100,7 +115,12 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
             review,
         ),
         ("serial", command.serial != 0, existing, physical),
-        ("reason", !command.reason.is_empty(), true, adverse || review),
+        (
+            "reason",
+            !command.reason.is_empty(),
+            true,
+            adverse || review,
+        ),
         ("result", command.result.is_some(), record, record),
         ("ground", command.ground != 0, !existing, false),
         (
@@ -186,7 +206,14 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
     let mut settings = CardSettings {
         matching: gather.maybe_code("matching", message.matching, MatchingMode::from_code),
         enrolment: message.enrolment.map(|it| {
-            (it.from, EnrolmentProgress { enrolled: it.enrolled, anchor: it.anchor, skipped: it.skipped })
+            (
+                it.from,
+                EnrolmentProgress {
+                    enrolled: it.enrolled,
+                    anchor: it.anchor,
+                    skipped: it.skipped,
+                },
+            )
         }),
         ..Default::default()
     };
@@ -242,6 +269,11 @@ pub(super) fn settings_to_kind(settings: &CardSettings) -> Kind {
         holidays: holidays.collect(),
         targets: targets.collect(),
         matching: settings.matching.map_or(0, MatchingMode::code),
-        enrolment: settings.enrolment.map(|(from, it)| v1::EnrolmentProgress { from, enrolled: it.enrolled, anchor: it.anchor, skipped: it.skipped }),
+        enrolment: settings.enrolment.map(|(from, it)| v1::EnrolmentProgress {
+            from,
+            enrolled: it.enrolled,
+            anchor: it.anchor,
+            skipped: it.skipped,
+        }),
     }))
 }

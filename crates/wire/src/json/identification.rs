@@ -19,7 +19,9 @@ pub struct SearchApproved {
 
 impl SearchApproved {
     pub fn of(it: v1::ApproveIdentificationResponse) -> Self {
-        Self { expires: timestamp(it.expires_ms) }
+        Self {
+            expires: timestamp(it.expires_ms),
+        }
     }
 }
 
@@ -46,6 +48,9 @@ impl Identification {
             score: it.score,
             data: Data::of(&it.data.unwrap_or_default()),
         });
-        Self { candidates: candidates.collect(), approved_by: found.approved_by }
+        Self {
+            candidates: candidates.collect(),
+            approved_by: found.approved_by,
+        }
     }
 }

@@ -1,11 +1,16 @@
 //! The stored form of card entries.
 
-use banyan_domain::cards::{CaptureRef, CardCause, CardEvent, CardId, CardKey, CardState, CardValue, Checks, Enrolment, Serial, SubjectId};
+use banyan_domain::cards::{
+    CaptureRef, CardCause, CardEvent, CardId, CardKey, CardState, CardValue, Checks, Enrolment,
+    Serial, SubjectId,
+};
 use banyan_domain::{FieldFault, Timestamp, VersionNumber};
 use prost::Message as _;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
-use crate::cards::{card_to_wire, event_to_wire, finding_to_wire, given, read_capture, read_card, read_finding};
+use crate::cards::{
+    card_to_wire, event_to_wire, finding_to_wire, given, read_capture, read_card, read_finding,
+};
 use crate::command::{actor_to_wire, read_actor};
 use crate::gather::Gather;
 use crate::internal_v1::{StoredCard, StoredCardEvent, StoredEnrolment};
@@ -74,17 +79,26 @@ fn read_file(stored: StoredCard) -> Result<CardValue, Vec<FieldFault>> {
         screened: stored.screened,
         exempt: stored.exempt,
         holder_until: given(stored.holder_until_ms).map(Timestamp),
-        findings: stored.findings.iter().map(read_finding).collect::<Result<_, _>>()?,
+        findings: stored
+            .findings
+            .iter()
+            .map(read_finding)
+            .collect::<Result<_, _>>()?,
     };
     let card = read_card(&stored.card.unwrap_or_default(), checks)?;
     Ok(CardValue::Card(Box::new(card)))
 }
 
 fn read_enrolment(stored: StoredEnrolment) -> Result<CardValue, Vec<FieldFault>> {
-    let subject = stored.subject[..].try_into().map_err(|_| vec![FieldFault::new("subject", "must be 16 bytes")])?;
+    let subject = stored.subject[..]
+        .try_into()
+        .map_err(|_| vec![FieldFault::new("subject", "must be 16 bytes")])?;
     Ok(CardValue::Enrolment(Enrolment {
         subject: SubjectId(u128::from_be_bytes(subject)),
-        capture: CaptureRef { card: CardId(stored.card), round: stored.round },
+        capture: CaptureRef {
+            card: CardId(stored.card),
+            round: stored.round,
+        },
     }))
 }
 

@@ -37,7 +37,10 @@ pub fn encode_directory_value(value: &DirectoryValue) -> Vec<u8> {
                 approver: it.approver.as_str().into(),
                 time_ms: it.time.get(),
             });
-            StoredApprovals { approvals: approvals.collect() }.encode_to_vec()
+            StoredApprovals {
+                approvals: approvals.collect(),
+            }
+            .encode_to_vec()
         }
         DirectoryValue::Officer(id) => id.as_str().to_owned().encode_to_vec(),
         DirectoryValue::Correction(it) => correction_to_wire(it).encode_to_vec(),

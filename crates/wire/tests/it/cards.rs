@@ -45,7 +45,13 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
                 digest: [7; 32].repeat(has(7).into()).into(),
                 result: (has(8) == 1).then(|| v1::MatchResult {
                     round: 2,
-                    findings: vec![v1::BiometricFinding { kind: 1, other_card: 3, other_round: 4, score_milli: 5, ..Default::default() }],
+                    findings: vec![v1::BiometricFinding {
+                        kind: 1,
+                        other_card: 3,
+                        other_round: 4,
+                        score_milli: 5,
+                        ..Default::default()
+                    }],
                 }),
             })));
             assert!(!format!("{message:?}").contains("0401900"));

@@ -189,9 +189,20 @@ mod tests {
 
     #[test]
     fn no_other_crate_may_link_a_matcher() {
-        for (name, _) in ARROWS.iter().filter(|it| !["abis", "biometrics"].contains(&it.0)) {
-            for matcher in ["banyan-abis", "banyan-biometrics", "fprint-bozorth3", "rten"] {
-                assert!(!faults(&format!("banyan-{name}"), &[matcher]).is_empty(), "{name}: {matcher}");
+        for (name, _) in ARROWS
+            .iter()
+            .filter(|it| !["abis", "biometrics"].contains(&it.0))
+        {
+            for matcher in [
+                "banyan-abis",
+                "banyan-biometrics",
+                "fprint-bozorth3",
+                "rten",
+            ] {
+                assert!(
+                    !faults(&format!("banyan-{name}"), &[matcher]).is_empty(),
+                    "{name}: {matcher}"
+                );
             }
         }
     }

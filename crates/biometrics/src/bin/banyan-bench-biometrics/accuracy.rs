@@ -1,6 +1,8 @@
 //! Error rates of fingerprint comparison, and the thresholds that they imply.
 
-use banyan_biometrics::{Comparison, Decision, Fingers, IDENTIFY_THRESHOLD, VERIFY_THRESHOLD, compare};
+use banyan_biometrics::{
+    Comparison, Decision, Fingers, IDENTIFY_THRESHOLD, VERIFY_THRESHOLD, compare,
+};
 use serde_json::{Value, json};
 
 /// The data set's positions, ordered so that the first two are the index fingers.
@@ -17,8 +19,14 @@ impl Subject {
     /// Returns some of the probe's fingers, with their positions mapped by `label`.
     pub(crate) fn probe_of(&self, positions: &[u8], label: fn(u8) -> u8) -> Fingers {
         let mut fingers = Fingers::default();
-        for (position, template) in self.probe.iter().filter(|finger| positions.contains(&finger.0)) {
-            fingers.insert(label(position), template.clone()).expect("the labels are valid");
+        for (position, template) in self
+            .probe
+            .iter()
+            .filter(|finger| positions.contains(&finger.0))
+        {
+            fingers
+                .insert(label(position), template.clone())
+                .expect("the labels are valid");
         }
         fingers
     }
@@ -39,10 +47,16 @@ impl Trials {
         for (i, subject) in subjects.iter().enumerate() {
             for positions in POSITIONS.chunks(count) {
                 let probe = subject.probe_of(positions, label);
-                let mut others: Vec<_> = subjects.iter().map(|other| compare(&probe, &other.enrolled)).collect();
+                let mut others: Vec<_> = subjects
+                    .iter()
+                    .map(|other| compare(&probe, &other.enrolled))
+                    .collect();
                 let mate = others.remove(i);
-                trials.ranked_first += usize::from(others.iter().all(|other| other.score < mate.score));
-                trials.non_mates.extend(others.iter().map(|other| other.score));
+                trials.ranked_first +=
+                    usize::from(others.iter().all(|other| other.score < mate.score));
+                trials
+                    .non_mates
+                    .extend(others.iter().map(|other| other.score));
                 trials.mates.push(mate);
             }
         }
@@ -59,7 +73,12 @@ impl Trials {
 
     pub(crate) fn report(&self) -> Value {
         let errors = |threshold| {
-            let mates = |decision| self.mates.iter().filter(|mate| mate.decision(threshold) == decision).count();
+            let mates = |decision| {
+                self.mates
+                    .iter()
+                    .filter(|mate| mate.decision(threshold) == decision)
+                    .count()
+            };
             json!({
                 "mates_rejected": mates(Decision::NoMatch),
                 "mates_inconclusive": mates(Decision::Inconclusive),
@@ -78,14 +97,22 @@ impl Trials {
     }
 
     fn false_matches(&self, threshold: f32) -> usize {
-        self.non_mates.iter().filter(|&&score| score >= threshold).count()
+        self.non_mates
+            .iter()
+            .filter(|&&score| score >= threshold)
+            .count()
     }
 
     /// Returns the lowest value, over all thresholds, of the worse of the two error rates.
     fn equal_error_rate(&self) -> f64 {
         let worse = |at: &Comparison| {
-            let missed = self.mates.iter().filter(|mate| mate.score < at.score).count();
-            let false_match_rate = self.false_matches(at.score) as f64 / self.non_mates.len() as f64;
+            let missed = self
+                .mates
+                .iter()
+                .filter(|mate| mate.score < at.score)
+                .count();
+            let false_match_rate =
+                self.false_matches(at.score) as f64 / self.non_mates.len() as f64;
             false_match_rate.max(missed as f64 / self.mates.len() as f64)
         };
         self.mates.iter().map(worse).fold(1.0, f64::min)

@@ -27,11 +27,14 @@ pub(crate) fn run(data: &Path, manifest: &Path) -> Result<Value> {
     for sitter in &mut sitters {
         for pose in ["neutral", "smiling"] {
             let file = read(&data.join(format!("faces/images/{:03}_{pose}.jpg", sitter.subject)))?;
-            sitter.faces.extend(models.embed(&portrait_rgb(&file)?).ok());
+            sitter
+                .faces
+                .extend(models.embed(&portrait_rgb(&file)?).ok());
         }
     }
     let everyone: Vec<_> = sitters.iter().collect();
-    let (tuning, reported): (Vec<_>, Vec<_>) = sitters.iter().partition(|sitter| sitter.subject % 2 == 1);
+    let (tuning, reported): (Vec<_>, Vec<_>) =
+        sitters.iter().partition(|sitter| sitter.subject % 2 == 1);
     // The largest limit, in hundredths, without a false match.
     let tuned = (non_mates(&tuning).into_iter().fold(f32::MAX, f32::min) * 100.0).floor() / 100.0;
     Ok(json!({
@@ -49,12 +52,17 @@ fn by_group(sitters: &[&Sitter], limit: f32) -> Value {
             groups.entry(group).or_default().push(sitter);
         }
     }
-    let groups: Value = groups.into_iter().map(|(name, group)| (name, errors(&group, limit))).collect();
+    let groups: Value = groups
+        .into_iter()
+        .map(|(name, group)| (name, errors(&group, limit)))
+        .collect();
     json!({ "limit": limit, "groups": groups })
 }
 
 fn errors(group: &[&Sitter], limit: f32) -> Value {
-    let missed = group.iter().filter(|sitter| !matches!(&sitter.faces[..], [a, b] if a.distance(b) <= limit));
+    let missed = group
+        .iter()
+        .filter(|sitter| !matches!(&sitter.faces[..], [a, b] if a.distance(b) <= limit));
     let distances = non_mates(group);
     json!({
         "persons": group.len(),

@@ -42,7 +42,11 @@ struct Arguments {
 }
 
 fn main() -> Result<()> {
-    let Arguments { data, face_manifest, out } = Arguments::parse();
+    let Arguments {
+        data,
+        face_manifest,
+        out,
+    } = Arguments::parse();
     fs::create_dir_all(out.parent().context("--out must name a file")?)?;
     println!("Choosing thresholds");
     let (tuning, tuning_capture) = prints::load(&data, 1)?;
@@ -52,12 +56,19 @@ fn main() -> Result<()> {
     println!("Comparing fingerprints");
     let (reported, capture) = prints::load(&data, 0)?;
     let trials = |count, label: fn(u8) -> u8| Trials::run(&reported, count, label).report();
-    let fingers: Value = FINGER_COUNTS.iter().map(|&count| (count.to_string(), trials(count, identity))).collect();
+    let fingers: Value = FINGER_COUNTS
+        .iter()
+        .map(|&count| (count.to_string(), trials(count, identity)))
+        .collect();
     println!("Searching 1,000 and 10,000 persons");
     let small = scale::run(&reported, &tuning, 1_000)?;
     let large = scale::run(&reported, &tuning, 10_000)?;
     // The headline figures are for eight fingers, at the worse of the two sizes.
-    let both = |key: &'static str| [&small, &large].into_iter().filter_map(move |rows| rows[0][key].as_f64());
+    let both = |key: &'static str| {
+        [&small, &large]
+            .into_iter()
+            .filter_map(move |rows| rows[0][key].as_f64())
+    };
     let report = json!({
         "fused_eer": fingers["8"]["eer"],
         "rank1": fingers["8"]["rank1"],
@@ -79,8 +90,14 @@ fn main() -> Result<()> {
         "shortlist": small.iter().chain(&large).collect::<Vec<_>>(),
         "faces": faces,
     });
-    fs::write(&out, format!("{report:#}\n")).with_context(|| format!("cannot write {}", out.display()))?;
-    for key in ["fused_eer", "rank1", "shortlist_speedup", "shortlist_mates_lost"] {
+    fs::write(&out, format!("{report:#}\n"))
+        .with_context(|| format!("cannot write {}", out.display()))?;
+    for key in [
+        "fused_eer",
+        "rank1",
+        "shortlist_speedup",
+        "shortlist_mates_lost",
+    ] {
         println!("{key}: {}", report[key]);
     }
     println!("Wrote {}", out.display());
@@ -90,7 +107,8 @@ fn main() -> Result<()> {
 /// Takes the strictest threshold that any number of fingers needs.
 fn choose_thresholds(tuning: &[Subject]) -> Result<Value> {
     let trials = FINGER_COUNTS.map(|count| Trials::run(tuning, count, identity));
-    let needed = FALSE_MATCH_RATES.map(|rate| trials.each_ref().map(|trials| trials.threshold(rate)));
+    let needed =
+        FALSE_MATCH_RATES.map(|rate| trials.each_ref().map(|trials| trials.threshold(rate)));
     let chosen = needed.map(|thresholds| thresholds.into_iter().fold(0.0, f32::max));
     ensure!(
         chosen == [VERIFY_THRESHOLD, IDENTIFY_THRESHOLD],
@@ -101,7 +119,9 @@ fn choose_thresholds(tuning: &[Subject]) -> Result<Value> {
 
 /// Returns this thread's CPU time, which other load affects less than elapsed time.
 fn cpu_seconds() -> f64 {
-    let time = ClockId::CLOCK_THREAD_CPUTIME_ID.now().expect("every thread has a CPU clock");
+    let time = ClockId::CLOCK_THREAD_CPUTIME_ID
+        .now()
+        .expect("every thread has a CPU clock");
     Duration::from(time).as_secs_f64()
 }
 
@@ -110,6 +130,8 @@ fn read(path: &Path) -> Result<Vec<u8>> {
 }
 
 fn read_csv<Row: DeserializeOwned>(path: &Path) -> Result<Vec<Row>> {
-    let rows: Result<_, _> = csv::Reader::from_reader(&*read(path)?).deserialize().collect();
+    let rows: Result<_, _> = csv::Reader::from_reader(&*read(path)?)
+        .deserialize()
+        .collect();
     rows.with_context(|| format!("cannot parse {}", path.display()))
 }

@@ -30,13 +30,20 @@ pub(crate) fn load(data: &Path, parity: u32) -> Result<(Vec<Subject>, Value)> {
     let start = cpu_seconds();
     for row in &rows {
         let subject = subjects.entry(row.subject).or_default();
-        let fingers = if row.card == 'a' { &mut subject.enrolled } else { &mut subject.probe };
+        let fingers = if row.card == 'a' {
+            &mut subject.enrolled
+        } else {
+            &mut subject.probe
+        };
         match extract(&read(&data.join("fingerprints/images").join(&row.file))?) {
             Ok(template) => fingers.insert(row.finger_position, template)?,
             Err(reason) => *refused.entry(reason.to_string()).or_default() += 1,
         }
     }
-    ensure!((2..=500).contains(&subjects.len()), "each half of index.csv must have 2 to 500 subjects");
+    ensure!(
+        (2..=500).contains(&subjects.len()),
+        "each half of index.csv must have 2 to 500 subjects"
+    );
     let seconds = (cpu_seconds() - start) / rows.len() as f64;
     let report = json!({ "images": rows.len(), "refused": refused, "seconds_per_image": seconds });
     Ok((subjects.into_values().collect(), report))
@@ -45,7 +52,9 @@ pub(crate) fn load(data: &Path, parity: u32) -> Result<(Vec<Subject>, Value)> {
 /// Counts the files of a directory that pass as fingerprints.
 pub(crate) fn count_accepted(directory: &Path) -> Result<Value> {
     let (mut images, mut accepted) = (0, 0);
-    for entry in fs::read_dir(directory).with_context(|| format!("cannot list {}", directory.display()))? {
+    for entry in
+        fs::read_dir(directory).with_context(|| format!("cannot list {}", directory.display()))?
+    {
         images += 1;
         accepted += u32::from(image::fingerprint(&read(&entry?.path())?).is_ok());
     }

@@ -23,7 +23,9 @@ pub(crate) fn run(subjects: &[Subject], donors: &[Subject], persons: usize) -> R
     for (key, subject) in subjects.iter().enumerate() {
         gallery.insert(key, subject.enrolled.clone());
     }
-    let captures = donors.iter().flat_map(|donor| [&donor.enrolled, &donor.probe]);
+    let captures = donors
+        .iter()
+        .flat_map(|donor| [&donor.enrolled, &donor.probe]);
     for (key, donor) in (subjects.len()..persons).zip(captures.cycle()) {
         gallery.insert(key, distractor(donor, &mut rng)?);
     }
@@ -46,9 +48,14 @@ fn measure(gallery: &Gallery<usize>, subjects: &[Subject], positions: &[u8]) -> 
         sample_seconds += cpu_seconds() - start;
         scores.extend(sample.iter().map(|entry| entry.1.score));
 
-        let rank = found.iter().position(|entry| entry.0 == mate && entry.1.score > 0.0);
+        let rank = found
+            .iter()
+            .position(|entry| entry.0 == mate && entry.1.score > 0.0);
         let matches = compare(&probe, &subject.enrolled).score >= IDENTIFY_THRESHOLD;
-        let rival = found.iter().find(|entry| entry.0 != mate).map_or(0.0, |entry| entry.1.score);
+        let rival = found
+            .iter()
+            .find(|entry| entry.0 != mate)
+            .map_or(0.0, |entry| entry.1.score);
         lost += u32::from(rank.is_none());
         first += u32::from(rank == Some(0));
         matching += u32::from(matches);
@@ -85,7 +92,11 @@ fn distractor(donor: &Fingers, rng: &mut StdRng) -> Result<Fingers> {
             let patch = shifts.entry((minutia.x / PATCH, minutia.y / PATCH));
             let [x, y] = *patch.or_insert_with(|| [(); 2].map(|()| rng.random_range(0..48)));
             // Random shifts spread the minutiae out; shrinking restores their density.
-            Minutia { x: (minutia.x + x) * 9 / 10, y: (minutia.y + y) * 9 / 10, ..*minutia }
+            Minutia {
+                x: (minutia.x + x) * 9 / 10,
+                y: (minutia.y + y) * 9 / 10,
+                ..*minutia
+            }
         });
         fingers.insert(position, Template::from_minutiae(moved.collect())?)?;
     }

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use banyan_client::new_key;
 use banyan_domain::IdempotencyKey;
-use banyan_wire::json::identification::{BiometricMatch, Identification, SearchApproved};
 use banyan_wire::errors::Code;
+use banyan_wire::json::identification::{BiometricMatch, Identification, SearchApproved};
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
 
@@ -76,7 +76,11 @@ pub(crate) struct Approve {
 
 impl Search {
     fn request(self) -> Result<v1::IdentifyRequest, Failure> {
-        Ok(v1::IdentifyRequest { images: read_fingers(&self.probe.fingers)?, purpose: self.probe.purpose, case_number: self.case })
+        Ok(v1::IdentifyRequest {
+            images: read_fingers(&self.probe.fingers)?,
+            purpose: self.probe.purpose,
+            case_number: self.case,
+        })
     }
 }
 
@@ -94,15 +98,29 @@ async fn verify(global: &Global, arguments: Verify) -> Result<Exit, Failure> {
         purpose: arguments.probe.purpose,
         pin: input::pin(&arguments.pin)?,
         name: arguments.name.and_then(|it| faults.name("--name", &it)),
-        birth_date: arguments.birth_date.and_then(|it| faults.date("--birth-date", &it)),
+        birth_date: arguments
+            .birth_date
+            .and_then(|it| faults.date("--birth-date", &it)),
         images: read_fingers(&arguments.probe.fingers)?,
     };
     faults.check()?;
     let session = Session::open(global, Usual::Nobody)?;
-    let result = session.client.verify_biometrics(session.node.as_deref(), request).await;
-    let matched = result.map_err(|error| without_answer(error.into()))?.answer.matched;
-    let (text, exit) = if matched { ("Yes: the fingerprints match.", Exit::Done) } else { ("No: the fingerprints do not match.", Exit::Rejected) };
-    global.output().answer(&BiometricMatch { matched }, || text.to_owned());
+    let result = session
+        .client
+        .verify_biometrics(session.node.as_deref(), request)
+        .await;
+    let matched = result
+        .map_err(|error| without_answer(error.into()))?
+        .answer
+        .matched;
+    let (text, exit) = if matched {
+        ("Yes: the fingerprints match.", Exit::Done)
+    } else {
+        ("No: the fingerprints do not match.", Exit::Rejected)
+    };
+    global
+        .output()
+        .answer(&BiometricMatch { matched }, || text.to_owned());
     Ok(exit)
 }
 
@@ -124,30 +142,58 @@ async fn approve(global: &Global, arguments: Approve) -> Result<Exit, Failure> {
         search: Some(arguments.search.request()?),
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let result = session.client.approve_identification(session.node.as_deref(), request).await;
+    let result = session
+        .client
+        .approve_identification(session.node.as_deref(), request)
+        .await;
     let with_key = |failure: Failure| match failure.exit {
-        Exit::Unavailable | Exit::OutcomeUnknown => failure.with_next(format!("banyan biometric approve --key {} ...   # the rest as before", uuid_of(&key))),
+        Exit::Unavailable | Exit::OutcomeUnknown => failure.with_next(format!(
+            "banyan biometric approve --key {} ...   # the rest as before",
+            uuid_of(&key)
+        )),
         _ => failure,
     };
     let approved = result.map_err(|error| with_key(error.into()))?.answer;
     global.output().answer(&SearchApproved::of(approved), || {
-        format!("{} can run this search once, until {} Viet Nam time.", arguments.officer, moment::local(approved.expires_ms))
+        format!(
+            "{} can run this search once, until {} Viet Nam time.",
+            arguments.officer,
+            moment::local(approved.expires_ms)
+        )
     });
     Ok(Exit::Done)
 }
 
 async fn identify(global: &Global, request: v1::IdentifyRequest) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Nobody)?;
-    let found = session.client.identify(session.node.as_deref(), request).await?.answer;
+    let found = session
+        .client
+        .identify(session.node.as_deref(), request)
+        .await?
+        .answer;
     let mut parts = Vec::new();
     for (rank, it) in (1..).zip(found.candidates.clone()) {
-        let person = v1::PersonVersion { pin: it.pin, data: it.data, life_status: it.life_status, ..Default::default() };
+        let person = v1::PersonVersion {
+            pin: it.pin,
+            data: it.data,
+            life_status: it.life_status,
+            ..Default::default()
+        };
         let named = units::Named::of(&session, record::places(&person, &[])).await;
         let fields = record::released(&person, &Default::default(), &named);
         parts.push(format!("Candidate {rank}, score {:.1}\n{fields}", it.score));
     }
-    let (note, exit) = if parts.is_empty() { ("No candidates.", Exit::NotFound) } else { ("A candidate is a lead, not proof of identity.", Exit::Done) };
-    parts.push(format!("{note} The approval by {} is now used.", found.approved_by));
-    global.output().answer(&Identification::of(found), || parts.join("\n\n"));
+    let (note, exit) = if parts.is_empty() {
+        ("No candidates.", Exit::NotFound)
+    } else {
+        ("A candidate is a lead, not proof of identity.", Exit::Done)
+    };
+    parts.push(format!(
+        "{note} The approval by {} is now used.",
+        found.approved_by
+    ));
+    global
+        .output()
+        .answer(&Identification::of(found), || parts.join("\n\n"));
     Ok(exit)
 }

@@ -20,8 +20,12 @@ pub(crate) fn read_fingers(path: &Path) -> Result<Vec<v1::CardImage>, Failure> {
     } else {
         let stem = path.file_stem().unwrap_or_default().to_string_lossy();
         let position = find(ImagePosition::ALL, ImagePosition::label, &stem).ok();
-        let content = read_image(path, position.unwrap_or(ImagePosition::RightThumb)).map_err(unreadable)?;
-        vec![v1::CardImage { position: position.map_or(0, ImagePosition::code), content: content.into() }]
+        let content =
+            read_image(path, position.unwrap_or(ImagePosition::RightThumb)).map_err(unreadable)?;
+        vec![v1::CardImage {
+            position: position.map_or(0, ImagePosition::code),
+            content: content.into(),
+        }]
     };
     faults.check()?;
     images.retain(|it| it.position <= ImagePosition::LeftLittle.code());

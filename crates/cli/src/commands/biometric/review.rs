@@ -43,7 +43,11 @@ pub(crate) struct Decide {
     entry: Entry,
 }
 
-pub(super) async fn decide(global: &Global, arguments: &Decide, step: CardStep) -> Result<Exit, Failure> {
+pub(super) async fn decide(
+    global: &Global,
+    arguments: &Decide,
+    step: CardStep,
+) -> Result<Exit, Failure> {
     let entry = &arguments.entry;
     let step = v1::CardCommand {
         card: arguments.file,
@@ -56,14 +60,23 @@ pub(super) async fn decide(global: &Global, arguments: &Decide, step: CardStep) 
 
 pub(super) async fn show(global: &Global, arguments: &Show) -> Result<Exit, Failure> {
     let request = v1::ListBiometricReviewsRequest {
-        pin: arguments.pin.as_deref().map(input::pin).transpose()?.unwrap_or_default(),
+        pin: arguments
+            .pin
+            .as_deref()
+            .map(input::pin)
+            .transpose()?
+            .unwrap_or_default(),
         after: arguments.after_file.unwrap_or_default(),
         consistency: Some(arguments.read.consistency()?),
         purpose: arguments.read.here.purpose.clone(),
         ..Default::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let found = session.client.list_biometric_reviews(session.node.as_deref(), request).await?.answer;
+    let found = session
+        .client
+        .list_biometric_reviews(session.node.as_deref(), request)
+        .await?
+        .answer;
     let page = ReviewPage::of(&found);
     global.output().answer(&page, || {
         let mut parts = match (&page.reviews[..], &arguments.pin) {
@@ -72,7 +85,10 @@ pub(super) async fn show(global: &Global, arguments: &Show) -> Result<Exit, Fail
             (reviews, None) => vec![queue(reviews)],
             (reviews, Some(_)) => reviews.iter().map(describe).collect(),
         };
-        parts.extend(page.next_after.map(|file| format!("There are more: add --after-file {file}")));
+        parts.extend(
+            page.next_after
+                .map(|file| format!("There are more: add --after-file {file}")),
+        );
         parts.push(as_of::sentence(found.as_of.as_ref()));
         parts.join("\n")
     });
@@ -84,7 +100,14 @@ fn queue(reviews: &[Review]) -> String {
     for Review { card, findings } in reviews {
         let mut kinds = Vec::from_iter(findings.iter().map(|it| &*it.kind));
         kinds.dedup();
-        rows.add_row([&card.card.to_string(), &card.state, &card.pin, &card.office, &card.due.clone().unwrap_or_default(), &kinds.join(", ")]);
+        rows.add_row([
+            &card.card.to_string(),
+            &card.state,
+            &card.pin,
+            &card.office,
+            &card.due.clone().unwrap_or_default(),
+            &kinds.join(", "),
+        ]);
     }
     text_of(&rows)
 }
@@ -92,13 +115,30 @@ fn queue(reviews: &[Review]) -> String {
 fn describe(Review { card, findings }: &Review) -> String {
     let mut rows = table(["finding", "round", "decision", "score", "compared with"]);
     for it in findings {
-        let mut row = vec![it.kind.clone(), it.round.to_string(), it.decision.as_deref().unwrap_or("open").to_owned()];
+        let mut row = vec![
+            it.kind.clone(),
+            it.round.to_string(),
+            it.decision.as_deref().unwrap_or("open").to_owned(),
+        ];
         if let Some(other) = &it.other {
-            let deceased = if other.deceased { " (dead or missing)" } else { "" };
+            let deceased = if other.deceased {
+                " (dead or missing)"
+            } else {
+                ""
+            };
             row.push(format!("{:.1}", other.score));
-            row.push(format!("{}{deceased}, file {} ({}), round {}", other.pin, other.card, other.state, other.round));
+            row.push(format!(
+                "{}{deceased}, file {} ({}), round {}",
+                other.pin, other.card, other.state, other.round
+            ));
         }
         rows.add_row(row);
     }
-    format!("Card file {}, version {}, {}\n{}\n", card.card, card.version, card.state, text_of(&rows))
+    format!(
+        "Card file {}, version {}, {}\n{}\n",
+        card.card,
+        card.version,
+        card.state,
+        text_of(&rows)
+    )
 }

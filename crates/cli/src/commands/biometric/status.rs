@@ -13,18 +13,37 @@ use crate::session::{Session, Usual};
 pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
     let request = v1::GetMatchingStatusRequest {};
-    let status = session.client.get_matching_status(session.node.as_deref(), request).await?.answer;
+    let status = session
+        .client
+        .get_matching_status(session.node.as_deref(), request)
+        .await?
+        .answer;
     let shape = MatchingStatus::of(&status);
     global.output().answer(&shape, || {
         if status.mode() == v1::MatchingMode::Unspecified {
-            return "Biometric checks are off. To turn them on, give the voters an [abis] section.".to_owned();
+            return "Biometric checks are off. To turn them on, give the voters an [abis] section."
+                .to_owned();
         }
-        let faces = status.faces.map_or("unknown", |on| if on { "on" } else { "off" });
-        let enrolled = format!("{} of {} captures, {} skipped", status.enrolled - status.skipped, status.captures, status.skipped);
+        let faces = status
+            .faces
+            .map_or("unknown", |on| if on { "on" } else { "off" });
+        let enrolled = format!(
+            "{} of {} captures, {} skipped",
+            status.enrolled - status.skipped,
+            status.captures,
+            status.skipped
+        );
         let mut fields = card_table();
         fields.add_rows([
             ["checks", &shape.mode],
-            ["matcher", if status.reachable { "reachable" } else { "NOT reachable" }],
+            [
+                "matcher",
+                if status.reachable {
+                    "reachable"
+                } else {
+                    "NOT reachable"
+                },
+            ],
             ["face matching", faces],
             ["enrolled", &enrolled],
             ["files waiting", &status.waiting.to_string()],
@@ -33,5 +52,9 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
         fields.add_rows(given(&*status.problem).map(|problem| ["problem", problem]));
         text_of(&fields)
     });
-    Ok(if status.problem.is_empty() { Exit::Done } else { Exit::Unavailable })
+    Ok(if status.problem.is_empty() {
+        Exit::Done
+    } else {
+        Exit::Unavailable
+    })
 }

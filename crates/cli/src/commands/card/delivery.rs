@@ -37,11 +37,19 @@ pub(super) async fn deliver(global: &Global, arguments: &Deliver) -> Result<Exit
             pin: step.pin,
             serial: step.serial,
             office: command.office.clone(),
-            reason: if arguments.no_fingers { step.reason } else { String::new() },
+            reason: if arguments.no_fingers {
+                step.reason
+            } else {
+                String::new()
+            },
             images: images.unwrap_or_default(),
         };
         let session = Session::open(global, Usual::Nobody)?;
-        match session.client.verify_card_holder(session.node.as_deref(), request).await {
+        match session
+            .client
+            .verify_card_holder(session.node.as_deref(), request)
+            .await
+        {
             Ok(verified) if verified.answer.matched => {}
             Ok(_) => {
                 let text = "the holder was not verified, so the card is NOT delivered; the file awaits the centre's review";

@@ -252,7 +252,9 @@ pub(super) async fn download(global: &Global, arguments: &Download) -> Result<Ex
 }
 
 pub(super) fn sample(global: &Global, arguments: &Sample) -> Result<Exit, Failure> {
-    let subject = arguments.subject.unwrap_or_else(|| StdRng::from_os_rng().random());
+    let subject = arguments
+        .subject
+        .unwrap_or_else(|| StdRng::from_os_rng().random());
     let images = images::generated_impression(subject, arguments.impression);
     save(global, &arguments.out, &images)
 }

@@ -147,7 +147,10 @@ pub(super) async fn get(global: &Global, arguments: &Get) -> Result<Exit, Failur
 pub(super) fn flagged_state(card: &cards::Card) -> String {
     let flags = [
         (true, &*card.state),
-        (card.screening.as_deref() == Some("waiting"), "waiting for matcher"),
+        (
+            card.screening.as_deref() == Some("waiting"),
+            "waiting for matcher",
+        ),
         (card.screening.as_deref() == Some("review"), "in review"),
         (card.overdue, "overdue"),
         (card.expired, "expired"),
@@ -186,7 +189,11 @@ fn describe(file: &v1::Card) -> String {
         ("missing prints", given(missing.join(", "))),
         ("biometric check", card.screening),
         ("capture again for", given(card.retake.join(", "))),
-        ("delivery", card.needs_holder_check.then(|| "needs --fingers".to_owned())),
+        (
+            "delivery",
+            card.needs_holder_check
+                .then(|| "needs --fingers".to_owned()),
+        ),
         ("features", card.features),
         ("issued", card.issued),
         ("expires", card.expires.or(never)),

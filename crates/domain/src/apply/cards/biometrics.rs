@@ -4,9 +4,9 @@ use super::require;
 use super::writer::Writer;
 use crate::apply::work::Work;
 use crate::cards::{
-    Backlog, BiometricFinding, CaptureRef, Card, CardKey, CardRule, CardSettings, CardState, CardStep, CardValue,
-    CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult, MatchingField, MatchingMode,
-    ReviewDecision, SubjectId, is_small_child,
+    Backlog, BiometricFinding, CaptureRef, Card, CardKey, CardRule, CardSettings, CardState,
+    CardStep, CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
+    MatchingField, MatchingMode, ReviewDecision, SubjectId, is_small_child,
 };
 use crate::{PersonVersion, Principal, Timestamp, View, ViewFault};
 
@@ -26,25 +26,42 @@ pub(super) fn gate<V: View>(
 ) -> Result<Option<CardRule>, ViewFault> {
     match step {
         CardStep::Approve | CardStep::Deliver => {}
-        CardStep::Capture(_) | CardStep::RecordHolderCheck(_) if card.checks.findings.len() >= FINDINGS_MAX => {
+        CardStep::Capture(_) | CardStep::RecordHolderCheck(_)
+            if card.checks.findings.len() >= FINDINGS_MAX =>
+        {
             return Ok(Some(CardRule::FindingsExhausted));
         }
         _ => return Ok(None),
     }
     let required = work.view.matching_mode()? == Some(MatchingMode::Required);
     // Earlier files count, or withdrawing and applying again would leave a hit behind.
-    let in_review = work.view.card_number(&CardKey::PendingCount(Backlog::Review))? > 0
+    let in_review = work
+        .view
+        .card_number(&CardKey::PendingCount(Backlog::Review))?
+        > 0
         && work.view.files_of(person)?.iter().any(Card::awaits_review);
     let rules = [
         (CardRule::ReviewOpen, in_review),
-        (CardRule::MatcherPending, required && card.awaits_screening()),
-        (CardRule::HolderUnverified, required && card.awaits_holder(work.time)),
+        (
+            CardRule::MatcherPending,
+            required && card.awaits_screening(),
+        ),
+        (
+            CardRule::HolderUnverified,
+            required && card.awaits_holder(work.time),
+        ),
     ];
-    Ok(rules.into_iter().find_map(|(rule, broken)| broken.then_some(rule)))
+    Ok(rules
+        .into_iter()
+        .find_map(|(rule, broken)| broken.then_some(rule)))
 }
 
 /// Lists a new capture for enrolment and voids the previous capture's result.
-pub(super) fn enrol<V: View>(work: &Work<'_, V>, writer: &mut Writer<'_, V>, card: &mut Card) -> Result<(), ViewFault> {
+pub(super) fn enrol<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    card: &mut Card,
+) -> Result<(), ViewFault> {
     let number = work.view.capture_count()? + 1;
     // The salt hides the number, and gives it another id when it is reused after a restore.
     let mut hasher = blake3::Hasher::new_derive_key("banyan 2026 biometric subject id");
@@ -54,10 +71,19 @@ pub(super) fn enrol<V: View>(work: &Work<'_, V>, writer: &mut Writer<'_, V>, car
     let mut id = [0; 16];
     hasher.finalize_xof().fill(&mut id);
     let subject = SubjectId(u128::from_be_bytes(id));
-    let capture = CaptureRef { card: card.id, round: card.round() };
-    writer.put(CardKey::Enrolment(number), CardValue::Enrolment(Enrolment { subject, capture }));
+    let capture = CaptureRef {
+        card: card.id,
+        round: card.round(),
+    };
+    writer.put(
+        CardKey::Enrolment(number),
+        CardValue::Enrolment(Enrolment { subject, capture }),
+    );
     writer.put(CardKey::Subject(subject), CardValue::Number(number));
-    writer.put(CardKey::Matching(MatchingField::Captures), CardValue::Number(number));
+    writer.put(
+        CardKey::Matching(MatchingField::Captures),
+        CardValue::Number(number),
+    );
     card.checks.enrolment = number;
     card.checks.screened = false;
     card.checks.exempt = false;
@@ -76,7 +102,12 @@ pub(super) fn record_screening<V: View>(
     card.checks.screened = true;
     let is_child = is_small_child(person.data.birth_date, work.today());
     for finding in &result.findings {
-        if is_child && matches!(finding.kind, FindingKind::FewFingers | FindingKind::SimilarFace) {
+        if is_child
+            && matches!(
+                finding.kind,
+                FindingKind::FewFingers | FindingKind::SimilarFace
+            )
+        {
             card.checks.exempt = true;
         } else {
             add(card, finding, card.captured_by.clone());
@@ -85,9 +116,16 @@ pub(super) fn record_screening<V: View>(
     Ok(card.state)
 }
 
-pub(super) fn record_holder<V>(work: &Work<'_, V>, card: &mut Card, result: &MatchResult) -> Result<CardState, CardRule> {
+pub(super) fn record_holder<V>(
+    work: &Work<'_, V>,
+    card: &mut Card,
+    result: &MatchResult,
+) -> Result<CardState, CardRule> {
     require(result.round == card.round(), CardRule::Round)?;
-    card.checks.holder_until = result.findings.is_empty().then(|| later(work, HOLDER_MATCH_MS));
+    card.checks.holder_until = result
+        .findings
+        .is_empty()
+        .then(|| later(work, HOLDER_MATCH_MS));
     for finding in &result.findings {
         add(card, finding, Some(work.envelope.actor.principal.clone()));
     }
@@ -96,7 +134,12 @@ pub(super) fn record_holder<V>(work: &Work<'_, V>, card: &mut Card, result: &Mat
 
 /// Opens a finding, unless the same one is open.
 fn add(card: &mut Card, finding: &BiometricFinding, officer: Option<Principal>) {
-    let finding = BiometricFinding { round: card.round(), officer, decision: None, ..*finding };
+    let finding = BiometricFinding {
+        round: card.round(),
+        officer,
+        decision: None,
+        ..*finding
+    };
     if !card.checks.findings.contains(&finding) {
         card.checks.findings.push(finding);
     }
@@ -106,24 +149,38 @@ fn later<V>(work: &Work<'_, V>, milliseconds: i64) -> Timestamp {
     Timestamp(work.time.0.saturating_add(milliseconds))
 }
 
-pub(super) fn review<V>(work: &Work<'_, V>, card: &mut Card, decision: ReviewDecision) -> Result<CardState, CardRule> {
+pub(super) fn review<V>(
+    work: &Work<'_, V>,
+    card: &mut Card,
+    decision: ReviewDecision,
+) -> Result<CardState, CardRule> {
     require(card.awaits_review(), CardRule::NoFindings)?;
     let reviewer = Some(&work.envelope.actor.principal);
-    let is_own = card.captured_by.as_ref() == reviewer || card.checks.open().any(|it| it.officer.as_ref() == reviewer);
+    let is_own = card.captured_by.as_ref() == reviewer
+        || card.checks.open().any(|it| it.officer.as_ref() == reviewer);
     require(!is_own, CardRule::OwnFinding)?;
     let cleared = decision == ReviewDecision::Cleared;
     if card.checks.open().any(|it| it.kind.is_of_holder()) {
         card.checks.holder_until = cleared.then(|| later(work, HOLDER_CLEARANCE_MS));
     }
     // A stranger's attempt to collect a card is no reason to reject its owner's application.
-    let rejects = !cleared && card.state.is_open() && card.checks.open().any(|it| !it.kind.is_of_holder());
+    let rejects =
+        !cleared && card.state.is_open() && card.checks.open().any(|it| !it.kind.is_of_holder());
     for finding in &mut card.checks.findings {
         finding.decision.get_or_insert(decision);
     }
-    Ok(if rejects { CardState::Rejected } else { card.state })
+    Ok(if rejects {
+        CardState::Rejected
+    } else {
+        card.state
+    })
 }
 
-pub(super) fn configure<V: View>(work: &Work<'_, V>, writer: &mut Writer<'_, V>, settings: &CardSettings) -> Result<(), ViewFault> {
+pub(super) fn configure<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    settings: &CardSettings,
+) -> Result<(), ViewFault> {
     let (mode, progress) = match (settings.enrolment, settings.matching) {
         // The first report turns the checks on. No report ends a suspension.
         (Some((from, progress)), _) => (

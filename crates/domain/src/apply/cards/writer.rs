@@ -52,7 +52,9 @@ impl<'a, V: View> Writer<'a, V> {
             .lease_until
             .filter(|_| card.state == CardState::Printing);
         card.digest = card.digest.filter(|_| card.serial().is_some());
-        card.checks.holder_until.take_if(|_| card.state != CardState::Produced);
+        card.checks
+            .holder_until
+            .take_if(|_| card.state != CardState::Produced);
         if !card.state.is_open() {
             card.checks.drop_quality_findings();
         }
@@ -96,12 +98,21 @@ impl<'a, V: View> Writer<'a, V> {
     /// Stores a file and its backlog entries, without a new version or history entry.
     pub(super) fn store(&mut self, before: Option<&Card>, card: Card) -> MadeCard {
         for backlog in before.into_iter().flat_map(Card::backlogs) {
-            self.mutations.push(Mutation::SetCardEntry(CardKey::Pending(backlog, card.id), None));
-            *self.counts.entry(CardKey::PendingCount(backlog)).or_default() -= 1;
+            self.mutations.push(Mutation::SetCardEntry(
+                CardKey::Pending(backlog, card.id),
+                None,
+            ));
+            *self
+                .counts
+                .entry(CardKey::PendingCount(backlog))
+                .or_default() -= 1;
         }
         for backlog in card.backlogs() {
             self.put(CardKey::Pending(backlog, card.id), CardValue::Number(0));
-            *self.counts.entry(CardKey::PendingCount(backlog)).or_default() += 1;
+            *self
+                .counts
+                .entry(CardKey::PendingCount(backlog))
+                .or_default() += 1;
         }
         let made = MadeCard {
             person: card.person,

@@ -7,7 +7,10 @@ use ReviewDecision::{Cleared, Confirmed};
 use super::*;
 
 fn found(round: u32, kinds: &[FindingKind]) -> MatchResult {
-    MatchResult { round, findings: kinds.iter().map(|kind| (*kind).into()).collect() }
+    MatchResult {
+        round,
+        findings: kinds.iter().map(|kind| (*kind).into()).collect(),
+    }
 }
 
 impl Registry {
@@ -20,12 +23,27 @@ impl Registry {
     }
 
     fn report_progress(&mut self, from: u64, enrolled: u64) {
-        let enrolment = Some((from, EnrolmentProgress { enrolled, ..Default::default() }));
-        let settings = CardSettings { enrolment, ..Default::default() };
-        self.send(centre(), Command::ConfigureCards(settings.into())).unwrap();
+        let enrolment = Some((
+            from,
+            EnrolmentProgress {
+                enrolled,
+                ..Default::default()
+            },
+        ));
+        let settings = CardSettings {
+            enrolment,
+            ..Default::default()
+        };
+        self.send(centre(), Command::ConfigureCards(settings.into()))
+            .unwrap();
     }
 
-    fn review(&mut self, officer: Actor, file: u64, decision: ReviewDecision) -> Result<CardState, CardRule> {
+    fn review(
+        &mut self,
+        officer: Actor,
+        file: u64,
+        decision: ReviewDecision,
+    ) -> Result<CardState, CardRule> {
         let command = CardCommand {
             pin: self.pin,
             card: Some(CardId(file)),
@@ -34,7 +52,8 @@ impl Registry {
             reason: Some(reason()),
             step: CardStep::Review(decision),
         };
-        self.send(officer, Command::Card(command.into())).map_err(rule)?;
+        self.send(officer, Command::Card(command.into()))
+            .map_err(rule)?;
         Ok(self.card(file).state)
     }
 }
@@ -46,20 +65,34 @@ fn a_result_counts_once_and_only_for_its_own_capture() {
     registry.steps(&[RecordScreening(found(1, &[]))]);
     assert_eq!(registry.card(1).version, VersionNumber(3));
     registry.steps(&[Approve, Return, CardStep::Capture(capture(2)), Check]);
-    assert_eq!(registry.step(RecordScreening(found(1, &[]))), Err(CardRule::Round));
+    assert_eq!(
+        registry.step(RecordScreening(found(1, &[]))),
+        Err(CardRule::Round)
+    );
     assert_eq!(registry.step(Approve), Err(CardRule::MatcherPending));
     registry.steps(&[RecordScreening(found(2, &[Hit]))]);
-    assert_eq!(registry.step(RecordScreening(found(2, &[]))), Err(CardRule::State));
-    assert_eq!(registry.review(centre(), 1, Confirmed), Ok(CardState::Rejected));
+    assert_eq!(
+        registry.step(RecordScreening(found(2, &[]))),
+        Err(CardRule::State)
+    );
+    assert_eq!(
+        registry.review(centre(), 1, Confirmed),
+        Ok(CardState::Rejected)
+    );
 }
 
 #[test]
 fn a_hit_outlasts_a_new_capture_a_new_application_and_a_merge() {
     let mut registry = Registry::checked("1990-05-17");
     registry.steps(&[RecordScreening(found(1, &[Hit, Portrait])), Return]);
-    registry.step_as(registrar("40"), None, CardStep::Capture(capture(2))).unwrap();
+    registry
+        .step_as(registrar("40"), None, CardStep::Capture(capture(2)))
+        .unwrap();
     registry.steps(&[RecordScreening(found(2, &[])), Check]);
-    assert_eq!(Vec::from_iter(registry.card(1).checks.open().map(|it| it.kind)), [Hit]);
+    assert_eq!(
+        Vec::from_iter(registry.card(1).checks.open().map(|it| it.kind)),
+        [Hit]
+    );
     assert_eq!(registry.step(Approve), Err(CardRule::ReviewOpen));
     let reapply = |registry: &mut Registry| {
         registry.steps(&life_cycle(CardGround::FirstIssue)[..3]);
@@ -70,8 +103,14 @@ fn a_hit_outlasts_a_new_capture_a_new_application_and_a_merge() {
     reapply(&mut registry);
     registry.cause(CardCause::Merged);
     reapply(&mut registry);
-    assert_eq!(registry.review(centre(), 3, Cleared), Err(CardRule::NoFindings));
-    assert_eq!(registry.review(centre(), 1, Cleared), Ok(CardState::Withdrawn));
+    assert_eq!(
+        registry.review(centre(), 3, Cleared),
+        Err(CardRule::NoFindings)
+    );
+    assert_eq!(
+        registry.review(centre(), 1, Cleared),
+        Ok(CardState::Withdrawn)
+    );
     registry.steps(&[Approve]);
 }
 
@@ -79,17 +118,31 @@ fn a_hit_outlasts_a_new_capture_a_new_application_and_a_merge() {
 fn an_officer_cannot_review_their_own_capture_even_after_another() {
     let mut registry = Registry::checked("1990-05-17");
     registry.steps(&[Return]);
-    registry.step_as(centre(), None, CardStep::Capture(capture(2))).unwrap();
-    registry.steps(&[RecordScreening(found(2, &[Hit])), CardStep::Capture(capture(3)), Check]);
-    assert_eq!(registry.review(centre(), 1, Cleared), Err(CardRule::OwnFinding));
-    registry.review(actor("reviewer@central", Role::Centre), 1, Cleared).unwrap();
+    registry
+        .step_as(centre(), None, CardStep::Capture(capture(2)))
+        .unwrap();
+    registry.steps(&[
+        RecordScreening(found(2, &[Hit])),
+        CardStep::Capture(capture(3)),
+        Check,
+    ]);
+    assert_eq!(
+        registry.review(centre(), 1, Cleared),
+        Err(CardRule::OwnFinding)
+    );
+    registry
+        .review(actor("reviewer@central", Role::Centre), 1, Cleared)
+        .unwrap();
     assert_eq!(registry.step(Approve), Err(CardRule::MatcherPending));
 }
 
 #[test]
 fn delivery_needs_a_recent_check_of_the_holder_or_a_review() {
     let mut registry = Registry::checked("1990-05-17");
-    let (steps, matched) = (life_cycle(CardGround::FirstIssue), RecordHolderCheck(found(1, &[])));
+    let (steps, matched) = (
+        life_cycle(CardGround::FirstIssue),
+        RecordHolderCheck(found(1, &[])),
+    );
     registry.steps(&[RecordScreening(found(1, &[]))]);
     registry.steps(&steps[3..6]);
     registry.steps(&[matched.clone(), CardStep::Spoil]);
@@ -100,13 +153,22 @@ fn delivery_needs_a_recent_check_of_the_holder_or_a_review() {
     assert_eq!(registry.step(Deliver), Err(CardRule::HolderUnverified));
     registry.steps(&[RecordHolderCheck(found(1, &[HolderMismatch])), matched]);
     assert_eq!(registry.step(Deliver), Err(CardRule::ReviewOpen));
-    assert_eq!(registry.review(centre(), 1, Confirmed), Ok(CardState::Produced));
+    assert_eq!(
+        registry.review(centre(), 1, Confirmed),
+        Ok(CardState::Produced)
+    );
     assert_eq!(registry.step(Deliver), Err(CardRule::HolderUnverified));
     registry.steps(&[RecordHolderCheck(found(1, &[HolderUnverified]))]);
     registry.review(centre(), 1, Cleared).unwrap();
-    assert_eq!(registry.view.reference_card(&registry.record()).unwrap(), None);
+    assert_eq!(
+        registry.view.reference_card(&registry.record()).unwrap(),
+        None
+    );
     registry.steps(&[Deliver]);
-    assert_eq!(registry.view.reference_card(&registry.record()).unwrap(), Some(registry.card(1)));
+    assert_eq!(
+        registry.view.reference_card(&registry.record()).unwrap(),
+        Some(registry.card(1))
+    );
 }
 
 #[test]
@@ -122,14 +184,30 @@ fn a_childs_exemption_does_not_survive_a_corrected_birth_date() {
 #[test]
 fn only_the_centre_suspends_matching_and_the_leader_does_not_resume_it() {
     let mut registry = Registry::checked("1990-05-17");
-    let set = |mode| Command::ConfigureCards(CardSettings { matching: Some(mode), ..Default::default() }.into());
+    let set = |mode| {
+        Command::ConfigureCards(
+            CardSettings {
+                matching: Some(mode),
+                ..Default::default()
+            }
+            .into(),
+        )
+    };
     registry.report_progress(0, 1);
-    assert!(registry.send(registrar("40"), set(MatchingMode::Suspended)).is_err());
-    registry.send(centre(), set(MatchingMode::Suspended)).unwrap();
+    assert!(
+        registry
+            .send(registrar("40"), set(MatchingMode::Suspended))
+            .is_err()
+    );
+    registry
+        .send(centre(), set(MatchingMode::Suspended))
+        .unwrap();
     registry.report_progress(1, 2);
     assert_eq!(registry.view.enrolment_progress().unwrap().enrolled, 0);
     registry.steps(&life_cycle(CardGround::FirstIssue)[3..6]);
-    registry.send(centre(), set(MatchingMode::Required)).unwrap();
+    registry
+        .send(centre(), set(MatchingMode::Required))
+        .unwrap();
     assert_eq!(registry.step(Deliver), Err(CardRule::MatcherPending));
 }
 

@@ -240,13 +240,21 @@ fn a_full_node_admits_health_checks_and_operators_up_to_a_reserve() {
     let GateLayer(gate) = gate(16);
     let admitted = |path, role, from: usize| -> Vec<_> {
         let row = authorisation::find(GRPC, path).unwrap();
-        (from..).map_while(|number| gate.enter(row, &numbered(role, number), None).ok()).collect()
+        (from..)
+            .map_while(|number| gate.enter(row, &numbered(role, number), None).ok())
+            .collect()
     };
     let reads = admitted(READ, Role::Centre, 0);
     assert_eq!(reads.len(), 16);
-    assert_eq!(admitted("/grpc.health.v1.Health/Check", Role::Centre, 20).len(), 2);
+    assert_eq!(
+        admitted("/grpc.health.v1.Health/Check", Role::Centre, 20).len(),
+        2
+    );
     let operators = admitted("/banyan.v1.ClusterAdmin/Status", Role::Operator, 30);
-    assert_eq!((operators.len(), admitted(READ, Role::Centre, 40).len()), (2, 0));
+    assert_eq!(
+        (operators.len(), admitted(READ, Role::Centre, 40).len()),
+        (2, 0)
+    );
 }
 
 #[tokio::test]

@@ -41,7 +41,11 @@ pub(super) async fn serve(
     while let Some(Some(connection)) = stop.run_until_cancelled(connections.recv()).await {
         while open.try_join_next().is_some() {}
         // A token of its own, because each poll locks it.
-        open.spawn(serve_one(service.for_connection(), connection, stop.child_token()));
+        open.spawn(serve_one(
+            service.for_connection(),
+            connection,
+            stop.child_token(),
+        ));
     }
     drop(connections);
     stop.cancel();
@@ -50,8 +54,13 @@ pub(super) async fn serve(
 
 async fn serve_one(service: Gated<Router>, connection: Connection, stop: CancellationToken) {
     let (peer, pacer) = (connection.info(), Pacer::default());
-    let service = Requests { service, peer, pacer: pacer.clone() };
-    let mut serving = Box::pin(settings(pacer.clone()).serve_connection(TokioIo::new(connection), service));
+    let service = Requests {
+        service,
+        peer,
+        pacer: pacer.clone(),
+    };
+    let mut serving =
+        Box::pin(settings(pacer.clone()).serve_connection(TokioIo::new(connection), service));
     let mut ended = stop.run_until_cancelled(pacer.drive(&mut serving)).await;
     if ended.is_none() {
         serving.as_mut().graceful_shutdown();

@@ -81,12 +81,18 @@ impl Pacer {
     }
 
     fn arrived(&self) -> MutexGuard<'_, Option<Vec<BoxFuture<'static, ()>>>> {
-        self.0.arrived.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0
+            .arrived
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     fn take_interval(&self) -> bool {
         let left = &self.0.intervals_left;
-        left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok()
+        left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
+            left.checked_sub(1)
+        })
+        .is_ok()
     }
 }
 
@@ -102,7 +108,11 @@ mod tests {
         pacer.observe(errors::status(code, "").into_http::<()>().headers());
         let mut connection = poll_fn(|context| {
             context.waker().wake_by_ref();
-            if polls.replace(polls.get() + 1) < 100 { Poll::Pending } else { Poll::Ready(()) }
+            if polls.replace(polls.get() + 1) < 100 {
+                Poll::Pending
+            } else {
+                Poll::Ready(())
+            }
         });
         let mut driving = std::pin::pin!(pacer.drive(&mut connection));
         for _ in 0..100 {

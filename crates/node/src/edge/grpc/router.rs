@@ -44,9 +44,11 @@ impl tower::Service<http::Request<Body>> for Router {
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         let handler = Handler(Arc::clone(&self.service));
         match request.uri().path() {
-            "/banyan.v1.Registry/GetPerson" => {
-                Box::pin(async move { Ok(server::<v1::GetPersonRequest>().unary(handler, request).await) })
-            }
+            "/banyan.v1.Registry/GetPerson" => Box::pin(async move {
+                Ok(server::<v1::GetPersonRequest>()
+                    .unary(handler, request)
+                    .await)
+            }),
             "/banyan.v1.Registry/Calls" => {
                 Box::pin(async move { Ok(server::<v1::Call>().streaming(handler, request).await) })
             }
@@ -66,7 +68,9 @@ impl UnaryService<v1::GetPersonRequest> for Handler {
         let request = request.into_inner();
         Box::pin(async move {
             let result = service.get_person_encoded(context?.0, request).await;
-            result.map(Response::new).map_err(|detail| errors::to_status(&detail))
+            result
+                .map(Response::new)
+                .map_err(|detail| errors::to_status(&detail))
         })
     }
 }

@@ -43,9 +43,20 @@ impl Bureau {
     pub(crate) fn with_nodes(count: usize) -> Self {
         let (config, sites) = crate::cards::image_store();
         let cluster = TestCluster::start_unformed(count, &config).formed();
-        fs::write(cluster.tls_dir(0).join("server-ca.pem"), cluster.pki.server_ca()).unwrap();
+        fs::write(
+            cluster.tls_dir(0).join("server-ca.pem"),
+            cluster.pki.server_ca(),
+        )
+        .unwrap();
         let address = free_port("127.0.0.1").unwrap().local_addr().unwrap();
-        Self { abis: None, address, keys: Cell::new(1_000), face_models: None, cluster, sites }
+        Self {
+            abis: None,
+            address,
+            keys: Cell::new(1_000),
+            face_models: None,
+            cluster,
+            sites,
+        }
     }
 
     /// Starts the matcher. Only the first node is configured for it, and is made the leader.
@@ -53,7 +64,11 @@ impl Bureau {
         self.start_matcher("abis");
         let file = self.cluster.folder.path().join("central-1.toml");
         let config = fs::read_to_string(&file).unwrap();
-        fs::write(file, format!("{config}[abis]\nurl = 'https://{}'\n", self.address)).unwrap();
+        fs::write(
+            file,
+            format!("{config}[abis]\nurl = 'https://{}'\n", self.address),
+        )
+        .unwrap();
         // Matching loads the machine, and a spurious election would choose a node without a matcher.
         let file = self.cluster.folder.path().join("topology.toml");
         let topology = fs::read_to_string(&file).unwrap();
@@ -74,7 +89,13 @@ impl Bureau {
         let mut config = Config::local(&data, &self.cluster.tls_dir(0), CLUSTER).unwrap();
         config.listen = self.address;
         config.face_models.clone_from(&self.face_models);
-        config.face_manifest = self.face_models.as_ref().map(|_| concat!(env!("CARGO_MANIFEST_DIR"), "/../biometrics/face-manifest.toml").into());
+        config.face_manifest = self.face_models.as_ref().map(|_| {
+            concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/../biometrics/face-manifest.toml"
+            )
+            .into()
+        });
         self.abis = Some(self.cluster.run(Server::start(config)).unwrap());
     }
 
@@ -85,28 +106,51 @@ impl Bureau {
     }
 
     pub(crate) fn matcher(&self) -> Client {
-        Client::new(Options::for_node(&format!("https://{}", self.address), &self.cluster.tls_dir(0))).unwrap()
+        Client::new(Options::for_node(
+            &format!("https://{}", self.address),
+            &self.cluster.tls_dir(0),
+        ))
+        .unwrap()
     }
 
     pub(crate) fn until<T>(&self, probe: impl AsyncFnMut() -> Result<T, String>) -> T {
-        self.cluster.run(wait_for::condition("the biometric checks", PATIENCE, probe)).unwrap()
+        self.cluster
+            .run(wait_for::condition("the biometric checks", PATIENCE, probe))
+            .unwrap()
     }
 
     pub(crate) fn lead(&self, to_node_id: u64) {
         let mut node = 0;
         self.until(async || {
             node = (node + 1) % 3;
-            let request = v1::TransferLeaderRequest { to_node_id, stay_for_ms: 600_000 };
-            self.cluster.admin(node).await.transfer_leader(request).await.map_err(|it| it.to_string())
+            let request = v1::TransferLeaderRequest {
+                to_node_id,
+                stay_for_ms: 600_000,
+            };
+            self.cluster
+                .admin(node)
+                .await
+                .transfer_leader(request)
+                .await
+                .map_err(|it| it.to_string())
         });
     }
 
-    pub(crate) fn wait(&self, condition: impl Fn(&v1::GetMatchingStatusResponse) -> bool) -> v1::GetMatchingStatusResponse {
+    pub(crate) fn wait(
+        &self,
+        condition: impl Fn(&v1::GetMatchingStatusResponse) -> bool,
+    ) -> v1::GetMatchingStatusResponse {
         let mut cards = self.cards(self.cluster.pki.operator());
         self.until(async || {
-            let status = cards.get_matching_status(v1::GetMatchingStatusRequest {}).await;
+            let status = cards
+                .get_matching_status(v1::GetMatchingStatusRequest {})
+                .await;
             let status = status.map_err(|it| it.to_string())?.into_inner();
-            if condition(&status) { Ok(status) } else { Err(format!("{status:?}")) }
+            if condition(&status) {
+                Ok(status)
+            } else {
+                Err(format!("{status:?}"))
+            }
         })
     }
 
@@ -126,12 +170,20 @@ impl Bureau {
     /// Registers a person with `people::register` or `people::birth`.
     pub(crate) fn person(&self, form: fn(u64, &str) -> v1::Command) -> String {
         let (mut registry, key) = (self.cluster.run(self.cluster.centre(2)), self.key());
-        self.cluster.run(accepted_pins(&mut registry, key, [form(key, HA_NOI)])).remove(0)
+        self.cluster
+            .run(accepted_pins(&mut registry, key, [form(key, HA_NOI)]))
+            .remove(0)
     }
 
-    pub(crate) fn submit(&self, identity: Identity, command: v1::Command) -> Result<v1::CardOutcome, String> {
+    pub(crate) fn submit(
+        &self,
+        identity: Identity,
+        command: v1::Command,
+    ) -> Result<v1::CardOutcome, String> {
         let mut registry = self.cluster.run(self.cluster.registry(2, identity));
-        let response = self.cluster.run(registry.submit(people::submission(self.key(), command)));
+        let response = self
+            .cluster
+            .run(registry.submit(people::submission(self.key(), command)));
         accepted(response.unwrap().into_inner().outcome.unwrap()).map_err(|it| it.message)
     }
 
@@ -152,15 +204,36 @@ impl Bureau {
 
     /// Applies, captures and checks as the registrar. Fingers without an image are declared absent.
     pub(crate) fn apply(&self, pin: &str, ground: CardGround, images: &[CardImage]) {
-        let submit = |step| self.submit(self.registrar(), command("CA.01", "1", step)).unwrap();
-        let card = submit(v1::CardCommand { ground: ground.into(), ..step(pin, CardStep::Apply) }).card;
-        let request = v1::PutCardImagesRequest { card, round: 1, images: images.to_vec() };
-        self.cluster.run(self.cards(self.registrar()).put_card_images(request)).unwrap();
+        let submit = |step| {
+            self.submit(self.registrar(), command("CA.01", "1", step))
+                .unwrap()
+        };
+        let card = submit(v1::CardCommand {
+            ground: ground.into(),
+            ..step(pin, CardStep::Apply)
+        })
+        .card;
+        let request = v1::PutCardImagesRequest {
+            card,
+            round: 1,
+            images: images.to_vec(),
+        };
+        self.cluster
+            .run(self.cards(self.registrar()).put_card_images(request))
+            .unwrap();
         let mut capture = capture(1, images);
         for position in (1..=10).filter(|at| images.iter().all(|it| it.position != *at)) {
-            capture.images.push(v1::CapturedImage { position, missing: v1::MissingReason::Absent.into(), ..Default::default() });
+            capture.images.push(v1::CapturedImage {
+                position,
+                missing: v1::MissingReason::Absent.into(),
+                ..Default::default()
+            });
         }
-        submit(v1::CardCommand { card, capture: Some(capture), ..step(pin, CardStep::Capture) });
+        submit(v1::CardCommand {
+            card,
+            capture: Some(capture),
+            ..step(pin, CardStep::Capture)
+        });
         submit(step(pin, CardStep::Check));
     }
 
@@ -171,7 +244,11 @@ impl Bureau {
         }
     }
 
-    pub(crate) fn verify_holder(&self, pin: &str, images: &[CardImage]) -> Result<bool, errors::Code> {
+    pub(crate) fn verify_holder(
+        &self,
+        pin: &str,
+        images: &[CardImage],
+    ) -> Result<bool, errors::Code> {
         let request = v1::VerifyCardHolderRequest {
             pin: pin.into(),
             serial: self.file(pin).serial,
@@ -179,22 +256,51 @@ impl Bureau {
             images: images.to_vec(),
             reason: "worn".repeat(images.is_empty().into()),
         };
-        let response = self.cluster.run(self.cards(self.registrar()).verify_card_holder(request));
-        response.map(|it| it.into_inner().matched).map_err(|it| errors::from_status(&it).unwrap().known_code().unwrap())
+        let response = self
+            .cluster
+            .run(self.cards(self.registrar()).verify_card_holder(request));
+        response
+            .map(|it| it.into_inner().matched)
+            .map_err(|it| errors::from_status(&it).unwrap().known_code().unwrap())
     }
 
     /// The latest file, as the registrar sees it.
     pub(crate) fn file(&self, pin: &str) -> v1::Card {
-        let request = v1::GetCardsRequest { pin: pin.into(), history: true, consistency: linearizable(), ..Default::default() };
-        self.cluster.run(self.cards(self.registrar()).get_cards(request)).unwrap().into_inner().cards.remove(0)
+        let request = v1::GetCardsRequest {
+            pin: pin.into(),
+            history: true,
+            consistency: linearizable(),
+            ..Default::default()
+        };
+        self.cluster
+            .run(self.cards(self.registrar()).get_cards(request))
+            .unwrap()
+            .into_inner()
+            .cards
+            .remove(0)
     }
 
     /// The open findings with the other person's PIN, once no file waits. An empty PIN lists all.
     pub(crate) fn findings(&self, pin: &str) -> Vec<(FindingKind, String)> {
         self.wait(|it| it.waiting == 0);
-        let request = v1::ListBiometricReviewsRequest { pin: pin.into(), consistency: linearizable(), ..Default::default() };
-        let response = self.cluster.run(self.cards(self.cluster.pki.centre()).list_biometric_reviews(request));
-        let findings = response.unwrap().into_inner().reviews.into_iter().flat_map(|it| it.findings);
-        findings.filter(|it| it.decision == 0).map(|it| (it.kind(), it.other_pin)).collect()
+        let request = v1::ListBiometricReviewsRequest {
+            pin: pin.into(),
+            consistency: linearizable(),
+            ..Default::default()
+        };
+        let response = self.cluster.run(
+            self.cards(self.cluster.pki.centre())
+                .list_biometric_reviews(request),
+        );
+        let findings = response
+            .unwrap()
+            .into_inner()
+            .reviews
+            .into_iter()
+            .flat_map(|it| it.findings);
+        findings
+            .filter(|it| it.decision == 0)
+            .map(|it| (it.kind(), it.other_pin))
+            .collect()
     }
 }

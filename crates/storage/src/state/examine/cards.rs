@@ -56,8 +56,16 @@ impl<S: Records> StateView<S> {
             (cards::CARD, files, "the file numbers have gaps"),
             (cards::EVENT, events, "a history is incomplete"),
             (cards::QUEUED, queued, "the queues differ from the files"),
-            (cards::PENDING, pending, "the biometric backlogs differ from the files"),
-            (cards::SUBJECT, self.subjects(run)?, "the matcher's ids differ from the captures"),
+            (
+                cards::PENDING,
+                pending,
+                "the biometric backlogs differ from the files",
+            ),
+            (
+                cards::SUBJECT,
+                self.subjects(run)?,
+                "the matcher's ids differ from the captures",
+            ),
         ] {
             let mut stored = Sum::default();
             self.records
@@ -86,7 +94,10 @@ impl<S: Records> StateView<S> {
     fn subjects(&self, run: &mut Run<'_>) -> Result<Sum, ViewFault> {
         let mut subjects = Sum::default();
         for number in (1..=self.capture_count()?).take_while(|_| run.step()) {
-            subjects.add(&cards::key(&CardKey::Subject(self.enrolment(number)?.subject)), &[]);
+            subjects.add(
+                &cards::key(&CardKey::Subject(self.enrolment(number)?.subject)),
+                &[],
+            );
         }
         Ok(subjects)
     }

@@ -38,15 +38,26 @@ impl<S: Records> StateView<S> {
     ///
     /// # Errors
     /// A record cannot be read.
-    pub fn card_backlog(&self, backlog: Backlog, after: CardId, limit: usize) -> Result<Vec<CardId>, ViewFault> {
-        let from = cards::key(&CardKey::Pending(backlog, CardId(after.0.saturating_add(1))));
+    pub fn card_backlog(
+        &self,
+        backlog: Backlog,
+        after: CardId,
+        limit: usize,
+    ) -> Result<Vec<CardId>, ViewFault> {
+        let from = cards::key(&CardKey::Pending(
+            backlog,
+            CardId(after.0.saturating_add(1)),
+        ));
         let until = [cards::PENDING, backlog as u8 + 1];
         let mut files = Vec::new();
-        self.records.scan(Family::Indexes, &from, &until, |key, _| {
-            let id = key.last_chunk().ok_or_else(|| fault("a card backlog key does not parse"))?;
-            files.push(CardId(u64::from_be_bytes(*id)));
-            Ok(files.len() < limit)
-        })?;
+        self.records
+            .scan(Family::Indexes, &from, &until, |key, _| {
+                let id = key
+                    .last_chunk()
+                    .ok_or_else(|| fault("a card backlog key does not parse"))?;
+                files.push(CardId(u64::from_be_bytes(*id)));
+                Ok(files.len() < limit)
+            })?;
         Ok(files)
     }
 

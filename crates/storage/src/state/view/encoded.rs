@@ -1,6 +1,8 @@
 //! Reads a version without decoding the person's data, which are stored as the API sends them.
 
-use banyan_domain::{DeathKind, LifeStatus, PersonId, PersonVersion, Pin, VersionNumber, View as _, ViewFault};
+use banyan_domain::{
+    DeathKind, LifeStatus, PersonId, PersonVersion, Pin, VersionNumber, View as _, ViewFault,
+};
 use banyan_wire::internal_v1::{StoredPerson, StoredVersion};
 use banyan_wire::{record, v1};
 use bytes::Bytes;
@@ -30,14 +32,22 @@ impl<S: Records> StateView<S> {
         let Some(person) = self.person_by_pin(pin)? else {
             return Ok(None);
         };
-        let [newest, oldest] = [u32::MAX, 0].map(|it| schema::version_key(person, VersionNumber(it)));
+        let [newest, oldest] =
+            [u32::MAX, 0].map(|it| schema::version_key(person, VersionNumber(it)));
         let mut found = None;
-        self.records.scan(Family::Versions, &newest, &oldest, |key, plain| {
-            let stored = Bytes::copy_from_slice(plain);
-            found = schema::parse_version_key(key).map(|(person, version)| EncodedVersion { person, version, stored });
-            Ok(false)
-        })?;
-        found.map(Some).ok_or_else(|| fault(format!("an index points to missing person {person}")))
+        self.records
+            .scan(Family::Versions, &newest, &oldest, |key, plain| {
+                let stored = Bytes::copy_from_slice(plain);
+                found = schema::parse_version_key(key).map(|(person, version)| EncodedVersion {
+                    person,
+                    version,
+                    stored,
+                });
+                Ok(false)
+            })?;
+        found
+            .map(Some)
+            .ok_or_else(|| fault(format!("an index points to missing person {person}")))
     }
 }
 
@@ -56,10 +66,26 @@ impl EncodedVersion {
     /// The bytes are not a version.
     pub fn into_wire(self) -> Result<(String, Vec<u8>), ViewFault> {
         let mut encoded = Vec::with_capacity(self.stored.len());
-        let Ok(StoredVersion { version: Some(stored), actor: Some(actor), .. }) = StoredVersion::decode(self.stored) else {
+        let Ok(StoredVersion {
+            version: Some(stored),
+            actor: Some(actor),
+            ..
+        }) = StoredVersion::decode(self.stored)
+        else {
             return Err(fault("a stored version does not decode"));
         };
-        let StoredPerson { pin, data, death, findings, provenance, death_recorded, links, residence, since, officer } = stored;
+        let StoredPerson {
+            pin,
+            data,
+            death,
+            findings,
+            provenance,
+            death_recorded,
+            links,
+            residence,
+            since,
+            officer,
+        } = stored;
         let life_status = match death.as_ref().map(|death| DeathKind::from_code(death.kind)) {
             None => LifeStatus::Alive,
             Some(Some(DeathKind::Deceased)) => LifeStatus::Deceased,
@@ -77,7 +103,12 @@ impl EncodedVersion {
             residence,
             links,
             findings,
-            provenance: provenance.map(|it| v1::Provenance { principal: actor.principal, role: actor.role, area: actor.area, ..it }),
+            provenance: provenance.map(|it| v1::Provenance {
+                principal: actor.principal,
+                role: actor.role,
+                area: actor.area,
+                ..it
+            }),
             withheld: Vec::new(),
             since,
             officer,
