@@ -18,6 +18,7 @@ mod outcome;
 mod reform;
 mod rejection;
 mod short_stay;
+mod transcode;
 
 use std::fmt;
 
@@ -49,6 +50,7 @@ pub use household::{decode_household, encode_household};
 pub use outcome::{decode_outcome, encode_outcome};
 pub use reform::{decode_reform, encode_reform};
 pub use short_stay::{decode_short_stay, encode_short_stay, short_stay_to_wire};
+pub use transcode::transcode_version;
 
 /// Why a stored value is not a record.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -35,7 +35,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("http", "domain qcvn service wire"),
     ("oidc", "domain service wire"),
     ("osia", "domain oidc service wire"),
-    ("console", "domain import oidc service topology wire"),
+    ("console", "card domain import oidc service topology wire"),
     ("synth", "domain import wire"),
     (
         "drill",
