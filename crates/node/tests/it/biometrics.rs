@@ -111,6 +111,25 @@ fn a_second_identity_stops_for_review_and_an_honest_renewal_passes() {
     assert_eq!(bureau.findings(&child)[0].0, Duplicate);
 }
 
+#[test]
+fn a_renewal_that_mixes_in_another_persons_fingers_stops_every_time() {
+    let mut bureau = Bureau::start();
+    let [holder, other] = [(); 2].map(|()| bureau.person(register));
+    bureau.add_matcher();
+    let mut mixed = scans(1, 2);
+    mixed[5..].clone_from_slice(&scans(2, 2)[5..]);
+    bureau.apply(&other, FirstIssue, &scans(2, 1));
+    bureau.apply(&holder, FirstIssue, &scans(1, 1));
+    bureau.produce(&holder);
+    assert_eq!(bureau.verify_holder(&holder, &mixed[..4]), Ok(true));
+    bureau.step(&holder, Deliver).unwrap();
+    for _ in 0..2 {
+        bureau.apply(&holder, Damaged, &mixed);
+        assert_eq!(bureau.findings(&holder), [(Duplicate, other.clone())]);
+        bureau.step(&holder, Confirm).unwrap();
+    }
+}
+
 fn newborn(number: u64, province: &str) -> v1::Command {
     let mut command = birth(number, province);
     if let Some(v1::command::Kind::RegisterBirth(it)) = &mut command.kind {
