@@ -303,6 +303,8 @@ impl StoreOptions {
         };
         options.set_write_buffer_size(self.state_write_buffer_bytes / 8 * eighths);
         options.set_compaction_filter_factory(shared.pacing.clone());
+        // With a filter, RocksDB would by default rewrite every table after 30 days.
+        options.set_periodic_compaction_seconds(0);
         options
     }
 

@@ -100,7 +100,7 @@ fn a_quiet_node_lets_tables_gather_and_a_busy_one_compacts_them() {
     let stores = open_with(directory.path(), &options).unwrap();
     let mut workload = Workload::import(1);
     let deadline = Instant::now() + Duration::from_secs(120);
-    while families_that_gather(&state) < 4 {
+    while families_with(&state, "file_num_compaction_trigger=32") < 4 {
         assert!(Instant::now() < deadline, "it never was quiet");
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -137,14 +137,24 @@ fn flush_one_person(stores: &Stores, workload: &mut Workload) -> Vec<LiveFile> {
     tables
 }
 
-/// By the files in which RocksDB writes down its options.
-fn families_that_gather(state: &Path) -> usize {
+#[test]
+fn tables_are_not_rewritten_because_of_their_age() {
+    let directory = tempfile::tempdir().unwrap();
+    let _stores = open_with(directory.path(), &StoreOptions::default()).unwrap();
+    let count = |option| families_with(&directory.path().join("state/1"), option);
+    let all = count(" periodic_compaction_seconds=");
+    assert!(all > 0);
+    assert_eq!(count(" periodic_compaction_seconds=0\n"), all);
+}
+
+/// Counts the families that have this setting in RocksDB's options files.
+fn families_with(state: &Path, setting: &str) -> usize {
     let files = fs::read_dir(state).unwrap().map(|file| file.unwrap());
     files
         .filter(|file| file.file_name().to_string_lossy().starts_with("OPTIONS-"))
         // An older one may be gone by now.
         .filter_map(|file| fs::read_to_string(file.path()).ok())
-        .map(|text| text.matches("file_num_compaction_trigger=32").count())
+        .map(|text| text.matches(setting).count())
         .max()
         .unwrap_or(0)
 }
