@@ -59,9 +59,14 @@ impl Client {
         check_size(submissions.len())?;
         let mut journey = self.write_journey(options)?;
         let mut ledger = Ledger::new(submissions, options.dry_run);
+        let served = |answers: &Vec<BatchAnswer>| {
+            answers
+                .iter()
+                .any(|it| matches!(it.answer, Some(batch_answer::Answer::Outcome(_))))
+        };
         let end = loop {
             let answer = journey
-                .run(|link, time| {
+                .run_earning_if(served, |link, time| {
                     let mut request = timed(ledger.request(), time);
                     request.get_mut().hint_leader = !link.forwarding;
                     let wanted = request.get_ref().submissions.len();

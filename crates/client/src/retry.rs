@@ -130,7 +130,20 @@ impl<'a> Journey<'a> {
     }
 
     /// Sends the request until a node answers it or the call ends.
-    pub(crate) async fn run<T, F, Fut>(&mut self, mut attempt: F) -> Result<T, End>
+    pub(crate) fn run<T, F, Fut>(&mut self, attempt: F) -> impl Future<Output = Result<T, End>>
+    where
+        F: FnMut(Link, Duration) -> Fut,
+        Fut: Future<Output = Result<T, Status>>,
+    {
+        self.run_earning_if(|_| true, attempt)
+    }
+
+    /// As [`Self::run`], but only a response that was `served` adds to the retry budget.
+    pub(crate) async fn run_earning_if<T, F, Fut>(
+        &mut self,
+        served: fn(&T) -> bool,
+        mut attempt: F,
+    ) -> Result<T, End>
     where
         F: FnMut(Link, Duration) -> Fut,
         Fut: Future<Output = Result<T, Status>>,
@@ -139,7 +152,9 @@ impl<'a> Journey<'a> {
             match self.attempt_once(&mut attempt).await {
                 Ok(answer) => {
                     self.hints_in_row = 0;
-                    self.shared.budget.earn(self.pauses > 0);
+                    if served(&answer) {
+                        self.shared.budget.earn(self.pauses > 0);
+                    }
                     return Ok(answer);
                 }
                 Err(trouble) => self.go_on(trouble).await?,
