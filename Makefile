@@ -149,7 +149,7 @@ bench-scale: rocksdb bench-tools ## Measure 300,000 and 3 M persons; updates doc
 	"$(SHIPPED)/banyan-bench" scale --persons $(PERSONS)
 	"$(SHIPPED)/banyan-bench" capacity --to $(if $(filter file,$(origin PERSONS)),docs,target/bench)
 
-bench-registry: rocksdb ## A country of 200,000 that lives for ten years and loses a site, or of CITIZENS; writes target/bench/registry.json
+bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS), with a site failure; writes target/bench/registry.json
 	@$(build_env)
 	echo "Building what would be shipped, in $(SHIPPED). The first time it takes as long as the first build for tests."
 	cargo build --locked --release --workspace --bins
@@ -229,7 +229,7 @@ test-full: rocksdb prometheus ## Run the tests that make test leaves out: slow o
 	@$(build_env)
 	cargo test --locked --workspace --tests --no-fail-fast -- --test-threads 1 $(FULL_TESTS)
 
-sim: build ## 300 simulated nations with faults drawn from their seeds; writes target/proof/sim.json
+sim: build ## Simulate a cluster under random faults for 300 seeds; writes target/proof/sim.json
 	@"$(BIN)/banyan-sim" gate --seeds 300 --out target/proof/sim.json
 
 sim-long: rocksdb ## Run SEEDS simulation seeds, starting at FROM, on a release build
@@ -238,7 +238,7 @@ sim-long: rocksdb ## Run SEEDS simulation seeds, starting at FROM, on a release 
 	"$(TARGET)/simulation/banyan-sim" long --seeds $(SEEDS) --from $(FROM)
 
 # A build of its own beside the other one: seeded bugs are not in any program that is shipped, tested or demonstrated.
-mutations: build ## Puts the seeded bugs in, one at a time, each to be caught within 50 seeds; writes target/proof/mutations.json
+mutations: build ## Check that the simulation finds each seeded bug within 50 seeds; writes target/proof/mutations.json
 	@$(build_env)
 	cargo build --locked --workspace --bin banyan-sim --features banyan-chaos-tests/seeded-bugs
 	mkdir -p target/proof
