@@ -30,7 +30,7 @@ const ROWS: &[(Phase, Row, u32, &[System])] = &[
     (Phase::Peers, RegistryBatch, 3, &[Banyan]),
     (Phase::Peers, RegistryWrite1, 3, &[Etcd, Postgres, Banyan]),
     (Phase::Peers, LocalRead64, 5, &[Etcd, PostgresLogged, Postgres, Banyan]),
-    (Phase::Peers, LocalStreamRead, 5, &[Banyan, Postgres, PostgresLogged]),
+    (Phase::Peers, LocalStreamRead, 5, &[Banyan, BanyanRegistrar, Postgres, PostgresLogged]),
     (Phase::Peers, Linearizable64, 3, &[Etcd, Banyan]),
     (Phase::Peers, SteadyWrites, 3, &[Banyan]),
     (Phase::Overload, Overload, 5, &[Banyan, BanyanOverloaded]),

@@ -78,6 +78,7 @@ pub(crate) enum Product {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum System {
     Banyan,
+    BanyanRegistrar,
     BanyanUndelayed,
     BanyanDelayed,
     BanyanWide,
@@ -95,6 +96,7 @@ impl System {
     pub(crate) fn title(self) -> &'static str {
         match self {
             System::Banyan => "Banyan",
+            System::BanyanRegistrar => "Banyan, registrar",
             System::BanyanUndelayed => "Banyan, no delay",
             System::BanyanDelayed => "Banyan, 15 ms apart",
             System::BanyanWide => "Banyan, 20 ms apart",

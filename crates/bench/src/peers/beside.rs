@@ -205,6 +205,7 @@ impl Loads {
         let leader = banyan.leader().await?;
         for (row, system) in rows {
             let clients = match row {
+                _ if system == System::BanyanRegistrar => vec![banyan.registrar()?],
                 Row::RegistryStreamWrites | Row::LocalStreamRead | Row::SteadyWrites => {
                     banyan.streams(1)?
                 }

@@ -35,6 +35,8 @@ pub(crate) const KEYS: &[Key] = &[
         LocalStreamRead, Banyan, PerSecond).over(LocalStreamRead, Postgres, PerSecond),
     key("local_stream_read_to_postgres_pipelined_logged", "Streamed local reads / pipelined, logged PostgreSQL",
         LocalStreamRead, Banyan, PerSecond).over(LocalStreamRead, PostgresLogged, PerSecond),
+    key("local_stream_read_registrar_to_centre", "Streamed local reads, registrar / centre",
+        LocalStreamRead, BanyanRegistrar, PerSecond).over(LocalStreamRead, Banyan, PerSecond),
     key("linearizable_64_to_etcd", "Linearizable reads / etcd",
         Linearizable64, Banyan, PerSecond).over(Linearizable64, Etcd, PerSecond),
     key("registry_writes_256_to_postgres", "Unary registrations / PostgreSQL",

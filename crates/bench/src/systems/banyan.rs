@@ -52,10 +52,12 @@ pub(crate) fn topology(timing: Timing, learners: usize) -> String {
     );
     let sites = ["central", "recovery", "quorum"];
     for (id, (name, node)) in (1..).zip(sites.into_iter().zip(VOTERS)) {
+        // A site with a province gets a registrar. The learners' codes end at 63.
+        let province = if id == 1 { "province = \"79\"\n" } else { "" };
         let _ = write!(
             text,
             "\n[[sites]]\nname = \"{name}\"\ntitle = \"{name}\"\nrole = \"{name}\"\naddress = \"127.0.0.1\"\n\
-             \n[[nodes]]\nid = {id}\nname = \"{node}\"\nsite = \"{name}\"\nrole = \"voter\"\n"
+             {province}\n[[nodes]]\nid = {id}\nname = \"{node}\"\nsite = \"{name}\"\nrole = \"voter\"\n"
         );
     }
     for learner in 0..learners {
@@ -187,6 +189,14 @@ impl Banyan {
     /// As [`Banyan::clients`].
     pub(crate) fn streams(&self, count: usize) -> anyhow::Result<Vec<Client>> {
         self.clients(count, &Options::default())
+    }
+
+    /// A registrar's client that streams its calls and can read at every voter.
+    pub(crate) fn registrar(&self) -> anyhow::Result<Client> {
+        let voters: Vec<_> = self.cluster.topology().voters().collect();
+        Ok(self
+            .cluster
+            .client_with("registrar@central", &voters, Options::default())?)
     }
 
     /// The name of the voter that leads.
