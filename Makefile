@@ -178,7 +178,7 @@ bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_D
 bench-backup: WITHOUT_ETCD := 1
 bench-backup: rocksdb bench-tools ## Backup and restore of 1 M persons beside pg_basebackup; writes target/bench/backup.json
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyand --bin banyan-bench
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
 	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" backup
 
 clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
