@@ -72,9 +72,8 @@ fn conditions(results: &Results) -> String {
         .collect();
     let version = |name: &str| results.versions.get(name).map_or("not run", String::as_str);
     format!(
-        "- Banyan: {}, measured on {}{}\n- Compared with: etcd {}, PostgreSQL {}\n- Machine: {}\n- CPU steal: {} cores in the median run",
+        "- Banyan: {}{}\n- Compared with: etcd {}, PostgreSQL {}\n- Machine: {}\n- CPU steal: {} cores in the median run",
         results.build,
-        results.finished.split('T').next().unwrap_or_default(),
         if results.quick {
             " (**smoke test only**)"
         } else {
