@@ -253,7 +253,10 @@ impl Registry {
             let _ = known("a snapshot", take_snapshot(&operator, voter).await);
         }
         let leader = self.banyan.leader().await?;
-        let copy_mb_s = known("copying", self.copy(&leader));
+        // Any voter may be the sender.
+        for voter in VOTERS {
+            let _ = known("emptying the cache", self.evict(voter));
+        }
 
         let node = province::node();
         let target = banyan::registrations(self.banyan.streams(WRITERS)?, self.source.clone());
@@ -276,6 +279,8 @@ impl Registry {
         let restarts = known("restarts", restarts);
         let seconds = |which: usize| restarts.map(|both| both[which].as_secs_f64());
 
+        // Last, because the disk is slow for some seconds after a large copy.
+        let copy_mb_s = known("copying", self.copy(&leader));
         let bytes = self.state_bytes(&leader)?;
         Ok(Size {
             persons,
@@ -306,13 +311,16 @@ impl Registry {
         Ok(tables.values().sum())
     }
 
-    /// Copies the leader's newest checkpoint. Neither this nor the transfer after it finds the files in memory.
-    fn copy(&self, leader: &str) -> anyhow::Result<f64> {
-        let checkpoint = checkpoint::newest(&self.data(leader))?;
+    /// Drops a voter's newest checkpoint from the page cache, and returns its directory.
+    fn evict(&self, voter: &str) -> anyhow::Result<PathBuf> {
+        let checkpoint = checkpoint::newest(&self.data(voter))?;
         checkpoint::evict(&checkpoint)?;
-        let copied = checkpoint::copy(&checkpoint, &self.scratch)?;
-        checkpoint::evict(&checkpoint)?;
-        Ok(copied)
+        Ok(checkpoint)
+    }
+
+    /// Copies a voter's newest checkpoint with a cold cache, and returns the rate in MB/s.
+    fn copy(&self, voter: &str) -> anyhow::Result<f64> {
+        checkpoint::copy(&self.evict(voter)?, &self.scratch)
     }
 
     /// Registers so many more; persons a second, until all voters have them.

@@ -16,8 +16,11 @@ use crate::folder::bytes;
 use crate::load::{self, Window};
 use crate::systems::banyan::{Banyan, Registrations, learner_site};
 
-/// Between two looks at what has arrived.
+/// The shortest pause between two scans of the received files.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
+/// The pause grows by `LOOK_EVERY` for each so many bytes received. Scans get slower with the
+/// number of files, and must not take CPU time from the nodes that are measured.
+const BYTES_PER_PAUSE: f64 = 100e6;
 /// For the first byte to arrive.
 const BEGUN_WITHIN: Duration = Duration::from_secs(60);
 
@@ -119,7 +122,7 @@ struct Seen {
     last: Instant,
 }
 
-/// A thread that looks at what arrives: the node says nothing of it, and reads its directory once more costs it nothing.
+/// A thread that polls the size of the received files, because the node does not report it.
 struct Looking {
     ends: Arc<AtomicBool>,
     thread: JoinHandle<Option<Seen>>,
@@ -141,7 +144,7 @@ impl Looking {
                         last: now,
                     });
                 }
-                std::thread::sleep(LOOK_EVERY);
+                std::thread::sleep(LOOK_EVERY.mul_f64(1.0 + bytes as f64 / BYTES_PER_PAUSE));
             }
             seen
         });
