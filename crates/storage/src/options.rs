@@ -148,6 +148,14 @@ const DATABASES: usize = 5;
 /// What a database has open besides its tables: write-ahead logs, manifest, lock, its own log.
 const OTHER_FILES_MAX: usize = 32;
 
+/// RocksDB divides the limit evenly among the shards of its table cache, 64 by default. With room
+/// for only a few tables each, shards overflow far below the limit, and every look-up in one of
+/// their tables opens it again. So there is one shard for each 64 files.
+fn limit_open_files(options: &mut Options, max: i32) {
+    options.set_max_open_files(max);
+    options.set_table_cache_num_shard_bits((max / 64).clamp(1, 64).ilog2().cast_signed());
+}
+
 impl StoreOptions {
     /// Files that the databases of a data directory have open at one time, at most.
     #[must_use]
@@ -206,7 +214,7 @@ impl StoreOptions {
         options.create_if_missing(true);
         options.create_missing_column_families(true);
         options.set_paranoid_checks(true);
-        options.set_max_open_files(self.open_files_max);
+        limit_open_files(&mut options, self.open_files_max);
         options.set_max_background_jobs(
             i32::try_from(self.background_threads.max(1)).unwrap_or(1) + 1,
         );
@@ -339,7 +347,7 @@ impl StoreOptions {
     /// no higher limit.
     pub(crate) fn access_database(&self, shared: &Shared) -> Options {
         let mut options = self.journal_database(shared);
-        options.set_max_open_files(64);
+        limit_open_files(&mut options, 64);
         options.set_recycle_log_file_num(0);
         options.set_bottommost_compression_type(DBCompressionType::Zstd);
         options
@@ -356,5 +364,36 @@ impl StoreOptions {
         options.set_recycle_log_file_num(2);
         options.set_max_total_wal_size(32 * MIB as u64);
         options
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rocksdb::{DB, statistics::Ticker};
+
+    use super::*;
+
+    #[test]
+    fn tables_stay_open_below_the_limit() {
+        let root = tempfile::tempdir().unwrap();
+        let store = StoreOptions::default();
+        let shared = store.share(Hold::take(root.path()).unwrap()).unwrap();
+        for (name, mut options, tables) in [
+            ("access", store.access_database(&shared), 50_u8),
+            ("state", store.state_database(&shared), 130),
+        ] {
+            options.enable_statistics();
+            options.set_disable_auto_compactions(true);
+            let db = DB::open(&options, root.path().join(name)).unwrap();
+            for key in 0..tables {
+                db.put([key], b"").unwrap();
+                db.flush().unwrap();
+            }
+            for key in 0..tables {
+                assert!(db.get([key]).unwrap().is_some());
+            }
+            let opened = options.get_ticker_count(Ticker::NoFileOpens);
+            assert_eq!(opened, u64::from(tables), "{name}");
+        }
     }
 }
