@@ -474,19 +474,18 @@ fn what_it_writes_is_for_its_owner_only() {
 #[test]
 fn small_messages_that_would_decode_to_gigabytes_are_refused_in_little_memory() {
     let process = Process::start("");
-    let before = process.memory_peak();
-    process.cluster.run(async {
+    let growth = process.cluster.run(async {
         let channel = process
             .cluster
             .channel(0, process.cluster.pki.centre())
             .await;
         let mut client = tonic::client::Grpc::new(channel);
-        for _ in 0..8 {
+        let mut assert_refused = async |members| {
             client.ready().await.unwrap();
             // As bytes it is the value of the batch's one field: a submission.
             let codec = tonic_prost::ProstCodec::<Vec<u8>, SubmitBatchResponse>::default();
             let path = http::uri::PathAndQuery::from_static("/banyan.v1.Registry/SubmitBatch");
-            let request = tonic::Request::new(submission_with_members(2_000_000));
+            let request = tonic::Request::new(submission_with_members(members));
             let status = client.unary(request, path, codec).await.unwrap_err();
             let detail = errors::from_status(&status).unwrap();
             assert_eq!(
@@ -494,10 +493,17 @@ fn small_messages_that_would_decode_to_gigabytes_are_refused_in_little_memory() 
                 Some(Code::MessageTooLarge),
                 "{status:?}"
             );
+        };
+        // The node listens before it has finished starting. Wait for a response to a small
+        // request, so that the memory it needs to start is not counted.
+        assert_refused(5_000).await;
+        let before = process.memory_peak();
+        for _ in 0..8 {
+            assert_refused(2_000_000).await;
         }
+        process.memory_peak() - before
     });
     // Two million members of a household would take some 300 MB.
-    let growth = process.memory_peak() - before;
     assert!(growth < 64 << 20, "{growth} bytes");
 }
 
