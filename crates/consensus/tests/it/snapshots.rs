@@ -110,7 +110,10 @@ struct LeftBehind {
 }
 
 const PROVINCE: u64 = 4;
-const SLOW: u64 = 256 << 10;
+const SLOW: u64 = 1 << 20;
+/// A receiver reports progress after each MiB. Until then, the leader does not know that a part
+/// has arrived, and may choose another voter. The second MiB leaves time for the report.
+const REPORTED: u64 = 2 << 20;
 
 impl LeftBehind {
     async fn new() -> Self {
@@ -120,8 +123,9 @@ impl LeftBehind {
         cluster.propose(0..5).await;
         cluster.caught_up(PROVINCE).await;
         cluster.kill(PROVINCE).await;
-        for round in 1..150 {
-            cluster.propose(round * 50..round * 50 + 50).await;
+        // About 3 MB when fully compacted, which is well above `REPORTED`.
+        for round in 1..200 {
+            cluster.propose(round * 500..round * 500 + 500).await;
         }
         // Whoever sends has one that covers everything, and takes no other.
         for voter in 1..=3 {
@@ -163,7 +167,8 @@ impl LeftBehind {
         let deadline = tokio::time::Instant::now() + PATIENCE;
         loop {
             let sent = self.sent();
-            let enough = |id| (self.sizes(id).iter().sum::<u64>() + self.twice(id)) / 2;
+            let total = |id| self.sizes(id).iter().sum::<u64>();
+            let enough = |id| REPORTED.max((total(id) + self.twice(id)) / 2);
             if let Some((id, _)) = sent.iter().find(|(id, sent)| *sent >= enough(*id)) {
                 return *id;
             }
@@ -190,6 +195,9 @@ async fn a_province_that_was_cut_short_goes_on_with_the_same_voter_which_does_no
         let term = behind.term();
         behind.cluster.start(PROVINCE).await;
         let donor = behind.well_under_way().await;
+        // Now, because later writes replace this checkpoint with one of another size.
+        let bytes: u64 = behind.sizes(donor).iter().sum();
+        let most = bytes + behind.twice(donor);
         behind.cluster.kill(PROVINCE).await;
         behind.cluster.start(PROVINCE).await;
         behind.arrived().await;
@@ -198,10 +206,8 @@ async fn a_province_that_was_cut_short_goes_on_with_the_same_voter_which_does_no
             continue;
         }
         assert_ne!(donor, behind.leader, "the leader has better things to do");
-        let bytes: u64 = behind.sizes(donor).iter().sum();
         for (id, sent) in behind.sent() {
             // Beginning again would have taken more: that much had gone already.
-            let most = bytes + behind.twice(donor);
             let most = if id == donor { most } else { 0 };
             assert!(sent <= most, "node {id} sent {sent} of {bytes}");
         }
