@@ -54,7 +54,7 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1 BANYAN_TOOLS="$(TOOLS)"
 endef
 
-.PHONY: help deps openraft rocksdb programs build install package check-package demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards bench-duplicates
+.PHONY: help deps rocksdb programs build install package check-package demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards bench-duplicates
 
 help: ## List the targets
 	@echo "Banyan. Two commands do everything from a fresh clone: make demo, make test"
@@ -74,11 +74,8 @@ deps: ## Check disk, memory and tools; install what is missing
 	@if $(ROCKSDB_BUILT); then disk=$(DISK_GIB_WARM); else disk=$(DISK_GIB_COLD); fi
 	MOUNTS="$(MOUNTS)" $(SCRIPTS)/deps.sh "$(TARGET)" "$$disk" $(MEMORY_GIB)
 
-openraft: deps
-	@crates/consensus/vendor/unpack.sh
-
 # Once for all profiles: crates/storage/rocksdb.sh says how, and why cargo does not do it.
-rocksdb: openraft
+rocksdb: deps
 	@if $(ROCKSDB_BUILT); then exit 0; fi
 	echo "First build: compiling RocksDB, then the Rust crates. README.md says how long this takes."
 	crates/storage/rocksdb.sh "$(ROCKSDB)"
@@ -222,7 +219,7 @@ test: rocksdb test-tools ## Run the tests, a short simulation, a kill test and a
 	# 77: Chromium is missing and cannot be installed, which the script reports.
 	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth || [ $$? = 77 ]
 
-test-domain: openraft ## Run only the tests of the registry's rules; needs no RocksDB
+test-domain: deps ## Run only the tests of the registry's rules; needs no RocksDB
 	@cargo test --locked --quiet -p banyan-domain --tests
 
 test-full: rocksdb prometheus ## Run the tests that make test leaves out: slow ones and those that need FUSE
@@ -291,7 +288,7 @@ fix: rocksdb ## Rewrite what can be: format, clippy's suggestions, golden script
 	cargo fmt
 	git status --short
 
-audit: openraft ## Licences, bans and sources of dependencies; advisories where their database can be fetched
+audit: deps ## Licences, bans and sources of dependencies; advisories where their database can be fetched
 	@$(SCRIPTS)/audit.sh
 
 env: ## Variables for calling cargo by hand: eval "$(make -s env)"

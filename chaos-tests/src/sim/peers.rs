@@ -16,17 +16,17 @@ use futures::{
     future::{BoxFuture, Either, select},
 };
 use openraft::{
-    OptionalSend, RaftNetworkFactory, RaftNetworkV2, Snapshot, SnapshotMeta,
+    OptionalSend, RaftNetworkFactory, RaftNetworkV2, Snapshot,
     async_runtime::watch::WatchReceiver as _,
     base::BoxStream,
     entry::RaftEntry as _,
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::RPCOption,
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+        TransferLeaderResponse, VoteRequest, VoteResponse,
     },
-    type_config::alias::{CommittedLeaderIdOf, SnapshotOf, VoteOf},
+    type_config::alias::{SnapshotMetaOf, SnapshotOf, VoteOf},
 };
 
 use super::{
@@ -43,7 +43,7 @@ pub type C = TypeConfig<Simulated>;
 /// The network of a nation.
 pub type Net = Network<Request, Answer>;
 pub(super) type Handle = SnapshotHandle<Disk>;
-pub(super) type Meta = SnapshotMeta<CommittedLeaderIdOf<C>, u64, Member>;
+pub(super) type Meta = SnapshotMetaOf<C>;
 
 const APPENDS: Lane = Lane::ordered(0);
 pub(super) const CALLS: Lane = Lane::unordered(1);
@@ -89,7 +89,7 @@ pub enum Request {
 #[derive(Debug)]
 pub enum Answer {
     /// To an append.
-    Append(AppendEntriesResponse<C>),
+    Append(AppendResult<C>),
     /// To a vote.
     Vote(VoteResponse<C>),
     /// To a transfer.
@@ -181,7 +181,7 @@ pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admiss
                         .map_or(0, |last| last.index);
                     match raft.append_entries(append).await {
                         Ok(response) => {
-                            if response.is_success() {
+                            if response.is_ok() {
                                 observer.follows(id, of(&vote).0);
                                 observer.event("holds", &[id, last, vote.leader_id.term]);
                             }
@@ -363,12 +363,16 @@ fn unreachable(reason: impl ToString) -> Rpc {
 }
 
 impl Link {
-    async fn ask(&self, request: Request, option: &RPCOption) -> Result<Answer, Rpc> {
-        let within = option.soft_ttl();
+    async fn ask(&self, request: Request, within: Duration) -> Result<Answer, Rpc> {
         let Wire { from, net, .. } = &self.wire;
         let call = net.call(*from, self.to, self.lane, SMALL, within, request);
         call.await.map_err(unreachable)
     }
+}
+
+/// About one lease, as in production. openraft's limit is a candidate's shortest wait.
+fn vote_time(option: &RPCOption) -> Duration {
+    option.hard_ttl() * 2
 }
 
 fn size(request: &AppendEntriesRequest<C>) -> usize {
@@ -386,8 +390,11 @@ impl RaftNetworkV2<C> for Link {
         &mut self,
         request: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, Rpc> {
-        match self.ask(Request::Append(request), &option).await? {
+    ) -> Result<AppendResult<C>, Rpc> {
+        match self
+            .ask(Request::Append(request), option.soft_ttl())
+            .await?
+        {
             Answer::Append(response) => Ok(response),
             _ => Err(unreachable(NO_ANSWER)),
         }
@@ -397,7 +404,7 @@ impl RaftNetworkV2<C> for Link {
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> openraft::base::BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<C>, Rpc>>, Rpc>>
+    ) -> openraft::base::BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<C>, Rpc>>, Rpc>>
     where
         S: Stream<Item = AppendEntriesRequest<C>> + OptionalSend + Unpin + 'static,
     {
@@ -416,8 +423,6 @@ impl RaftNetworkV2<C> for Link {
         let answers = input
             .map(move |request| {
                 sending.sends(&request);
-                let prev = request.prev_log_id;
-                let last = request.entries.last().map(|entry| entry.log_id()).or(prev);
                 let bytes = size(&request);
                 let call = link.wire.net.call(
                     link.wire.from,
@@ -429,7 +434,7 @@ impl RaftNetworkV2<C> for Link {
                 );
                 async move {
                     match call.await {
-                        Ok(Answer::Append(response)) => Ok(response.into_stream_result(prev, last)),
+                        Ok(Answer::Append(response)) => Ok(response),
                         Ok(_) => Err(unreachable(NO_ANSWER)),
                         Err(error) => Err(unreachable(error)),
                     }
@@ -459,7 +464,7 @@ impl RaftNetworkV2<C> for Link {
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Result<VoteResponse<C>, Rpc> {
-        match self.ask(Request::Vote(request), &option).await? {
+        match self.ask(Request::Vote(request), vote_time(&option)).await? {
             Answer::Vote(response) => Ok(response),
             _ => Err(unreachable(NO_ANSWER)),
         }
@@ -470,7 +475,10 @@ impl RaftNetworkV2<C> for Link {
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Result<VoteResponse<C>, Rpc> {
-        match self.ask(Request::PreVote(request), &option).await? {
+        match self
+            .ask(Request::PreVote(request), vote_time(&option))
+            .await?
+        {
             Answer::Vote(response) => Ok(response),
             _ => Err(unreachable(NO_ANSWER)),
         }
@@ -481,7 +489,10 @@ impl RaftNetworkV2<C> for Link {
         request: TransferLeaderRequest<C>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<C>, Rpc> {
-        match self.ask(Request::Transfer(request), &option).await? {
+        match self
+            .ask(Request::Transfer(request), option.soft_ttl())
+            .await?
+        {
             Answer::Transfer(response) => Ok(response),
             _ => Err(unreachable(NO_ANSWER)),
         }

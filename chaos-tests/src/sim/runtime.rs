@@ -9,11 +9,14 @@
 //!
 //! Deliberately absent: threads, real time, and clocks that drift.
 
+mod executor;
 mod host;
 mod panics;
 mod task;
 #[cfg(test)]
 mod tests;
+mod time;
+mod watch;
 
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
@@ -23,15 +26,17 @@ use std::pin::pin;
 use std::time::Duration;
 
 use openraft_rt::{AsyncRuntime, OptionalSend};
-use openraft_rt_sim::{Elapsed, SimInstant, SimJoinError, SimRuntime, SimSleep, SimTimeout};
+use openraft_rt_tokio::{TokioMpsc, TokioMutex, TokioOneshot};
+use rand_openraft::{SeedableRng as _, rngs::SmallRng};
 
+use executor::Executor;
+pub use executor::now;
 pub use host::Host;
 pub use panics::TaskPanic;
-pub use task::JoinHandle;
+pub use task::{JoinError, JoinHandle};
+use time::{Elapsed, Instant, Sleep, Timeout};
 
 thread_local! {
-    /// Whether a run is under way.
-    static RUNNING: Cell<bool> = const { Cell::new(false) };
     /// Futures polled in this run.
     static POLLS: Cell<u64> = const { Cell::new(0) };
 }
@@ -83,15 +88,6 @@ pub fn run_recorded<T>(seed: u64, main: impl Future<Output = T>) -> Run<T> {
     start(seed, main, true)
 }
 
-/// Virtual time since the start of the run.
-///
-/// # Panics
-/// Outside a run.
-#[track_caller]
-pub fn now() -> Duration {
-    <SimInstant as openraft_rt::Instant>::now().elapsed_since_start()
-}
-
 /// Spawns `future` in no host: what belongs to the world around the processes, as packets under way and the script of the faults do.
 pub fn outside<T>(future: T) -> JoinHandle<T::Output>
 where
@@ -102,15 +98,10 @@ where
 }
 
 fn start<T>(seed: u64, main: impl Future<Output = T>, record: bool) -> Run<T> {
-    let thread = Thread::enter();
+    let executor = Executor::start(seed, record);
     panics::install_hook();
-    let mut runtime = SimRuntime::with_seed(seed);
-    if record {
-        runtime.record_trace(true);
-    }
-
     let result = catch_unwind(AssertUnwindSafe(|| {
-        runtime.block_on(async move {
+        executor.block_on(async move {
             let mut main = pin!(main);
             let output = poll_fn(|context| {
                 count_poll();
@@ -120,17 +111,8 @@ fn start<T>(seed: u64, main: impl Future<Output = T>, record: bool) -> Run<T> {
             (output, now())
         })
     }));
-    // Only what was asked for: openraft-rt-sim writes a trace of its own where its variable asks for one.
-    let trace = if record {
-        runtime.take_trace()
-    } else {
-        Vec::new()
-    };
-    drop(runtime);
-
-    let panic = panics::take_first();
-    let polls = POLLS.get();
-    drop(thread);
+    let trace = executor.finish();
+    let (panic, polls) = (panics::take_first(), POLLS.take());
     match (result, panic) {
         (Ok((output, elapsed)), panic) => Run {
             output,
@@ -151,25 +133,7 @@ fn count_poll() {
     POLLS.set(POLLS.get() + 1);
 }
 
-/// The state of this thread, fresh for one run and cleared after it, whatever ends it.
-struct Thread;
-
-impl Thread {
-    fn enter() -> Self {
-        assert!(!RUNNING.replace(true), "one run at a time goes on a thread");
-        Self
-    }
-}
-
-impl Drop for Thread {
-    fn drop(&mut self) {
-        RUNNING.set(false);
-        POLLS.set(0);
-        panics::forget();
-    }
-}
-
-/// The runtime for code under simulation: `SimRuntime`, with hosts.
+/// The runtime for code under simulation: one thread and a virtual clock, with hosts.
 ///
 /// - A spawned task belongs to the host that spawned it.
 /// - Blocking work runs at once, on the thread of the caller, and takes no virtual time.
@@ -178,17 +142,17 @@ impl Drop for Thread {
 pub struct Simulated;
 
 impl AsyncRuntime for Simulated {
-    type JoinError = SimJoinError;
+    type JoinError = JoinError;
     type JoinHandle<T: OptionalSend + 'static> = JoinHandle<T>;
-    type Sleep = SimSleep;
-    type Instant = SimInstant;
+    type Sleep = Sleep;
+    type Instant = Instant;
     type TimeoutError = Elapsed;
-    type Timeout<R, T: Future<Output = R> + OptionalSend> = SimTimeout<T>;
-    type ThreadLocalRng = <SimRuntime as AsyncRuntime>::ThreadLocalRng;
-    type Mpsc = <SimRuntime as AsyncRuntime>::Mpsc;
-    type Watch = <SimRuntime as AsyncRuntime>::Watch;
-    type Oneshot = <SimRuntime as AsyncRuntime>::Oneshot;
-    type Mutex<T: OptionalSend + 'static> = <SimRuntime as AsyncRuntime>::Mutex<T>;
+    type Timeout<R, T: Future<Output = R> + OptionalSend> = Timeout<T>;
+    type ThreadLocalRng = SmallRng;
+    type Mpsc = TokioMpsc;
+    type Watch = watch::Watch;
+    type Oneshot = TokioOneshot;
+    type Mutex<T: OptionalSend + 'static> = TokioMutex<T>;
 
     fn spawn<T>(future: T) -> Self::JoinHandle<T::Output>
     where
@@ -199,33 +163,33 @@ impl AsyncRuntime for Simulated {
     }
 
     fn sleep(duration: Duration) -> Self::Sleep {
-        SimRuntime::sleep(duration)
+        Sleep::after(duration)
     }
 
     fn sleep_until(deadline: Self::Instant) -> Self::Sleep {
-        SimRuntime::sleep_until(deadline)
+        Sleep::until(deadline)
     }
 
     fn timeout<R, F: Future<Output = R> + OptionalSend>(
         duration: Duration,
         future: F,
     ) -> Self::Timeout<R, F> {
-        SimRuntime::timeout(duration, future)
+        Sleep::after(duration).limit(future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(
         deadline: Self::Instant,
         future: F,
     ) -> Self::Timeout<R, F> {
-        SimRuntime::timeout_at(deadline, future)
+        Sleep::until(deadline).limit(future)
     }
 
     fn is_panic(join_error: &Self::JoinError) -> bool {
-        SimRuntime::is_panic(join_error)
+        matches!(join_error, JoinError::Panic(_))
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {
-        SimRuntime::thread_rng()
+        SmallRng::seed_from_u64(executor::random())
     }
 
     fn new(_threads: usize) -> Self {

@@ -237,6 +237,7 @@ impl Learner {
             .send_modify(|index| *index = held.min(committed).max(*index));
         wire::AppendReply {
             outcome: Some(append_reply::Outcome::Matched(wire::Matched { position })),
+            hint: None,
         }
     }
 }

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use pdf_writer::types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap};
 use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref, Str};
+use read_fonts::tables::glyf::{Anchor, Glyf, Glyph as Outline};
+use read_fonts::tables::{cmap::CmapSubtable, head::Head, hhea::Hhea, hmtx::Hmtx, loca::Loca};
+use read_fonts::{FontRef, TableProvider};
 use subsetter::GlyphRemapper;
-use ttf_parser::{Face, GlyphId};
 use unicode_normalization::char::canonical_combining_class;
 
 use crate::{ProduceError, pdf::write_stream};
@@ -20,14 +22,66 @@ const ABOVE: u8 = 230;
 
 pub(crate) struct Glyph {
     character: char,
-    id: GlyphId,
+    id: u16,
     advance: f32,
+}
+
+/// The tables of a TrueType file that layout needs.
+struct Face {
+    file: &'static [u8],
+    head: Head<'static>,
+    hhea: Hhea<'static>,
+    hmtx: Hmtx<'static>,
+    cmap: CmapSubtable<'static>,
+    loca: Loca<'static>,
+    glyf: Glyf<'static>,
+}
+
+impl Face {
+    fn parse(file: &'static [u8]) -> Option<Self> {
+        let font = FontRef::new(file).ok()?;
+        Some(Self {
+            file,
+            head: font.head().ok()?,
+            hhea: font.hhea().ok()?,
+            hmtx: font.hmtx().ok()?,
+            // A search of every subtable would read control characters as Mac Roman letters.
+            cmap: font.cmap().ok()?.best_subtable()?.2,
+            loca: font.loca(None).ok()?,
+            glyf: font.glyf().ok()?,
+        })
+    }
+
+    fn glyph(&self, character: char) -> Option<u16> {
+        let id = self.cmap.map_codepoint(character)?.to_u32();
+        u16::try_from(id).ok().filter(|id| *id != 0)
+    }
+
+    /// The lowest and the highest point of a glyph in font units, or `None` if it is blank. The
+    /// points are measured because the box stored with a glyph is inexact, as for the bold Ơ.
+    fn extent(&self, id: u16) -> Option<(i16, i16)> {
+        let span = |a: (i16, i16), b: (i16, i16)| (a.0.min(b.0), a.1.max(b.1));
+        match self.loca.get_glyf(id.into(), &self.glyf).ok()?? {
+            Outline::Simple(outline) => outline.points().map(|at| (at.y, at.y)).reduce(span),
+            // The built-in fonts only shift components. They neither scale nor anchor them.
+            Outline::Composite(outline) => outline
+                .components()
+                .filter_map(|part| {
+                    let (low, high) = self.extent(part.glyph.to_u16())?;
+                    match part.anchor {
+                        Anchor::Offset { y, .. } => Some((low + y, high + y)),
+                        Anchor::Point { .. } => None,
+                    }
+                })
+                .reduce(span),
+        }
+    }
 }
 
 /// A font and the glyphs that one document uses.
 pub(crate) struct Font {
     pub(crate) name: Name<'static>,
-    face: Face<'static>,
+    face: Face,
     subset: GlyphRemapper,
     characters: BTreeMap<u16, char>,
 }
@@ -36,7 +90,7 @@ impl Font {
     pub(crate) fn new(name: &'static str, file: &'static [u8]) -> Self {
         Self {
             name: Name(name.as_bytes()),
-            face: Face::parse(file, 0).expect("the built-in fonts are valid"),
+            face: Face::parse(file).expect("the built-in fonts are valid"),
             subset: GlyphRemapper::new(),
             characters: BTreeMap::new(),
         }
@@ -48,7 +102,7 @@ impl Font {
         text: &str,
     ) -> Result<Vec<Glyph>, ProduceError> {
         let glyph = |(character, position)| {
-            let id = self.face.glyph_index(character).filter(|id| id.0 != 0);
+            let id = self.face.glyph(character);
             let id = id.ok_or(ProduceError::MissingGlyph { field, position })?;
             Ok(Glyph {
                 character,
@@ -66,12 +120,8 @@ impl Font {
         let mut top = 0.0_f32;
         for run in line.chunk_by(|left, right| !is_accent(left) && !is_accent(right)) {
             let last = &run[run.len() - 1];
-            let (low, high) = self
-                .face
-                .glyph_bounding_box(last.id)
-                .map_or((0.0, 0.0), |bounds| {
-                    (self.ems(bounds.y_min), self.ems(bounds.y_max))
-                });
+            let (low, high) = self.face.extent(last.id).unwrap_or_default();
+            let (low, high) = (self.ems(low), self.ems(high));
             let rise = if is_accent(last) {
                 (top + 0.04 - low).max(0.0)
             } else {
@@ -80,7 +130,7 @@ impl Font {
             top = high + rise;
             let mut codes = Vec::new();
             for glyph in run {
-                let code = self.subset.remap(glyph.id.0);
+                let code = self.subset.remap(glyph.id);
                 self.characters.insert(code, glyph.character);
                 codes.extend(code.to_be_bytes());
             }
@@ -90,7 +140,7 @@ impl Font {
 
     /// Embeds the used glyphs and returns the font object.
     pub(crate) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, ProduceError> {
-        let file = subsetter::subset(self.face.raw_face().data, 0, &self.subset)
+        let file = subsetter::subset(self.face.file, 0, &self.subset)
             .map_err(|_| ProduceError::Encode("card.pdf"))?;
         // Each subset needs its own tag, or a printer that batches cards may reuse the wrong one.
         let tag = crate::sod::sha256(&file).map(|byte| b'A' + byte % 26);
@@ -112,23 +162,23 @@ impl Font {
             0,
             self.subset
                 .remapped_gids()
-                .map(|id| 1000.0 * self.advance(GlyphId(id))),
+                .map(|id| 1000.0 * self.advance(id)),
         );
         cid.finish();
         let scaled = |units: i16| 1000.0 * self.ems(units);
-        let bounds = self.face.global_bounding_box();
+        let bounds = &self.face.head;
         pdf.font_descriptor(descriptor)
             .name(name)
             .flags(FontFlags::SYMBOLIC)
             .bbox(Rect::new(
-                scaled(bounds.x_min),
-                scaled(bounds.y_min),
-                scaled(bounds.x_max),
-                scaled(bounds.y_max),
+                scaled(bounds.x_min()),
+                scaled(bounds.y_min()),
+                scaled(bounds.x_max()),
+                scaled(bounds.y_max()),
             ))
             .italic_angle(0.0)
-            .ascent(scaled(self.face.ascender()))
-            .descent(scaled(self.face.descender()))
+            .ascent(scaled(self.face.hhea.ascender().to_i16()))
+            .descent(scaled(self.face.hhea.descender().to_i16()))
             .cap_height(730.0)
             .stem_v(90.0)
             .font_file2(program);
@@ -141,12 +191,12 @@ impl Font {
         Ok(font)
     }
 
-    fn advance(&self, id: GlyphId) -> f32 {
-        self.ems(self.face.glyph_hor_advance(id).unwrap_or(0))
+    fn advance(&self, id: u16) -> f32 {
+        self.ems(self.face.hmtx.advance(id.into()).unwrap_or(0))
     }
 
     fn ems(&self, units: impl Into<f32>) -> f32 {
-        units.into() / f32::from(self.face.units_per_em())
+        units.into() / f32::from(self.face.head.units_per_em())
     }
 }
 

@@ -36,6 +36,7 @@ use crate::{
     leader::voter_clocks::{ClockVerdict, VoterClocks},
     log::LogAdapter,
     log::{compaction, payload},
+    network::shared::{SharedNetwork, TransferWire},
     network::{Admission, PeerNetwork, TlsError, tls},
     parts::{Parts, RawValues, StartOptions},
     reads::barrier::{Barriers, Freshness, LeaderBarriers},
@@ -91,6 +92,7 @@ where
     raft: Raft<TypeConfig<R>, SM>,
     proposer: Proposer<R>,
     barriers: Barriers<R, SM>,
+    transfers: Box<dyn TransferWire<R>>,
     timing: Timing,
     stopping: AtomicBool,
     stay: LeaderPin,
@@ -230,10 +232,11 @@ where
         NF::Network: NetSnapshot<TypeConfig<R>, SnapshotData = SM::SnapshotData>,
     {
         let config = raft_config(&parts.cluster, parts.timing)?;
+        let network = SharedNetwork::new(parts.network);
         let raft = Raft::new(
             parts.node.get(),
             Arc::new(config),
-            parts.network,
+            network.clone(),
             parts.log,
             parts.state,
         )
@@ -283,6 +286,7 @@ where
             raft,
             proposer,
             barriers,
+            transfers: Box::new(network),
             timing: parts.timing,
             stopping: AtomicBool::new(false),
             stay,
@@ -317,6 +321,10 @@ where
 
     pub(crate) fn proposer(&self) -> &Proposer<R> {
         &self.inner.proposer
+    }
+
+    pub(crate) fn transfers(&self) -> &dyn TransferWire<R> {
+        &*self.inner.transfers
     }
 
     pub(crate) fn timing(&self) -> Timing {

@@ -63,9 +63,3 @@ pub use writes::retry_hint::RetryHint;
 
 // Tests outside of this crate name the runtime that production uses.
 pub use openraft_rt_tokio::TokioRuntime;
-
-// The published crate lacks this constant, so a node cannot be built on unpatched openraft.
-const _: () = assert!(
-    openraft::BANYAN_PATCHES == 10,
-    "the patched openraft is out of date: run `make openraft`"
-);

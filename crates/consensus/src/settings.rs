@@ -146,7 +146,7 @@ pub fn raft_config(cluster: &str, timing: Timing) -> Result<Config, SettingsErro
         // Bytes bound a message (`log::READ_BYTES_MAX`); this only keeps tiny entries from making a huge count.
         max_payload_entries: 1_024,
         // A site that comes back is found again within a second.
-        backoff: "100ms 200ms 400ms ...1s".to_owned(),
+        backoff: Some("100ms 200ms 400ms ...1s".to_owned()),
         // Proposals are coalesced before openraft sees them, so few are ever queued; short queues show overload early.
         api_channel_size: Some(4_096),
         ..Config::default()

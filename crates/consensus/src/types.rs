@@ -29,15 +29,15 @@ pub(crate) type Vote = openraft::Vote<LeaderId>;
 /// The identity of a log entry.
 pub(crate) type LogId = openraft::LogId<CommittedLeader>;
 /// What a log entry carries.
-pub(crate) type Body = EntryPayload<Payload, u64, Member>;
+pub(crate) type Body = EntryPayload<Payload, Membership>;
 /// A log entry.
 pub(crate) type Entry = openraft::Entry<CommittedLeader, Body>;
 /// The membership with the log id that set it.
-pub(crate) type StoredMembership = openraft::StoredMembership<CommittedLeader, u64, Member>;
+pub(crate) type StoredMembership = openraft::StoredMembership<CommittedLeader, Membership>;
 /// A membership.
 pub(crate) type Membership = openraft::Membership<u64, Member>;
 /// What openraft knows of a snapshot.
-pub(crate) type SnapshotMeta = openraft::SnapshotMeta<CommittedLeader, u64, Member>;
+pub(crate) type SnapshotMeta = openraft::SnapshotMeta<CommittedLeader, Membership>;
 
 /// openraft's `RaftTypeConfig`, generic over the runtime `R` so that production runs on tokio and the simulator
 /// on a deterministic runtime. `fn() -> R` keeps it `Send + Sync` whatever `R` is; the traits are written by hand
@@ -52,6 +52,8 @@ impl<R: AsyncRuntime> RaftTypeConfig for TypeConfig<R> {
     type Term = u64;
     type LeaderId = LeaderId;
     type Vote = Vote;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, Member>;
     type Payload = Body;
     type Entry = Entry;
     type AsyncRuntime = R;

@@ -10,9 +10,7 @@ use std::panic::PanicHookInfo;
 use std::sync::Once;
 use std::time::Duration;
 
-use openraft_rt_sim::SimInstant;
-
-use super::Host;
+use super::{Host, executor};
 
 /// A panic inside a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,9 +83,7 @@ pub(super) fn record(message: &str) {
             *first = Some(TaskPanic {
                 host: Host::current().map(|host| host.name().to_owned()),
                 message: message.to_owned(),
-                at: SimInstant::try_now()
-                    .map(SimInstant::elapsed_since_start)
-                    .unwrap_or_default(),
+                at: executor::try_now().unwrap_or_default(),
             });
         }
     });
@@ -96,11 +92,6 @@ pub(super) fn record(message: &str) {
 /// The first panic of the run.
 pub(super) fn take_first() -> Option<TaskPanic> {
     FIRST.take()
-}
-
-/// Clears the state of this thread.
-pub(super) fn forget() {
-    FIRST.set(None);
 }
 
 /// What a caught panic said.

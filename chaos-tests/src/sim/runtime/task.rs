@@ -9,11 +9,9 @@ use std::task::{Context, Poll, Waker};
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use openraft_rt::AsyncRuntime as _;
-use openraft_rt_sim::{SimJoinError, SimRuntime};
 use tokio::sync::oneshot;
 
-use super::{Host, count_poll, panics};
+use super::{Host, count_poll, executor, panics};
 
 thread_local! {
     /// The host whose task, or destructor of a task, is on the stack.
@@ -27,20 +25,32 @@ pub(super) fn current() -> Option<Host> {
         .flatten()
 }
 
+/// Why a task gave no result.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum JoinError {
+    /// Its host was killed, or the run ended.
+    #[error("the task was cancelled")]
+    Cancelled,
+    /// It panicked with this message.
+    #[error("the task panicked: {0}")]
+    Panic(String),
+}
+
 /// The result of a spawned task. Dropped, it lets the task go on.
 ///
-/// Gives [`SimJoinError::Cancelled`] when the host of the task is killed, and [`SimJoinError::Panic`] when the task panicked.
+/// Gives [`JoinError::Cancelled`] when the host of the task is killed, and [`JoinError::Panic`] when the task panicked.
 #[derive(Debug)]
 #[must_use = "drop it by name where nobody waits for the task"]
-pub struct JoinHandle<T>(oneshot::Receiver<Result<T, SimJoinError>>);
+pub struct JoinHandle<T>(oneshot::Receiver<Result<T, JoinError>>);
 
 impl<T> Future for JoinHandle<T> {
-    type Output = Result<T, SimJoinError>;
+    type Output = Result<T, JoinError>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         Pin::new(&mut self.0)
             .poll(context)
-            .map(|received| received.unwrap_or(Err(SimJoinError::Cancelled)))
+            .map(|received| received.unwrap_or(Err(JoinError::Cancelled)))
     }
 }
 
@@ -53,8 +63,7 @@ where
     let (sender, receiver) = oneshot::channel();
     let work = Box::pin(async move {
         let result = AssertUnwindSafe(future).catch_unwind().await;
-        let result =
-            result.map_err(|payload| SimJoinError::Panic(panics::message(payload.as_ref())));
+        let result = result.map_err(|payload| JoinError::Panic(panics::message(payload.as_ref())));
         // Without a receiver the task is detached.
         drop(sender.send(result));
     });
@@ -66,7 +75,7 @@ where
     match id {
         Some(id) => {
             slot.fill(work);
-            drop(SimRuntime::spawn(Runner {
+            executor::spawn(Box::pin(Runner {
                 host,
                 id,
                 slot,

@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use openraft_rt::AsyncRuntime as _;
 use openraft_rt::testing::Suite;
-use openraft_rt_sim::SimJoinError;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use super::{Host, Run, Simulated, now, outside, run, run_recorded};
+use super::{Host, JoinError, Run, Simulated, now, outside, run, run_recorded};
 
 const MS: Duration = Duration::from_millis(1);
 
@@ -81,12 +80,12 @@ fn a_killed_host_never_runs_again_and_its_destructors_ran_in_the_order_of_spawni
         assert!(!host.is_alive() && other.is_alive());
         assert_eq!(host.tasks(), 0);
         assert_eq!(log.take(), ["drop first", "drop second", "drop nested"]);
-        assert_eq!(first.await, Err(SimJoinError::Cancelled));
+        assert_eq!(first.await, Err(JoinError::Cancelled));
         Simulated::sleep(MS).await;
         assert_eq!(log.take(), ["other at 2"]);
 
         let late = host.spawn(ticker(log.clone(), "late"));
-        assert_eq!(late.await, Err(SimJoinError::Cancelled));
+        assert_eq!(late.await, Err(JoinError::Cancelled));
         assert!(
             log.take().is_empty(),
             "a future that never ran has no locals"
@@ -157,7 +156,7 @@ fn a_host_is_killed_from_a_task_outside_while_its_tasks_spawn() {
             });
             killer.await
         });
-        assert_eq!(killer.await, Err(SimJoinError::Cancelled));
+        assert_eq!(killer.await, Err(JoinError::Cancelled));
         assert_eq!(now(), MS * 9 / 2);
         Simulated::sleep(MS * 20).await;
     })
@@ -296,6 +295,39 @@ fn one_seed_gives_one_trace_on_any_thread() {
     assert_eq!(once.trace, again.1.trace);
     assert_eq!((once.polls, once.elapsed), (again.1.polls, again.1.elapsed));
     assert_ne!(log, other);
+}
+
+#[test]
+fn watchers_wake_in_the_order_in_which_they_began_to_wait() {
+    use openraft_rt::{Watch as _, WatchReceiver as _, WatchSender as _};
+    let log = Log::default();
+    let seen = log.clone();
+    run(1, async move {
+        let (sender, receiver) = super::watch::Watch::channel(0);
+        for number in 0..20 {
+            let (log, mut receiver) = (log.clone(), receiver.clone());
+            drop(outside(async move {
+                receiver.changed().await.unwrap();
+                log.add(number.to_string());
+            }));
+        }
+        Simulated::sleep(MS).await;
+        sender.send(1).unwrap();
+        Simulated::sleep(MS).await;
+    })
+    .expect_no_panic();
+    let expected: Vec<_> = (0..20).map(|number| number.to_string()).collect();
+    assert_eq!(seen.take(), expected);
+}
+
+#[test]
+#[should_panic(expected = "livelock")]
+fn a_run_that_never_lets_time_pass_is_ended() {
+    let spin = std::future::poll_fn(|context| {
+        context.waker().wake_by_ref();
+        std::task::Poll::<()>::Pending
+    });
+    run(1, spin).expect_no_panic();
 }
 
 #[test]

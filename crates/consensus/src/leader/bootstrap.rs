@@ -137,9 +137,7 @@ where
         match self.raft().initialize(voters).await {
             // Not allowed: a membership came from elsewhere between the look and the call.
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
-            Err(RaftError::APIError(error @ InitializeError::NotInMembers(_))) => {
-                Err(BootstrapError::Refused(error.to_string()))
-            }
+            Err(RaftError::APIError(error)) => Err(BootstrapError::Refused(error.to_string())),
             Err(RaftError::Fatal(_)) => Err(BootstrapError::Stopped),
         }
     }

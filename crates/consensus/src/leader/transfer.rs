@@ -1,16 +1,21 @@
 //! Leader transfer.
 //!
-//! A transfer disturbs nobody. The target is looked at first. Then callers wait in the proposer's queue, so that nothing is proposed and refused
-//! meanwhile; once the target's log holds everything, it is told to stand for election at once. A target that has not taken over after
-//! twice the longest election wait is given up: this node leads on, and the callers' commands go their way (Ongaro's thesis, section 3.10).
+//! The leader checks the target, holds new proposals, waits until the target has the whole log, and
+//! asks it to start an election. If the target has not taken over after twice the longest election
+//! timeout, the leader releases the proposals and keeps its term (Ongaro's thesis, section 3.10).
+//!
+//! openraft's own transfer is not used, because it cannot be cancelled: it stops heartbeats, and a
+//! failed one ends in an election. The leader may keep sending heartbeats during a transfer only
+//! because no read relies on a lease.
 
 use std::time::Duration;
 
 use banyan_domain::NodeId;
 use openraft::{
-    async_runtime::watch::WatchReceiver as _, errors::Fatal, storage::RaftStateMachine,
+    async_runtime::watch::WatchReceiver as _, raft::TransferLeaderRequest,
+    storage::RaftStateMachine,
 };
-use openraft_rt::{AsyncRuntime, Instant as _};
+use openraft_rt::{AsyncRuntime, Instant as _, Select2};
 
 use crate::{
     cluster::member::Member,
@@ -86,8 +91,7 @@ where
         if to == self.status().node {
             return Ok(());
         }
-        // Not in the caller's future: if that is dropped, nobody would undo a transfer that its target does not take up, and openraft's leader
-        // neither proposes nor sends heartbeats until then.
+        // Proposals must stay held if the caller goes away, or the target would lose its election.
         let leader = self.clone();
         let moving = R::spawn(async move { leader.move_to(to, deadline).await });
         moving.await.unwrap_or(Err(TransferError::Stopped))
@@ -106,7 +110,8 @@ where
             }
         };
         check_target(&status, to, self.timing())?;
-        self.hand_over(to, deadline).await
+        let target = status.members[&to].member.clone();
+        self.hand_over(to, target, deadline).await
     }
 
     /// Waits a moment for a target that answers and is hardly behind: one heartbeat or entry may be under way.
@@ -124,22 +129,38 @@ where
         }
     }
 
-    async fn hand_over(&self, to: NodeId, deadline: R::Instant) -> Result<(), TransferError> {
-        let stopped = |_: Fatal<_>| TransferError::Stopped;
-        let trigger = || self.raft().trigger();
-        let own = *self.raft().node_id();
-        trigger().transfer_leader(to.get()).await.map_err(stopped)?;
-        match self.taken_over(to, deadline).await {
-            Some(result) => result,
-            None => {
-                // A transfer to oneself gives up the one under way (patch 2 of the vendored openraft).
-                trigger().transfer_leader(own).await.map_err(stopped)?;
-                // Whoever was elected at the last moment has the higher term, whatever was undone here.
-                let settled = R::Instant::now() + self.timing().heartbeat;
-                let undone = Err(TransferError::Undone(to));
-                self.taken_over(to, settled).await.unwrap_or(undone)
+    async fn hand_over(
+        &self,
+        to: NodeId,
+        target: Member,
+        mut deadline: R::Instant,
+    ) -> Result<(), TransferError> {
+        let request = {
+            let metrics = self.raft().metrics();
+            let metrics = metrics.borrow_watched();
+            // Only a leader has replication metrics, so the vote is this node's own.
+            let matched = metrics
+                .replication
+                .as_ref()
+                .and_then(|it| it.get(&to.get()));
+            matched.map(|last| TransferLeaderRequest::new(metrics.vote, to.get(), *last))
+        };
+        if let Some(request) = request {
+            let within = deadline.saturating_duration_since(R::Instant::now());
+            let sent = self.transfers().send(target, request, within);
+            let ended = Box::pin(self.taken_over(to, deadline));
+            match R::select2(ended, sent).await {
+                Select2::First(Some(result)) => return result,
+                Select2::Second(Ok(Err(refusal))) => {
+                    tracing::info!(target = to.get(), %refusal, "leader transfer was refused");
+                    deadline = R::Instant::now();
+                }
+                // A request that got no reply may still have arrived.
+                Select2::First(None) | Select2::Second(_) => {}
             }
         }
+        let undone = Err(TransferError::Undone(to));
+        self.taken_over(to, deadline).await.unwrap_or(undone)
     }
 
     /// How the transfer ended; none if it has not when the time is over.

@@ -33,6 +33,9 @@ struct Figures {
     surplus_bytes: Option<u64>,
     /// All members hold the log through here, as far as this node has to know.
     held: Option<u64>,
+    /// The highest purge requested in an earlier round. `None` on a leader, where openraft retries
+    /// a deferred purge whenever replication advances.
+    requested: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,6 +53,7 @@ fn decide(figures: Figures, policy: &LogPolicy) -> Decision {
         spare_bytes,
         surplus_bytes,
         held,
+        requested,
     } = figures;
     let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
     let entries_since = next(applied).saturating_sub(next(snapshot));
@@ -66,9 +70,14 @@ fn decide(figures: Figures, policy: &LogPolicy) -> Decision {
     let by_bytes = through(spare_bytes, surplus_bytes)
         .filter(|index| Some(*index) > purged && (Some(*index) != held || many(index)));
     let by_entries = through(behind(policy.keep_entries), behind(policy.lag_entries)).filter(many);
+    let purge = by_bytes.max(by_entries);
+    // openraft defers a leader's purge while the entries are being sent, and does not resume it
+    // when leadership ends. It ignores a repeated request; only a higher one or a newer snapshot
+    // makes it try again.
+    let stuck = requested > purged && purge <= requested && entries_since > 0;
     Decision {
-        snapshot: due || uncovered,
-        purge: by_bytes.max(by_entries),
+        snapshot: due || uncovered || stuck,
+        purge,
     }
 }
 
@@ -82,6 +91,7 @@ pub(crate) async fn run<R, SM>(
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
 {
+    let mut requested = None;
     loop {
         let figures = {
             let metrics = raft.metrics();
@@ -105,6 +115,7 @@ pub(crate) async fn run<R, SM>(
                 spare_bytes: size.purge_to_keep(policy.keep_bytes),
                 surplus_bytes: size.purge_to_keep(policy.lag_bytes),
                 held,
+                requested: requested.filter(|_| metrics.replication.is_none()),
             }
         };
         let decision = decide(figures, &policy);
@@ -117,6 +128,7 @@ pub(crate) async fn run<R, SM>(
             tracing::debug!(?figures, index, "asking for a purge of the log");
             let _ = raft.trigger().purge_log(index).await;
             floor.raise_above(index);
+            requested = requested.max(Some(index));
         }
         R::sleep(policy.check_every).await;
     }
@@ -145,6 +157,7 @@ mod tests {
             spare_bytes: None,
             surplus_bytes: None,
             held: Some(u64::MAX),
+            requested: None,
         }
     }
 
@@ -176,6 +189,18 @@ mod tests {
         figures.snapshot = None;
         figures.purged = None;
         assert_eq!(decide(figures, &POLICY).purge, None);
+    }
+
+    #[test]
+    fn a_purge_that_a_former_leader_deferred_is_resumed_by_a_snapshot() {
+        let mut figures = figures(5_001, Some(5_000), 0);
+        (figures.purged, figures.requested) = (Some(100), Some(4_000));
+        assert!(decide(figures, &POLICY).snapshot);
+        figures.requested = Some(3_000);
+        let higher = decide(figures, &POLICY);
+        assert_eq!((higher.snapshot, higher.purge), (false, Some(4_000)));
+        (figures.purged, figures.requested) = (Some(4_000), Some(4_000));
+        assert_eq!(decide(figures, &POLICY), Decision::default());
     }
 
     #[test]

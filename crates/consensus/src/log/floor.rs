@@ -7,14 +7,14 @@ use std::sync::{
 
 use openraft::{
     errors::{NetworkError, RPCError},
-    raft::{AppendEntriesRequest, StreamAppendResult},
+    raft::{AppendEntriesRequest, AppendResult},
 };
 use openraft_rt::AsyncRuntime;
 
 use crate::types::TypeConfig;
 
 /// A peer's answer to an append.
-type Answer<R> = Result<StreamAppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
+type Answer<R> = Result<AppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
 
 /// The first entry that this node's log keeps. Clones are one.
 ///

@@ -22,9 +22,8 @@ use openraft::{
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::{RPCOption, stream_append_sequential},
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-        StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
-        VoteResponse,
+        AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+        TransferLeaderResponse, VoteRequest, VoteResponse,
     },
     storage::RaftStateMachine,
     type_config::alias::SnapshotOf,
@@ -310,10 +309,16 @@ impl<R: AsyncRuntime> PeerClient<R> {
         self.member.voter
     }
 
-    /// Runs one call within the deadline that openraft gave it.
+    /// How long a vote is waited for. openraft suggests less than a candidate's shortest wait, but
+    /// counts a vote until the next election starts, and a voter with a slow disk needs that time.
+    fn vote_time(&self) -> Duration {
+        self.network.shared.timing.lease()
+    }
+
+    /// Runs one call within a time limit.
     async fn call<T>(
         &self,
-        option: &RPCOption,
+        limit: Duration,
         call: impl Future<Output = Result<tonic::Response<T>, Status>> + Send,
     ) -> Result<T, Rpc<R>>
     where
@@ -334,7 +339,7 @@ impl<R: AsyncRuntime> PeerClient<R> {
                 }
             })
         };
-        let answer = within::<R, _>(option.soft_ttl(), heard).await;
+        let answer = within::<R, _>(limit, heard).await;
         // openraft asks for each vote through a new client, which has seen nothing before.
         let lasting = self.unanswered.note(answer.is_ok()) || self.purpose == Purpose::Log;
         if lasting && let Err(error) = &answer {
@@ -386,17 +391,20 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         &mut self,
         request: AppendEntriesRequest<TypeConfig<R>>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig<R>>, Rpc<R>> {
+    ) -> Result<AppendResult<TypeConfig<R>>, Rpc<R>> {
         let mut client = self.client()?;
         let asked = Span::of::<R>(&request);
         let reply = self
-            .call(&option, client.append(messages::append_to_wire(request)))
+            .call(
+                option.soft_ttl(),
+                client.append(messages::append_to_wire(request)),
+            )
             .await?;
         let response =
-            messages::append_response_from_wire(reply, asked, self.votes()).map_err(unreachable)?;
+            messages::append_result_from_wire(reply, asked, self.votes()).map_err(unreachable)?;
         if self.purpose == Purpose::Heartbeat {
             // The first release reports a rollback as a conflict, which openraft counts as contact.
-            let lost = matches!(response, AppendEntriesResponse::Conflict);
+            let lost = matches!(response, Err(AppendError::Conflict { .. }));
             self.network.rollbacks().set_member(self.target, lost);
             if lost {
                 return Err(unreachable(ROLLED_BACK));
@@ -409,10 +417,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<
-        's,
-        Result<BoxStream<'s, Result<StreamAppendResult<TypeConfig<R>>, Rpc<R>>>, Rpc<R>>,
-    >
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<TypeConfig<R>>, Rpc<R>>>, Rpc<R>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig<R>>> + OptionalSend + Unpin + 'static,
     {
@@ -448,7 +453,9 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         // openraft asserts that acknowledged entries never conflict.
         let acknowledged = &mut self.acknowledged;
         let answers = answers.map(move |answer| match answer {
-            Ok(Err(StreamAppendError::Conflict(at))) if Some(at.index) <= *acknowledged => {
+            Ok(Err(AppendError::Conflict { log_id, .. }))
+                if Some(log_id.index) <= *acknowledged =>
+            {
                 Err(unreachable(ROLLED_BACK))
             }
             Ok(Ok(Some(matched))) => {
@@ -467,11 +474,14 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
     async fn vote(
         &mut self,
         request: VoteRequest<TypeConfig<R>>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig<R>>, Rpc<R>> {
         let mut client = self.client()?;
         let reply = self
-            .call(&option, client.vote(messages::vote_to_wire(&request)))
+            .call(
+                self.vote_time(),
+                client.vote(messages::vote_to_wire(&request)),
+            )
             .await?;
         messages::vote_reply_from_wire(reply).map_err(unreachable)
     }
@@ -479,11 +489,14 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
     async fn pre_vote(
         &mut self,
         request: VoteRequest<TypeConfig<R>>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig<R>>, Rpc<R>> {
         let mut client = self.client()?;
         let reply = self
-            .call(&option, client.pre_vote(messages::vote_to_wire(&request)))
+            .call(
+                self.vote_time(),
+                client.pre_vote(messages::vote_to_wire(&request)),
+            )
             .await?;
         messages::vote_reply_from_wire(reply).map_err(unreachable)
     }
@@ -496,7 +509,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         let mut client = self.client()?;
         let reply = self
             .call(
-                &option,
+                option.soft_ttl(),
                 client.transfer_leader(messages::transfer_to_wire(&request)),
             )
             .await?;

@@ -3,9 +3,8 @@
 use banyan_wire::internal_v1 as wire;
 use openraft::{
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult,
-        TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
-        VoteResponse,
+        AppendEntriesRequest, AppendError, AppendResult, ConflictHint, TransferLeaderError,
+        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
     },
     vote::RaftLeaderId as _,
 };
@@ -145,97 +144,96 @@ fn check_follows(
     Ok(())
 }
 
-fn append_reply(outcome: wire::append_reply::Outcome) -> wire::AppendReply {
+pub(crate) fn append_result_to_wire<R: AsyncRuntime>(
+    result: &AppendResult<TypeConfig<R>>,
+) -> wire::AppendReply {
+    use wire::append_reply::Outcome;
+    let (outcome, hint) = match result {
+        Ok(matched) => {
+            let position = matched.as_ref().map(log_id_to_wire);
+            (Outcome::Matched(wire::Matched { position }), None)
+        }
+        Err(AppendError::Conflict { log_id, hint }) => {
+            (Outcome::Conflict(log_id_to_wire(log_id)), hint.as_ref())
+        }
+        Err(AppendError::HigherVote(vote)) => (Outcome::Higher(ballot_to_wire(vote)), None),
+    };
     wire::AppendReply {
         outcome: Some(outcome),
+        hint: hint.map(|hint| wire::ConflictHint {
+            early: hint.log_ids.first().map(log_id_to_wire),
+            last: hint.log_ids.last().map(log_id_to_wire),
+        }),
     }
 }
 
-pub(crate) fn stream_result_to_wire<R: AsyncRuntime>(
-    result: &StreamAppendResult<TypeConfig<R>>,
-) -> wire::AppendReply {
-    append_reply(match result {
-        Ok(matched) => {
-            let position = matched.as_ref().map(log_id_to_wire);
-            wire::append_reply::Outcome::Matched(wire::Matched { position })
-        }
-        Err(StreamAppendError::Conflict(log_id)) => {
-            wire::append_reply::Outcome::Conflict(log_id_to_wire(log_id))
-        }
-        Err(StreamAppendError::HigherVote(vote)) => {
-            wire::append_reply::Outcome::Higher(ballot_to_wire(vote))
-        }
-    })
-}
-
 /// The answer to an append about `asked`, of a peer that may vote or not.
-pub(crate) fn stream_result_from_wire<R: AsyncRuntime>(
+pub(crate) fn append_result_from_wire<R: AsyncRuntime>(
     reply: wire::AppendReply,
     asked: Span,
     votes: bool,
-) -> Result<StreamAppendResult<TypeConfig<R>>, MessageFault> {
+) -> Result<AppendResult<TypeConfig<R>>, MessageFault> {
     let answer = match reply.outcome.ok_or(MessageFault::Missing("outcome"))? {
         wire::append_reply::Outcome::Matched(matched) => Ok(matched.position.map(log_id_from_wire)),
-        wire::append_reply::Outcome::Conflict(position) => {
-            Err(StreamAppendError::Conflict(log_id_from_wire(position)))
+        wire::append_reply::Outcome::Conflict(position) => Err(AppendError::Conflict {
+            log_id: log_id_from_wire(position),
+            hint: reply.hint.and_then(|hint| hint_from_wire(hint, position)),
+        }),
+        wire::append_reply::Outcome::Higher(ballot) => {
+            Err(AppendError::HigherVote(ballot_from_wire(Some(ballot))?))
         }
-        wire::append_reply::Outcome::Higher(ballot) => Err(StreamAppendError::HigherVote(
-            ballot_from_wire(Some(ballot))?,
-        )),
     };
     asked.check::<R>(&answer, votes)?;
     Ok(answer)
 }
 
-/// `range` is the previous and the last log id of the request: a unary answer names none.
-pub(crate) fn append_response_to_wire<R: AsyncRuntime>(
-    response: AppendEntriesResponse<TypeConfig<R>>,
-    previous: Option<LogId>,
-    last: Option<LogId>,
-) -> wire::AppendReply {
-    match response {
-        // A conflict with the very start of the log cannot be; if it is said all the same, nothing matches.
-        AppendEntriesResponse::Conflict if previous.is_none() => {
-            append_reply(wire::append_reply::Outcome::Matched(wire::Matched {
-                position: None,
-            }))
-        }
-        other => stream_result_to_wire::<R>(&other.into_stream_result(previous, last)),
-    }
-}
-
-/// As [`stream_result_from_wire`], for a single append.
-pub(crate) fn append_response_from_wire<R: AsyncRuntime>(
-    reply: wire::AppendReply,
-    asked: Span,
-    votes: bool,
-) -> Result<AppendEntriesResponse<TypeConfig<R>>, MessageFault> {
-    Ok(match stream_result_from_wire::<R>(reply, asked, votes)? {
-        Ok(matched) => AppendEntriesResponse::PartialSuccess(matched),
-        Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
-        Err(StreamAppendError::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
-    })
+/// Drops a hint that is out of order or does not end before the conflict. Without a hint the leader
+/// finds the position by binary search.
+fn hint_from_wire<R: AsyncRuntime>(
+    hint: wire::ConflictHint,
+    conflict: wire::LogPosition,
+) -> Option<ConflictHint<TypeConfig<R>>> {
+    let mut positions = Vec::from_iter(hint.early.into_iter().chain(hint.last));
+    positions.dedup();
+    let indexes = positions.iter().chain([&conflict]).map(|at| at.index);
+    indexes
+        .is_sorted_by(|before, after| before < after)
+        .then(|| ConflictHint::new(positions.into_iter().map(log_id_from_wire).collect()))
 }
 
 pub(crate) fn vote_to_wire<R: AsyncRuntime>(
     request: &VoteRequest<TypeConfig<R>>,
 ) -> wire::VoteRequest {
+    let from = request.leadership_transfer_from.as_ref();
     wire::VoteRequest {
         ballot: Some(ballot_to_wire(&request.vote)),
         last: request.last_log_id.as_ref().map(log_id_to_wire),
-        leadership_transfer: request.leadership_transfer,
+        leadership_transfer: from.is_some(),
+        transfer_from: from.map(ballot_to_wire),
     }
 }
 
+/// `own` is the receiver's current vote.
 pub(crate) fn vote_from_wire<R: AsyncRuntime>(
     request: wire::VoteRequest,
+    own: Vote,
 ) -> Result<VoteRequest<TypeConfig<R>>, MessageFault> {
-    let mut message = VoteRequest::new(
-        ballot_from_wire(request.ballot)?,
-        request.last.map(log_id_from_wire),
-    );
-    message.leadership_transfer = request.leadership_transfer;
-    Ok(message)
+    let vote = ballot_from_wire(request.ballot)?;
+    let leadership_transfer_from = match request.transfer_from {
+        Some(from) => Some(ballot_from_wire(Some(from))?),
+        // Releases before 0.3 do not name the leader. The target of a transfer campaigns in the
+        // term after that leader's, and a term has one leader, so the term identifies it.
+        None => Some(own).filter(|own| {
+            request.leadership_transfer
+                && own.committed
+                && own.leader_id.term.checked_add(1) == Some(vote.leader_id.term)
+        }),
+    };
+    Ok(VoteRequest {
+        vote,
+        last_log_id: request.last.map(log_id_from_wire),
+        leadership_transfer_from,
+    })
 }
 
 pub(crate) fn vote_reply_to_wire<R: AsyncRuntime>(
@@ -401,17 +399,48 @@ mod tests {
     #[test]
     fn a_message_without_a_ballot_is_refused() {
         assert!(append_from_wire::<TokioRuntime>(wire::AppendRequest::default()).is_err());
-        assert!(vote_from_wire::<TokioRuntime>(wire::VoteRequest::default()).is_err());
+        let (request, own) = (wire::VoteRequest::default(), Vote::new(1, 1));
+        assert!(vote_from_wire::<TokioRuntime>(request, own).is_err());
     }
 
     #[test]
-    fn a_vote_for_a_transfer_stays_one() {
+    fn a_vote_for_a_transfer_names_its_leader_and_keeps_the_flag_for_earlier_releases() {
         let mut request = VoteRequest::<C>::new(Vote::new(2, 1), None);
-        request.leadership_transfer = true;
-        assert!(
-            vote_from_wire::<TokioRuntime>(vote_to_wire(&request))
-                .unwrap()
-                .leadership_transfer
-        );
+        request.leadership_transfer_from = Some(Vote::new_committed(1, 3));
+        let sent = vote_to_wire(&request);
+        assert!(sent.leadership_transfer);
+        let own = Vote::new_committed(1, 2);
+        assert_eq!(vote_from_wire::<TokioRuntime>(sent, own).unwrap(), request);
+    }
+
+    #[test]
+    fn the_flag_of_an_earlier_release_overrides_only_the_lease_of_the_previous_term() {
+        let authorised_by = |flag, own| {
+            let mut sent = vote_to_wire(&VoteRequest::<C>::new(Vote::new(5, 1), None));
+            sent.leadership_transfer = flag;
+            let received = vote_from_wire::<TokioRuntime>(sent, own).unwrap();
+            received.leadership_transfer_from
+        };
+        let leader = Vote::new_committed(4, 3);
+        assert_eq!(authorised_by(true, leader), Some(leader));
+        assert_eq!(authorised_by(false, leader), None);
+        assert_eq!(authorised_by(true, Vote::new_committed(5, 2)), None);
+        assert_eq!(authorised_by(true, Vote::new_committed(3, 2)), None);
+    }
+
+    #[test]
+    fn a_hint_counts_only_if_it_ascends_to_the_conflict() {
+        let at = |index| wire::LogPosition { term: 1, index };
+        let read = |early: Option<u64>, last: Option<u64>| {
+            let (early, last) = (early.map(at), last.map(at));
+            let hint = hint_from_wire::<TokioRuntime>(wire::ConflictHint { early, last }, at(9))?;
+            Some(Vec::from_iter(hint.log_ids.iter().map(|id| id.index)))
+        };
+        assert_eq!(read(Some(2), Some(8)), Some(vec![2, 8]));
+        assert_eq!(read(Some(8), Some(8)), Some(vec![8]));
+        assert_eq!(read(None, None), Some(vec![]));
+        assert_eq!(read(Some(8), Some(2)), None);
+        assert_eq!(read(Some(2), Some(9)), None);
+        assert_eq!(read(None, Some(u64::MAX)), None);
     }
 }

@@ -20,7 +20,7 @@ use openraft::{
     base::BoxStream,
     errors::RPCError,
     network::RPCOption,
-    raft::{AppendEntriesRequest, StreamAppendResult},
+    raft::{AppendEntriesRequest, AppendResult},
 };
 use openraft_rt::AsyncRuntime;
 use tonic::{Status, Streaming};
@@ -36,7 +36,7 @@ use crate::{
     types::TypeConfig,
 };
 
-type Answer<R> = Result<StreamAppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
+type Answer<R> = Result<AppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
 
 /// How long an append under way may stay unanswered. openraft's own limit is one heartbeat, which suits an empty append; an
 /// append of a mebibyte waits for the receiver's disk as well, and a stream that is cut too early sends it all again.
@@ -170,7 +170,7 @@ impl Pipeline {
                             "the peer responded to a request that was not sent",
                         )));
                     };
-                    let answer = messages::stream_result_from_wire(reply, asked, self.votes);
+                    let answer = messages::append_result_from_wire(reply, asked, self.votes);
                     return Some(answer.map_err(unreachable));
                 }
                 Some(Ok(None)) => return None,

@@ -18,7 +18,7 @@ use openraft::{
     Raft,
     async_runtime::watch::WatchReceiver as _,
     base::BoxStream,
-    raft::{AppendEntriesRequest, AppendEntriesResponse},
+    raft::{AppendEntriesRequest, AppendError, VoteRequest},
     storage::RaftStateMachine,
 };
 use openraft_rt::AsyncRuntime;
@@ -231,6 +231,15 @@ where
         self.network.rollbacks().admit()?;
         Ok(request)
     }
+
+    fn admitted_vote(
+        &self,
+        call: Request<wire::VoteRequest>,
+    ) -> Result<VoteRequest<TypeConfig<R>>, Status> {
+        let own = self.raft.server_metrics().borrow_watched().vote;
+        let decode = |request| messages::vote_from_wire::<R>(request, own);
+        self.admitted(call, decode, |it| &it.vote)
+    }
 }
 
 /// Who makes this call, as [`Admission::identified`] noted.
@@ -308,7 +317,7 @@ where
         .raft
         .stream_append(appends)
         .map(|answer| match answer {
-            Ok(result) => Ok(messages::stream_result_to_wire::<R>(&result)),
+            Ok(result) => Ok(messages::append_result_to_wire::<R>(&result)),
             Err(fatal) => Err(stopped(fatal)),
         });
     let closing = futures::stream::once(async move { refusal.get().cloned() })
@@ -361,21 +370,14 @@ where
     ) -> Result<Response<wire::AppendReply>, Status> {
         let inner = &self.inner;
         let request = inner.admitted(call, messages::append_from_wire::<R>, |it| &it.vote)?;
-        let previous = request.prev_log_id;
-        let last = request
-            .entries
-            .last()
-            .map(|entry| entry.log_id)
-            .or(previous);
-        let response = inner.raft.append_entries(request).await.map_err(stopped)?;
         // Only heartbeats arrive here without entries; probes use the stream.
-        if last == previous && matches!(response, AppendEntriesResponse::Conflict) {
+        let heartbeat = request.entries.is_empty();
+        let result = inner.raft.append_entries(request).await.map_err(stopped)?;
+        if heartbeat && matches!(result, Err(AppendError::Conflict { .. })) {
             inner.network.rollbacks().set_own();
             inner.network.rollbacks().admit()?;
         }
-        Ok(Response::new(messages::append_response_to_wire::<R>(
-            response, previous, last,
-        )))
+        Ok(Response::new(messages::append_result_to_wire::<R>(&result)))
     }
 
     async fn vote(
@@ -383,7 +385,7 @@ where
         call: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteReply>, Status> {
         let inner = &self.inner;
-        let request = inner.admitted(call, messages::vote_from_wire::<R>, |it| &it.vote)?;
+        let request = inner.admitted_vote(call)?;
         let response = inner.raft.vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_reply_to_wire(&response)))
     }
@@ -393,7 +395,7 @@ where
         call: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteReply>, Status> {
         let inner = &self.inner;
-        let request = inner.admitted(call, messages::vote_from_wire::<R>, |it| &it.vote)?;
+        let request = inner.admitted_vote(call)?;
         let response = inner.raft.pre_vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_reply_to_wire(&response)))
     }

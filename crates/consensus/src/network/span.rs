@@ -1,6 +1,6 @@
 //! What an append is about, and which answers to it openraft may be given.
 
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use openraft_rt::AsyncRuntime;
 
 use crate::{
@@ -51,15 +51,15 @@ impl Span {
     /// vote, which `votes` says. Nothing is missed: whatever a learner knows of a ballot it has from voters, who are asked as well.
     pub(super) fn check<R: AsyncRuntime>(
         &self,
-        answer: &StreamAppendResult<TypeConfig<R>>,
+        answer: &AppendResult<TypeConfig<R>>,
         votes: bool,
     ) -> Result<(), MessageFault> {
         match answer {
             Ok(matched) if self.reaches(matched.as_ref()) => Ok(()),
-            Err(StreamAppendError::Conflict(at)) if self.previous.as_ref() == Some(at) => Ok(()),
-            Err(StreamAppendError::HigherVote(_)) if votes => Ok(()),
-            Err(StreamAppendError::HigherVote(_)) => Err(MessageFault::NoVoter),
-            Ok(_) | Err(StreamAppendError::Conflict(_)) => Err(MessageFault::NotAsked),
+            Err(AppendError::Conflict { log_id, .. }) if self.previous == Some(*log_id) => Ok(()),
+            Err(AppendError::HigherVote(_)) if votes => Ok(()),
+            Err(AppendError::HigherVote(_)) => Err(MessageFault::NoVoter),
+            Ok(_) | Err(AppendError::Conflict { .. }) => Err(MessageFault::NotAsked),
         }
     }
 }
@@ -70,7 +70,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        network::messages::{stream_result_from_wire, stream_result_to_wire},
+        network::messages::{append_result_from_wire, append_result_to_wire},
         types::Vote,
     };
 
@@ -80,27 +80,29 @@ mod tests {
         LogId::new_term_index(term, index)
     }
 
+    fn conflict(log_id: LogId) -> AppendResult<C> {
+        let hint = Some(openraft::raft::ConflictHint::new(vec![at(0, 0), at(1, 1)]));
+        Err(AppendError::Conflict { log_id, hint })
+    }
+
     /// An answer as it arrives from a peer that was sent the entries behind 1.3 up to 2.6.
-    fn arrives(
-        result: &StreamAppendResult<C>,
-        votes: bool,
-    ) -> Result<StreamAppendResult<C>, MessageFault> {
+    fn arrives(result: &AppendResult<C>, votes: bool) -> Result<AppendResult<C>, MessageFault> {
         let asked = Span {
             previous: Some(at(1, 3)),
             last: Some(at(2, 6)),
         };
-        let reply = stream_result_to_wire::<TokioRuntime>(result);
-        stream_result_from_wire::<TokioRuntime>(reply, asked, votes)
+        let reply = append_result_to_wire::<TokioRuntime>(result);
+        append_result_from_wire::<TokioRuntime>(reply, asked, votes)
     }
 
     #[test]
     fn every_append_answer_survives_the_wire() {
-        let results: [StreamAppendResult<C>; 5] = [
+        let results: [AppendResult<C>; 5] = [
             Ok(Some(at(1, 3))),
             Ok(Some(at(1, 4))),
             Ok(Some(at(2, 6))),
-            Err(StreamAppendError::Conflict(at(1, 3))),
-            Err(StreamAppendError::HigherVote(Vote::new(5, 3))),
+            conflict(at(1, 3)),
+            Err(AppendError::HigherVote(Vote::new(5, 3))),
         ];
         for result in results {
             assert_eq!(arrives(&result, true).unwrap(), result);
@@ -109,21 +111,21 @@ mod tests {
             previous: None,
             last: None,
         };
-        let reply = stream_result_to_wire::<TokioRuntime>(&Ok(None));
-        let nothing = stream_result_from_wire::<TokioRuntime>(reply, start, false).unwrap();
+        let reply = append_result_to_wire::<TokioRuntime>(&Ok(None));
+        let nothing = append_result_from_wire::<TokioRuntime>(reply, start, false).unwrap();
         assert_eq!(nothing, Ok(None));
     }
 
     #[test]
     fn an_answer_about_what_was_not_asked_is_refused() {
-        let refused: [StreamAppendResult<C>; 7] = [
+        let refused: [AppendResult<C>; 7] = [
             Ok(None),
             Ok(Some(at(2, 3))),
             Ok(Some(at(1, 2))),
             Ok(Some(at(3, 5))),
             Ok(Some(at(2, 7))),
             Ok(Some(at(2, u64::MAX))),
-            Err(StreamAppendError::Conflict(at(1, 2))),
+            conflict(at(1, 2)),
         ];
         for answer in refused {
             let fault = arrives(&answer, true).unwrap_err();
@@ -133,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_node_that_never_votes_speaks_of_no_other_ballot() {
-        let higher = Err(StreamAppendError::HigherVote(Vote::new(u64::MAX, 9)));
+        let higher = Err(AppendError::HigherVote(Vote::new(u64::MAX, 9)));
         let fault = arrives(&higher, false).unwrap_err();
         assert!(matches!(fault, MessageFault::NoVoter));
         assert_eq!(

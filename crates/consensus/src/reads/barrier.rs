@@ -17,8 +17,8 @@
 //! log matching puts it before that entry; a write of this leader's own term was committed by this leader before it was
 //! acknowledged. So `w` is at or before `p`, and a node that has applied `p` has applied `w`. ∎
 //!
-//! The proof takes from openraft that a confirmation rests on messages sent after the request. The published 0.10.0-alpha.37 breaks that in
-//! one schedule; the copy that is built here does not (ADR 0023, `tests/it/paused_leader.rs`).
+//! The proof takes from openraft that a confirmation rests on messages sent after the request.
+//! `tests/it/paused_leader.rs` checks that.
 //!
 //! Only differences of one node's own boot-time clock enter, so wall clocks may step and differ. A boot-time clock that runs slow by
 //! a factor shortens the bound by that factor; the boot-time clock of Linux also counts the time that a machine was suspended.

@@ -53,6 +53,7 @@ async fn try_everything(
             index: 1 << 40,
         }),
         leadership_transfer: true,
+        transfer_from: None,
     };
     let transfer = TransferRequest {
         from: ballot(true),

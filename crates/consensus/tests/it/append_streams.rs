@@ -23,7 +23,7 @@ use openraft::{
     entry::RaftEntry as _,
     errors::RPCError,
     network::RPCOption,
-    raft::{AppendEntriesRequest, StreamAppendResult},
+    raft::{AppendEntriesRequest, AppendResult},
     type_config::alias::{EntryOf, LogIdOf, VoteOf},
 };
 use tokio::sync::{Mutex as AsyncMutex, Semaphore, mpsc};
@@ -40,7 +40,7 @@ use crate::{
 
 type C = TypeConfig<TokioRuntime>;
 type Append = AppendEntriesRequest<C>;
-type Answer = Result<StreamAppendResult<C>, RPCError<C>>;
+type Answer = Result<AppendResult<C>, RPCError<C>>;
 
 /// A peer that answers nothing on the first stream of appends, and everything on those behind it.
 #[derive(Clone, Default)]
@@ -115,7 +115,10 @@ impl peer_server::Peer for Peer {
                 position: Some(last),
             };
             let outcome = Some(append_reply::Outcome::Matched(matched));
-            (stream > 0).then_some(Ok(AppendReply { outcome }))
+            (stream > 0).then_some(Ok(AppendReply {
+                outcome,
+                hint: None,
+            }))
         });
         // Whoever no longer listens does not keep a peer from reading.
         let (sender, receiver) = mpsc::unbounded_channel();

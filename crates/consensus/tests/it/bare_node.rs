@@ -92,7 +92,7 @@ impl Node {
 
     pub(crate) async fn append(&self, request: AppendEntriesRequest<C>) {
         let answer = self.raft.append_entries(request).await.expect("it runs");
-        assert!(answer.is_success(), "{answer}");
+        assert!(answer.is_ok(), "{answer:?}");
     }
 
     /// Sends and commits each entry in its own append, as a lightly loaded leader does.

@@ -4,10 +4,7 @@ use std::time::Duration;
 
 use banyan_consensus::{Role, Status, Timing, TokioRuntime, TypeConfig};
 use banyan_domain::NodeId;
-use openraft::{
-    raft::{AppendEntriesRequest, AppendEntriesResponse},
-    type_config::alias::VoteOf,
-};
+use openraft::{raft::AppendEntriesRequest, type_config::alias::VoteOf};
 
 use crate::{
     cluster::PATIENCE,
@@ -44,6 +41,7 @@ async fn a_new_leader_needs_one_round_trip_to_find_where_followers_are() {
     assert!(given_up.expect("no panic"), "the stores stay open");
 
     let peers = script::peers();
+    peers[&3].set_log_len(ENTRIES - 30);
     let (leader, stores) = script::start(&folder, &peers, timing).await;
     let last = stores.log.bounds().last.expect("a log");
     let leads = |status: &Status| status.role == Role::Leader && status.quorum_acked.is_some();
@@ -53,6 +51,8 @@ async fn a_new_leader_needs_one_round_trip_to_find_where_followers_are() {
         let begins = peer.begins();
         assert_eq!(begins[0], Some(last), "node {id}: {begins:?}");
     }
+    until("node 3 is probed again", || peers[&3].begins().len() > 1).await;
+    assert_eq!(peers[&3].begins()[1], Some(ENTRIES - 31), "where it points");
     leader.shutdown(None).await;
 }
 
@@ -94,7 +94,7 @@ async fn a_leader_that_is_no_member_here_yet_is_none_to_go_to() {
         leader_commit: None,
     };
     let answer = node.raft().append_entries(append).await;
-    assert_eq!(answer.expect("an answer"), AppendEntriesResponse::Success);
+    assert_eq!(answer.expect("an answer"), Ok(None));
     // The answer comes before the word that this node leads no more.
     let itself = Some(NodeId(1));
     assert!(

@@ -203,7 +203,7 @@ async fn transfer_to_nobody(the_caller_waits: bool) {
             term,
             index: 1 << 40,
         }),
-        leadership_transfer: false,
+        ..VoteRequest::default()
     };
     let reply = client.pre_vote(request).await.expect("an answer");
     assert!(!reply.into_inner().granted);

@@ -8,6 +8,7 @@ mod catching_up;
 mod clocks;
 mod cluster;
 mod compatibility;
+mod deferred_purge;
 mod disk_space;
 mod elections;
 mod fixtures;

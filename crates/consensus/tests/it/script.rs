@@ -26,17 +26,17 @@ use openraft::{
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::RPCOption,
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-        StreamAppendResult, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendError, AppendResult, ConflictHint, SnapshotResponse,
+        VoteRequest, VoteResponse,
     },
     type_config::alias::{SnapshotOf, VoteOf},
 };
 use tokio::sync::{Semaphore, mpsc};
 
-use crate::cluster::PATIENCE;
+use crate::{bare_node::log_id, cluster::PATIENCE};
 
 type C = TypeConfig<TokioRuntime>;
-type Answer = Result<StreamAppendResult<C>, RPCError<C>>;
+type Answer = Result<AppendResult<C>, RPCError<C>>;
 
 /// One scripted peer: it takes every request at once, and answers as many as it is let.
 pub(crate) struct Peer {
@@ -110,17 +110,25 @@ impl Peer {
 
 impl Peer {
     /// Records a request and decides its answer.
-    fn receive(&self, request: &AppendEntriesRequest<C>) -> StreamAppendResult<C> {
+    fn receive(&self, request: &AppendEntriesRequest<C>) -> AppendResult<C> {
         let mut arrivals = self.arrivals.lock().unwrap_or_else(PoisonError::into_inner);
         arrivals.push(Instant::now());
         if let Some(prev) = request.prev_log_id
             && prev.index >= self.log_len()
         {
-            return Err(StreamAppendError::Conflict(prev));
+            // Its log is taken to be of one term.
+            let last = self.log_len().checked_sub(1);
+            let last = last.map(|index| log_id(prev.leader_id.term, index));
+            let hint = Some(ConflictHint::new(Vec::from_iter(last)));
+            return Err(AppendError::Conflict { log_id: prev, hint });
         }
         let last = request.entries.last().map(|entry| entry.log_id());
         self.log_len.fetch_max(last.next_index(), Ordering::SeqCst);
         Ok(last.or(request.prev_log_id))
+    }
+
+    pub(crate) fn set_log_len(&self, len: u64) {
+        self.log_len.store(len, Ordering::SeqCst);
     }
 
     pub(crate) fn log_len(&self) -> u64 {
@@ -176,7 +184,7 @@ impl RaftNetworkV2<C> for Wire {
         &mut self,
         _: AppendEntriesRequest<C>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendResult<C>, RPCError<C>> {
         Err(unreachable_peer())
     }
 
@@ -302,7 +310,7 @@ pub(crate) async fn start(
     peers: &BTreeMap<u64, Arc<Peer>>,
     timing: Timing,
 ) -> (Consensus, Stores) {
-    start_with_pings(folder, peers, timing, Arc::new(NobodyElse)).await
+    start_adjusted(folder, peers, timing, |_| {}).await
 }
 
 /// The same, with peers whose clocks can be asked for.
@@ -311,6 +319,16 @@ pub(crate) async fn start_with_pings(
     peers: &BTreeMap<u64, Arc<Peer>>,
     timing: Timing,
     pings: Arc<dyn PingWire>,
+) -> (Consensus, Stores) {
+    start_adjusted(folder, peers, timing, |parts| parts.pings = pings).await
+}
+
+/// The same, after `adjust` has changed the parts.
+pub(crate) async fn start_adjusted(
+    folder: &Path,
+    peers: &BTreeMap<u64, Arc<Peer>>,
+    timing: Timing,
+    adjust: impl FnOnce(&mut Parts<LogAdapter<TokioRuntime>, StateMachine<TokioRuntime>, Script>),
 ) -> (Consensus, Stores) {
     let identity = Identity {
         cluster: "script".to_owned(),
@@ -325,7 +343,7 @@ pub(crate) async fn start_with_pings(
     .expect("stores");
     let log = LogAdapter::new(stores.clone());
     let state = StateMachine::new(stores.state.clone());
-    let parts = Parts {
+    let mut parts = Parts {
         cluster: "script".to_owned(),
         node: NodeId(1),
         log_size: log.size(),
@@ -343,8 +361,9 @@ pub(crate) async fn start_with_pings(
         clock: Arc::new(SystemClock),
         clock_offset_max: OFFSET_MAX,
         barriers: Arc::new(NobodyElse),
-        pings,
+        pings: Arc::new(NobodyElse),
     };
+    adjust(&mut parts);
     let consensus = Consensus::start_with(parts).await;
     (consensus.expect("consensus starts"), stores)
 }

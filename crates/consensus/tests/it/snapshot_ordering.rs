@@ -68,9 +68,7 @@ async fn entries_covered_by_a_queued_snapshot_are_not_applied() {
     donor.raft.shutdown().await.expect("it stops");
 }
 
-/// openraft drops such a write, or panics, if it applies later entries first. No patch
-/// prevents that: submitting a snapshot moves openraft's submitted log position back to it, which
-/// blocks applies until the write is answered. This test fails if that side effect is removed.
+/// The write must be answered even if later entries are committed during the installation.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_former_leader_answers_a_pending_write_that_a_snapshot_covers() {
     // Long enough that no lease or election timer expires.
