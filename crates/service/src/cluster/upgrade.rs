@@ -43,12 +43,16 @@ pub(crate) async fn finalize_upgrade(
 ) -> Result<UpgradeProgress, ErrorDetail> {
     let until = service.clock.monotonic() + CALL_TIME.min(context.remaining() / 2);
     let mut progress = confirmed_progress(service, context).await?;
-    // After the first step there is no way back, so a member that fails later blocks nothing.
-    if progress.level < progress.latest_level && !progress.migrating {
-        check_members(&member_versions(service).await, &request.exclude)?;
-    }
-    while progress.level < progress.latest_level && !request.dry_run {
-        upgrade_step(service, context, FeatureLevel::LATEST).await?;
+    while progress.level < progress.latest_level {
+        // After a level's first step there is no way back, so a member that fails later does not
+        // block that level. An earlier release may have started it, so the next one is checked.
+        if !progress.migrating {
+            check_members(&member_versions(service).await, &request.exclude)?;
+        }
+        if request.dry_run {
+            break;
+        }
+        upgrade_step(service, context, FeatureLevel(progress.level + 1)).await?;
         progress = local_progress(service)?;
         if service.clock.monotonic() >= until {
             break;
@@ -256,17 +260,17 @@ mod tests {
 
     #[test]
     fn only_learners_can_be_left_behind() {
-        assert_eq!(check([2, 3], &[]), Ok(()));
-        assert_eq!(check([2, 0], &["hue"]), Ok(()));
-        assert_eq!(check([2, 1], &["hue-1"]), Ok(()));
+        assert_eq!(check([3, 4], &[]), Ok(()));
+        assert_eq!(check([3, 0], &["hue"]), Ok(()));
+        assert_eq!(check([3, 2], &["hue-1"]), Ok(()));
         for (levels, exclude, expected) in [
             (
-                [1, 0],
+                [2, 0],
                 &[][..],
-                "central-1 supports only level 1; hue-1 is unreachable",
+                "central-1 supports only level 2; hue-1 is unreachable",
             ),
-            ([0, 2], &["central"], "central-1 is a voter"),
-            ([2, 2], &["\x1bhue"], r#"cannot exclude "\u{1b}hue""#),
+            ([0, 3], &["central"], "central-1 is a voter"),
+            ([3, 3], &["\x1bhue"], r#"cannot exclude "\u{1b}hue""#),
         ] {
             let message = check(levels, exclude).unwrap_err();
             assert!(message.contains(expected), "{message}");

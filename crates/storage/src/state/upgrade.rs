@@ -2,7 +2,8 @@
 //!
 //! Each step migrates a range of records and stores its progress in the same write batch as the
 //! applied position. Crash recovery, replication and snapshots therefore need no special case.
-//! The step that migrates the last record enables the level.
+//! The step that migrates the last record enables the level. Levels are enabled one at a time, so
+//! each migration starts from a complete state of the level before it.
 
 use banyan_domain::{FeatureLevel, Features, Migration, Position, View as _, ViewFault, migrate};
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -39,16 +40,20 @@ impl UpgradeStep {
         if self.target <= level {
             return Ok(());
         }
-        // A migration that has started is finished before one to a higher level starts.
-        let (target, done) = migration.map_or((self.target, 0), |it| (it.target, it.migrated));
-        let total = view.counters()?.next_person.saturating_sub(1);
-        let migrated = total.min(done + u64::from(self.records));
-        let first =
-            done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
-        for mutation in migrate(view, position, first..migrated + 1)? {
-            super::decide::stage(changes, &mutation, None);
+        let next = FeatureLevel(level.0 + 1);
+        let (target, done) = migration.map_or((next, 0), |it| (it.target, it.migrated));
+        let mut migration = None;
+        // Level 3 needs no change to existing records, so one step enables it.
+        if target == FeatureLevel::RELEASE_0_2 {
+            let total = view.counters()?.next_person.saturating_sub(1);
+            let migrated = total.min(done + u64::from(self.records));
+            let first =
+                done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
+            for mutation in migrate(view, position, first..migrated + 1)? {
+                super::decide::stage(changes, &mutation, None);
+            }
+            migration = (migrated < total).then_some(Migration { target, migrated });
         }
-        let migration = (migrated < total).then_some(Migration { target, migrated });
         let level = if migration.is_some() { level } else { target };
         let features = encode_features(Features {
             level,

@@ -108,7 +108,7 @@ fn log(seed: u64, upgrade_at: usize) -> Vec<StateEntry> {
         };
         if at >= upgrade_at {
             let kind = EntryKind::Upgrade(UpgradeStep {
-                target: FeatureLevel::LATEST,
+                target: FeatureLevel::RELEASE_0_2,
                 records: 30,
             });
             log.push(StateEntry { kind, ..entry });
@@ -145,7 +145,7 @@ fn reports_equal_a_recount_after_a_migration_and_through_reforms() {
         let stores = open(directory.path());
         run(&stores, &log(seed, upgrade_at));
         let view = stores.state.view().unwrap();
-        assert_eq!(view.features().unwrap().level, FeatureLevel::LATEST);
+        assert_eq!(view.features().unwrap().level, FeatureLevel::RELEASE_0_2);
         assert_eq!(view.examine(1, |_| true).unwrap().breaches, []);
         let histories = histories(&view);
         commands.extend(histories.iter().flatten().map(|it| it.provenance.command));

@@ -52,7 +52,7 @@ fn log() -> Vec<StateEntry> {
         }
         if at >= FIRST_STEP {
             let step = UpgradeStep {
-                target: FeatureLevel::LATEST,
+                target: FeatureLevel::RELEASE_0_2,
                 records: 10,
             };
             let kind = EntryKind::Upgrade(step);
@@ -87,7 +87,7 @@ fn assert_finishes(stores: &Stores, log: &[StateEntry]) {
     let directory = tempfile::tempdir().unwrap();
     let reference = open(directory.path());
     run(&reference, log);
-    assert_eq!(features(stores).level, FeatureLevel::LATEST);
+    assert_eq!(features(stores).level, FeatureLevel::RELEASE_0_2);
     assert_eq!(
         stores.state.digest_now().unwrap(),
         reference.state.digest_now().unwrap()
@@ -114,7 +114,7 @@ fn indexes_are_consistent_after_every_entry_and_search_changes_at_one_position()
         let view = stores.state.view().unwrap();
         let breaches = view.examine(1, |_| true).unwrap().breaches;
         assert!(breaches.is_empty(), "{breaches:?}");
-        let enabled = features(&stores).level == FeatureLevel::LATEST;
+        let enabled = features(&stores).level == FeatureLevel::RELEASE_0_2;
         for person in (1..).map_while(|id| view.version(PersonId(id)).unwrap()) {
             let name = &person.data.name;
             if person.is_test() || person.is_closed() || !name.full().contains('\u{d0}') {
@@ -205,6 +205,30 @@ fn a_capped_node_stops_before_the_first_step_and_continues_without_the_cap() {
         error.to_string().contains("requires feature level 2"),
         "{error}"
     );
+}
+
+#[test]
+fn level_3_follows_level_2_and_does_not_repeat_its_migration() {
+    let (directory, mut log) = (tempfile::tempdir().unwrap(), log());
+    for entry in &mut log {
+        if let EntryKind::Upgrade(step) = &mut entry.kind {
+            step.target = FeatureLevel::RELEASE_0_3;
+        }
+    }
+    let stores = open(directory.path());
+    let mut levels = Vec::new();
+    for entry in log.chunks(1) {
+        run(&stores, entry);
+        levels.push(features(&stores).level.0);
+    }
+    levels.dedup();
+    assert_eq!(levels, [1, 2, 3]);
+    let view = stores.state.view().unwrap();
+    let breaches = view.examine(1, |_| true).unwrap().breaches;
+    assert!(breaches.is_empty(), "{breaches:?}");
+    assert_eq!(format(directory.path()), 13);
+    let checkpoint = stores.state.checkpoint().wait().unwrap();
+    assert_eq!(checkpoint.manifest().format, 13);
 }
 
 #[test]
