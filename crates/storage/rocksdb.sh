@@ -2,7 +2,7 @@
 # Compiles the RocksDB that librocksdb-sys brings into <folder>/librocksdb.a, for ROCKSDB_LIB_DIR: crates/storage/rocksdb.sh <folder>
 #
 # Left to itself, librocksdb-sys compiles 342 files one by one, and each reads the same headers once more: that was most of the first
-# build. Here 13 files include them all. RocksDB's Makefile has the same as `unity.a`, and its makers test it.
+# build. Here seven files include them all. RocksDB's Makefile has the same as `unity.a`, and its makers test it.
 set -euo pipefail
 folder=${1:?usage: rocksdb.sh <folder>}
 
@@ -27,14 +27,17 @@ work="$folder.part"
 rm -rf "$work"
 mkdir -p "$work"
 cp "$rocksdb/build_version.cc" "$work/version.cc"
-# Neighbours in the list share most headers. Parts of about 600 KB take the same time and at most 1.5 GiB each.
-grep -v build_version.cc "$rocksdb/rocksdb_lib_sources.txt" | (cd "$rocksdb/rocksdb" && xargs wc -c) | awk -v work="$work" '
-  $2 != "total" { if (bytes > 600000) { part++; bytes = 0 }; bytes += $1; printf "#include \"%s\"\n", $2 > sprintf("%s/part-%02d.cc", work, part) }'
+# Features that Banyan does not call. The linker discards the C API functions that refer to them;
+# calling one of those gives an undefined symbol.
+unused='^test_util/transaction|^utilities/(backup|blob_db|fault_injection|persistent_cache|simulator_cache|transactions/(lock|opt|pess|trans|write))'
+# Neighbours in the list share most headers. A part of 1.2 MB needs up to 2 GiB to compile.
+grep -vE "build_version.cc|$unused" "$rocksdb/rocksdb_lib_sources.txt" | (cd "$rocksdb/rocksdb" && xargs wc -c) | awk -v work="$work" '
+  $2 != "total" { if (bytes > 1220000) { part++; bytes = 0 }; bytes += $1; printf "#include \"%s\"\n", $2 > sprintf("%s/part-%02d.cc", work, part) }'
 cp "$(dirname "$0")/crc32c.cc" "$work/crc32c.inc"
 sed -i 's|"util/crc32c.cc"|"crc32c.inc"|' "$work"/part-*.cc
 
 cores=$(nproc)
-by_memory=$(awk '/^MemAvailable:/ { print int($2 / 1572864) }' /proc/meminfo)
+by_memory=$(awk '/^MemAvailable:/ { print int($2 / 2097152) }' /proc/meminfo)
 jobs=$((by_memory < 1 ? 1 : by_memory < cores ? by_memory : cores))
 compile() {
   # shellcheck disable=SC2086 # CXX may be a compiler with its wrapper.

@@ -6,6 +6,7 @@
 mod sign_in;
 mod store;
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -102,25 +103,30 @@ impl Console {
 
     /// Serves a request. `direct` is the holder of its certificate or bearer token, if any; a
     /// session takes precedence.
-    pub async fn respond(
+    // Boxed and not inlined, so that this crate compiles the body and its callers do not.
+    #[inline(never)]
+    pub fn respond(
         &self,
         direct: Option<Arc<Authenticated>>,
         mut request: Request,
-    ) -> Response {
-        // axum would add the outer router's path parameters to those of the pages.
-        request.extensions_mut().clear();
-        let direct = direct.filter(|caller| self.service.clock.now_ms() / 1000 <= caller.not_after);
-        let (headers, cacheable) = (request.headers().clone(), is_asset(&request));
-        let served = self.route(direct, &headers, request).await;
-        let mut response = served.unwrap_or_else(|notice| self.render(notice, &headers));
-        let headers = response.headers_mut();
-        for (name, value) in SECURITY_HEADERS {
-            headers.insert(name, HeaderValue::from_static(value));
-        }
-        if !cacheable {
-            headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        }
-        response
+    ) -> Pin<Box<dyn Future<Output = Response> + Send + '_>> {
+        Box::pin(async move {
+            // axum would add the outer router's path parameters to those of the pages.
+            request.extensions_mut().clear();
+            let direct =
+                direct.filter(|caller| self.service.clock.now_ms() / 1000 <= caller.not_after);
+            let (headers, cacheable) = (request.headers().clone(), is_asset(&request));
+            let served = self.route(direct, &headers, request).await;
+            let mut response = served.unwrap_or_else(|notice| self.render(notice, &headers));
+            let headers = response.headers_mut();
+            for (name, value) in SECURITY_HEADERS {
+                headers.insert(name, HeaderValue::from_static(value));
+            }
+            if !cacheable {
+                headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            }
+            response
+        })
     }
 
     async fn route(

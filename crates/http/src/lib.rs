@@ -11,6 +11,7 @@ mod responses;
 mod routes;
 mod soap;
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -49,52 +50,56 @@ impl Api {
     }
 
     /// Serves a request. `caller` is the result of authenticating its connection.
-    pub async fn respond(
+    // Boxed and not inlined, so that this crate compiles the body and its callers do not.
+    #[inline(never)]
+    pub fn respond(
         &self,
         caller: Result<Arc<Authenticated>, ErrorDetail>,
         request: Request,
-    ) -> Response {
-        let path = request
-            .uri()
-            .path()
-            .strip_prefix(PREFIX)
-            .unwrap_or_default();
-        let route = ROUTES.iter().find(|route| route.path == path);
-        let refuse = |detail| {
-            self.gate
-                .refuse(route.map_or("unknown", |route| (route.row)().name), detail)
-        };
-        let unknown = |text| refuse(ErrorDetail::new(Code::MethodUnknown, text));
-        let mut response = match (caller, route) {
-            (Err(detail), _) => problem::respond(&refuse(detail)),
-            (Ok(caller), None) if path == soap::PATH => {
-                Box::pin(soap::respond(self, caller, request)).await
-            }
-            (Ok(_), None) if path == "/openapi.json" && request.method() == Method::GET => {
-                json(openapi::DOCUMENT.as_str())
-            }
-            (Ok(_), None) => {
-                problem::respond(&unknown("no such operation; see /api/v1/openapi.json"))
-            }
-            (Ok(_), Some(_)) if request.method() != Method::POST => {
-                let problem = problem::respond_with(
-                    StatusCode::METHOD_NOT_ALLOWED,
-                    &unknown("operations use POST"),
-                );
-                ([(header::ALLOW, "POST")], problem).into_response()
-            }
-            (Ok(caller), Some(route)) => self
-                .call(caller, route, request)
-                .await
-                .unwrap_or_else(|detail| problem::respond(&detail)),
-        };
-        let headers = response.headers_mut();
-        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        headers.insert(
-            header::X_CONTENT_TYPE_OPTIONS,
-            HeaderValue::from_static("nosniff"),
-        );
-        response
+    ) -> Pin<Box<dyn Future<Output = Response> + Send + '_>> {
+        Box::pin(async move {
+            let path = request
+                .uri()
+                .path()
+                .strip_prefix(PREFIX)
+                .unwrap_or_default();
+            let route = ROUTES.iter().find(|route| route.path == path);
+            let refuse = |detail| {
+                self.gate
+                    .refuse(route.map_or("unknown", |route| (route.row)().name), detail)
+            };
+            let unknown = |text| refuse(ErrorDetail::new(Code::MethodUnknown, text));
+            let mut response = match (caller, route) {
+                (Err(detail), _) => problem::respond(&refuse(detail)),
+                (Ok(caller), None) if path == soap::PATH => {
+                    Box::pin(soap::respond(self, caller, request)).await
+                }
+                (Ok(_), None) if path == "/openapi.json" && request.method() == Method::GET => {
+                    json(openapi::DOCUMENT.as_str())
+                }
+                (Ok(_), None) => {
+                    problem::respond(&unknown("no such operation; see /api/v1/openapi.json"))
+                }
+                (Ok(_), Some(_)) if request.method() != Method::POST => {
+                    let problem = problem::respond_with(
+                        StatusCode::METHOD_NOT_ALLOWED,
+                        &unknown("operations use POST"),
+                    );
+                    ([(header::ALLOW, "POST")], problem).into_response()
+                }
+                (Ok(caller), Some(route)) => self
+                    .call(caller, route, request)
+                    .await
+                    .unwrap_or_else(|detail| problem::respond(&detail)),
+            };
+            let headers = response.headers_mut();
+            headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            headers.insert(
+                header::X_CONTENT_TYPE_OPTIONS,
+                HeaderValue::from_static("nosniff"),
+            );
+            response
+        })
     }
 
     async fn call(

@@ -1,5 +1,6 @@
 //! What all operations share: admission, scopes and limits.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,44 +36,48 @@ impl Osia {
     }
 
     /// Serves a request. `caller` is the result of authenticating it.
-    pub async fn respond(
+    // Boxed and not inlined, so that this crate compiles the body and its callers do not.
+    #[inline(never)]
+    pub fn respond(
         &self,
         caller: Result<Arc<Authenticated>, ErrorDetail>,
         request: http::Request<Body>,
-    ) -> Response {
-        let path = request.uri().path();
-        let found = routes::at(path).find(|(route, _)| request.method() == route.method);
-        let name = found
-            .as_ref()
-            .map_or("unknown", |(route, _)| route.row.name);
-        let refuse = |detail| Error::from(self.gate.refuse(name, detail));
-        let mut response = match (caller, found) {
-            (Err(detail), _) => refuse(detail).into_response(),
-            (Ok(caller), Some((route, path))) => self
-                .call(caller, route, path, request)
-                .await
-                .into_response(),
-            (Ok(_), None) => {
-                let error = refuse(ErrorDetail::new(Code::MethodUnknown, "no such operation"));
-                let allowed: Vec<_> = routes::at(path).map(|(route, _)| route.method).collect();
-                if allowed.is_empty() {
-                    error.into_response()
-                } else {
-                    (
-                        [(header::ALLOW, allowed.join(", "))],
-                        error.with_status(405),
-                    )
-                        .into_response()
+    ) -> Pin<Box<dyn Future<Output = Response> + Send + '_>> {
+        Box::pin(async move {
+            let path = request.uri().path();
+            let found = routes::at(path).find(|(route, _)| request.method() == route.method);
+            let name = found
+                .as_ref()
+                .map_or("unknown", |(route, _)| route.row.name);
+            let refuse = |detail| Error::from(self.gate.refuse(name, detail));
+            let mut response = match (caller, found) {
+                (Err(detail), _) => refuse(detail).into_response(),
+                (Ok(caller), Some((route, path))) => self
+                    .call(caller, route, path, request)
+                    .await
+                    .into_response(),
+                (Ok(_), None) => {
+                    let error = refuse(ErrorDetail::new(Code::MethodUnknown, "no such operation"));
+                    let allowed: Vec<_> = routes::at(path).map(|(route, _)| route.method).collect();
+                    if allowed.is_empty() {
+                        error.into_response()
+                    } else {
+                        (
+                            [(header::ALLOW, allowed.join(", "))],
+                            error.with_status(405),
+                        )
+                            .into_response()
+                    }
                 }
-            }
-        };
-        let headers = response.headers_mut();
-        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        headers.insert(
-            header::X_CONTENT_TYPE_OPTIONS,
-            HeaderValue::from_static("nosniff"),
-        );
-        response
+            };
+            let headers = response.headers_mut();
+            headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            headers.insert(
+                header::X_CONTENT_TYPE_OPTIONS,
+                HeaderValue::from_static("nosniff"),
+            );
+            response
+        })
     }
 
     async fn call(

@@ -8,6 +8,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail};
+use futures::future::{BoxFuture, FutureExt as _};
 
 use crate::pipeline::access_log::Logged;
 use crate::pipeline::redaction::for_citizen;
@@ -176,20 +177,12 @@ macro_rules! implement {
                 }
             }
 
-            async fn execute(
+            fn execute(
                 self,
                 service: &Service,
-                mut context: CallContext,
-            ) -> Result<Answer, ErrorDetail> {
-                if let Err(detail) = service.check_account(&mut context, &self) {
-                    Box::pin(service.record_refusal(&context, &self, &detail)).await;
-                    return Err(detail);
-                }
-                match routing::serve(service, &context, self).await {
-                    Answer::Error(detail) => Err(detail),
-                    answer if context.actor().citizen().is_some() => Ok(for_citizen(answer)),
-                    answer => Ok(answer),
-                }
+                context: CallContext,
+            ) -> impl Future<Output = Result<Answer, ErrorDetail>> + Send {
+                execute_routed(self, service, context)
             }
         }
 
@@ -219,19 +212,45 @@ macro_rules! implement {
                 &row!($admin, $a_name, $a_access, $a_effect)
             }
 
-            async fn execute(
+            // Boxed for the same reason as `execute_routed`.
+            #[inline(never)]
+            fn execute(
                 self,
                 service: &Service,
                 context: CallContext,
-            ) -> Result<Self::Response, ErrorDetail> {
-                let result = crate::$($a_module)::+::$a_handler(service, &context, &self).await;
-                result.inspect_err(|detail| log_failure(stringify!($a_name), detail))
+            ) -> impl Future<Output = Result<Self::Response, ErrorDetail>> + Send {
+                async move {
+                    let result = crate::$($a_module)::+::$a_handler(service, &context, &self).await;
+                    result.inspect_err(|detail| log_failure(stringify!($a_name), detail))
+                }
+                .boxed()
             }
         })+)+
     };
 }
 
 crate::operation_table!(implement);
+
+/// An async body is compiled in each crate that polls it. Returning a boxed future from a function
+/// that is neither generic nor inlined compiles the handlers once, here, instead of in each adapter.
+#[inline(never)]
+fn execute_routed(
+    method: Method,
+    service: &Service,
+    mut context: CallContext,
+) -> BoxFuture<'_, Result<Answer, ErrorDetail>> {
+    Box::pin(async move {
+        if let Err(detail) = service.check_account(&mut context, &method) {
+            Box::pin(service.record_refusal(&context, &method, &detail)).await;
+            return Err(detail);
+        }
+        match routing::serve(service, &context, method).await {
+            Answer::Error(detail) => Err(detail),
+            answer if context.actor().citizen().is_some() => Ok(for_citizen(answer)),
+            answer => Ok(answer),
+        }
+    })
+}
 
 fn mismatched() -> ErrorDetail {
     ErrorDetail::new(

@@ -219,10 +219,10 @@ async fn adapt(State(edge): State<Edge>, request: Request) -> Response {
     let credential = Credential::of(Some(&adapters.tokens), Some(&edge.peer), request.headers());
     let caller = credential.await.and_then(|credential| credential.caller());
     if request.uri().path().starts_with(banyan_osia::PREFIX) {
-        return Box::pin(adapters.osia.respond(caller, request)).await;
+        return adapters.osia.respond(caller, request).await;
     }
     if !request.uri().path().starts_with(banyan_http::PREFIX) {
-        return Box::pin(adapters.console.respond(caller.ok(), request)).await;
+        return adapters.console.respond(caller.ok(), request).await;
     }
     let mut response = adapters.api.respond(caller, request).await;
     if response.status() == StatusCode::UNAUTHORIZED && !adapters.tokens.providers.all().is_empty()

@@ -222,7 +222,7 @@ impl ServeCall for Service {
                 encoding::bytes::encode(GET_PERSON, &response, &mut answer);
                 Ok(answer)
             }
-            method => Ok(encode(&Box::pin(method.execute(&self, context)).await?)),
+            method => Ok(encode(&method.execute(&self, context).await?)),
         }
     }
 
