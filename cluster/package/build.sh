@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Packs built programs into a tarball and a Debian package. Needs binutils and dpkg-dev, not root.
+# Packs built programs into a tarball and a Debian package. Needs binutils, dpkg-dev and the Rust
+# toolchain that built the programs, not root.
 set -euo pipefail
 : "${2:?usage: build.sh BINARY_DIR OUTPUT_DIR}"
 umask 022
@@ -18,6 +19,8 @@ share=$usr/share
 mkdir -p "$usr/bin" "$share"/{man/man1,doc/banyan} \
   "$share"/{bash-completion/completions,zsh/site-functions,fish/vendor_completions.d}
 
+{ cat LICENSE; echo; "$package/notices.sh"; } >"$share/doc/banyan/copyright"
+
 for name in banyan banyand banyan-abis; do
   # Symbols stay, for backtraces.
   strip --strip-debug -o "$usr/bin/$name" "$binaries/$name"
@@ -32,7 +35,6 @@ install -Dm644 "$package/sysusers.conf" "$usr/lib/sysusers.d/banyan.conf"
 install -Dm644 "$package/tmpfiles.conf" "$usr/lib/tmpfiles.d/banyan.conf"
 cp -r --parents README.md docs proto cluster/{README.md,*.toml,control,monitoring,reforms} "$share/doc/banyan"
 cp crates/biometrics/face-manifest.toml "$share/doc/banyan"
-cp LICENSE "$share/doc/banyan/copyright"
 chmod -R u=rwX,go=rX "$root"
 
 tarball=$output/banyan-$version-linux-$(uname -m).tar.gz

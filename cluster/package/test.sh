@@ -6,6 +6,25 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'echo "test.sh: failed: $BASH_COMMAND" >&2' ERR
 "$(dirname "$0")/build.sh" "$1" "$work" >/dev/null
+
+# A crate without a licence text must stop the packaging. This mock of cargo reports one.
+mkdir -p "$work"/{mock,bare-1.0.0}
+touch "$work/bare-1.0.0/Cargo.toml"
+cat >"$work/mock/cargo" <<END
+#!/bin/sh
+case \$1 in
+  metadata) echo '{"manifest_path":"$work/bare-1.0.0/Cargo.toml"}' ;;
+  tree) printf '0 banyan-cli v1.0.0||\n1 bare v1.0.0|MIT|\n' ;;
+esac
+END
+chmod +x "$work/mock/cargo"
+if PATH=$work/mock:$PATH "$(dirname "$0")/build.sh" "$1" "$work/refused" 2>"$work/refusal"; then
+  echo "test.sh: a crate without a licence text was packaged" >&2
+  exit 1
+fi
+grep -q 'bare v1.0.0 (MIT) has no licence text' "$work/refusal"
+test -z "$(ls "$work/refused")"
+
 cd "$work"
 dpkg-deb --extract banyan_*.deb deb
 tar -xf banyan-*.tar.gz --one-top-level=tar --strip-components=1
@@ -22,6 +41,20 @@ for prefix in deb/usr tar; do
     bash -c "source $prefix/share/bash-completion/completions/$name && complete -p $name" >/dev/null
   done
 done
+
+notices=tar/share/doc/banyan/copyright
+cmp $notices deb/usr/share/doc/banyan/copyright
+for text in 'The LevelDB Authors' 'Facebook, Inc' 'Jason Evans' 'Yann Collet' 'Yuta Mori' 'Ferry Toth' \
+  'Brian Smith' 'fiat-crypto' 'Bitstream Vera' 'Tavmjong Bah' 'Independent JPEG Group' 'Project Nayuki' \
+  'Copyright notices for The Rust Standard Library' 'Unicode, Inc' 'Secure Identity Alliance (2022)'; do
+  grep -qF "$text" $notices || { echo "test.sh: the notices lack $text" >&2; exit 1; }
+done
+# Panic messages name the source directories of crates, which checks the list without cargo.
+strings tar/bin/* | grep -oE '/registry/src/[^/]+/[^/]+/src/' | cut -d/ -f5 | sort -u >linked
+grep -q '^tokio-[0-9]' linked
+sed -n 's/^Crate: \(.*\) v/\1-/p' $notices | sort -u >listed
+unlisted=$(comm -23 linked listed)
+test -z "$unlisted" || { echo "test.sh: the notices lack $unlisted" >&2; exit 1; }
 
 if ! command -v systemd-analyze >/dev/null; then
   echo "test.sh: the systemd units were not checked: systemd-analyze is missing"
