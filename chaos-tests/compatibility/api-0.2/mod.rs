@@ -127,3 +127,4 @@ mod import;
 mod protobuf;
 mod topology;
 mod wire;
+mod wire_json;
