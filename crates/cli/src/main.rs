@@ -174,6 +174,7 @@ enum Noun {
 }
 
 fn main() -> ExitCode {
+    banyan_import::table::isolate_workbooks();
     // Forms, rejected rows, keys and the data of a demonstration's nodes: no one else reads them.
     umask(Mode::S_IRWXG | Mode::S_IRWXO);
     let parsed = help::attach(Cli::command())

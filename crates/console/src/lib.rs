@@ -21,6 +21,7 @@ mod router;
 pub mod session;
 mod ui;
 
+pub use banyan_import::table::isolate_workbooks;
 use failure::{Failure, Reply};
 use group::{Group, Link};
 use input::Input;

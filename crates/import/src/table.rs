@@ -3,6 +3,7 @@
 //! Text is streamed in constant memory. Every line below the header is part of a record or counted
 //! as blank, and a malformed line does not affect its neighbours.
 
+mod child;
 mod splitter;
 #[cfg(test)]
 mod tests;
@@ -13,6 +14,7 @@ use std::cmp::Reverse;
 use std::io::{self, BufRead};
 
 use crate::forms::{LINE_BYTES_MAX, OpenError};
+pub use child::isolate_workbooks;
 use splitter::Splitter;
 pub(crate) use window::Window;
 pub use workbook::write_workbook;
@@ -60,8 +62,16 @@ pub(crate) struct Table<R> {
 
 impl<R: BufRead> Table<R> {
     pub(crate) fn open(input: R, options: &Options) -> Result<Self, OpenError> {
+        Self::open_until(input, options, &|| false)
+    }
+
+    pub(crate) fn open_until(
+        input: R,
+        options: &Options,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Self, OpenError> {
         let mut table = Self::new(input, None);
-        table.window.detect(options)?;
+        table.window.detect(options, stop)?;
         Ok(table)
     }
 

@@ -94,6 +94,7 @@ enum ConfigCommand {
 }
 
 fn main() -> ExitCode {
+    banyan_console::isolate_workbooks();
     program::hide_files();
     let arguments = Arguments::parse();
     let ended = match (arguments.command, arguments.config) {

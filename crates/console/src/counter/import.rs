@@ -77,9 +77,12 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     let count = if is_preview { PREVIEW_ROWS } else { BATCH_ROWS };
     let (language, options) = (page.language, input.clone());
     let permit = console.parser.acquire_owned().await;
+    // The receiver is dropped with this future, when the client disconnects.
+    let (request, _receiver) = tokio::sync::oneshot::channel::<()>();
     let reading = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        Upload::read(language, &file, &options, options.number("done"), count)
+        let (skip, is_abandoned) = (options.number("done"), || request.is_closed());
+        Upload::read(language, &file, &options, skip, count, is_abandoned)
     });
     let upload = match reading
         .await

@@ -1,6 +1,7 @@
 //! Reads one batch of rows from an uploaded file.
 
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use banyan_import::forms::{Format, Mapping, Reader, Row};
 use banyan_import::table::Options;
@@ -11,6 +12,8 @@ use crate::i18n::Language;
 /// The browser sends the whole file with each batch, so larger files are for `banyan import`.
 pub(super) const BYTES_MAX: usize = 4 << 20;
 const ROWS_MAX: u64 = 10_000;
+/// Limits how long one workbook keeps other uploads waiting.
+const WORKBOOK_TIME_MAX: Duration = Duration::from_secs(60);
 
 pub(super) struct Upload {
     /// Each header name and the column that it is read as.
@@ -29,6 +32,7 @@ impl Upload {
         input: &Input,
         skip: u64,
         count: usize,
+        is_abandoned: impl Fn() -> bool,
     ) -> Result<Self, String> {
         let too_large = || language.t("import.too_large").to_owned();
         if file.len() > BYTES_MAX {
@@ -59,8 +63,10 @@ impl Upload {
             .collect();
         let map = map.map_err(|rule| format!("{}: {rule}", language.t("import.map")))?;
         let format = Format::of_path(Path::new(input.get("file"))).unwrap_or(Format::Csv);
-        let reader =
-            Reader::open_with(file, format, &options, &map).map_err(|error| unreadable(&error))?;
+        let started = Instant::now();
+        let stop = || is_abandoned() || started.elapsed() > WORKBOOK_TIME_MAX;
+        let reader = Reader::open_until(file, format, &options, &map, &stop)
+            .map_err(|error| unreadable(&error))?;
         let columns = reader
             .columns()
             .map(|(name, target)| (name.to_owned(), target))

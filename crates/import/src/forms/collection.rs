@@ -29,7 +29,7 @@ impl<R: BufRead> Collection<R> {
     pub fn open(input: R, options: &Options, office: &str, document: &str) -> io::Result<Self> {
         let mut window = Window::new(input);
         window
-            .detect(options)
+            .detect(options, &|| false)
             .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
         let (xml, root) = xml::Reader::open(window)?;
         if !root.is(NAMESPACE, "CongdanCollection") {

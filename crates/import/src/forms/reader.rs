@@ -89,7 +89,22 @@ impl<R: BufRead> Reader<R> {
         options: &Options,
         map: &[Mapping],
     ) -> Result<Self, OpenError> {
-        let mut table = Table::open(input, options)?;
+        Self::open_until(input, format, options, map, &|| false)
+    }
+
+    /// [`Self::open_with`] that gives up on a workbook once `stop` returns `true`. It asks `stop`
+    /// only in a program that has called [`crate::table::isolate_workbooks`].
+    ///
+    /// # Errors
+    /// As [`Self::open`]. An abandoned workbook is reported as taking too long.
+    pub fn open_until(
+        input: R,
+        format: Format,
+        options: &Options,
+        map: &[Mapping],
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Self, OpenError> {
+        let mut table = Table::open_until(input, options, stop)?;
         let header = match format {
             Format::Csv => table.read_header(|name| header::target_of(name, map).is_some())?,
             Format::JsonLines if map.is_empty() => COLUMNS

@@ -4,7 +4,7 @@ use std::io::{self, BufRead};
 
 use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
-use super::{LINE_BYTES_MAX, OpenError, Options, workbook};
+use super::{LINE_BYTES_MAX, OpenError, Options, child, workbook};
 
 /// Enough for the longest line and its line end.
 const LOOKAHEAD_BYTES: usize = LINE_BYTES_MAX + 3;
@@ -35,14 +35,18 @@ impl<R: BufRead> Window<R> {
         }
     }
 
-    /// Detects the file type and encoding from the first bytes.
-    pub(crate) fn detect(&mut self, options: &Options) -> Result<(), OpenError> {
+    /// Detects the file type and encoding from the first bytes. `stop` abandons a workbook.
+    pub(crate) fn detect(
+        &mut self,
+        options: &Options,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<(), OpenError> {
         let malformed = |message: &str| OpenError::Malformed(message.to_owned());
         self.fill()?;
         let encoding = match self.buffer[..] {
             [b'P', b'K', 3, 4, ..] => {
                 self.fill_to(workbook::BYTES_MAX + 1)?;
-                self.buffer = workbook::to_csv(&self.buffer, options.sheet.as_deref())
+                self.buffer = child::to_csv(&self.buffer, options.sheet.as_deref(), stop)
                     .map_err(|error| malformed(&error.to_string()))?;
                 self.is_workbook = true;
                 return Ok(());

@@ -17,6 +17,7 @@ const CELL_CHARS_MAX: usize = 32_767;
 const CELL_OVERHEAD_BYTES: usize = 16;
 /// Replaces a date cell whose serial number may be a year: 1950 is displayed as 3 May 1905.
 pub(super) const YEAR_OR_DATE: &str = "#YEAR?";
+const COPY_VALUES: &str = "paste only its values into a new workbook, or save it as CSV";
 
 /// Library errors are left out because they can quote cells.
 #[derive(Debug, thiserror::Error)]
@@ -29,7 +30,20 @@ pub(super) enum ReadError {
     SeveralSheets,
     #[error("--sheet matches no sheet of the workbook")]
     NoSuchSheet,
+    #[error("the workbook has a cell format or other content that cannot be read: {COPY_VALUES}")]
+    Unreadable,
+    #[error("the workbook needs too much memory, usually because of cell formats: {COPY_VALUES}")]
+    OutOfMemory,
+    #[error("the workbook takes too long to read: {COPY_VALUES}")]
+    TooSlow,
+    #[error("the process that reads workbooks failed ({0}): try again, or save the file as CSV")]
+    Process(#[from] io::Error),
+    /// One of the other errors, as the child process worded it.
+    #[error("{0}")]
+    Refused(String),
 }
+
+type Book<'a> = Xlsx<Cursor<&'a [u8]>>;
 
 /// Non-empty cells by row and column.
 type Cells = BTreeMap<(u32, u32), String>;
@@ -37,7 +51,15 @@ type Cells = BTreeMap<(u32, u32), String>;
 /// Converts the named sheet, or the only visible one with data. Line numbers equal row numbers.
 pub(super) fn to_csv(file: &[u8], sheet: Option<&str>) -> Result<Vec<u8>, ReadError> {
     check_size(file, BYTES_MAX)?;
-    let mut book = Xlsx::new(Cursor::new(file)).or(Err(ReadError::Damaged))?;
+    convert(open(file)?, sheet)
+}
+
+/// Reads the list of sheets, the styles and the shared strings.
+pub(super) fn open(file: &[u8]) -> Result<Book<'_>, ReadError> {
+    Xlsx::new(Cursor::new(file)).or(Err(ReadError::Damaged))
+}
+
+pub(super) fn convert(mut book: Book<'_>, sheet: Option<&str>) -> Result<Vec<u8>, ReadError> {
     let mut sheets = book.sheets_metadata().to_vec();
     sheets.retain(|found| match sheet {
         Some(name) => found.name == name,
@@ -75,8 +97,8 @@ pub(super) fn to_csv(file: &[u8], sheet: Option<&str>) -> Result<Vec<u8>, ReadEr
     Ok(csv)
 }
 
-/// Unpacks every entry, because the sizes that an archive declares can be wrong.
-pub(super) fn check_size(file: &[u8], bytes_max: usize) -> Result<(), ReadError> {
+/// Returns the unpacked size. Unpacks every entry, because the declared sizes can be wrong.
+pub(super) fn check_size(file: &[u8], bytes_max: usize) -> Result<u64, ReadError> {
     if file.len() > bytes_max {
         return Err(ReadError::TooLarge);
     }
@@ -88,10 +110,10 @@ pub(super) fn check_size(file: &[u8], bytes_max: usize) -> Result<(), ReadError>
             io::copy(&mut entry.take(left + 1), &mut io::sink()).or(Err(ReadError::Damaged))?;
         left = left.checked_sub(bytes).ok_or(ReadError::TooLarge)?;
     }
-    Ok(())
+    Ok(bytes_max as u64 - left)
 }
 
-fn read_sheet(book: &mut Xlsx<Cursor<&[u8]>>, name: &str) -> Result<Cells, ReadError> {
+fn read_sheet(book: &mut Book<'_>, name: &str) -> Result<Cells, ReadError> {
     let merged = book
         .merge_cells_by_sheet_name(name)
         .or(Err(ReadError::Damaged))?;
@@ -104,7 +126,7 @@ fn read_sheet(book: &mut Xlsx<Cursor<&[u8]>>, name: &str) -> Result<Cells, ReadE
         left = left
             .checked_sub(text.len() + CELL_OVERHEAD_BYTES)
             .ok_or(ReadError::TooLarge)?;
-        Ok(text)
+        Ok::<_, ReadError>(text)
     };
     while let Some(cell) = reader.next_cell().or(Err(ReadError::Damaged))? {
         let text = text_of(cell.get_value().clone().into());
