@@ -1,4 +1,4 @@
-# Set-up, demo, tests and gates. `make help` lists the targets; README.md says what they need.
+# Set-up, demo, tests and gates. `make help` lists the targets; docs/development.md says what they need.
 #
 # Every target that compiles goes through `build_env`: one target directory, and one RocksDB for all profiles, compiled before cargo is called.
 # Without these variables cargo compiles one of its own, which takes four times as long.
@@ -36,6 +36,7 @@ SEEDS ?= 1000
 FROM ?= 301
 # Sizes of make bench-scale.
 PERSONS ?= 300000,3000000
+TEST_THREADS ?= $$(($$(nproc) + 2))
 
 # What a cold and a warm build need, with the demo's data.
 DISK_GIB_COLD := 12
@@ -45,8 +46,12 @@ MEMORY_GIB := 6
 # The power-loss tests mount a FUSE file system that drops unsynced writes.
 MOUNTS := $(filter test-full verify-full,$(MAKECMDGOALS))
 
-# Tests that are slow or need FUSE, by part of their name. make test skips them; make test-full runs them.
-FULL_TESTS := lost_data_is_refilled real_second_impressions three_times_its_budget a_filling_disk chaos:: dashboard:: durability:: lossy_fs:: stalled_disk:: leftovers:: history_through_kills at_20_random_moments
+# Part of its name selects the target that runs an ignored test. make test-full runs every ignored
+# test that has none of these parts, so each test has a target.
+INTEROP := interop_
+DATASET := dataset_
+AS_ROOT := as_root_
+UPGRADE := upgrade::released::a_cluster_of_the_previous_release_upgrades_under_load
 
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 
@@ -54,7 +59,18 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1 BANYAN_TOOLS="$(TOOLS)"
 endef
 
-.PHONY: help deps rocksdb programs build install package check-package demo clean-demo drills prometheus alerts test-tools test test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards bench-duplicates
+# Runs the tests that the given arguments of the test harness select, with nextest if installed.
+# Many tests mostly wait for timeouts, so more run at once than there are cores.
+define run_tests
+export RUST_TEST_THREADS=$(TEST_THREADS) NEXTEST_TEST_THREADS=$(TEST_THREADS)
+if cargo nextest --version >/dev/null 2>&1; then
+  cargo nextest run --locked --workspace --tests -- $(1)
+else
+  cargo test --locked --workspace --tests --no-fail-fast -- $(1)
+fi
+endef
+
+.PHONY: help deps rocksdb programs build install package check-package demo clean-demo drills prometheus alerts test-tools test test-interop test-datasets test-domain test-full sim sim-long mutations chaos chaos-long chaos-tools endurance lint check-docs check-topologies check-scale verify verify-full fix audit env bench bench-tools bench-scale bench-registry bench-cards bench-duplicates
 
 help: ## List the targets
 	@echo "Banyan. Two commands do everything from a fresh clone: make demo, make test"
@@ -77,7 +93,7 @@ deps: ## Check disk, memory and tools; install what is missing
 # Once for all profiles: crates/storage/rocksdb.sh says how, and why cargo does not do it.
 rocksdb: deps
 	@if $(ROCKSDB_BUILT); then exit 0; fi
-	echo "First build: compiling RocksDB, then the Rust crates. README.md says how long this takes."
+	echo "First build: compiling RocksDB, then the Rust crates. docs/development.md says how long this takes."
 	crates/storage/rocksdb.sh "$(ROCKSDB)"
 
 # --workspace selects the same dependency features as the tests, so nothing is compiled twice.
@@ -115,11 +131,8 @@ prometheus:
 	@$(SCRIPTS)/prometheus.sh "$(TARGET)/tools"
 
 alerts: prometheus ## Test the alert rules: what makes each fire, and what does not
-	@if promtool=$$($(FIND_PROMETHEUS) promtool); then
-	  "$$promtool" test rules cluster/monitoring/*alerts-test.yml
-	else
-	  echo "alerts: the rules were not tested: promtool is missing, which comes with Prometheus (sudo apt-get install prometheus)."
-	fi
+	@promtool=$$($(FIND_PROMETHEUS) promtool) || { echo "alerts: promtool is missing. To install it: sudo apt-get install prometheus" >&2; exit 1; }
+	"$$promtool" test rules cluster/monitoring/*alerts-test.yml
 
 drills: programs prometheus ## Every drill on a cluster of its own; writes target/drills/summary.json
 	@$(SCRIPTS)/drills.sh "$(BIN)/banyan" "$$($(FIND_PROMETHEUS) prometheus)"
@@ -168,8 +181,14 @@ bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes ta
 bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_DATA; writes target/bench/biometrics.json
 	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/biometric-accuracy.md." >&2; exit 1; }
 	$(build_env)
-	cargo build --locked --workspace --bin banyan-bench-biometrics
-	"$(BIN)/banyan-bench-biometrics"
+	cargo build --locked --workspace --example banyan-bench-biometrics
+	"$(BIN)/examples/banyan-bench-biometrics"
+
+.PHONY: bench-conversions
+bench-conversions: rocksdb ## Time the encoding and decoding of one person
+	@$(build_env)
+	cargo build --locked --workspace --example conversion_costs
+	"$(BIN)/examples/conversion_costs"
 
 .PHONY: bench-backup
 bench-backup: WITHOUT_ETCD := 1
@@ -184,9 +203,12 @@ clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	fi
 	rm -rf target/demo target/demo-test
 
-# SoftHSM, SeaweedFS, an OpenID provider and the independent readers of card packages.
+# curl, Python, SoftHSM, SeaweedFS, an OpenID provider and the independent readers of card packages.
 test-tools:
-	@crates/card/tests/tools.sh "$(TOOLS)"
+	@source $(SCRIPTS)/apt.sh
+	[ -x /usr/bin/curl ] || apt_install curl
+	[ -x /usr/bin/python3 ] || apt_install python3
+	crates/card/tests/tools.sh "$(TOOLS)"
 	crates/objects/tests/tools.sh "$(TOOLS)"
 	crates/oidc/tests/tools.sh "$(TOOLS)"
 	crates/qcvn/tests/tools.sh "$(TOOLS)"
@@ -200,31 +222,52 @@ test-osia: abis test-tools ## Check the OSIA services against the files in OSIA_
 	@test -f "$${OSIA_DIR:-}/pr.yaml" || { echo "Set OSIA_DIR to the OSIA v7.1 files; see docs/osia.md." >&2; exit 1; }
 	$(build_env)
 	rm -rf "$(TARGET)/tmp/osia" target/osia.json
-	cargo test --locked --workspace --tests --quiet -- osia::
+	cargo test --locked --workspace --tests --quiet -- --include-ignored osia::
 	bash crates/osia/tests/schemathesis.sh "$(BIN)/banyan" "$(TOOLS)" "$(TARGET)/tmp/osia" target/osia.json
 
 .PHONY: test-api
 test-api: programs ## Fuzz the HTTP API with Schemathesis; EXAMPLES=n requests per operation (default 100)
 	@crates/http/tests/schemathesis.sh "$(BIN)/banyan" "$(TOOLS)"
 
-test: rocksdb test-tools ## Run the tests, a short simulation, a kill test and a small demo
+test: rocksdb ## Run the tests that need only the build tools, and a small demo
 	@$(build_env)
-	if cargo nextest --version >/dev/null 2>&1; then
-	  cargo nextest run --locked --workspace --tests -- $(FULL_TESTS:%=--skip %)
-	else
-	  cargo test --locked --workspace --tests --no-fail-fast -- $(FULL_TESTS:%=--skip %)
-	fi
-	cargo test --locked --workspace --doc --quiet
+	unset BANYAN_TOOLS
+	$(call run_tests,)
 	"$(BIN)/banyan" demo --citizens 5000 --births 200 --report target/demo-test/report.json --dir target/demo-test
-	# 77: Chromium is missing and cannot be installed, which the script reports.
-	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth || [ $$? = 77 ]
+	if [ -n "$${BANYAN_TEST_DATA:-}" ]; then
+	  $(AGAIN) test-datasets
+	else
+	  echo "test: skipped the tests on real fingerprints and faces, because BANYAN_TEST_DATA is not set."
+	fi
+
+test-datasets: rocksdb ## Run the tests on the real fingerprints and faces in BANYAN_TEST_DATA
+	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/biometric-accuracy.md." >&2; exit 1; }
+	$(build_env)
+	BANYAN_TEST_DATA=$$(realpath "$$BANYAN_TEST_DATA")
+	$(call run_tests,--ignored $(DATASET))
+
+test-interop: rocksdb test-tools ## Install other programs and test against them: S3, an HSM, sign-in, SOAP, card readers, a browser
+	@$(build_env)
+	$(call run_tests,--ignored $(INTEROP))
+	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth
 
 test-domain: deps ## Run only the tests of the registry's rules; needs no RocksDB
 	@cargo test --locked --quiet -p banyan-domain --tests
 
-test-full: rocksdb prometheus ## Run the tests that make test leaves out: slow ones and those that need FUSE
+test-full: rocksdb prometheus chaos-tools ## Run the slow tests, those that need FUSE or Prometheus, and the benchmarks' tests
 	@$(build_env)
-	cargo test --locked --workspace --tests --no-fail-fast -- --test-threads 1 $(FULL_TESTS)
+	skip=($(patsubst %,--skip %,$(INTEROP) $(DATASET) $(UPGRADE)))
+	if [ "$$(id -u)" != 0 ]; then
+	  skip+=(--skip $(AS_ROOT))
+	  echo "test-full: skipping the $(AS_ROOT) tests, which need root."
+	fi
+	cargo test --locked --workspace --tests --no-fail-fast -- --ignored --test-threads 1 "$${skip[@]}"
+	cargo test --locked --workspace --bin banyan-bench --test bench --no-fail-fast -- --include-ignored
+
+.PHONY: test-upgrade
+test-upgrade: rocksdb ## Upgrade a cluster of the previous release under load; builds that release from git, or uses OLD_BIN
+	@$(build_env)
+	$(SCRIPTS)/upgrade.sh "$(TARGET)"
 
 sim: build ## Simulate a cluster under random faults for 300 seeds; writes target/proof/sim.json
 	@"$(BIN)/banyan-sim" gate --seeds 300 --out target/proof/sim.json
@@ -259,7 +302,8 @@ endurance: rocksdb ## Seven nodes under a mixed load for two hours, or as MINUTE
 lint: rocksdb ## Check format, repository rules and clippy
 	@$(build_env)
 	cargo fmt --check
-	cargo run --locked --quiet -p banyan-xtask -- tidy
+	cargo build --locked --quiet --workspace --bin banyan-xtask
+	"$(BIN)/banyan-xtask" tidy
 	cargo clippy --locked --workspace --all-targets -- -D warnings
 
 check-docs: rocksdb
@@ -275,8 +319,8 @@ check-scale: build
 
 verify: STEPS := lint test
 verify: deps ## The gate for every change: make lint and make test
-verify-full: STEPS := lint test check-topologies check-package alerts check-docs test-full check-scale sim mutations chaos
-verify-full: deps ## The gate for consensus and storage changes: adds power loss, scale, 300 seeds, seeded bugs and chaos
+verify-full: STEPS := lint test test-interop $(if $(OSIA_DIR),test-osia) check-topologies check-package alerts check-docs test-full check-scale sim mutations chaos
+verify-full: deps ## The gate for consensus and storage changes: adds test-interop, power loss, scale, 300 seeds, seeded bugs and chaos
 verify verify-full:
 	@MAKE="$(AGAIN)" $(SCRIPTS)/verify.sh $@ $(STEPS)
 
@@ -284,7 +328,7 @@ fix: rocksdb ## Rewrite what can be: format, clippy's suggestions, golden script
 	@$(build_env)
 	cargo fmt
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
-	UPDATE=1 cargo test --workspace -- scripts
+	UPDATE=1 cargo test --workspace --tests -- scripts
 	cargo fmt
 	git status --short
 

@@ -33,7 +33,7 @@ pub fn seed(test: &str) -> u64 {
         .and_then(|text| text.parse().ok());
     let seed = given.unwrap_or_else(|| rand::rng().next_u64() >> 16);
     say(&format!(
-        "{test}: to repeat, CHAOS_SEED={seed} cargo test --workspace {test}"
+        "{test}: to repeat, CHAOS_SEED={seed} cargo test --workspace -- --include-ignored {test}"
     ));
     seed
 }

@@ -139,18 +139,8 @@ mod tests {
     use std::os::fd::AsRawFd as _;
 
     use nix::mount::{MsFlags, mount};
-    use nix::unistd::geteuid;
 
     use super::*;
-
-    /// Others mount through `fusermount3`, which waits for open files when it unmounts, and cannot clean up after a run that is gone.
-    fn only_root_can() -> bool {
-        let is_root = geteuid().is_root();
-        if !is_root {
-            harness::say("left out: this test mounts and unmounts as root does");
-        }
-        is_root
-    }
 
     #[test]
     fn mounts_of_others_are_left_alone() {
@@ -159,10 +149,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn mount_whose_process_is_gone_is_told_from_one_that_is_served() {
-        if !only_root_can() {
-            return;
-        }
+    #[ignore = "needs root and FUSE"]
+    async fn as_root_mount_whose_process_is_gone_is_told_from_one_that_is_served() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().to_owned();
         let device = fs::File::options()
@@ -185,10 +173,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn disk_that_is_dropped_while_a_file_of_it_is_open_does_not_stay() {
-        if !only_root_can() {
-            return;
-        }
+    #[ignore = "needs root and FUSE; fusermount3 would wait for the open file"]
+    async fn as_root_disk_that_is_dropped_while_a_file_of_it_is_open_does_not_stay() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().to_owned();
         let disk = lossy_fs::LossyFs::mount(&path).unwrap();

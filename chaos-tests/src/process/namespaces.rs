@@ -266,15 +266,13 @@ mod tests {
     }
 
     #[test]
-    fn weather_is_of_single_directions_and_clients_do_not_feel_it() {
+    #[ignore = "needs root, iproute2 and nftables"]
+    fn as_root_weather_is_of_single_directions_and_clients_do_not_feel_it() {
         let run = RunName::own().unwrap();
         let topology = Topology::parse(TOPOLOGY).unwrap().topology;
         // On a thread of its own, which moves to the clients' namespace.
         let tried = thread::spawn(move || {
-            let mut namespaces = match Namespaces::create(run, &topology) {
-                Ok(namespaces) => namespaces,
-                Err(error) => return crate::harness::say(&format!("not tried: {error:#}")),
-            };
+            let mut namespaces = Namespaces::create(run, &topology).unwrap();
             let one = socket(&namespaces, "central-1");
             let other = socket(&namespaces, "central-2");
             let client = UdpSocket::bind((CLIENTS_ADDRESS, PORT)).unwrap();

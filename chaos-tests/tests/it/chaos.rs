@@ -26,6 +26,7 @@ fn report(folder: &Path) -> serde_json::Value {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn short_run_keeps_every_promise_and_reports_it() {
     let folder = Folder::new("chaos").unwrap();
     let kinds = "kill_node,cut_site,power_loss";
@@ -49,6 +50,7 @@ fn short_run_keeps_every_promise_and_reports_it() {
 
 /// A check that cannot fail proves nothing.
 #[test]
+#[ignore = "needs FUSE"]
 fn run_on_lying_disks_ends_with_broken_promises() {
     let folder = Folder::new("chaos-lying").unwrap();
     let ended = run(

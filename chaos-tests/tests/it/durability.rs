@@ -58,6 +58,7 @@ async fn power_cut(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs FUSE"]
 async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
     let seed = harness::seed("power_cut_of_all_nodes_at_once_loses_nothing_acknowledged");
     let folder = Folder::new("power-cut").unwrap();
@@ -101,6 +102,7 @@ async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
 
 /// The control: on disks that answer syncs without doing them, the same test must find the loss.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs FUSE"]
 async fn disks_that_lie_about_syncs_are_caught_by_the_same_check() {
     let seed = harness::seed("disks_that_lie_about_syncs_are_caught_by_the_same_check");
     let folder = Folder::new("lying-disks").unwrap();

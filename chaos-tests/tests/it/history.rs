@@ -16,6 +16,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn history_through_kills_transfers_and_pauses_keeps_every_promise() {
     let seed = harness::seed("history_through_kills_transfers_and_pauses_keeps_every_promise");
     let folder = Folder::new("history").unwrap();

@@ -24,6 +24,7 @@ fn append(path: &Path, bytes: &[u8]) -> File {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn power_loss_takes_what_was_not_synced_and_nothing_else() {
     let folder = tempfile::tempdir().unwrap();
     let mut fs = LossyFs::mount(folder.path()).unwrap();
@@ -49,6 +50,7 @@ fn power_loss_takes_what_was_not_synced_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn link_rename_truncate_and_list_work_as_a_store_needs_them() {
     let folder = tempfile::tempdir().unwrap();
     let mut fs = LossyFs::mount(folder.path()).unwrap();
@@ -88,6 +90,7 @@ fn link_rename_truncate_and_list_work_as_a_store_needs_them() {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn lying_disk_forgets_what_it_said_it_had_synced() {
     let folder = tempfile::tempdir().unwrap();
     let mut fs = LossyFs::mount(folder.path()).unwrap();
@@ -105,6 +108,7 @@ fn lying_disk_forgets_what_it_said_it_had_synced() {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn sync_that_hung_when_the_power_went_was_not_done() {
     let folder = tempfile::tempdir().unwrap();
     let mut fs = LossyFs::mount(folder.path()).unwrap();
@@ -137,6 +141,7 @@ fn sync_that_hung_when_the_power_went_was_not_done() {
 
 /// The kernel tells of a close after `close` has returned, and after the process has ended. Unmounting races with that, so there are many rounds.
 #[test]
+#[ignore = "needs FUSE"]
 fn power_may_go_while_the_kernel_still_tells_of_closed_files() {
     let folder = tempfile::tempdir().unwrap();
     let mut fs = LossyFs::mount(folder.path()).unwrap();

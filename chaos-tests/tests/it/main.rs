@@ -1,4 +1,4 @@
-//! Fault tests. List those that are slow or need FUSE in `FULL_TESTS` in the Makefile.
+//! Fault tests. Those that are slow or need FUSE are ignored, and run in `make test-full`.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod chaos;

@@ -15,6 +15,7 @@ async fn kill_any_node_or_site_at_3_random_moments() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn kill_any_node_or_site_at_20_random_moments() {
     kill_at_random_moments(20).await;
 }

@@ -14,19 +14,23 @@ const REGRESSION_SEEDS: [u64; 15] = [
     241_034, 243_423, 251_892,
 ];
 
+fn keep_every_invariant(seeds: impl IntoIterator<Item = u64>) {
+    for seed in seeds {
+        let report = run::run(seed, Options::default());
+        assert!(report.kept(), "{report}\nreplay: banyan-sim one {seed}");
+    }
+}
+
+/// `make sim` runs seeds 1 to 300.
 #[test]
-fn thirty_seeds_and_the_regression_seeds_keep_every_invariant() {
-    let seeds: Vec<u64> = (1..=30).chain(REGRESSION_SEEDS).collect();
-    std::thread::scope(|scope| {
-        for half in seeds.chunks(seeds.len().div_ceil(2)) {
-            scope.spawn(move || {
-                for seed in half {
-                    let report = run::run(*seed, Options::default());
-                    assert!(report.kept(), "{report}\nreplay: banyan-sim one {seed}");
-                }
-            });
-        }
-    });
+fn ten_seeds_keep_every_invariant() {
+    keep_every_invariant(1..=10);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_regression_seeds_keep_every_invariant() {
+    keep_every_invariant(REGRESSION_SEEDS);
 }
 
 fn options(trace: bool) -> Options {

@@ -116,6 +116,7 @@ impl Loaded {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs FUSE"]
 async fn a_leader_with_a_stalled_disk_gives_leadership_away() {
     let name = "a_leader_with_a_stalled_disk_gives_leadership_away";
     let mut loaded = Loaded::start("stalled-disk", harness::seed(name)).await;
@@ -151,6 +152,7 @@ async fn a_leader_with_a_stalled_disk_gives_leadership_away() {
 
 /// A heartbeat says that the leader is heard, which needs no disk.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs FUSE"]
 async fn followers_with_stalled_disks_keep_their_leader() {
     let name = "followers_with_stalled_disks_keep_their_leader";
     let mut loaded = Loaded::start("stalled-followers", harness::seed(name)).await;

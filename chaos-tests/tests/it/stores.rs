@@ -47,6 +47,7 @@ fn same(script: &Script, real: &[Vec<Answer>], simulated: &[Vec<Answer>]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn logs_answer_alike() {
     let mut reached = Reached::default();
     for seed in 0..16 {
@@ -71,6 +72,7 @@ fn logs_answer_alike() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn states_answer_alike() {
     let mut reached = Reached::default();
     for seed in 100..112 {
@@ -115,6 +117,7 @@ fn after_a_fault_both_refuse_the_same() {
 /// A process that is killed between two writes leaves its files as they are, and a copy of them is just that. What the stores find there must
 /// be among what the simulated disk may leave, or the simulation is kinder than the world.
 #[test]
+#[ignore = "slow"]
 fn what_a_killed_process_leaves_the_simulated_disk_may_leave() {
     let mut lost = 0;
     for seed in 200..206 {

@@ -1,14 +1,7 @@
 //! The typed client: endpoints, leader hints, retries, idempotency keys.
 //!
 //! ```no_run
-//! # async fn example(command: banyan_wire::v1::Command) -> Result<(), Box<dyn std::error::Error>> {
-//! use banyan_client::{Client, Contexts, new_key};
-//!
-//! let contexts = Contexts::load("contexts.toml".as_ref())?;
-//! let client = Client::connect(contexts.context("registrar@nghe-an")?)?;
-//! let submitted = client.submit(new_key(), command).await?;
-//! println!("decided at {} after {} tries", submitted.outcome.position, submitted.stats.tries);
-//! # Ok(()) }
+#![doc = include_str!("../examples/submit.rs")]
 //! ```
 //!
 //! What a caller can rely on:

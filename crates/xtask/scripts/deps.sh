@@ -42,10 +42,6 @@ command -v cargo >/dev/null || fail "cargo is not on the path. Install Rust from
 missing=()
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(g++)
 command -v clang >/dev/null || missing+=(clang)
-command -v patch >/dev/null || missing+=(patch)
-# The tests run the examples of the HTTP guide.
-command -v curl >/dev/null || missing+=(curl)
-[ -x /usr/bin/python3 ] || missing+=(python3)
 has_libclang || missing+=(libclang-dev)
 if [ -n "${MOUNTS:-}" ]; then
   if ! [ -w /dev/fuse ] || ! may_mount CapBnd; then

@@ -1,4 +1,4 @@
-//! Checks and chores of the repository: `cargo run -p banyan-xtask -- tidy`.
+//! Checks and chores of the repository: `cargo run --bin banyan-xtask -- tidy`.
 #![expect(
     clippy::print_stdout,
     reason = "a command line tool answers on standard output"

@@ -105,10 +105,9 @@ mod tests {
 
     #[test]
     #[expect(clippy::disallowed_methods, reason = "tests have no command line")]
-    fn the_pipeline_agrees_with_dlib() {
-        let Some(data) = std::env::var_os("BANYAN_TEST_DATA") else {
-            return eprintln!("skipped: BANYAN_TEST_DATA is not set");
-        };
+    #[ignore = "needs BANYAN_TEST_DATA"]
+    fn dataset_the_pipeline_agrees_with_dlib() {
+        let data = std::env::var_os("BANYAN_TEST_DATA").expect("BANYAN_TEST_DATA is set");
         let data = Path::new(&data);
         let read = |name: &str| std::fs::read(data.join(name)).unwrap();
         let image = |name: &str| portrait_rgb(&read(name)).unwrap();

@@ -7,7 +7,8 @@ use rand::{SeedableRng as _, rngs::StdRng};
 use crate::fixture::Fixture;
 
 #[test]
-fn the_largest_household_fits_and_the_last_page_scans() {
+#[ignore = "needs Poppler and ZBar"]
+fn interop_the_largest_household_fits_and_the_last_page_scans() {
     let name = |number| format!("{number} {}", "Nguyễn Thị ".repeat(9));
     let confirmation = Confirmation {
         name: name(0),

@@ -83,8 +83,7 @@ impl Fixture {
 
     /// Runs a shell command in the fixture's directory and returns its output.
     pub(crate) fn run(&self, script: &str) -> Result<String, String> {
-        let tools = variable("BANYAN_TOOLS")
-            .expect("run crates/card/tests/tools.sh DIR and set BANYAN_TOOLS=DIR");
+        let tools = variable("BANYAN_TOOLS").expect("run this test with make test-interop");
         let output = Command::new(std::path::absolute("tests/tools.sh").unwrap())
             .args([&tools, "sh", "-ec", script])
             .current_dir(&self.dir)

@@ -1,5 +1,4 @@
-//! Card production, checked with independent tools. Run `tests/tools.sh DIR` first and set
-//! `BANYAN_TOOLS` to the absolute path of `DIR`.
+//! Card production. The `interop_` tests check it with the tools that `tests/tools.sh` installs.
 #![cfg(test)]
 
 mod confirmations;

@@ -60,7 +60,8 @@ fn altered_oversized_or_missing_file_is_named() {
 }
 
 #[test]
-fn openssl_accepts_only_the_unaltered_sod() {
+#[ignore = "needs OpenSSL"]
+fn interop_openssl_accepts_only_the_unaltered_sod() {
     let f = Fixture::new();
     f.issue("card", &person());
     let command = "tail -c +5 card/EF.SOD | openssl cms -verify -inform DER -CAfile csca.pem \
@@ -80,10 +81,8 @@ fn openssl_accepts_only_the_unaltered_sod() {
     assert!(f.run(command).unwrap_err().contains("verif"));
 }
 
-#[test]
-fn rendered_card_has_every_word_and_a_readable_qr_code() {
-    let f = Fixture::new();
-    let long = CardData {
+fn long_person() -> CardData {
+    CardData {
         given_names: "H'Ê\u{306}ban Ƀuôn ".repeat(6) + "Ẩn",
         nationality: "Việt Nam, Cộng hòa Ví Dụ, Vương quốc Thử Nghiệm".into(),
         residence: "Phường Thử | Nghiệm, ".repeat(24) + "cuối",
@@ -96,12 +95,26 @@ fn rendered_card_has_every_word_and_a_readable_qr_code() {
         },
         expires: None,
         ..person()
-    };
-    for (name, data, dpi) in [("short", person(), 300), ("long", long, 600)] {
+    }
+}
+
+#[test]
+fn long_values_keep_the_pdf_small_and_the_qr_fields_apart() {
+    let f = Fixture::new();
+    for data in [person(), long_person()] {
+        let package = f.produce(&data).unwrap();
+        assert_eq!(text(&package, "qr.txt").split('|').count(), 8);
+        assert!(package.file("card.pdf").unwrap().len() < 80_000);
+    }
+}
+
+#[test]
+#[ignore = "needs Poppler and ZBar"]
+fn interop_rendered_card_has_every_word_and_a_readable_qr_code() {
+    let f = Fixture::new();
+    for (name, data, dpi) in [("short", person(), 300), ("long", long_person(), 600)] {
         let package = f.issue(name, &data);
         let qr = text(&package, "qr.txt");
-        assert_eq!(qr.split('|').count(), 8);
-        assert!(package.file("card.pdf").unwrap().len() < 80_000);
         let printed = f.run(&format!("pdftotext -raw {name}/card.pdf -")).unwrap();
         let compact = |text: &str| text.replace(char::is_whitespace, "");
         for value in [

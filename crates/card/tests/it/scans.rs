@@ -5,16 +5,9 @@ use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 
 use crate::fixture::{Fixture, person, text};
 
-#[test]
-fn python_mrz_accepts_transliterated_names_and_rejects_an_altered_date() {
-    let f = Fixture::new();
-    let check = |mrz: &str| {
-        f.write("mrz.txt", mrz.trim());
-        let script = "python3 -c 'from mrz.checker.td1 import TD1CodeChecker as check; \
-            print(bool(check(open(0).read())))' <mrz.txt";
-        f.run(script).unwrap() == "True\n"
-    };
-    for (surname, given, line) in [
+/// Returns the zones of cards with difficult names, each with its expected last line.
+fn transliterated(f: &Fixture) -> [(String, &'static str); 4] {
+    [
         ("Nguyễn", "Thị Đỗ Quyên", "NGUYEN<<THI<DO<QUYEN<<<<<<<<<<"),
         ("", "H'Mẫu", "HMAU<<<<<<<<<<<<<<<<<<<<<<<<<<"),
         (
@@ -23,7 +16,8 @@ fn python_mrz_accepts_transliterated_names_and_rejects_an_altered_date() {
             "TON<NU<<HOANG<THUONG<NGU<P<ANH",
         ),
         (&"Lê ".repeat(12), "An", "LE<LE<LE<LE<LE<LE<LE<LE<LEL<<A"),
-    ] {
+    ]
+    .map(|(surname, given, line)| {
         let data = CardData {
             surname: surname.into(),
             given_names: given.into(),
@@ -31,10 +25,29 @@ fn python_mrz_accepts_transliterated_names_and_rejects_an_altered_date() {
             sex: Sex::Unspecified,
             ..person()
         };
-        let package = f.produce(&data).unwrap();
-        let mrz = text(&package, "mrz.txt");
+        (text(&f.produce(&data).unwrap(), "mrz.txt").to_owned(), line)
+    })
+}
+
+#[test]
+fn names_are_transliterated_and_truncated() {
+    for (mrz, line) in transliterated(&Fixture::new()) {
         assert_eq!(mrz.lines().last(), Some(line));
-        assert!(check(mrz), "{mrz}");
+    }
+}
+
+#[test]
+#[ignore = "needs the Python package mrz"]
+fn interop_python_mrz_accepts_transliterated_names_and_rejects_an_altered_date() {
+    let f = Fixture::new();
+    let check = |mrz: &str| {
+        f.write("mrz.txt", mrz.trim());
+        let script = "python3 -c 'from mrz.checker.td1 import TD1CodeChecker as check; \
+            print(bool(check(open(0).read())))' <mrz.txt";
+        f.run(script).unwrap() == "True\n"
+    };
+    for (mrz, _) in transliterated(&f) {
+        assert!(check(&mrz), "{mrz}");
         assert!(!check(&mrz.replace("900308", "900309")));
     }
 }

@@ -19,24 +19,29 @@ fn keys_are_never_overwritten_or_mismatched() {
     assert!(matches!(open("csca.pem"), Err(SignerError::Content { .. })));
 }
 
-#[test]
-fn card_outlives_its_signer() {
-    let mut f = Fixture::new();
+/// Writes a new CSCA's certificate to `csca_file`, and a signer to `ds.pem` and `ds.key`.
+fn write_chain(f: &Fixture, csca_file: &str, params: rcgen::CertificateParams) {
     let key = || rcgen::KeyPair::generate().unwrap();
-    let mut params = rcgen::CertificateParams::default();
-    params.not_after = datetime!(2021-01-01 0:00 UTC);
     let mut root = params.clone();
     root.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Constrained(0));
     let (csca, key) = (
         rcgen::CertifiedIssuer::self_signed(root, key()).unwrap(),
         key(),
     );
-    f.write("csca.pem", csca.pem());
-    f.write("old.pem", params.signed_by(&key, &csca).unwrap().pem());
-    f.write("old.key", key.serialize_pem());
+    f.write(csca_file, csca.pem());
+    f.write("ds.pem", params.signed_by(&key, &csca).unwrap().pem());
+    f.write("ds.key", key.serialize_pem());
+}
+
+#[test]
+fn card_outlives_its_signer() {
+    let mut f = Fixture::new();
+    let mut params = rcgen::CertificateParams::default();
+    params.not_after = datetime!(2021-01-01 0:00 UTC);
+    write_chain(&f, "csca.pem", params);
     let (cert, key, then) = (
-        f.path("old.pem"),
-        f.path("old.key"),
+        f.path("ds.pem"),
+        f.path("ds.key"),
         datetime!(2020-06-01 0:00 +7),
     );
     assert!(matches!(
@@ -52,17 +57,8 @@ fn card_outlives_its_signer() {
     assert!(f.produce(&person()).unwrap_err().is_signer());
 }
 
-#[test]
-fn outside_csca_must_be_trusted_and_gives_no_specimen() {
-    let mut f = Fixture::new();
-    f.run(
-        "new='openssl req -x509 -config /dev/null -nodes -newkey ec -pkeyopt group:P-256'
-        $new -pkeyopt ec_param_enc:explicit -subj /CN=Root -keyout root.key -out root.pem \
-            -addext basicConstraints=critical,CA:TRUE
-        $new -subj /CN=Signer -keyout ds.key -out ds.pem -CA root.pem -CAkey root.key \
-            -addext keyUsage=critical,digitalSignature",
-    )
-    .unwrap();
+/// Issues `card` with the signer in `ds.pem` and `ds.key`, whose CSCA is in `root.pem`.
+fn issue_under_outside_csca(f: &mut Fixture) {
     f.signer = Signer::from_key_file(f.path("ds.pem"), f.path("ds.key")).unwrap();
     f.issue("card", &person());
     assert!(matches!(f.verify("card"), Err(VerifyError::Untrusted)));
@@ -75,6 +71,28 @@ fn outside_csca_must_be_trusted_and_gives_no_specimen() {
         [f.read("csca.pem"), f.read("root.pem")].concat(),
     );
     assert!(!f.verify("card").unwrap().specimen);
+}
+
+#[test]
+fn outside_csca_must_be_trusted_and_gives_no_specimen() {
+    let mut f = Fixture::new();
+    write_chain(&f, "root.pem", rcgen::CertificateParams::default());
+    issue_under_outside_csca(&mut f);
+}
+
+#[test]
+#[ignore = "needs OpenSSL and Poppler"]
+fn interop_openssl_csca_with_explicit_curve_parameters_gives_no_specimen() {
+    let mut f = Fixture::new();
+    f.run(
+        "new='openssl req -x509 -config /dev/null -nodes -newkey ec -pkeyopt group:P-256'
+        $new -pkeyopt ec_param_enc:explicit -subj /CN=Root -keyout root.key -out root.pem \
+            -addext basicConstraints=critical,CA:TRUE
+        $new -subj /CN=Signer -keyout ds.key -out ds.pem -CA root.pem -CAkey root.key \
+            -addext keyUsage=critical,digitalSignature",
+    )
+    .unwrap();
+    issue_under_outside_csca(&mut f);
     assert!(
         !f.run("pdftotext card/card.pdf -")
             .unwrap()
@@ -84,7 +102,8 @@ fn outside_csca_must_be_trusted_and_gives_no_specimen() {
 
 /// SoftHSM is configured through the environment, so the test runs itself again as a child.
 #[test]
-fn softhsm_signs_rotates_and_reconnects() {
+#[ignore = "needs SoftHSM"]
+fn interop_softhsm_signs_rotates_and_reconnects() {
     let mut f = Fixture::new();
     if variable("BANYAN_TOKEN_TEST").is_none() {
         f.write(
@@ -92,7 +111,8 @@ fn softhsm_signs_rotates_and_reconnects() {
             format!("directories.tokendir = {}\n", f.path("tokens").display()),
         );
         std::os::unix::fs::symlink(std::env::current_exe().unwrap(), f.path("it")).unwrap();
-        let script = "mkdir tokens; BANYAN_TOKEN_TEST=1 SOFTHSM2_CONF=hsm.conf ./it softhsm";
+        let script =
+            "mkdir tokens; BANYAN_TOKEN_TEST=1 SOFTHSM2_CONF=hsm.conf ./it --ignored softhsm";
         assert!(f.run(script).unwrap().contains("1 passed"));
         return;
     }

@@ -179,6 +179,7 @@ async fn every_answered_read_is_recorded_once_through_a_partition_kills_and_a_re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn the_smallest_journal_serves_three_times_its_budget() {
     // A record has its purpose and more than 50 other bytes.
     Box::pin(read_through_faults_and_restore(

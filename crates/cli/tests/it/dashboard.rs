@@ -24,6 +24,7 @@ fn prometheus() -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus"]
 async fn every_query_returns_data() {
     let (cluster, desk) = desk::cluster().await;
     // An error and a failed handshake, so that their counters exist.

@@ -1,10 +1,12 @@
 //! The change feed and webhooks on real processes, with a subscriber on loopback.
 
 use std::fs;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use banyan_drill::cluster::{LocalCluster, Options, wait_for};
 use banyan_drill::receiver::{HANG, Received, Receiver};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use ring::hmac;
 use serde_json::{Value, json};
 
 use crate::desk::{self, Desk};
@@ -156,7 +158,7 @@ impl Story {
     }
 
     /// Runs the guide's verifier.
-    fn is_authentic(&self, secret: &Value, request: &Received) -> bool {
+    fn guide_accepts(&self, secret: &Value, request: &Received) -> bool {
         let call = format!(
             "print(is_authentic({secret}, {}, {}.encode()))",
             json!(request.headers),
@@ -169,6 +171,22 @@ impl Story {
         .unwrap();
         self.desk.types("python3 verify.py").ends_with(0).out == "True\n"
     }
+}
+
+/// Checks a signature as the guide describes it.
+#[expect(clippy::disallowed_methods, reason = "the nodes use the real clock")]
+fn is_authentic(secret: &Value, request: &Received) -> bool {
+    let header = |name: &str| &request.headers[&format!("webhook-{name}")];
+    let secret = secret.as_str().unwrap().strip_prefix("whsec_").unwrap();
+    let key = hmac::Key::new(hmac::HMAC_SHA256, &BASE64_STANDARD.decode(secret).unwrap());
+    let signed = format!("{}.{}.{}", header("id"), header("timestamp"), request.body);
+    let tag = BASE64_STANDARD.encode(hmac::sign(&key, signed.as_bytes()));
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap()
+        .as_secs();
+    *header("signature") == format!("v1,{tag}")
+        && now.abs_diff(header("timestamp").parse().unwrap()) < 300
 }
 
 fn pins(events: &[Value]) -> Value {
@@ -258,6 +276,20 @@ async fn a_feed_obeys_its_purpose_and_resumes_at_any_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Python"]
+async fn interop_the_verifier_of_the_guide_accepts_only_the_current_secret() {
+    let it = Story::start().await;
+    let old = it.subscribe("a")["secret"].clone();
+    it.birth(1, INSIDE);
+    assert!(it.guide_accepts(&old, &it.receiver.wait("a", 1).await[0]));
+    let new = it.run(AGENCY, "subscription rotate a")["secret"].clone();
+    it.birth(2, INSIDE);
+    let last = &it.receiver.wait("a", 2).await[1];
+    assert!(it.guide_accepts(&new, last) && !it.guide_accepts(&old, last));
+    it.finish();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn webhooks_are_signed_and_ordered_and_survive_a_killed_leader() {
     let mut it = Story::start().await;
     let unlisted = Receiver::start().await.unwrap();
@@ -303,7 +335,7 @@ async fn webhooks_are_signed_and_ordered_and_survive_a_killed_leader() {
             expected
         );
     }
-    assert!(it.is_authentic(&secret, &it.receiver.wait("a", 3).await[2]));
+    assert!(is_authentic(&secret, &it.receiver.wait("a", 3).await[2]));
     assert_eq!(
         [
             it.receiver.inbox("redirected", |it| it.attempts),
@@ -329,7 +361,7 @@ async fn webhooks_are_signed_and_ordered_and_survive_a_killed_leader() {
     it.centre("purpose update tax --event-limit 100");
     let last = &it.receiver.wait("a", 4).await[3];
     assert!(last.body.contains("female") && !last.body.contains("Trần"));
-    assert!(it.is_authentic(&rotated, last) && !it.is_authentic(&secret, last));
+    assert!(is_authentic(&rotated, last) && !is_authentic(&secret, last));
     assert_eq!(it.receiver.wait("redirects", 3).await.len(), 3);
     it.run(AGENCY, "subscription resume redirects");
     assert_eq!(it.receiver.wait("redirects", 4).await[3].body, last.body);

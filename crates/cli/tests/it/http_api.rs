@@ -1,12 +1,14 @@
-//! The HTTP API, used with curl and Python against a provincial node.
+//! The HTTP API of a provincial node, and its guide's examples for curl and Python.
 
+use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
 use crate::desk::{Desk, cluster};
+use crate::http::{client, send, with_json};
+use crate::qcvn::provincial_api;
 
 const GUIDE: &str = include_str!("../../../../docs/http-api.md");
 const CENTRE: &str = "centre@central";
-const JSON: &str = "-H 'Content-Type: application/json'";
 
 struct Http<'a> {
     desk: &'a Desk,
@@ -14,29 +16,13 @@ struct Http<'a> {
 }
 
 impl Http<'_> {
-    fn curl(&self, who: &str, path: &str, options: &str) -> (u16, Value) {
-        let identity = match who {
-            "" => String::new(),
-            _ => {
-                format!("--cert cluster/pki/clients/{who}.pem --key cluster/pki/clients/{who}.key")
-            }
-        };
-        let curl = "curl -sS -w '\\n%{http_code}' --cacert cluster/pki/server-ca.pem";
-        let out = self
-            .desk
-            .types(&format!("{curl} {identity} {options} '{}{path}'", self.url))
-            .ends_with(0)
-            .out;
-        let (body, status) = out.rsplit_once('\n').unwrap();
-        (status.parse().unwrap(), body.parse().unwrap())
+    fn request(&self, who: &str, method: Method, path: &str) -> RequestBuilder {
+        client(self.desk, who).request(method, format!("{}{path}", self.url))
     }
 
     fn post(&self, who: &str, path: &str, body: &Value) -> (u16, Value) {
-        self.curl(
-            who,
-            path,
-            &format!("{JSON} -H 'Idempotency-Key: {}' -d '{body}'", key()),
-        )
+        let request = with_json(self.request(who, Method::POST, path), body);
+        answer(request.header("Idempotency-Key", key()))
     }
 
     fn run_example(&self, language: &str, program: &str) -> String {
@@ -56,6 +42,11 @@ impl Http<'_> {
     }
 }
 
+fn answer(request: RequestBuilder) -> (u16, Value) {
+    let (status, _, body) = send(request);
+    (status, body.parse().unwrap())
+}
+
 fn key() -> String {
     uuid::Uuid::from_bytes(*banyan_client::new_key().as_bytes()).to_string()
 }
@@ -72,7 +63,24 @@ fn birth(certificate: &str, ward: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_guide_works_and_http_agrees_with_grpc() {
+#[ignore = "needs curl and Python"]
+async fn interop_the_examples_of_the_guide_work() {
+    let (cluster, desk) = cluster().await;
+    let http = Http {
+        desk: &desk,
+        url: provincial_api(&cluster),
+    };
+    assert_eq!(http.run_example("python", "python3").lines().count(), 3);
+    assert!(
+        http.run_example("sh", "sh -e")
+            .contains(r#""ethnicity":"03""#)
+    );
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn http_agrees_with_grpc() {
     let (cluster, desk) = cluster().await;
     let [http, central] = ["nghe-an-1", "central-1"].map(|name| {
         let node = cluster.topology().node(name).unwrap();
@@ -101,11 +109,6 @@ async fn the_guide_works_and_http_agrees_with_grpc() {
     ))
     .ends_with(0);
 
-    assert_eq!(http.run_example("python", "python3").lines().count(), 3);
-    assert!(
-        http.run_example("sh", "sh -e")
-            .contains(r#""ethnicity":"03""#)
-    );
     reads_match_the_command_line(&http, stranger);
     every_operation_needs_a_client_role(&http);
     bad_requests_get_problems(&central);
@@ -176,7 +179,7 @@ fn reads_match_the_command_line(http: &Http<'_>, pin: &str) {
 }
 
 fn every_operation_needs_a_client_role(http: &Http<'_>) {
-    let (_, document) = http.curl(CENTRE, "/openapi.json", "");
+    let (_, document) = answer(http.request(CENTRE, Method::GET, "/openapi.json"));
     let paths = document["paths"].as_object().unwrap();
     assert!(paths.len() >= 18);
     for path in paths.keys() {
@@ -196,31 +199,27 @@ fn every_operation_needs_a_client_role(http: &Http<'_>) {
 }
 
 fn bad_requests_get_problems(http: &Http<'_>) {
-    for (path, options, status, code) in [
-        ("/commands", format!("{JSON} -d {{}}"), 400, "BNY-0102"),
-        ("/units/get", "-d {}".into(), 400, "BNY-0101"),
-        (
-            "/units/get?units=40",
-            format!("{JSON} -d {{}}"),
-            400,
-            "BNY-0101",
-        ),
+    let get = |path| http.request(CENTRE, Method::GET, path);
+    let post = |path| http.request(CENTRE, Method::POST, path);
+    let typed = |path, kind| post(path).header("Content-Type", kind);
+    let json = |path| typed(path, "application/json");
+    let form = typed("/units/get", "application/x-www-form-urlencoded");
+    for (request, status, code) in [
+        (json("/commands").body("{}"), 400, "BNY-0102"),
+        (form.body("{}"), 400, "BNY-0101"),
+        (json("/units/get?units=40").body("{}"), 400, "BNY-0101"),
         // Refused on the announced length, without waiting for the body.
         (
-            "/units/get",
-            format!("{JSON} -H 'Content-Length: 5242881' -d ''"),
+            json("/units/get").header("Content-Length", 5_242_881),
             413,
             "BNY-0104",
         ),
-        ("/units/get", String::new(), 405, "BNY-0111"),
-        ("/nothing", String::new(), 404, "BNY-0111"),
+        (get("/units/get"), 405, "BNY-0111"),
+        (get("/nothing"), 404, "BNY-0111"),
     ] {
-        let (actual, problem) = http.curl(CENTRE, path, &options);
-        assert_eq!(
-            (actual, &problem["code"]),
-            (status, &json!(code)),
-            "{path} {options}"
-        );
+        let sent = format!("{request:?}");
+        let (actual, problem) = answer(request);
+        assert_eq!((actual, &problem["code"]), (status, &json!(code)), "{sent}");
     }
     let again = json!({"command": birth("1", "00004")});
     assert_eq!(http.post(CENTRE, "/commands", &again).0, 409);

@@ -3,6 +3,8 @@
 
 mod access_log;
 mod agencies;
+#[path = "../../../../chaos-tests/compatibility/api-0.2/mod.rs"]
+mod api_0_2;
 mod backup;
 mod cards;
 mod compatibility;
@@ -12,6 +14,7 @@ mod desk;
 mod drills;
 mod duplicates;
 mod feed;
+mod http;
 mod http_api;
 mod live;
 mod lost_majority;

@@ -184,8 +184,9 @@ async fn a_clock_jump_needs_confirmation_and_a_wrong_confirmation_can_be_undone(
     finish(cluster, desk).await;
 }
 
-/// Needs user namespaces: the first voter gets a private file system of 400 MiB.
+/// The first voter gets a private file system of 400 MiB.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs user namespaces"]
 async fn a_filling_disk_moves_leadership_and_pauses_the_node_until_there_is_room() {
     let (prepared, mut options, desk) = desk::prepared();
     let data = prepared.layout().node("central-1").join("data");

@@ -15,7 +15,8 @@ const PAPER: &str = "--office C06 --document QD-7";
     reason = "the Makefile says where the tools are"
 )]
 pub(crate) fn python() -> String {
-    std::env::var("BANYAN_TOOLS").expect("run the tests with make test") + "/zeep/bin/python"
+    std::env::var("BANYAN_TOOLS").expect("run this test with make test-interop")
+        + "/zeep/bin/python"
 }
 
 pub(crate) fn provincial_api(cluster: &LocalCluster) -> String {
@@ -32,7 +33,17 @@ pub(crate) fn centre(desk: &Desk, line: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn imported_xml_is_served_over_soap_and_exported() {
+async fn xml_is_imported_and_exported() {
+    let (cluster, desk) = cluster().await;
+    import(&desk);
+    export(&desk);
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the Python packages zeep and lxml"]
+async fn interop_imported_xml_is_served_over_soap_and_exported_unchanged() {
     let (cluster, desk) = cluster().await;
     import(&desk);
     for line in [
@@ -56,6 +67,11 @@ async fn imported_xml_is_served_over_soap_and_exported() {
     ))
     .ends_with(0);
     export(&desk);
+    let compare = "import sys; from lxml import etree; a, b = ([(e.tag, e.text) for e in \
+        etree.parse(f).getroot()[0].iter() if not len(e) and \"TenGoi\" not in e.tag] \
+        for f in sys.argv[1:]); assert a == b, (a, b)";
+    desk.types(&format!("{} -c '{compare}' in.xml out.xml", python()))
+        .ends_with(0);
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }
@@ -104,10 +120,5 @@ fn export(desk: &Desk) {
         .answer("person export");
     assert_eq!([&written["exported"], &written["omitted"]], [1, 1]);
     desk.types(&format!("{CENTRE} {export}")).ends_with(2);
-    let compare = "import sys; from lxml import etree; a, b = ([(e.tag, e.text) for e in \
-        etree.parse(f).getroot()[0].iter() if not len(e) and \"TenGoi\" not in e.tag] \
-        for f in sys.argv[1:]); assert a == b, (a, b)";
-    desk.types(&format!("{} -c '{compare}' in.xml out.xml", python()))
-        .ends_with(0);
     assert_eq!(centre(desk, "import out.xml --dry-run")["rows"], 1);
 }

@@ -7,7 +7,7 @@ use banyan_drill::cluster::{LocalCluster, wait_for};
 use banyan_drill::receiver::Receiver;
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, cluster_with};
+use crate::desk::{Desk, cluster, cluster_with};
 use crate::qcvn::{centre, provincial_api, python};
 
 const ONBOARDING: &str = include_str!("../../../../docs/onboarding.md");
@@ -20,17 +20,9 @@ fn blocks(page: &str, language: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn agencies_share_a_birth_a_residence_and_a_death() {
-    let receiver = Receiver::start().await.unwrap();
-    let (mut cluster, desk) = cluster_with(|cluster| {
-        let webhooks = receiver.config(&cluster.layout().pki()).unwrap();
-        for node in cluster.node_names() {
-            let file = cluster.layout().node_config(&node);
-            let config = std::fs::read_to_string(&file).unwrap();
-            std::fs::write(file, format!("{config}\n{webhooks}")).unwrap();
-        }
-    })
-    .await;
+#[ignore = "needs curl and the Python package zeep"]
+async fn interop_agencies_share_a_birth_and_a_residence() {
+    let (cluster, desk) = cluster().await;
     let variables = format!(
         "set -e; export PKI=cluster/pki API={}",
         provincial_api(&cluster)
@@ -84,7 +76,6 @@ async fn agencies_share_a_birth_a_residence_and_a_death() {
            print(found.header.Context.Node, found.body.CongDan[0].ThuongTru.ChiTiet)";
     assert!(soap(&script).ends_with("nghe-an-1 Số 3\n"));
 
-    // The citizen looks while alive; afterwards only an auditor can.
     logged(
         &desk,
         "citizen-1",
@@ -92,10 +83,35 @@ async fn agencies_share_a_birth_a_residence_and_a_death() {
         &["tax-office QueryPerson", "one-stop QueryPerson"],
     )
     .await;
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_death_reaches_the_pension_agency_and_the_access_log() {
+    let receiver = Receiver::start().await.unwrap();
+    let (mut cluster, desk) = cluster_with(|cluster| {
+        let webhooks = receiver.config(&cluster.layout().pki()).unwrap();
+        for node in cluster.node_names() {
+            let file = cluster.layout().node_config(&node);
+            let config = std::fs::read_to_string(&file).unwrap();
+            std::fs::write(file, format!("{config}\n{webhooks}")).unwrap();
+        }
+    })
+    .await;
+    let pin = &register_birth(&desk);
     death_survives_the_leader(&mut cluster, &desk, &receiver, pin).await;
     logged(&desk, "auditor@central", pin, &["pensions DeliverEvents"]).await;
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+/// Registers a birth in Nghệ An and returns the PIN.
+pub(crate) fn register_birth(desk: &Desk) -> String {
+    let line = "banyan --json --as centre@central birth register --name 'Vi Thị Mai' --sex female \
+        --birth-date 2024-05-17 --birth-registration-place 16681 --office HT --certificate 1";
+    let born: Value = desk.types(line).ends_with(0).out.parse().unwrap();
+    born["pin"].as_str().unwrap().to_owned()
 }
 
 /// Creates a purpose, an organisation and an account, all with the same name.

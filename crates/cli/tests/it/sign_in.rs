@@ -1,18 +1,23 @@
-//! Tokens and console sessions against oidc-provider, and `banyan console`. curl is the browser.
+//! Tokens and console sessions against oidc-provider, with curl as the browser; `banyan console`.
 
+use std::collections::BTreeMap;
 use std::fs;
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use banyan_drill::cluster::{LocalCluster, wait_for};
 use banyan_wire::v1::registry_client::RegistryClient;
 use banyan_wire::v1::{self, call, call_answer::Answer};
+use reqwest::RequestBuilder;
 use serde_json::{Value, json};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 
-use crate::desk::{Desk, prepared};
+use crate::desk::{Desk, cluster, prepared};
+use crate::http::{client, send};
+use crate::sharing::register_birth;
 
 const PROVINCE: &str = "nghe-an-1";
 const WITHIN: Duration = Duration::from_secs(60);
@@ -72,7 +77,7 @@ impl Scene {
             format!("https://{}:{}", node.host(), node.ports().http)
         });
         let tools = concat!(env!("CARGO_MANIFEST_DIR"), "/../oidc/tests/tools.sh");
-        let line = r#"exec bash "$0" "${BANYAN_TOOLS:?run the tests with make test}" "$1""#;
+        let line = r#"exec bash "$0" "${BANYAN_TOOLS:?run this test with make test-interop}" "$1""#;
         let provider = Server::start(Command::new("sh").args(["-c", line, tools, &province]));
         let issuer = provider.url.clone();
         fs::write(desk.folder.join("secret"), "a+b:c\n").unwrap();
@@ -191,15 +196,11 @@ impl Scene {
         assert!(form.starts_with(&self.issuer), "{form}");
         self.visit(login, &format!("{form}?login={login}"), "")
     }
+}
 
-    fn console(&self, arguments: &str) -> Server {
-        Server::start(
-            self.desk
-                .at(Command::new("banyan"))
-                .args(arguments.split(' '))
-                .arg("console"),
-        )
-    }
+fn console(desk: &Desk, arguments: &str) -> Server {
+    let mut command = desk.at(Command::new("banyan"));
+    Server::start(command.args(arguments.split(' ')).arg("console"))
 }
 
 fn officer(login: &str, role: &str, area: &str, suspended: bool) -> Value {
@@ -208,7 +209,8 @@ fn officer(login: &str, role: &str, area: &str, suspended: bool) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn officers_and_citizens_sign_in_through_rotation_and_outages() {
+#[ignore = "needs oidc-provider and curl"]
+async fn interop_officers_and_citizens_sign_in_through_rotation_and_outages() {
     let (mut scene, provider) = Scene::start().await;
     scene.change_directory(
         0,
@@ -226,7 +228,8 @@ async fn officers_and_citizens_sign_in_through_rotation_and_outages() {
     Box::pin(directory_changes_reach_open_sessions_and_streams(&scene)).await;
     let [cached, withdrawn] = keys_rotate(&scene);
     drop(provider);
-    the_link_works_once_and_survives_a_node(&mut scene).await;
+    let proxy = console(&scene.desk, "--as centre@central");
+    assert_eq!(scene.visit("certificate", &proxy.url, ""), "200");
 
     // The province restarts with neither the provider nor any other node.
     scene.cluster.kill_all().await.unwrap();
@@ -305,7 +308,7 @@ fn tokens_get_the_rights_in_the_directory(scene: &Scene) -> String {
         "request_correction": {"pin": pin, "text": "My family name is missing"},
     }});
     scene.await_at_province(&scene.call(&scene.token("citizens", pin), "/commands", &request));
-    let proxy = scene.console("--contexts tokens.toml --as me");
+    let proxy = console(&scene.desk, "--contexts tokens.toml --as me");
     assert_eq!(scene.visit("proxied", &proxy.url, ""), "200");
     assert!(scene.read("page").contains("Siu"));
     pin.to_owned()
@@ -443,34 +446,76 @@ fn keys_rotate(scene: &Scene) -> [String; 2] {
     [third, first]
 }
 
-async fn the_link_works_once_and_survives_a_node(scene: &mut Scene) {
+/// The cookies of one browser, by name. Like a browser, it sends them to every port.
+#[derive(Default)]
+struct Jar(BTreeMap<String, String>);
+
+impl Jar {
+    fn header(&self) -> String {
+        Vec::from_iter(self.0.values().map(String::as_str)).join("; ")
+    }
+
+    /// Follows redirects and returns the last status.
+    fn visit(&mut self, request: RequestBuilder) -> u16 {
+        let (client, request) = request.header("Cookie", self.header()).build_split();
+        let request = request.unwrap();
+        let url = request.url().clone();
+        let (status, headers, _) = send(RequestBuilder::from_parts(client.clone(), request));
+        for header in headers.get_all("Set-Cookie") {
+            let cookie = header.to_str().unwrap().split(';').next().unwrap();
+            self.0
+                .insert(cookie.split_once('=').unwrap().0.into(), cookie.into());
+        }
+        headers.get("Location").map_or(status, |next| {
+            self.visit(client.get(url.join(next.to_str().unwrap()).unwrap()))
+        })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_console_link_works_once_and_survives_a_node() {
+    let (mut cluster, desk) = cluster().await;
+    register_birth(&desk);
+    let nodes = cluster.node_names();
+    cluster.wait_caught_up(&nodes, WITHIN).await.unwrap();
     let (mut proxy, other) = (
-        scene.console("--as centre@central"),
-        scene.console("--as citizen-1"),
+        console(&desk, "--as centre@central"),
+        console(&desk, "--as citizen-1"),
     );
     let origin = proxy.url.split("/?").next().unwrap().to_owned();
-    let [person, sign_out] =
-        ["persons/1", "sign-out"].map(|path| format!("{origin}/console/{path}"));
+    let (web, mut first) = (client(&desk, ""), Jar::default());
+    let person = || web.get(format!("{origin}/console/persons/1"));
+    let sign_out = |from: &str| {
+        web.post(format!("{origin}/console/sign-out"))
+            .header("Origin", from)
+    };
     assert_eq!(
-        scene.visit("first", &proxy.url, "-H 'Host: localhost'"),
-        "403"
+        first.visit(web.get(&proxy.url).header("Host", "localhost")),
+        403
     );
-    assert_eq!(scene.visit("first", &proxy.url, ""), "200");
-    assert_eq!(scene.visit("second", &proxy.url, ""), "401");
-    assert_eq!(scene.visit("first", &other.url, ""), "200");
-    assert_eq!(
-        scene.visit("first", &sign_out, "-d '' -H 'Origin: http://127.0.0.1'"),
-        "403"
-    );
-    let outside = format!("{origin}/console/../api/v1/openapi.json");
-    assert_eq!(scene.visit("first", &outside, "--path-as-is"), "404");
+    assert_eq!(first.visit(web.get(&proxy.url)), 200);
+    assert_eq!(Jar::default().visit(web.get(&proxy.url)), 401);
+    assert_eq!(first.visit(web.get(&other.url)), 200);
+    assert_eq!(first.visit(sign_out("http://127.0.0.1")), 403);
 
-    scene.cluster.kill_site("central").await.unwrap();
-    assert_eq!(scene.visit("first", &person, ""), "200");
-    assert_eq!(
-        scene.visit("first", &sign_out, &format!("-d '' -H 'Origin: {origin}'")),
-        "200"
-    );
-    assert_eq!(scene.visit("first", &person, ""), "401");
-    assert_eq!(scene.visit("first", &proxy.next_line(), ""), "200");
+    // An HTTP client would remove the dots from the path.
+    let host = origin.strip_prefix("http://").unwrap();
+    let mut stream = TcpStream::connect(host).unwrap();
+    let outside = "GET /console/../api/v1/openapi.json HTTP/1.1";
+    write!(
+        stream,
+        "{outside}\r\nHost: {host}\r\nCookie: {}\r\n\r\n",
+        first.header()
+    )
+    .unwrap();
+    let status = BufReader::new(stream).lines().next().unwrap().unwrap();
+    assert_eq!(status, "HTTP/1.1 404 Not Found");
+
+    cluster.kill_site("central").await.unwrap();
+    assert_eq!(first.visit(person()), 200);
+    assert_eq!(first.visit(sign_out(&origin)), 200);
+    assert_eq!(first.visit(person()), 401);
+    assert_eq!(first.visit(web.get(proxy.next_line())), 200);
+    drop((proxy, other, cluster));
+    fs::remove_dir_all(&desk.folder).unwrap();
 }

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::desk::cluster_with;
+use crate::http::{client, send, with_json};
 
 const BOUNDARIES: &str = r#"{"features": [{"properties": {"code": "40"},
     "geometry": {"type": "Polygon", "coordinates": [[[105,19], [106,19], [106,20]]]}}]}"#;
@@ -43,14 +44,13 @@ async fn every_front_end_gives_the_figures_that_the_role_may_see() {
             ),
         )
     };
-    let curl = |who: &str, path: &str| {
-        let tls =
-            format!("--cacert server-ca.pem --cert clients/{who}.pem --key clients/{who}.key");
-        let url = format!("https://{}:{}/{path}", node.host(), node.ports().http);
-        desk.types(&format!("cd cluster/pki; curl -fsS {tls} {url}"))
-            .ends_with(0)
-            .out
+    let url = |path: &str| format!("https://{}:{}/{path}", node.host(), node.ports().http);
+    let fetch = |request| {
+        let (status, _, body) = send(request);
+        assert_eq!(status, 200, "{body}");
+        body
     };
+    let get = |who: &str, path: &str| fetch(client(&desk, who).get(url(path)));
     let (centre, planner) = ("centre@central", "planner@central");
     std::fs::write(desk.folder.join("forms.csv"), forms()).unwrap();
     banyan(centre, "import forms.csv").ends_with(0);
@@ -81,18 +81,20 @@ async fn every_front_end_gives_the_figures_that_the_role_may_see() {
             ]),
             expected
         );
-        let call = r#"api/v1/statistics -H 'Content-Type: application/json' -d '{"year": 2024}'"#;
-        let served: Value = curl(who, call).parse().unwrap();
+        let call = client(&desk, who).post(url("api/v1/statistics"));
+        let served: Value = fetch(with_json(call, &json!({"year": 2024})))
+            .parse()
+            .unwrap();
         shown["as_of"] = served["as_of"].clone();
         assert_eq!(shown, served);
         let csv = stats(who, "--year 2024 --csv").ends_with(0).out;
         assert!(csv.contains(row), "{csv}");
         assert_eq!(
-            curl(who, "console/map/csv/units?year=2024"),
+            get(who, "console/map/csv/units?year=2024"),
             format!("\u{feff}{csv}")
         );
     }
-    let page = curl(planner, "console/map?lang=en");
+    let page = get(planner, "console/map?lang=en");
     assert!(
         page.contains("Nghệ An: 40</title>") && page.contains("no boundary for: =1,&lt;b&gt;,")
     );

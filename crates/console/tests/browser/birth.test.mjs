@@ -1,4 +1,4 @@
-// The short journey that `make test` runs.
+// The short journey that `make test-interop` runs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -2,8 +2,6 @@
 # Runs browser journeys, after installing Chromium and the npm packages if they are missing.
 #
 #   run.sh BANYAN TOOLS_DIR [JOURNEY...]   a journey is a file name without .test.mjs; default: all
-#
-# Exits with 77 if there is no Chromium and it cannot be installed.
 set -euo pipefail
 
 here=$(dirname "$(realpath "$0")")
@@ -16,8 +14,8 @@ shift 2
 find_chromium() { type -P "${CHROMIUM:-chromium}" || type -P google-chrome; }
 find_chromium >/dev/null || apt_install chromium || true
 if ! CHROMIUM=$(find_chromium); then
-  echo "The browser tests did NOT run: install chromium, or set CHROMIUM to its path." >&2
-  exit 77
+  echo "The browser tests need Chromium: install it, or set CHROMIUM to its path." >&2
+  exit 1
 fi
 
 # This also provides Node.js if the system's is missing or too old.

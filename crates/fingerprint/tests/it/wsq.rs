@@ -45,10 +45,9 @@ fn a_synthetic_print_decodes_as_in_nbis() {
     clippy::disallowed_methods,
     reason = "the environment locates the test data"
 )]
-fn real_prints_decode_as_in_nbis() {
-    let Some(data) = std::env::var_os("BANYAN_TEST_DATA") else {
-        return eprintln!("skipped: BANYAN_TEST_DATA is not set");
-    };
+#[ignore = "needs BANYAN_TEST_DATA"]
+fn dataset_real_prints_decode_as_in_nbis() {
+    let data = std::env::var_os("BANYAN_TEST_DATA").expect("BANYAN_TEST_DATA is set");
     for name in ["a001_02", "a002_07", "b001_02", "b002_07"] {
         let read = |ending| {
             fs::read(Path::new(&data).join(format!("fingerprints/wsq/{name}.{ending}"))).unwrap()

@@ -147,10 +147,11 @@ fn newborn(number: u64, province: &str) -> v1::Command {
     clippy::disallowed_methods,
     reason = "the environment locates the test data"
 )]
-fn real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
-    let Some(data) = std::env::var_os("BANYAN_TEST_DATA").map(PathBuf::from) else {
-        return eprintln!("skipped: BANYAN_TEST_DATA is not set");
-    };
+#[ignore = "needs BANYAN_TEST_DATA"]
+fn dataset_real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
+    let data = std::env::var_os("BANYAN_TEST_DATA")
+        .map(PathBuf::from)
+        .expect("BANYAN_TEST_DATA is set");
     // The set has no thumbs. The flat prints, which are not matched, stay synthetic.
     let mut bureau = one_person_one_card(["a001", "b001", "a002"].map(|card| {
         let mut images = scans(1, 1);
@@ -176,6 +177,7 @@ fn real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_wait_for_the_matcher_and_a_matcher_that_lost_data_is_refilled() {
     let mut bureau = Bureau::start();
     let [early, damaged, one, other, heir] = [(); 5].map(|()| bureau.person(register));

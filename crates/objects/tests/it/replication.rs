@@ -18,7 +18,8 @@ async fn directories_store_objects() {
 }
 
 #[tokio::test]
-async fn s3_stores_objects() {
+#[ignore = "needs SeaweedFS"]
+async fn interop_s3_stores_objects() {
     let mut fixture = Fixture::seaweed().await;
     scenario(&fixture).await;
     a_store_stays_below_its_prefix(&fixture).await;

@@ -45,7 +45,7 @@ impl Seaweed {
             .stdout(log.try_clone().unwrap())
             .stderr(log)
             .spawn()
-            .expect("SeaweedFS: run crates/objects/tests/tools.sh DIR and set BANYAN_TOOLS=DIR");
+            .expect("SeaweedFS is missing; run this test with make test-interop");
         Self { process, ports }
     }
 

@@ -30,6 +30,10 @@ const ENTRIES_PER_ROUND: u64 = 1_500;
 
 #[test]
 fn killed_at_any_moment_nothing_acknowledged_is_lost_and_replay_is_equal() {
+    // This test is also the entry point of the child processes that `start` creates.
+    if let Some(task) = std::env::args().find_map(|it| it.strip_prefix(TASK).map(str::to_owned)) {
+        return run_task(&task);
+    }
     for seed in [1, 2, 3] {
         kill_and_compare(seed);
     }
@@ -171,7 +175,7 @@ pub(crate) fn spawn(task: &str) -> Child {
 fn start(mut command: Command, task: &str) -> Child {
     command
         .args([
-            "crash::child_process",
+            "crash::killed_at_any_moment_nothing_acknowledged_is_lost_and_replay_is_equal",
             "--exact",
             "--nocapture",
             "--test-threads=1",
@@ -184,13 +188,7 @@ fn start(mut command: Command, task: &str) -> Child {
         .unwrap()
 }
 
-/// The entry of the child: started as a test, because that is the program that is there. In an ordinary run it has no task.
-#[test]
-fn child_process() {
-    let Some(task) = std::env::args().find_map(|word| word.strip_prefix(TASK).map(str::to_owned))
-    else {
-        return;
-    };
+fn run_task(task: &str) {
     let words: Vec<&str> = task.split_whitespace().collect();
     match words[..] {
         ["load", directory, seed, round] => load(
@@ -202,7 +200,7 @@ fn child_process() {
         ["install", directory, donor, step] => {
             crate::install::child(Path::new(directory), Path::new(donor), step)
         }
-        _ => {}
+        _ => panic!("unknown task: {task}"),
     }
 }
 

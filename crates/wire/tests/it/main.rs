@@ -8,7 +8,6 @@ mod bounded;
 mod cards;
 mod commands;
 mod compatibility;
-mod costs;
 mod directory;
 mod error_pages;
 mod errors;

@@ -9,6 +9,7 @@ mod names;
 mod source;
 mod text;
 mod tree;
+mod unrun;
 
 pub(crate) use fault::Fault;
 pub(crate) use length::warnings;
@@ -23,6 +24,7 @@ const CHECKS: &[Check] = &[
     names::check,
     text::check,
     documents::check,
+    unrun::check,
 ];
 
 /// Every fault of the tree, ordered by place.

@@ -31,8 +31,8 @@ const UNFINISHED_CODE: &[(&str, &str)] = &[
     (concat!("to", "do!("), "unfinished code"),
     (concat!("unimple", "mented!("), "unfinished code"),
     (
-        concat!("#[ig", "nore"),
-        "a test that does not run proves nothing: mend it or delete it",
+        concat!("#[ig", "nore]"),
+        "say what the test needs; docs/development.md says which target then runs it",
     ),
     (concat!("allow(dead", "_code)"), "delete what nothing uses"),
     (concat!("assert!(tr", "ue"), "proves nothing"),
@@ -46,6 +46,9 @@ const MACHINE_PATHS: &[&str] = &[
     concat!("/tmp/ba", "nyan"),
     concat!(".lib", "rary/"),
 ];
+
+/// The one exception: CI looks for optional test data beside the checkout.
+const CI_DATA: (&str, &str) = (".ci/run", concat!("../sha", "red"));
 
 pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
     let mut faults = Vec::new();
@@ -88,7 +91,7 @@ fn check_lines(path: &str, text: &str, faults: &mut Vec<Fault>) {
         }
         for machine in MACHINE_PATHS
             .iter()
-            .filter(|machine| line.contains(**machine))
+            .filter(|machine| line.contains(**machine) && (path, **machine) != CI_DATA)
         {
             refuse(format!("`{machine}` is a path of one machine"));
         }

@@ -15,10 +15,7 @@ pub(crate) struct File {
     pub(crate) text: Option<String>,
 }
 
-/// Third-party sources that the build unpacks. They are not part of the repository.
-const VENDORED: &str = "crates/consensus/vendor/openraft";
-
-/// All files below the root by their path with `/`, without the target directory, git's own and what is vendored.
+/// All files below the root by their path with `/`, without the target directory and git's own.
 #[derive(Debug, Default)]
 pub(crate) struct Tree {
     files: BTreeMap<String, File>,
@@ -39,7 +36,7 @@ impl Tree {
             let path = format!("{prefix}{name}");
             let kind = entry.file_type()?;
             if kind.is_dir() {
-                if !matches!(path.as_str(), "target" | ".git" | VENDORED) {
+                if !matches!(path.as_str(), "target" | ".git") {
                     self.read_folder(&entry.path(), &format!("{path}/"))?;
                 }
             } else if kind.is_file() && !name.ends_with(".swp") {

@@ -35,7 +35,7 @@ fn offices_read_by_area_and_agencies_by_purpose() {
     };
     cluster.run(grant(&cluster, purpose));
     cluster.run(an_office_reads_its_area(&home, &pin));
-    cluster.run(the_document_is_a_residence_confirmation(&home, &pin));
+    cluster.run(the_document_is_a_pdf(&home, &pin));
     let agency = Osia::new(&cluster, AGENCY);
     cluster.run(an_agency_gets_only_its_fields(&agency, &pin));
     cluster.run(deleting_hides_and_keeps_the_record(
@@ -118,7 +118,8 @@ async fn an_office_reads_its_area(home: &Osia<'_>, pin: &str) {
     ]);
 }
 
-async fn the_document_is_a_residence_confirmation(home: &Osia<'_>, pin: &str) {
+/// Returns the response from the start of the PDF.
+async fn the_document_is_a_pdf(home: &Osia<'_>, pin: &str) -> Vec<u8> {
     let line = format!("GET /dataaccess/v1/persons/{pin}/document?doctype=residence&format=");
     home.fails(&format!("{line}png"), Null, (415, 101)).await;
     let response = home.send(&format!("{line}pdf"), Null).await;
@@ -127,17 +128,19 @@ async fn the_document_is_a_residence_confirmation(home: &Osia<'_>, pin: &str) {
         "{}",
         response.json()
     );
+    let start = response.body.windows(4).position(|it| it == b"%PDF");
+    response.body[start.unwrap()..].to_vec()
+}
+
+#[test]
+#[ignore = "needs Poppler"]
+fn interop_the_document_is_a_residence_confirmation() {
+    let cluster = TestCluster::start(1);
+    let home = Osia::new(&cluster, HOME);
+    let pin = &cluster.run(register(&home, "a", biographic("Hoa")));
     let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(
-        &file,
-        &response.body[response
-            .body
-            .windows(4)
-            .position(|it| it == b"%PDF")
-            .unwrap()..],
-    )
-    .unwrap();
-    let script = r#"../card/tests/tools.sh "${BANYAN_TOOLS:?use make test}" pdftotext -raw "$0" -"#;
+    std::fs::write(&file, cluster.run(the_document_is_a_pdf(&home, pin))).unwrap();
+    let script = r#"../card/tests/tools.sh "${BANYAN_TOOLS:?}" pdftotext -raw "$0" -"#;
     let output = std::process::Command::new("sh")
         .args(["-c", script])
         .arg(file.path())
@@ -145,7 +148,7 @@ async fn the_document_is_a_residence_confirmation(home: &Osia<'_>, pin: &str) {
         .unwrap();
     let (text, data) = (
         String::from_utf8_lossy(&output.stdout),
-        home.record(pin).await.data.unwrap(),
+        cluster.run(home.record(pin)).data.unwrap(),
     );
     assert!(
         text.contains(pin) && text.contains(&data.permanent_residence.unwrap().detail),

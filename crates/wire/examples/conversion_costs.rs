@@ -1,7 +1,8 @@
-//! What conversions cost: each person goes through them once on every node.
+//! Times the conversions that each person goes through on every node: `make bench-conversions`.
 #![expect(
     clippy::print_stdout,
-    reason = "the figures are what the test is read for"
+    clippy::unwrap_used,
+    reason = "a benchmark prints its figures and stops at the first error"
 )]
 
 use std::hint::black_box;
@@ -16,7 +17,7 @@ use banyan_wire::command::{command_from_wire, envelope_from_wire, envelope_to_wi
 use banyan_wire::{internal_v1, record, v1};
 use prost::Message;
 
-/// Generous: about 3 µs each when the machine is quiet; a busy one must not fail the test, a quadratic step must.
+/// Each takes about 3 µs on an idle machine. The limit catches a quadratic step.
 const COST_MAX: Duration = Duration::from_micros(100);
 const RUNS: u32 = 100;
 const ROUNDS: u32 = 20;
@@ -164,8 +165,7 @@ fn cost<T>(what: &str, mut work: impl FnMut() -> T) {
     );
 }
 
-#[test]
-fn a_person_is_converted_in_microseconds() {
+fn main() {
     let envelope = envelope();
     let message = envelope_to_wire(&envelope);
     let bytes = message.encode_to_vec();
