@@ -64,6 +64,9 @@ pub enum Invariant {
         props(source = "ADR 0031; judged on the membership that is changed")
     )]
     OneVoterToSpare,
+    /// Only a forced recovery starts a new incarnation of the cluster.
+    #[strum(serialize = "one incarnation per recovery", props(source = "ADR 0023"))]
+    OneIncarnationPerRecovery,
     /// No number belongs to two persons, not even one that was cancelled.
     #[strum(
         serialize = "one person per number",

@@ -74,6 +74,8 @@ struct Inner {
     taken_out: BTreeSet<u64>,
     /// Who begins the nation anew, until its membership is applied.
     begins_anew: Option<u64>,
+    /// Forced recoveries so far.
+    recoveries: u64,
     /// When the leader answered, and the highest index that was answered by then.
     answered: Vec<(Duration, u64)>,
     /// The highest index that any client has seen of a linearizable read or an acknowledged write.
@@ -132,7 +134,9 @@ impl Observer {
 
     /// A majority is lost for good, and this node will be the only voter.
     pub fn begins_anew(&self, node: u64) {
-        self.inner().begins_anew = Some(node);
+        let mut inner = self.inner();
+        inner.begins_anew = Some(node);
+        inner.recoveries += 1;
     }
 
     /// A promise was broken.

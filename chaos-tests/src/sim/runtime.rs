@@ -137,7 +137,8 @@ fn count_poll() {
 ///
 /// - A spawned task belongs to the host that spawned it.
 /// - Blocking work runs at once, on the thread of the caller, and takes no virtual time.
-/// - [`AsyncRuntime::block_on`] makes a run of its own with seed 0, for conformance suites; use [`run`] elsewhere.
+/// - [`AsyncRuntime::block_on`] makes a run of its own with seed 0, for conformance suites. As on
+///   tokio, a task's panic then shows only in its handle. Use [`run`] elsewhere.
 #[derive(Clone, Copy, Debug)]
 pub struct Simulated;
 
@@ -200,7 +201,7 @@ impl AsyncRuntime for Simulated {
     where
         F: Future<Output = T>,
     {
-        run(0, future).expect_no_panic()
+        run(0, future).output
     }
 
     fn spawn_blocking<F, T>(f: F) -> impl Future<Output = Result<T, io::Error>> + Send

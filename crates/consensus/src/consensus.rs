@@ -310,7 +310,8 @@ where
         self.inner.stay.until(self.boot_time() + time);
     }
 
-    /// openraft's own handle: for whoever brings the messages of peers, or changes the membership, without the wire of this crate.
+    /// openraft's own handle, for callers that deliver peers' messages themselves. Change voters
+    /// with [`Consensus::change_members`], which never skips the joint membership.
     pub fn raft(&self) -> &Raft<TypeConfig<R>, SM> {
         &self.inner.raft
     }

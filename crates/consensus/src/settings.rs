@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use banyan_seeded_bugs::{SeededBug, planted};
 use openraft::{Config, SnapshotPolicy};
 
 /// How fast a dead leader is noticed: the first in line stands for election soon after `election_min` (`succession`), and a follower that hears nothing
@@ -131,9 +130,8 @@ pub fn raft_config(cluster: &str, timing: Timing) -> Result<Config, SettingsErro
         // An old leader that still reaches one bridge voter would otherwise renew its lease there for ever while a connected
         // majority cannot elect. Twice the lease is the least that openraft accepts.
         quorum_loss_probe_interval: Some(election_max.max(2 * lease)),
-        // A leader that lost power after replicating an entry that it had not synced itself must not go on in its old term: it
-        // would give the same log id to another entry. Held by a test.
-        enable_leader_restore: Some(planted(SeededBug::LeaderRestore)),
+        // A restarted leader returns as a follower, and campaigns only after a pre-vote.
+        enable_leader_restore: Some(false),
         // A follower whose log went back has lost what it acknowledged. That is a defect to look at, not to paper over.
         allow_log_reversion: Some(false),
 

@@ -19,8 +19,8 @@ pub enum SeededBug {
     AnswerBeforeSync,
     /// A vote is given out before it is durable.
     VoteNotSynced,
-    /// A leader that restarts goes on in its old term without an election.
-    LeaderRestore,
+    /// A change of one voter skips the joint membership, and so looks like a forced recovery.
+    JointStepSkipped,
     /// The commit position is saved as the end of the log.
     CommittedTooFar,
     /// A truncation of the log is reported done and not carried out on the disk.

@@ -136,6 +136,11 @@ impl Inner {
             let what = format!("node {back} is a member again at index {index}");
             self.violated(Invariant::TakenOutStaysOut, what);
         }
+        let incarnation = banyan_consensus::restore::incarnation_of(stored).unwrap_or(u64::MAX);
+        if incarnation > 1 + self.recoveries {
+            let what = format!("incarnation {incarnation} begins at index {index}");
+            self.violated(Invariant::OneIncarnationPerRecovery, what);
+        }
         let sets = banyan_consensus::voter_sets_of(stored).unwrap_or_default();
         if let Some(few) = sets.iter().find(|set| set.len() < VOTERS_MIN) {
             // An operator may leave one alone when nobody else is left, and then only that one.

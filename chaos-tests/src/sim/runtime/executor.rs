@@ -128,7 +128,9 @@ pub(super) fn set_timer(key: Option<TimerKey>, deadline: Duration, waker: &Waker
     with_state(|state| {
         let key = key.unwrap_or_else(|| {
             state.timers_set += 1;
-            (deadline, state.timers_set)
+            let serial = state.timers_set;
+            state.record(format_args!("set timer {serial} for {deadline:?}"));
+            (deadline, serial)
         });
         state.timers.insert(key, waker.clone());
         key
@@ -228,7 +230,7 @@ fn advance_clock() {
     while let Some(waker) = with_state(|state| {
         let timer = state.timers.first_entry();
         let ((_, serial), waker) = timer.filter(|it| it.key().0 == deadline)?.remove_entry();
-        state.record(format_args!("timer {serial}"));
+        state.record(format_args!("fire timer {serial}"));
         Some(waker)
     }) {
         waker.wake();

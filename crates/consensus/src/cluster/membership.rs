@@ -8,7 +8,10 @@
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use banyan_domain::NodeId;
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -30,7 +33,7 @@ use crate::{
     leader::transfer::{LAG_MAX, lag},
     reads::barrier::{BarrierError, Urgency},
     state::Retired,
-    types::{LogId, TypeConfig},
+    types::{Body, LogId, Membership, TypeConfig},
 };
 
 /// What is to become of the membership.
@@ -303,12 +306,22 @@ where
     SM: RaftStateMachine<TypeConfig<R>>,
 {
     // What was looked at is what is changed.
-    let unchanged = Precondition::LastMembershipLogId {
-        last_membership_log_id: at,
+    let unchanged = |last_membership_log_id| {
+        [Precondition::LastMembershipLogId {
+            last_membership_log_id,
+        }]
     };
-    // Voters that are no voters any more stay as learners.
-    let changed = raft.change_membership_if(change, true, [unchanged]).await;
-    match changed {
+    let joint = joint_for(&change, raft, at)?;
+    let changed = async {
+        let mut at = at;
+        if let Some(joint) = joint {
+            let entered = raft.append_membership(joint, Body::Blank, unchanged(at));
+            at = Some(entered.await?.log_id);
+        }
+        // Voters that are no voters any more stay as learners.
+        raft.change_membership_if(change, true, unchanged(at)).await
+    };
+    match changed.await {
         Ok(_) => Ok(()),
         Err(RaftError::Fatal(_)) => Err(MemberChangeError::Stopped),
         Err(RaftError::APIError(error)) => Err(match error {
@@ -323,6 +336,39 @@ where
             other => MemberChangeError::Refused(other.to_string()),
         }),
     }
+}
+
+/// The joint membership that must precede `change`, if it replaces the voters.
+///
+/// openraft would skip that step where the old and new majorities overlap. But every release reads
+/// a change of voters without it as a forced recovery, and starts a new [`Incarnation`].
+///
+/// [`Incarnation`]: crate::Incarnation
+fn joint_for<R, SM>(
+    change: &Change,
+    raft: &Raft<TypeConfig<R>, SM>,
+    at: Option<LogId>,
+) -> Result<Option<Membership>, MemberChangeError>
+where
+    R: AsyncRuntime,
+    SM: RaftStateMachine<TypeConfig<R>>,
+{
+    let ChangeMembers::ReplaceAllVoters(wanted) = change else {
+        return Ok(None);
+    };
+    if planted(SeededBug::JointStepSkipped) {
+        return Ok(None);
+    }
+    let current = raft.metrics().borrow_watched().membership_config.clone();
+    if *current.log_id() != at {
+        return Err(MemberChangeError::UnderWay);
+    }
+    let mut sets = current.membership().get_joint_config().clone();
+    sets.push(wanted.clone());
+    let nodes = current.nodes().map(|(id, member)| (*id, member.clone()));
+    Membership::new(sets, BTreeMap::from_iter(nodes))
+        .map(Some)
+        .map_err(|error| MemberChangeError::Refused(error.to_string()))
 }
 
 /// Whether a leader has applied an entry of its own term, and the membership of log id `at`: before, neither the membership nor who was taken

@@ -50,6 +50,8 @@ async fn one_that_is_left_begins_anew_with_all_that_it_has() {
         .await;
     promoted.unwrap().unwrap();
     cluster.assert_equal().await;
+    let incarnation = cluster.consensus(1).incarnation();
+    assert_eq!(incarnation, 2, "adding one voter is not another recovery");
 
     // Two of the lost ones come back, and would be enough to elect a leader of the old cluster with another one.
     for id in [3, 4] {

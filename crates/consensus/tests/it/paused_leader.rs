@@ -86,8 +86,8 @@ async fn an_answer_to_an_older_append_confirms_no_barrier() {
         "nothing that was sent after the reader asked has been answered, yet: {early:?}"
     );
 
-    // The answer to what was sent after it.
-    second.appends.add_permits(1);
+    // The answer to the heartbeat, which was sent after it.
+    second.heartbeats.add_permits(1);
     let barrier = asking.await.expect("no panic").expect("confirmed");
     assert!(barrier.position.index >= before, "{barrier:?}");
     leader.shutdown(None).await;

@@ -53,7 +53,7 @@ pub(crate) struct Peer {
     /// When each append or heartbeat arrived.
     arrivals: Mutex<Vec<Instant>>,
     pub(crate) appends: Semaphore,
-    heartbeats: Semaphore,
+    pub(crate) heartbeats: Semaphore,
 }
 
 impl Peer {
