@@ -40,12 +40,16 @@ impl UpgradeStep {
         if self.target <= level {
             return Ok(());
         }
-        let next = FeatureLevel(level.0 + 1);
+        let total = view.counters()?.next_person.saturating_sub(1);
+        // An empty state has nothing to migrate, so it goes straight to the target.
+        let next = match total {
+            0 => self.target,
+            _ => FeatureLevel(level.0 + 1),
+        };
         let (target, done) = migration.map_or((next, 0), |it| (it.target, it.migrated));
         let mut migration = None;
         // Level 3 needs no change to existing records, so one step enables it.
         if target == FeatureLevel::RELEASE_0_2 {
-            let total = view.counters()?.next_person.saturating_sub(1);
             let migrated = total.min(done + u64::from(self.records));
             let first =
                 done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
