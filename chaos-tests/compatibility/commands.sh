@@ -9,9 +9,21 @@ query() {
   record "banyan --as ${role:-centre}@central $* --consistency linearizable --json"
 }
 lookup() { query "$* --purpose fixture"; }
+agency() { record "banyan --as agency@central $* --json"; }
+# PRINCIPAL METHOD PATH BODY, and further options of curl.
+http() { record "sh api $1@central $2 '$3' --data '$4'" "${@:5}"; }
+osia() { http "$1" "$2" "/osia/$3?transactionId=t$n" "${@:4}"; }
 
-# Every registry command. Each round (1 to 3) has its own persons and units.
+# Every command. Each round (1 to 3) has its own persons, units, cards and purposes.
 writes() {
+  registry "$1"
+  cards "$1"
+  agencies "$1"
+  drafts "$1"
+}
+
+# Civil status, residence and units.
+registry() {
   local n=$1
   local minh=0402129${n}0001 tam=0400759${n}0002 phuc=0400709${n}0003 hoa=0401809${n}0004
   local khanh=0400889${n}0005 lan=0401609${n}0006 lan2=0401609${n}0007 son=0400719${n}0008
@@ -106,6 +118,167 @@ writes() {
   centre "unit country ${countries[n]}=15$n"
 }
 
+# Every step of a card, with the matcher's checks. The holders are so old that their cards never
+# expire, except the one that is lost. Most fingers are missing, to keep the images small.
+cards() {
+  local n=$1
+  local holder=0401509${n}0011 loser=0400889${n}0012 third=0400529${n}0013
+  record "head -1 forms$n.csv >holders$n.csv"
+  record "printf '$n-%s,VN,CA.40,40\n' >>holders$n.csv" \
+    "21,$holder,,Lữ,Thị,Nguyệt,1950-05-0$n,female" \
+    "22,$loser,,Lữ,Văn,Quý,1988-07-0$n,male" \
+    "23,$third,,Cao,Văn,Ổn,1952-09-0$n,male"
+  record "banyan --as centre@central import holders$n.csv --json"
+  registrar "household register $holder --member $loser:child --place '16681:Số 1$n'" \
+    "--date 2024-01-02"
+  centre "card holidays 202$n 202$n-09-02,202$n-04-30"
+  centre "card target 40=${n}0"
+
+  record "mkdir -p thumbs$n face$n probes/$n"
+  record "banyan card sample-images scans$n --subject $n --json"
+  record "mv scans$n/*thumb* thumbs$n && cp scans$n/portrait.jpg thumbs$n"
+  record "mv scans$n/portrait.jpg face$n"
+  record "banyan card sample-images again$n --subject $n --impression 2 --json"
+  record "mv again$n/*-thumb.png probes/$n"
+  record "banyan card new-signer signer --dir signers$n --json"
+  local fingers=({left,right}-{index,middle,ring,little}=absent)
+  local thumbs="--images thumbs$n --features 'Sẹo chấm' ${fingers[*]/#/--missing }"
+  local face="--images face$n --missing all=unreadable"
+
+  registrar "card apply $holder"
+  registrar "card capture $holder $face"
+  # Screening adds a version to the file, so it must not race with the next step.
+  await_review "$holder"
+  registrar "card return $holder --reason smudged"
+  registrar "card capture $holder $thumbs"
+  review clear "$holder"
+  approve_and_produce "$holder"
+  centre "card spoil $holder --serial $serial --reason misprint"
+  produce "$holder"
+  registrar "card deliver $holder --serial $serial --fingers probes/$n"
+  registrar "card hold $holder --reason custody"
+  registrar "card release $holder"
+
+  registrar "card apply $loser"
+  registrar "card capture $loser $face"
+  review clear "$loser"
+  approve_and_produce "$loser"
+  status=3 registrar "card deliver $loser --serial $serial --no-fingers --reason worn"
+  review clear "$loser"
+  registrar "card deliver $loser --serial $serial"
+  registrar "card report-lost $loser"
+  registrar "card apply $loser --ground lost"
+  registrar "card withdraw $loser"
+  registrar "card apply $loser --ground lost"
+  centre "card reject $loser --reason incomplete"
+  registrar "card apply $loser --ground lost"
+  registrar "card capture $loser $face"
+  review confirm "$loser"
+
+  centre "biometric suspend"
+  registrar "card apply $third"
+  registrar "card capture $third $face"
+  approve_and_produce "$third"
+  registrar "card deliver $third --serial $serial"
+  centre "card revoke $third --reason error"
+  centre "biometric require"
+  # This file stays in review.
+  registrar "card apply $third --ground after-revocation"
+  registrar "card capture $third $face"
+  await_review "$third"
+}
+
+await_review() {
+  local get="banyan --as centre@central card get $1 --consistency linearizable --json"
+  record "until $get | grep -q '\"review\"'; do sleep 0.2; done"
+  lookup "biometric review $1"
+}
+
+review() {
+  await_review "$2"
+  local latest='[.reviews[].card] | max_by(.card) | "--file \(.card) --expected-version \(.version)"'
+  centre "biometric $1 $2 --reason examined $(jq -r "$latest" <<<"$answer")"
+}
+
+approve_and_produce() {
+  registrar "card check $1"
+  centre "card approve $1"
+  produce "$1"
+}
+
+# Leaves the new card's serial in $serial.
+produce() {
+  record "banyan --as centre@central card produce --signer signers$n/signer.pem" \
+    "--out packages$n --office C06 --json"
+  lookup "card get $1"
+  serial=$(jq '.cards[0].serial' <<<"$answer")
+}
+
+# The directory, agency queries, correction requests and feeds.
+agencies() {
+  local n=$1
+  local holder=0401509${n}0011 loser=0400889${n}0012
+  centre "purpose add tax$n --example tax"
+  centre "purpose update tax$n --events DeathRecorded,BirthRegistered --event-area 40" \
+    "--biometric-verify true"
+  centre "purpose add police$n --example police"
+  centre "purpose add spare$n --example justice"
+  centre "purpose suspend spare$n"
+  centre "org add other$n --title 'Sở Tư pháp $n' --purposes spare$n"
+  centre "org suspend other$n"
+  centre "org officer add planner$n --org other$n --role planner --subject subject-$n"
+  if [ "$n" = 1 ]; then
+    centre "org add finance --title 'Bộ Tài chính' --purposes tax1,police1"
+    centre "org officer add agency@central --org finance --role agency"
+    centre "org officer add chief --org finance --role agency"
+  else
+    centre "org update finance --purposes $(seq -s, -f 'tax%g' "$n"),police$n"
+  fi
+  agency "person query $holder --purpose tax$n --name 'Lữ Thị Nguyệt' --birth-date 1950-05-0$n" \
+    "--verify-residence 40"
+  status=7 agency "person query $holder --purpose tax$n --name 'Lữ Thị Sai' --birth-date 1950"
+
+  # One approval is used and one is left.
+  local search="--purpose police$n --fingers probes/$n --case" case
+  record "[ -e cluster/pki/clients/chief.pem ] ||" \
+    "banyan pki issue chief --role agency --dir cluster/pki >&2"
+  for case in "$n/1" "$n/2"; do
+    record "banyan --contexts cluster/pki/contexts.toml --as chief biometric approve" \
+      "--officer agency@central $search $case --json"
+  done
+  agency "biometric identify $search $n/1"
+
+  registrar "correction request $holder --text 'Sai quê quán'"
+  centre "correction decline $holder --number 1 --text 'Thiếu giấy tờ'"
+  registrar "correction request $loser --text 'Sai dân tộc'"
+
+  # The subscription is paused before it has an event, so no request is ever sent to its URL.
+  subscribe "$n"
+  agency "subscription pause deaths$n"
+  agency "subscription rotate deaths$n"
+  http agency POST "/osia/notification/v1/topics?name=news$n" ''
+  osia agency POST "notification/v1/topics/news$n/publish" "Tin $n" "-H 'message-id: m$n'"
+}
+
+subscribe() {
+  agency "subscription add deaths$1 --purpose tax$1 --kinds DeathRecorded" \
+    "--url http://127.0.11.1:9800/deaths"
+}
+
+# What only OSIA stores: a reserved PIN, an alias with its identity, and an enrollment.
+drafts() {
+  local n=$1
+  local data='{"fullName": "Lê Văn An", "dateOfBirth": "2025-08-0'$n'", "gender": "M",
+    "nationality": "VN", "birthRegistrationPlace.province": "40"}'
+  osia centre POST uin/v1/uin "$data"
+  osia centre POST "pr/v1/persons/p$n" '{"status": "ACTIVE", "physicalStatus": "ALIVE"}'
+  osia centre POST "pr/v1/persons/p$n/identities/1" \
+    "{\"identityType\": \"birth\", \"status\": \"VALID\", \"biographicData\": $data}"
+  osia centre PUT "pr/v1/persons/p$n/identities/1/reference" '' \
+    "-H 'Banyan-Document: birth_certificate $n/2025'"
+  osia centre POST "enrollment/v1/enrollments/e$n" "{\"biographicData\": $data}"
+}
+
 # Every record, and every index that leads to one.
 reads() {
   local persons person n
@@ -137,6 +310,79 @@ reads() {
   query "unit list 964"
   query "unit count"
   query "unit count 412"
+  lookup "person find --name 'Nguyệt'"
+  query "quality report"
+  query "stats 40 --year 2024"
+  card_reads
+  agency_reads
+}
+
+card_reads() {
+  local n holder pin image
+  for n in 1 2; do
+    holder=0401509${n}0011
+    for pin in "$holder" "0400889${n}0012" "0400529${n}0013"; do
+      lookup "card get $pin --history"
+    done
+    lookup "biometric review 0400529${n}0013"
+    lookup "card status $holder"
+    status=3 lookup "card status 0400529${n}0013"
+    for image in "face$n --round 1" "thumbs$n --round 2"; do
+      record "rm -rf copy && banyan --as centre@central card images $holder ${image#* }" \
+        "--out copy --json && cd copy && sha256sum --check --quiet ../${image%% *}.sha256"
+    done
+    agency "biometric verify $holder --purpose tax$n --fingers probes/$n" \
+      "--name 'Lữ Thị Nguyệt' --birth-date 1950-05-0$n"
+  done
+  status=3 agency "biometric verify 040150910011 --purpose tax1 --fingers probes/2" \
+    "--name 'Lữ Thị Nguyệt' --birth-date 1950-05-01"
+  lookup "card verify package --csca signers1/csca.pem"
+  lookup "card status - <package/qr.txt"
+  lookup "card status - <package/mrz.txt"
+  lookup "card list"
+  lookup "card list --state active,lost,revoked --office CA.40"
+  lookup "biometric review"
+  query "card stats"
+  record "banyan --as centre@central card collect --verify --dry-run --json"
+}
+
+agency_reads() {
+  local n list
+  for list in "org list" "org list finance" "org officer list" "purpose list" "purpose list tax1"; do
+    query "$list"
+  done
+  lookup "correction list"
+  lookup "correction list 040150910011"
+  agency "whoami"
+  agency "subscription list"
+  agency "events watch --purpose tax1 --from start --once"
+  for n in 1 2; do
+    # Repeating it changes nothing and prints the signing secret.
+    subscribe "$n"
+    # So does repeating a message that is stored.
+    http agency POST /api/v1/topics/change \
+      "{\"action\": \"publish\", \"topic\": \"news$n\", \"message_id\": \"m$n\", \"text\": \"Tin $n\"}"
+    osia centre GET "pr/v1/persons/p$n/identities" ''
+    osia centre GET "enrollment/v1/enrollments/e$n" ''
+  done
+  http centre POST /api/v1/drafts/list '{"kind": "pin"}'
+}
+
+# The audit trail and the shipped access records, up to the time $1.
+log_reads() {
+  local auditor="banyan --as auditor@central"
+  record "$auditor audit list --until $1 --limit 1000 --json"
+  record "$auditor access list --until $1 --limit 1000 --json"
+  record "$auditor access list --until $1 --pin 040150910011 --json"
+  record "$auditor access list --until $1 --organisation finance --json"
+}
+
+# What tells a restore to the middle of the log archive from one to either end.
+point_reads() {
+  lookup "person scan --unit 16681"
+  lookup "card get 040150920011 --history"
+  query "org list"
+  query "card stats"
 }
 
 # Errors, dry runs and operator commands. Stops the node.
@@ -148,12 +394,19 @@ other_commands() {
   record "head -2 forms3.csv | sed s/male/x/ >bad.csv"
   status=8 record "banyan import bad.csv --dry-run --json"
   status=8 record "banyan --as centre@central import bad.csv --json"
+  record "banyan --as auditor@central access verify --json"
+  record "banyan --as centre@central person export persons.xml --json"
+  lookup "duplicate scan"
+  record "banyan backup create --json"
+  record "banyan backup prune --from repo --keep 1 --json"
   local line topology="--topology cluster/topology.toml"
   for line in "pin explain 040085910009" "synth --citizens 3 --out synth.csv" "cluster status" \
-    digest verify "drill list" \
+    digest verify "drill list" "upgrade status" "upgrade finalize --dry-run" "biometric status" \
+    "explain BNY-0303" \
     "drill plan node-down central-1 --dir cluster --override banyan-fixture" \
     "leader transfer --to central-1 --dry-run" \
-    "pki init --dir keys $topology" "cluster down --dir cluster" \
+    "pki init --dir keys $topology" "pki renew central-1 --dir keys $topology" \
+    "pki revoke centre@central --dir keys" "cluster down --dir cluster" \
     "cluster up --dir cluster --dry-run" "cluster prepare --dir second $topology"; do
     record "banyan $line --json"
   done
@@ -162,12 +415,20 @@ other_commands() {
 
   # A configuration with every key. The check fails on a key that it does not know.
   record "cat >$node/all.toml <<END
-node = { name = 'central-1', topology = '../../topology.toml', data_dir = 'data' }
+node = { name = 'central-1', topology = 'topology.toml', data_dir = 'data', feature_level_max = 2 }
 tls = { dir = '../../pki/nodes/central-1' }
 log = { format = 'human', level = 'info' }
 runtime = { raft_threads = 1, edge_threads = 1 }
 registrars = { numbers_per_day = 1000 }
 drills = { cut_links = false, disturb_disk = false }
+access_log = { archive_after = '90 days' }
+abis = { url = 'https://127.0.11.1:9801' }
+backup = { key_file = '../../backup.key', url = '../../../repo', interval = '5s' }
+webhooks = { allow = ['http://127.0.11.1:9800/'], key_file = '../../webhooks.key' }
+[images]
+key_file = 'images.key'
+sites.central.dir = '../../images/central'
+sites.recovery.dir = '../../images/recovery'
 [listen]
 peer = '127.0.11.1:9401'
 client = '127.0.11.1:9501'

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use serde_json::Value;
 
-/// Every release whose data must still open.
-pub(crate) const RELEASES: &[Release] = &[Release("format-11")];
+/// Every release whose data must still open, oldest first.
+pub(crate) const RELEASES: &[Release] = &[Release("format-11"), Release("format-12")];
 
 /// A fixture, named by its directory.
 #[derive(Debug)]
@@ -26,14 +26,16 @@ impl Release {
         documents
     }
 
-    /// Unpacks the data directory to `parent/data` and returns that path.
+    /// Unpacks all archives into `parent`, and returns the path of the node's data directory.
     pub(crate) fn unpack(&self, parent: &Path) -> PathBuf {
-        let status = Command::new("tar")
-            .arg("-xzf")
-            .arg(self.path("data.tar.gz"))
-            .current_dir(parent)
-            .status();
-        assert!(status.expect("tar runs").success());
+        for entry in std::fs::read_dir(self.path("")).expect("the fixture is readable") {
+            let path = entry.expect("the fixture is readable").path();
+            if path.extension().is_some_and(|it| it == "gz") {
+                let mut tar = Command::new("tar");
+                let status = tar.arg("-xzf").arg(path).current_dir(parent).status();
+                assert!(status.expect("tar runs").success());
+            }
+        }
         parent.join("data")
     }
 }

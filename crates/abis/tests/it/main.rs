@@ -4,6 +4,7 @@
 
 mod access;
 mod client;
+mod compatibility;
 mod faces;
 mod fixture;
 mod osia;

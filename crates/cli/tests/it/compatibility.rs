@@ -1,50 +1,121 @@
 //! A node serves the data of earlier releases, and scripts written for them still work.
 
+mod openapi;
 #[path = "../../../../chaos-tests/compatibility/pin.rs"]
 mod pin;
 #[path = "../../../../chaos-tests/compatibility/release.rs"]
 mod release;
 
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
-use banyan_drill::cluster::{LocalCluster, Options, PortPolicy, find_banyand};
+use banyan_drill::cluster::{LocalCluster, Options, PortPolicy, find_banyand, free_port, wait_for};
 use serde_json::Value;
+use time::OffsetDateTime;
 
 use self::release::{RELEASES, Release, parse_documents};
 use crate::desk::Desk;
+use crate::http;
+
+const NODE: &str = "central-1";
+const WITHIN: Duration = Duration::from_secs(60);
+/// Keys whose values change with the log position or the date. They must still be present.
+const CHANGING: [&str; 7] = [
+    "ages",
+    "as_of",
+    "backlog_seconds",
+    "card_age",
+    "card_coverage",
+    "expired",
+    "overdue",
+];
+/// Nothing is sent to the webhooks' address, because the subscriptions are paused.
+const SERVICES: &str = "
+[images]
+key_file = 'images.key'
+sites.central.dir = '../../images/central'
+sites.recovery.dir = '../../images/recovery'
+[webhooks]
+allow = ['http://127.0.11.1:9800/']
+key_file = '../../webhooks.key'
+";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_data_is_served_unchanged_and_accepts_writes() {
     for release in RELEASES {
-        let (cluster, desk) = start(release).await;
-        assert_same_records(release, &desk);
+        let fixture = Fixture::unpack(release);
+        let _cluster = fixture.start().await;
+        assert_same_records(release, &fixture.desk);
 
         // This changes the registry and stops the node, so it comes last.
-        assert_commands_keep_their_shapes(release, &desk);
-        drop(cluster);
-        std::fs::remove_dir_all(&desk.folder).unwrap();
+        assert_commands_keep_their_shapes(release, &fixture.desk);
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_data_is_unchanged_by_an_upgrade_and_accepts_writes() {
     for release in RELEASES {
-        let (cluster, desk) = start(release).await;
-        let before = crate::upgrade::status(&desk, 0);
+        let fixture = Fixture::unpack(release);
+        let (_cluster, desk) = (fixture.start().await, &fixture.desk);
+        let before = crate::upgrade::status(desk, 0);
         assert!(before["level"].as_u64() < before["latest_level"].as_u64());
         desk.types("banyan upgrade finalize").ends_with(0);
-        assert_same_records(release, &desk);
+        let after = crate::upgrade::status(desk, 0);
+        assert_eq!(after["level"], before["latest_level"]);
+        assert_same_records(release, desk);
         // Both are stored with an eth: one in the checkpoint, one in the log tail.
         for born in ["1985-06-01", "1985-06-02"] {
             let find = "banyan --as centre@central person find --name 'Đinh Văn Đức'";
             desk.types(&format!("{find} --birth-date {born}"))
                 .ends_with(0);
         }
-        assert_commands_keep_their_shapes(release, &desk);
+        assert_commands_keep_their_shapes(release, desk);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_backups_verify_and_restore_everything() {
+    for release in &RELEASES[1..] {
+        let fixture = Fixture::unpack(release);
+        fixture.lose_data();
+        assert_same_answers(release, "backup.jsonl", &fixture.desk);
+        let _cluster = fixture.restore("").await;
+        assert_same_records(release, &fixture.desk);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_log_archives_continue_through_an_upgrade() {
+    for release in &RELEASES[1..] {
+        let fixture = Fixture::unpack(release);
+        let (mut cluster, desk) = (fixture.start().await, &fixture.desk);
+        desk.types("banyan upgrade finalize").ends_with(0);
+        // A node that stops cleanly archives its last entries.
+        assert!(cluster.stop(WITHIN).await.unwrap().late.is_empty());
         drop(cluster);
-        std::fs::remove_dir_all(&desk.folder).unwrap();
+
+        fixture.lose_data();
+        let _cluster = fixture.restore("").await;
+        let status = crate::upgrade::status(desk, 0);
+        assert_eq!(status["level"], status["latest_level"]);
+        assert_same_records(release, desk);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_backups_restore_to_a_point_in_the_log_archive() {
+    for release in &RELEASES[1..] {
+        let fixture = Fixture::unpack(release);
+        fixture.lose_data();
+        let point = &release.documents("stored.json")[0]["restore_point"];
+        let _cluster = fixture.restore(&format!("--until {point}")).await;
+        assert_same_answers(release, "point.jsonl", &fixture.desk);
+        let finalize = "banyan upgrade finalize && banyan verify";
+        fixture.desk.types(finalize).ends_with(0);
+        assert_same_answers(release, "point.jsonl", &fixture.desk);
     }
 }
 
@@ -53,34 +124,158 @@ fn commands_and_flags_only_grow() {
     let mut lines = BTreeSet::new();
     let banyan = Path::new(env!("CARGO_BIN_EXE_banyan"));
     list_flags(banyan, "banyan", &mut lines);
-    list_flags(&find_banyand(None).unwrap(), "banyand", &mut lines);
+    let banyand = find_banyand(None).unwrap();
+    for program in ["banyand", "banyan-abis"] {
+        list_flags(&banyand.with_file_name(program), program, &mut lines);
+    }
     pin::assert_only_grows("flags.txt", &lines);
 }
 
-/// Starts a node on a copy of the fixture, with new certificates and free ports. The directory is
-/// kept if the test fails, because it holds the node's log.
-async fn start(release: &Release) -> (LocalCluster, Desk) {
-    let folder = tempfile::tempdir().unwrap().keep();
-    let options = Options {
-        ports: PortPolicy::Free,
-        ..Options::new(release.path("topology.toml"), folder.join("cluster"))
-    };
-    let layout = LocalCluster::prepare(&options).unwrap().layout().clone();
-    release.unpack(&layout.node("central-1"));
-    let cluster = LocalCluster::start(options).await.unwrap();
-    let contexts = layout.contexts();
-    (cluster, Desk { folder, contexts })
+/// A copy of a fixture in a local cluster, with new certificates and free ports. The directory is
+/// kept if the test fails, because it holds the logs.
+struct Fixture {
+    options: Options,
+    desk: Desk,
+    /// From format 12, a fixture has images, a matcher, subscriptions and a backup repository.
+    has_services: bool,
+}
+
+impl Fixture {
+    fn unpack(release: &Release) -> Self {
+        let folder = tempfile::tempdir().unwrap().keep();
+        let options = Options {
+            ports: PortPolicy::Free,
+            ..Options::new(release.path("topology.toml"), folder.join("cluster"))
+        };
+        let mut cluster = LocalCluster::prepare(&options).unwrap();
+        let has_services = release.path("files.tar.gz").exists();
+        if has_services {
+            configure_services(release, &mut cluster, &folder);
+        }
+        // This replaces the new cluster's encryption keys with the fixture's.
+        let data = release.unpack(&folder);
+        fs::rename(data, cluster.layout().node(NODE).join("data")).unwrap();
+        if has_services {
+            let ca = cluster
+                .layout()
+                .pki()
+                .join(format!("nodes/{NODE}/peer-ca.pem"));
+            let trusted = read(&ca) + &read(&folder.join("confirmations-ca.pem"));
+            fs::write(ca, trusted).unwrap();
+        }
+        let contexts = cluster.layout().contexts();
+        Self {
+            options,
+            desk: Desk { folder, contexts },
+            has_services,
+        }
+    }
+
+    /// Deletes everything that a restore must bring back.
+    fn lose_data(&self) {
+        let cluster = &self.options.directory;
+        fs::remove_dir_all(cluster.join("nodes").join(NODE).join("data")).unwrap();
+        for site in ["images/central", "images/recovery"].map(|it| cluster.join(it)) {
+            fs::remove_dir_all(&site).unwrap();
+            fs::create_dir(site).unwrap();
+        }
+    }
+
+    async fn start(&self) -> LocalCluster {
+        let cluster = LocalCluster::start(self.options.clone()).await.unwrap();
+        self.make_ready(cluster).await
+    }
+
+    /// Restores the repository and starts the node.
+    async fn restore(&self, options: &str) -> LocalCluster {
+        let restore = format!("banyan backup restore --from repo {options}");
+        self.desk.types(&restore).ends_with(0);
+        let cluster = LocalCluster::start(self.options.clone()).await.unwrap();
+        // A restore takes its members from the topology, which has a node that never runs.
+        let remove = "banyan member remove recovery-1";
+        self.desk.types(remove).ends_with(0);
+        self.make_ready(cluster).await
+    }
+
+    async fn make_ready(&self, cluster: LocalCluster) -> LocalCluster {
+        if self.has_services {
+            cluster.start_abis(WITHIN).await.unwrap();
+            // The cluster was shut down since the release, so its time needs confirming. The date
+            // three hours ahead of UTC is the date in UTC or in Viet Nam, also around midnight.
+            let today = (OffsetDateTime::now_utc() + time::Duration::hours(3)).date();
+            self.wait_for(&format!("banyan cluster set-time --today {today}"), |_| {
+                true
+            })
+            .await;
+            self.wait_for("banyan biometric status", |it| it["ready"] == true)
+                .await;
+            let reported = |it: &Value| it["unreported"].as_array().is_some_and(Vec::is_empty);
+            self.wait_for("banyan --as auditor@central access list", reported)
+                .await;
+        }
+        cluster
+    }
+
+    /// Repeats a command until it succeeds with an answer that is `wanted`.
+    async fn wait_for(&self, command: &str, wanted: impl Fn(&Value) -> bool) {
+        let answered = wait_for::condition(command, WITHIN, async || {
+            let said = self.desk.types(&format!("{command} --json"));
+            match said.out.parse::<Value>() {
+                Ok(answer) if answer.get("error").is_none() && wanted(&answer) => Ok(()),
+                _ => Err(format!("{said:?}")),
+            }
+        });
+        answered.await.unwrap();
+    }
+}
+
+impl Drop for Fixture {
+    fn drop(&mut self) {
+        // The matcher does not end with the process that started it.
+        let stopped = self.desk.types("banyan cluster down --dir cluster");
+        if !std::thread::panicking() {
+            stopped.ends_with(0);
+            fs::remove_dir_all(&self.desk.folder).unwrap();
+        }
+    }
+}
+
+/// Gives the node the settings that it had in `generate.sh`.
+fn configure_services(release: &Release, cluster: &mut LocalCluster, folder: &Path) {
+    let layout = cluster.layout();
+    let address = free_port("127.0.11.2").unwrap().local_addr().unwrap();
+    let second_site = read(&release.path("second-site.toml"));
+    let second_site = second_site.replace("= 9402", &format!("= {}", address.port()));
+    let topology = read(&layout.topology()) + &second_site;
+    fs::write(layout.node(NODE).join("topology.toml"), topology).unwrap();
+
+    let config = read(&layout.node_config(NODE))
+        .replace("../../topology.toml", "topology.toml")
+        .replace("[backup]\n", "[backup]\nurl = '../../../repo'\n");
+    fs::write(layout.node_config(NODE), config + SERVICES).unwrap();
+    cluster.add_abis().unwrap();
+
+    let address = cluster.topology().node(NODE).unwrap().http_endpoint();
+    fs::write(folder.join("url"), format!("https://{address}")).unwrap();
+}
+
+fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap()
 }
 
 /// Every read gives the release's answer, and `banyan verify` finds nothing. Can be repeated.
 fn assert_same_records(release: &Release, desk: &Desk) {
-    for recorded in release.documents("reads.jsonl") {
+    assert_same_answers(release, "reads.jsonl", desk);
+    let verified = desk.types("banyan verify --json").ends_with(0);
+    assert_eq!(verified.answer("verify")["breaches_total"], 0);
+}
+
+fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
+    for recorded in release.documents(file) {
         let output = rerun(desk, &recorded);
         let place = format!("{}: ", recorded["command"]);
         assert_same_values(&recorded["output"], &output, &place);
     }
-    let verified = desk.types("banyan verify --json").ends_with(0);
-    assert_eq!(verified.answer("verify")["breaches_total"], 0);
 }
 
 /// Runs every registry write, some failures and the operator commands, including `verify`.
@@ -95,13 +290,45 @@ fn rerun(desk: &Desk, recorded: &Value) -> Value {
     let command = recorded["command"].as_str().unwrap();
     let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
     let old = &recorded["output"];
-    let new = Value::from(parse_documents(&desk.types(command).ends_with(exit).out));
+    let output = match command.strip_prefix("sh api ") {
+        Some(arguments) if exit == 0 => call_api(desk, arguments),
+        _ => desk.types(command).ends_with(exit).out,
+    };
+    let new = Value::from(parse_documents(&output));
     let lost = &shape(old, "") - &shape(&new, "");
     assert!(lost.is_empty(), "{command}: {lost:#?} missing from {new}");
     if let Some(code) = old[0]["error"].get("code") {
         assert_eq!(&new[0]["error"]["code"], code, "{command}");
     }
     new
+}
+
+/// Does what the fixture's script `api` does with these arguments, but without curl.
+fn call_api(desk: &Desk, arguments: &str) -> String {
+    let split = desk.types(&format!("printf '%s\\0' {arguments}"));
+    let words = split.ends_with(0).out;
+    let words = Vec::from_iter(words.split_terminator('\0'));
+    let ([principal, method, path], options) = words.split_first_chunk().unwrap();
+    let url = format!("{}{path}", read(&desk.folder.join("url")));
+    let mut request = http::client(desk, principal)
+        .request(method.parse().unwrap(), url)
+        .header("Content-Type", "application/json");
+    for option in options.chunks(2) {
+        request = match *option {
+            ["--data", data] => request.body(match data.strip_prefix('@') {
+                Some(file) => read(&desk.folder.join(file)),
+                None => data.to_owned(),
+            }),
+            ["-H", header] => {
+                let (name, value) = header.split_once(": ").unwrap();
+                request.header(name, value)
+            }
+            _ => panic!("unknown option {option:?}"),
+        };
+    }
+    let (status, _, body) = http::send(request);
+    assert!((200..300).contains(&status), "{arguments}: {status} {body}");
+    body
 }
 
 /// Every key path with its type, such as `[].person.pin: string`.
@@ -129,11 +356,14 @@ fn shape(value: &Value, path: &str) -> BTreeSet<String> {
     paths
 }
 
-/// Equality that allows new keys and ignores `as_of`, which changes with every log entry.
+/// Equality that allows new keys and ignores those in [`CHANGING`].
 fn assert_same_values(old: &Value, new: &Value, place: &str) {
     match (old, new) {
         (Value::Object(old), Value::Object(_)) => {
-            for (key, old) in old.iter().filter(|(key, _)| *key != "as_of") {
+            for (key, old) in old
+                .iter()
+                .filter(|(key, _)| !CHANGING.contains(&key.as_str()))
+            {
                 assert_same_values(old, &new[key], &format!("{place}.{key}"));
             }
         }
@@ -141,6 +371,10 @@ fn assert_same_values(old: &Value, new: &Value, place: &str) {
             for (index, (old, new)) in old.iter().zip(new).enumerate() {
                 assert_same_values(old, new, &format!("{place}[{index}]"));
             }
+        }
+        // The recording went through jq, which writes 100.0 as 100.
+        (Value::Number(old), Value::Number(new)) if new.is_f64() => {
+            assert_eq!(old.as_f64(), new.as_f64(), "{place}");
         }
         _ => assert_eq!(old, new, "{place}"),
     }

@@ -55,6 +55,34 @@ fn fixtures_hold_every_record_type() {
     }
 }
 
+/// Leaves out 0x48, the card serials that a restore reserves. Most of these tags are private.
+#[test]
+fn fixtures_from_format_12_hold_the_record_types_of_level_2() {
+    let groups = [
+        ("cards", 0x40..=0x47),
+        ("reserved PINs", 0x4f..=0x4f),
+        ("search and quality", 0x58..=0x5a),
+        ("the directory", 0x60..=0x64),
+        ("anchors and usage", 0x68..=0x69),
+        ("statistics", 0x70..=0x71),
+        ("subscriptions and topics", 0x78..=0x7b),
+        ("drafts", 0x80..=0x82),
+        ("matching", 0x90..=0x94),
+        ("approvals", 0x98..=0x98),
+    ];
+    for release in &RELEASES[1..] {
+        let folder = tempfile::tempdir().unwrap();
+        let state = raw_records(&release.unpack(folder.path()).join("state/1"));
+        for (group, tags) in groups.clone() {
+            for tag in tags {
+                let found = state.iter().any(|(key, _)| key[0] == tag);
+                assert!(found, "{release:?} lacks tag {tag:#04x} of {group}");
+            }
+        }
+        assert!(state.iter().any(|(key, _)| *key == schema::FEATURES_KEY));
+    }
+}
+
 #[test]
 fn released_checkpoints_verify_and_install() {
     for release in RELEASES {
@@ -83,13 +111,17 @@ fn released_access_records_are_all_kept() {
         let data = release.unpack(folder.path());
         let mut written = raw_records(&data.join("journal"));
         written.retain(|(key, _)| key[0] == ACCESS_TAG);
-        assert_eq!(
-            release.documents("stored.json")[0]["access_records"],
-            written.len()
-        );
+        // Shipped records leave the journal. The tests of `cli` read those.
+        let stored = &release.documents("stored.json")[0];
+        let pruned = stored["access_records_pruned"].as_u64().unwrap_or(0);
+        let total = pruned + written.len() as u64;
+        assert_eq!(stored["access_records"], total);
 
         let stores = open_released(&data);
-        let read = stores.journal.read_access(1, written.len() + 1).unwrap();
+        let read = stores
+            .journal
+            .read_access(pruned + 1, written.len() + 1)
+            .unwrap();
         assert_eq!(read.len(), written.len());
         let mut methods = BTreeSet::new();
         for (record, (key, sealed)) in read.iter().zip(&written) {
@@ -111,7 +143,7 @@ fn released_access_records_are_all_kept() {
             assert!(methods.contains(method), "{method} is not in {methods:?}");
         }
         let next = stores.journal.append_access(read[0].bytes.to_vec());
-        assert_eq!(next.wait().unwrap(), read.len() as u64 + 1);
+        assert_eq!(next.wait().unwrap(), total + 1);
     }
 }
 

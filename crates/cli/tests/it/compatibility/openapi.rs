@@ -1,0 +1,92 @@
+//! The OpenAPI document keeps everything that was released, and demands nothing new of a request.
+
+use serde_json::{Value, json};
+
+use super::{Fixture, RELEASES, call_api};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_document_only_grows() {
+    let fixture = Fixture::unpack(RELEASES.last().unwrap());
+    let _cluster = fixture.start().await;
+    let get = "centre@central GET /api/v1/openapi.json";
+    let served: Value = call_api(&fixture.desk, get).parse().unwrap();
+    for release in &RELEASES[1..] {
+        let breaks = breaks(&release.documents("openapi.json")[0], &served, "");
+        assert!(breaks.is_empty(), "{release:?}: {breaks:#?}");
+    }
+}
+
+#[test]
+fn only_incompatible_edits_count_as_breaks() {
+    let released = &RELEASES[1].documents("openapi.json")[0];
+    let input = "/components/schemas/GetPersonInput";
+    let operation = "/paths/~1api~1v1~1persons~1get/post";
+    let response = "/components/schemas/Problem";
+    let header = |required| json!([{ "name": "X", "in": "header", "required": required }]);
+    for (parent, key, value, is_break) in [
+        ("/info", "version", json!("9.0.0"), false),
+        ("/paths", "/api/v1/new", json!({}), false),
+        ("/paths", "/api/v1/persons/get", Value::Null, true),
+        (input, "description", json!("Other words"), false),
+        (input, "required", json!(["pin"]), true),
+        (
+            &format!("{input}/properties/pin"),
+            "type",
+            json!("integer"),
+            true,
+        ),
+        (
+            &format!("{input}/properties/pin"),
+            "maxLength",
+            json!(1),
+            true,
+        ),
+        (operation, "parameters", header(false), false),
+        (operation, "parameters", header(true), true),
+        (response, "required", json!(["code"]), true),
+    ] {
+        let mut edited = released.clone();
+        edited.pointer_mut(parent).expect(parent)[key] = value;
+        let breaks = breaks(released, &edited, "");
+        assert_eq!(!breaks.is_empty(), is_break, "{parent} {key}: {breaks:?}");
+    }
+}
+
+/// The places at which `new` lacks something of `old`, or restricts a request further.
+fn breaks(old: &Value, new: &Value, place: &str) -> Vec<String> {
+    let key = place.rsplit('/').next().unwrap();
+    let kept = match (old, new) {
+        (Value::Object(old_members), Value::Object(_)) => {
+            let members = old_members.iter();
+            let lost =
+                members.flat_map(|(key, old)| breaks(old, &new[key], &format!("{place}/{key}")));
+            return lost.chain(new_demands(old, new, place)).collect();
+        }
+        (Value::Array(old), Value::Array(new)) => old
+            .iter()
+            .all(|old| new.iter().any(|new| breaks(old, new, place).is_empty())),
+        (Value::String(_), _) if key == "description" || place == "/info/version" => true,
+        (Value::Number(old), Value::Number(new)) if key.starts_with("max") => {
+            old.as_u64() <= new.as_u64()
+        }
+        _ => old == new,
+    };
+    Vec::from_iter((!kept).then(|| place.to_owned()))
+}
+
+/// Required parameters and constraints on a request schema that only `new` has.
+fn new_demands(old: &Value, new: &Value, place: &str) -> Vec<String> {
+    let required = |operation: &Value| {
+        let parameters = operation["parameters"].as_array().into_iter().flatten();
+        parameters.filter(|it| it["required"] == true).count()
+    };
+    let mut keys = Vec::from_iter((required(new) > required(old)).then_some("parameters"));
+    let schema = place.strip_prefix("/components/schemas/");
+    let is_request = schema.is_some_and(|it| it.split('/').next().unwrap().ends_with("Input"));
+    if is_request && !place.ends_with("/properties") {
+        let added = new.as_object().unwrap().keys().map(String::as_str);
+        let is_note = |key| matches!(key, "description" | "deprecated" | "examples");
+        keys.extend(added.filter(|key| old.get(key).is_none() && !is_note(key)));
+    }
+    keys.iter().map(|key| format!("{place}/{key}")).collect()
+}
