@@ -1,0 +1,223 @@
+//! A rolling upgrade under load from the real programs of the previous release.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+
+use banyan_drill::cluster::{LocalCluster, find_banyand, wait_for};
+use banyan_drill::load::history::History;
+use serde_json::Value;
+
+use super::{
+    BIRTH, CITIZENS, PROVINCE, WITHIN, assert_blocked, assert_nothing_lost, start_load, status,
+    wait_for_writes,
+};
+use crate::desk::{self, Desk};
+
+/// Keeps the log short, so that a stopped node soon needs a snapshot.
+const SHORT_LOG: &str = "\n[snapshots]\nafter_entries = 100\nkeep_entries = 100\n";
+const OLD_LEVEL: u64 = 2;
+
+/// The programs of one version.
+struct Build {
+    version: &'static str,
+    banyan: PathBuf,
+    banyand: PathBuf,
+}
+
+/// A cluster under load. Each node runs the program that its link in the desk's folder names.
+struct Mixed {
+    cluster: LocalCluster,
+    desk: Desk,
+    history: History,
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the programs of the previous release: make test-upgrade"]
+async fn a_cluster_of_the_previous_release_upgrades_under_load() {
+    let (old, new) = (&Build::old(), &Build::new());
+    let mut mixed = Mixed::start(old).await;
+    let load = start_load(&mixed.cluster, &mixed.history);
+    wait_for_writes(&mixed.history).await;
+
+    // One new voter. Without the killed node, a majority needs both versions.
+    mixed.replace_when_behind(PROVINCE, new).await;
+    mixed.replace("da-nang-1", new).await;
+    mixed.transfer("central-1", old).await;
+    mixed.transfer("da-nang-1", new).await;
+    let blocker = format!("central-1 supports only level {OLD_LEVEL}");
+    assert_blocked(&mixed.desk, "", &blocker);
+    mixed.transfer("recovery-1", old).await;
+    mixed.crash("recovery-1").await;
+
+    // Two new voters. The second one leads when it is stopped.
+    mixed.transfer("recovery-1", old).await;
+    mixed.replace("recovery-1", new).await;
+    mixed.transfer("central-1", old).await;
+    mixed.transfer("recovery-1", new).await;
+    mixed.crash("recovery-1").await;
+
+    // Until the upgrade is finalized, a node can go back, and a new leader can supply it.
+    mixed.transfer("recovery-1", new).await;
+    mixed.replace_when_behind("da-nang-1", old).await;
+    mixed.transfer("da-nang-1", old).await;
+    mixed.replace("da-nang-1", new).await;
+    mixed.replace("central-1", new).await;
+
+    let before = status(&mixed.desk, 0);
+    assert_eq!(before["level"], OLD_LEVEL);
+    assert!(before["latest_level"].as_u64() > Some(OLD_LEVEL));
+    mixed.desk.types("banyan upgrade finalize").ends_with(0);
+    assert_eq!(status(&mixed.desk, 0)["level"], before["latest_level"]);
+    mixed.check().await;
+
+    load.stop().await.unwrap();
+    assert_nothing_lost(&mut mixed.cluster, &mixed.history).await;
+    for node in mixed.cluster.node_names() {
+        mixed.run(old, &format!("verify --node {node}"));
+    }
+    mixed.cluster.stop(WITHIN).await.unwrap();
+    fs::remove_dir_all(&mixed.desk.folder).unwrap();
+}
+
+impl Build {
+    fn old() -> Self {
+        #[expect(clippy::disallowed_methods, reason = "tests have no command line")]
+        let directory = std::env::var_os("BANYAN_OLD_BIN");
+        let directory = PathBuf::from(directory.expect("make test-upgrade sets BANYAN_OLD_BIN"));
+        Self {
+            version: "0.2.0",
+            banyan: directory.join("banyan"),
+            banyand: directory.join("banyand"),
+        }
+    }
+
+    fn new() -> Self {
+        Self {
+            version: env!("CARGO_PKG_VERSION"),
+            banyan: env!("CARGO_BIN_EXE_banyan").into(),
+            banyand: find_banyand(None).unwrap(),
+        }
+    }
+
+    fn install(&self, link: &Path) {
+        let staged = link.with_extension("new");
+        symlink(&self.banyand, &staged).unwrap();
+        fs::rename(staged, link).unwrap();
+    }
+}
+
+impl Mixed {
+    /// Forms and fills a cluster with one build.
+    async fn start(build: &Build) -> Self {
+        let (prepared, mut options, desk) = desk::prepared();
+        for node in prepared.node_names() {
+            let config = prepared.layout().node_config(&node);
+            fs::write(&config, fs::read_to_string(&config).unwrap() + SHORT_LOG).unwrap();
+            let link = desk.folder.join(&node);
+            build.install(&link);
+            // Runs the link in place of the program that the cluster would start.
+            let wrapper = [
+                "sh",
+                "-c",
+                r#"shift; exec "$0" "$@""#,
+                link.to_str().unwrap(),
+            ];
+            options.particular.entry(node).or_default().wrapper = wrapper.map(Into::into).into();
+        }
+        drop(prepared);
+        let mixed = Self {
+            cluster: LocalCluster::start(options).await.unwrap(),
+            desk,
+            history: History::new(),
+        };
+        for node in mixed.cluster.node_names() {
+            assert_eq!(mixed.node(&node)["version"], build.version, "{node}");
+        }
+        let banyan = format!("'{}'", build.banyan.display());
+        let import =
+            format!("{banyan} synth --citizens {CITIZENS} | {banyan} --as centre@central import -");
+        mixed.desk.types(&import).ends_with(0);
+        mixed.desk.types(BIRTH).ends_with(0);
+        mixed
+    }
+
+    /// Stops a node with SIGTERM and starts it with another build.
+    async fn replace(&mut self, node: &str, build: &Build) {
+        self.stop(node).await;
+        self.start_with(node, build).await;
+    }
+
+    /// The same, but the node returns only when it needs a snapshot.
+    async fn replace_when_behind(&mut self, node: &str, build: &Build) {
+        self.stop(node).await;
+        let (operator, others) = (self.cluster.operator().unwrap(), self.cluster.running());
+        let mut log_end = 0;
+        for other in &others {
+            log_end = log_end.max(operator.status(other).await.unwrap().answer.last_log_index);
+        }
+        let purged = wait_for::condition("the logs to be purged", 2 * WITHIN, async || {
+            for other in &others {
+                let status = operator.status(other).await.map_err(|it| it.to_string())?;
+                let purged = status.answer.purged_index;
+                if purged <= log_end {
+                    return Err(format!("{other} has purged {purged} of {log_end}"));
+                }
+            }
+            Ok(())
+        });
+        purged.await.unwrap();
+        self.start_with(node, build).await;
+    }
+
+    /// Moves leadership to a node that runs `build`, with that build's command line.
+    async fn transfer(&mut self, node: &str, build: &Build) {
+        assert_eq!(self.node(node)["version"], build.version, "{node}");
+        let moved = self.run(build, &format!("leader transfer --to {node} --stay 60"));
+        assert_eq!(moved["leader"], node);
+        self.check().await;
+    }
+
+    /// Kills a node, waits for writes without it, and starts it again.
+    async fn crash(&mut self, node: &str) {
+        self.cluster.kill_node(node).await.unwrap();
+        wait_for_writes(&self.history).await;
+        self.cluster.start_node(node).unwrap();
+        self.check().await;
+    }
+
+    async fn stop(&mut self, node: &str) {
+        let stopped = self.cluster.stop_nodes(&[node.to_owned()], WITHIN).await;
+        let stopped = stopped.unwrap();
+        assert!(
+            stopped.late.is_empty() && stopped.ended[node].success(),
+            "{stopped:?}"
+        );
+    }
+
+    async fn start_with(&mut self, node: &str, build: &Build) {
+        build.install(&self.desk.folder.join(node));
+        self.cluster.start_node(node).unwrap();
+        self.check().await;
+        assert_eq!(self.node(node)["version"], build.version, "{node}");
+    }
+
+    /// All nodes follow one leader, writes are acknowledged, and the digests agree.
+    async fn check(&mut self) {
+        let all = self.cluster.node_names();
+        self.cluster.wait_caught_up(&all, WITHIN).await.unwrap();
+        wait_for_writes(&self.history).await;
+        self.desk.types("banyan digest").ends_with(0);
+    }
+
+    fn run(&self, build: &Build, arguments: &str) -> Value {
+        let line = format!("'{}' {arguments} --json", build.banyan.display());
+        self.desk.types(&line).ends_with(0).out.parse().unwrap()
+    }
+
+    fn node(&self, name: &str) -> Value {
+        let status = self.desk.status();
+        let mut nodes = status["nodes"].as_array().unwrap().iter();
+        nodes.find(|it| it["node"] == name).unwrap().clone()
+    }
+}
