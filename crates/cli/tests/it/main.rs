@@ -28,6 +28,7 @@ mod sign_in;
 mod statistics;
 mod units;
 mod upgrade;
+mod workbooks;
 
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt as _;

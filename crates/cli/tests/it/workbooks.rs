@@ -1,0 +1,241 @@
+//! A crafted workbook ends only the child process that reads it, in `banyan` and in `banyand`.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use banyan_drill::cluster::wait_for;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use zip::write::{SimpleFileOptions, ZipWriter};
+
+use crate::desk::{Desk, cluster};
+use crate::http::{client, send};
+
+/// Shorter than the console's time limit, which would end a child too.
+const WITHIN: Duration = Duration::from_secs(45);
+const HEADER: &str =
+    "form_number,office,family_name,given_name,birth_date,sex,birth_registration_province,Ghi chú";
+const PERSON: &str = "P-1,C06,Lê,An,1987-04-05,female,40";
+
+/// Writes a workbook in which all `sheets` have the same `rows`. Shared string 0 is a long note.
+fn write(path: &Path, styles: &str, sheets: usize, rows: &str) {
+    let relation = |kind: &str, target: &str| {
+        let types = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+        let relation = format!(r#"<Relationship Id="r" Type="{types}/{kind}" Target="{target}"/>"#);
+        format!("<Relationships>{relation}</Relationships>")
+    };
+    let sheets = r#"<sheet name="s" r:id="r"/>"#.repeat(sheets);
+    let note = "x".repeat(30_000);
+    let mut archive = ZipWriter::new(fs::File::create(path).unwrap());
+    for (name, xml) in [
+        ("_rels/.rels", relation("officeDocument", "xl/workbook.xml")),
+        (
+            "xl/_rels/workbook.xml.rels",
+            relation("worksheet", "worksheets/s.xml"),
+        ),
+        (
+            "xl/workbook.xml",
+            format!("<workbook><sheets>{sheets}</sheets></workbook>"),
+        ),
+        (
+            "xl/styles.xml",
+            format!("<styleSheet>{styles}</styleSheet>"),
+        ),
+        (
+            "xl/sharedStrings.xml",
+            format!("<sst><si><t>{note}</t></si></sst>"),
+        ),
+        (
+            "xl/worksheets/s.xml",
+            format!("<worksheet><sheetData>{rows}</sheetData></worksheet>"),
+        ),
+    ] {
+        archive
+            .start_file(name, SimpleFileOptions::default())
+            .unwrap();
+        std::io::copy(&mut xml.as_bytes(), &mut archive).unwrap();
+    }
+    archive.finish().unwrap();
+}
+
+/// A header and `count` valid forms, each with the long note.
+fn forms(count: usize) -> String {
+    let cells = |line: &str| {
+        let cell = |text| format!(r#"<c t="inlineStr"><is><t>{text}</t></is></c>"#);
+        line.split(',').map(cell).collect::<Vec<_>>().concat()
+    };
+    let row = format!(r#"<row>{}<c t="s"><v>0</v></c></row>"#, cells(PERSON));
+    format!("<row>{}</row>{}", cells(HEADER), row.repeat(count))
+}
+
+fn write_samples(folder: &Path) {
+    let styles = |format: String, count| {
+        let format = format!(r#"<numFmt numFmtId="164" formatCode="{format}"/>"#);
+        let styles = r#"<xf numFmtId="164"/>"#.repeat(count);
+        format!("<numFmts>{format}</numFmts><cellXfs>{styles}</cellXfs>")
+    };
+    for (name, styles) in [
+        ("valid.xlsx", styles("0".to_owned(), 1)),
+        // The parser counts brackets in a byte, and copies the format into every style.
+        ("brackets.xlsx", styles("[".repeat(256), 1)),
+        (
+            "styles.xlsx",
+            styles(format!("0;{}", "0".repeat(100_000)), 4_000),
+        ),
+    ] {
+        write(&folder.join(name), &styles, 1, &forms(1));
+    }
+    write(
+        &folder.join("slow.xlsx"),
+        "",
+        5_000,
+        &"<row/>".repeat(40_000),
+    );
+}
+
+fn desk_with_samples(folder: &Path) -> Desk {
+    write_samples(folder);
+    Desk {
+        folder: folder.to_owned(),
+        contexts: folder.join("contexts.toml"),
+    }
+}
+
+/// The state and the parent of a process.
+fn stat(pid: i32) -> Option<(String, i32)> {
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    let mut fields = stat.rsplit_once(") ")?.1.split(' ');
+    Some((fields.next()?.to_owned(), fields.next()?.parse().ok()?))
+}
+
+/// Waits until a child of `parent` has set its limits.
+async fn reader_of(parent: i32) -> Pid {
+    let is_reader = |pid: &i32| {
+        let has_limit = |line: &str| line.starts_with("Max cpu") && line.contains(char::is_numeric);
+        stat(*pid).is_some_and(|stat| stat.1 == parent)
+            && fs::read_to_string(format!("/proc/{pid}/limits"))
+                .is_ok_and(|limits| limits.lines().any(has_limit))
+    };
+    let found = wait_for::condition("the reader", WITHIN, async || {
+        let entries = fs::read_dir("/proc").unwrap().flatten();
+        let mut pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        pids.find(is_reader).ok_or_else(|| "no child".to_owned())
+    });
+    Pid::from_raw(found.await.unwrap())
+}
+
+/// Suspends the reader, so that its CPU limit cannot end it, and then calls `cause`.
+async fn assert_ends_after(reader: Pid, cause: impl FnOnce()) {
+    kill(reader, Signal::SIGSTOP).unwrap();
+    cause();
+    let ended = wait_for::condition("the reader's end", WITHIN, async || {
+        match stat(reader.as_raw()) {
+            Some((state, _)) if state != "Z" => Err(state),
+            _ => Ok(()),
+        }
+    });
+    if let Err(error) = ended.await {
+        kill(reader, Signal::SIGKILL).unwrap();
+        panic!("{error}");
+    }
+}
+
+#[test]
+fn every_command_refuses_crafted_workbooks_with_the_cause() {
+    let folder = tempfile::tempdir().unwrap();
+    let desk = desk_with_samples(folder.path());
+    let assert_refused = |arguments: &str, cause: &str| {
+        let line = format!("ulimit -c $(ulimit -Hc); banyan {arguments} --dry-run 2>&1");
+        let said = desk.types(&line).ends_with(2).out;
+        assert!(
+            said.contains(cause) && said.contains("save it as CSV"),
+            "{said}"
+        );
+        assert_eq!(said.lines().count(), 1, "{said}");
+    };
+    for command in [
+        "import",
+        "import --office C06 --document 1",
+        "unit reform --since 2025-07-01 --office C06 --document 1",
+    ] {
+        assert_refused(&format!("{command} brackets.xlsx"), "has a cell format");
+        assert_refused(&format!("{command} styles.xlsx"), "too much memory");
+    }
+    assert_refused("import - < styles.xlsx", "too much memory");
+    assert_refused("import slow.xlsx", "takes too long");
+    assert_eq!(
+        fs::read_dir(folder.path()).unwrap().count(),
+        4,
+        "a core file was written"
+    );
+}
+
+#[test]
+fn a_small_workbook_may_expand_to_the_limit_of_a_sheet() {
+    let folder = tempfile::tempdir().unwrap();
+    let desk = desk_with_samples(folder.path());
+    let import = |rows, flags: &str| {
+        write(&folder.path().join("large.xlsx"), "", 1, &forms(rows));
+        desk.types(&format!(
+            "banyan import large.xlsx --dry-run --json {flags}"
+        ))
+    };
+    assert_eq!(
+        import(4_400, "--sheet s").ends_with(0).answer("import")["rows"],
+        4_400
+    );
+    for (rows, flags, cause) in [(4_500, "", "128 MiB"), (1, "--sheet t", "matches no sheet")] {
+        let failure = import(rows, flags).ends_with(2).failure().to_string();
+        assert!(failure.contains(cause), "{failure}");
+    }
+}
+
+#[tokio::test]
+async fn the_workbook_reader_ends_with_its_parent() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut command = desk_with_samples(folder.path()).at(Command::new("banyan"));
+    let command = command.args(["import", "slow.xlsx", "--dry-run"]);
+    let mut parent = command.spawn().unwrap();
+    let reader = reader_of(parent.id().cast_signed()).await;
+    assert_ends_after(reader, || parent.kill().unwrap()).await;
+    parent.wait().unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_survives_crafted_workbooks_and_drops_abandoned_ones() {
+    let (mut cluster, desk) = cluster().await;
+    let pids = cluster.process_ids();
+    write_samples(&desk.folder);
+    let node = cluster.topology().first_voter().unwrap();
+    let origin = format!("https://{}:{}", node.host(), node.ports().http);
+    let upload = |file: &str, language: &str| {
+        let head = b"--part\r\nContent-Disposition: form-data; name=file; filename=f.xlsx\r\n\r\n";
+        let file = fs::read(desk.folder.join(file)).unwrap();
+        client(&desk, "centre@central")
+            .post(format!("{origin}/console/import?lang={language}"))
+            .header("Origin", &origin)
+            .header("Content-Type", "multipart/form-data; boundary=part")
+            .body([&head[..], &file, b"\r\n--part--\r\n"].concat())
+    };
+    let mut request = Box::pin(upload("slow.xlsx", "en").send());
+    let reader = tokio::select! {
+        reader = reader_of(pids[node.name()]) => reader,
+        response = &mut request => panic!("{response:?}"),
+    };
+    assert_ends_after(reader, || drop(request)).await;
+
+    for (file, language, expected) in [
+        ("brackets.xlsx", "en", "has a cell format"),
+        ("brackets.xlsx", "vi", "<p>Bảng tính có định dạng ô"),
+        ("styles.xlsx", "en", "too much memory"),
+        ("styles.xlsx", "vi", "<p>Bảng tính cần quá nhiều bộ nhớ"),
+        ("valid.xlsx", "en", "First 1 of 1 rows"),
+    ] {
+        let (_, _, page) = send(upload(file, language));
+        assert!(page.contains(expected), "{page}");
+    }
+    drop(cluster);
+    fs::remove_dir_all(&desk.folder).unwrap();
+}
