@@ -1,11 +1,11 @@
 //! The HTTP API of a provincial node, and its guide's examples for curl and Python.
 
+use banyan_drill::cluster::LocalCluster;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
 use crate::desk::{Desk, cluster};
 use crate::http::{client, send, with_json};
-use crate::qcvn::provincial_api;
 
 const GUIDE: &str = include_str!("../../../../docs/http-api.md");
 const CENTRE: &str = "centre@central";
@@ -62,30 +62,13 @@ fn birth(certificate: &str, ward: &str) -> Value {
     })
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs curl and Python"]
-async fn interop_the_examples_of_the_guide_work() {
-    let (cluster, desk) = cluster().await;
-    let http = Http {
-        desk: &desk,
-        url: provincial_api(&cluster),
-    };
-    assert_eq!(http.run_example("python", "python3").lines().count(), 3);
-    assert!(
-        http.run_example("sh", "sh -e")
-            .contains(r#""ethnicity":"03""#)
-    );
-    drop(cluster);
-    std::fs::remove_dir_all(&desk.folder).unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn http_agrees_with_grpc() {
-    let (cluster, desk) = cluster().await;
+/// Registers two births in Nghệ An and one in Hà Nội. Returns the APIs of the province and the
+/// centre, and the PIN of the person in Hà Nội.
+fn populate<'a>(cluster: &LocalCluster, desk: &'a Desk) -> (Http<'a>, Http<'a>, String) {
     let [http, central] = ["nghe-an-1", "central-1"].map(|name| {
         let node = cluster.topology().node(name).unwrap();
         Http {
-            desk: &desk,
+            desk,
             url: format!("https://{}:{}/api/v1", node.host(), node.ports().http),
         }
     });
@@ -104,12 +87,33 @@ async fn http_agrees_with_grpc() {
     );
     assert_eq!(batch["results"][3]["error"]["code"], "BNY-0303", "{batch}");
     let stranger = batch["results"][0]["accepted"]["pin"].as_str().unwrap();
+    (http, central, stranger.to_owned())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs curl and Python"]
+async fn interop_the_examples_of_the_guide_work() {
+    let (cluster, desk) = cluster().await;
+    let (http, ..) = populate(&cluster, &desk);
+    assert_eq!(http.run_example("python", "python3").lines().count(), 3);
+    assert!(
+        http.run_example("sh", "sh -e")
+            .contains(r#""ethnicity":"03""#)
+    );
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn http_agrees_with_grpc() {
+    let (cluster, desk) = cluster().await;
+    let (http, central, stranger) = populate(&cluster, &desk);
     desk.types(&format!(
         "banyan --as {CENTRE} card apply {stranger} --office C06 --document 1"
     ))
     .ends_with(0);
 
-    reads_match_the_command_line(&http, stranger);
+    reads_match_the_command_line(&http, &stranger);
     every_operation_needs_a_client_role(&http);
     bad_requests_get_problems(&central);
     let (_, refused) = http.post(
