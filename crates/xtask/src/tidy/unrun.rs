@@ -110,8 +110,10 @@ mod tests {
 
     #[test]
     fn only_included_examples_may_be_rust_blocks() {
-        let text = "//! ```text\n//! ```\n/// ```\n/// f();\n/// ```\n\
-            //! ```no_run\n#![doc = include_str!(\"../examples/a.rs\")]\n//! ```\n";
+        let text = concat!(
+            "//! ```text\n//! ```\n/// ```\n/// f();\n/// ```\n",
+            "//! ```no_run\n#![doc = include_str!(\"../examples/a.rs\")]\n//! ```\n",
+        );
         assert_eq!(doctests(text), [3]);
     }
 }
