@@ -341,6 +341,13 @@ fn decode_png(bytes: &[u8]) -> Result<Decoded, ImageError> {
     let (width, height) = decoder.read_header_info().map_err(corrupt)?.size();
     let info = Info::within_limits(Format::Png, width, height)?;
     let mut reader = decoder.read_info().map_err(corrupt)?;
+    // The decoder panics on a palette that does not hold 256 or fewer whole colours.
+    let palette_bytes = reader.info().palette.as_ref().map_or(0, |it| it.len());
+    if reader.info().color_type == png::ColorType::Indexed
+        && (!palette_bytes.is_multiple_of(3) || palette_bytes > 3 * 256)
+    {
+        return Err(ImageError::Corrupt);
+    }
     let mut samples = vec![0; reader.output_buffer_size().ok_or(ImageError::Corrupt)?];
     let frame = reader.next_frame(&mut samples).map_err(corrupt)?;
     reader.finish().map_err(corrupt)?;

@@ -81,6 +81,22 @@ fn truncation_is_refused_and_damage_never_panics() {
 }
 
 #[test]
+fn a_palette_of_partial_or_too_many_colours_is_refused() {
+    for bytes in (1..=12).chain(765..=774) {
+        let mut file = Vec::new();
+        let mut encoder = png::Encoder::new(&mut file, 64, 64);
+        encoder.set_color(ColorType::Indexed);
+        encoder.set_palette(vec![7; bytes]);
+        let mut writer = encoder.write_header().unwrap();
+        writer.write_image_data(&[0; 64 * 64]).unwrap();
+        writer.finish().unwrap();
+        let valid = bytes % 3 == 0 && bytes <= 768;
+        let refusal = check(Kind::Portrait, &file).err();
+        assert_eq!(refusal, (!valid).then_some(ImageError::Corrupt), "{bytes}");
+    }
+}
+
+#[test]
 fn accepted_portraits_become_a_jpeg_in_dg2() {
     let mut f = Fixture::new();
     f.images.fingers = vec![(10, wsq())];
