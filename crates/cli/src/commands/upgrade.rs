@@ -90,7 +90,9 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
 async fn status(global: &Global, session: &Session) -> Result<Exit, Failure> {
     let response = session.client.upgrade_status(session.any_node()?).await;
     let response = response.map_err(failure)?.answer;
-    let progress = Progress::from(response.progress.unwrap_or_default());
+    let mut progress = Progress::from(response.progress.unwrap_or_default());
+    // A leader that is not upgraded yet does not know the new level.
+    progress.latest_level = progress.latest_level.max(highest_level(&response));
     let levels = response.members.iter().map(|it| it.feature_level_max);
     let lowest = levels.min().unwrap_or(0);
     let status = Status {
@@ -115,6 +117,8 @@ async fn finalize(
         session.any_node()?,
         v1::FinalizeUpgradeRequest { exclude, dry_run },
     );
+    let status = session.client.upgrade_status(node).await.map_err(failure)?;
+    check_leader(&status.answer)?;
     let advance = async || {
         let response = session.client.finalize_upgrade(node, &request).await;
         response
@@ -133,6 +137,26 @@ async fn finalize(
         .output()
         .answer(&Finalized { dry_run, progress }, || summary);
     Ok(Exit::Done)
+}
+
+fn highest_level(status: &v1::UpgradeStatusResponse) -> u32 {
+    let levels = status.members.iter().map(|it| it.feature_level_max);
+    levels.max().unwrap_or(0)
+}
+
+/// Refuses to start if the leader runs an older release than another member. It would report its
+/// own latest level as the result.
+fn check_leader(status: &v1::UpgradeStatusResponse) -> Result<(), Failure> {
+    let (progress, highest) = (status.progress.unwrap_or_default(), highest_level(status));
+    if progress.migrating || highest <= progress.latest_level {
+        return Ok(());
+    }
+    let text = format!(
+        "cannot enable feature level {highest}: the leader supports only level {}",
+        progress.latest_level
+    );
+    let detail = v1::ErrorDetail::new(Code::UpgradeBlocked, text);
+    Err(Failure::refused(&detail))
 }
 
 fn failure(error: CallError) -> Failure {
@@ -184,10 +208,13 @@ impl Progress {
         let (level, latest, records) = (self.level, self.latest_level, self.records);
         let next = match self.records_migrated {
             Some(done) => format!(
-                "Migration to level {latest}: {done} of {records} records.\n\
-                 If `banyan upgrade finalize` is not running, run it to resume."
+                "Migration to level {}: {done} of {records} records.\n\
+                 If `banyan upgrade finalize` is not running, run it to resume.",
+                level + 1
             ),
             None if level >= latest => "This is the latest level.".to_owned(),
+            // Only level 2 migrates records.
+            None if ready && level >= 2 => format!("Ready to finalize level {latest}."),
             None if ready => {
                 format!("Ready to finalize level {latest}: {records} records to migrate.")
             }
@@ -224,5 +251,32 @@ impl Status {
             text_of(&table),
             self.progress.summary(self.ready)
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leader_of_an_older_release_does_not_finalize() {
+        let check = |latest_level, migrating| {
+            let member = |feature_level_max| v1::MemberVersion {
+                feature_level_max,
+                ..Default::default()
+            };
+            check_leader(&v1::UpgradeStatusResponse {
+                progress: Some(v1::UpgradeProgress {
+                    latest_level,
+                    migrating,
+                    ..Default::default()
+                }),
+                members: vec![member(latest_level), member(3), member(0)],
+            })
+        };
+        let refusal = check(2, false).unwrap_err();
+        assert_eq!(refusal.code.as_deref(), Some("BNY-0120"));
+        assert!(check(3, false).is_ok());
+        assert!(check(2, true).is_ok(), "a started migration may finish");
     }
 }
