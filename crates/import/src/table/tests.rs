@@ -130,6 +130,17 @@ fn the_workbook_limit_applies_to_the_unpacked_size() {
 }
 
 #[test]
+fn a_merged_range_creates_no_rows_below_the_data() {
+    let mut book = rust_xlsxwriter::Workbook::new();
+    let (sheet, format) = (book.add_worksheet(), rust_xlsxwriter::Format::new());
+    sheet.merge_range(0, 0, 5_000, 0, "a", &format).unwrap();
+    sheet.write_column(0, 1, ["b", "c"]).unwrap();
+    let csv = workbook::to_csv(&book.save_to_buffer().unwrap(), None).unwrap();
+    let csv = String::from_utf8(csv).unwrap().replace('"', "");
+    assert_eq!(Vec::from_iter(csv.lines()), ["a,b", "a,c"]);
+}
+
+#[test]
 fn a_workbook_has_dates_numbers_merged_cells_and_sheets() {
     let mut book = rust_xlsxwriter::Workbook::new();
     let date = rust_xlsxwriter::Format::new().set_num_format("mm/dd/yyyy");

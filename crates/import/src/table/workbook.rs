@@ -24,7 +24,7 @@ const COPY_VALUES: &str = "paste only its values into a new workbook, or save it
 pub(super) enum ReadError {
     #[error("the file is damaged or is not an .xlsx workbook: save it as .xlsx or CSV")]
     Damaged,
-    #[error("the workbook exceeds {} MiB when unpacked: save it as CSV", BYTES_MAX >> 20)]
+    #[error("the workbook or the text of a sheet exceeds {} MiB when unpacked: save it as CSV", BYTES_MAX >> 20)]
     TooLarge,
     #[error("several sheets have data: choose one with --sheet")]
     SeveralSheets,
@@ -135,9 +135,11 @@ fn read_sheet(book: &mut Book<'_>, name: &str) -> Result<Cells, ReadError> {
         }
     }
     // A cell merged across rows, such as a household's address, belongs to each of them.
+    // A range creates no rows below the last one with a cell of its own.
+    let last_row = cells.keys().next_back().map_or(0, |&(row, _)| row);
     for range in merged {
         if let Some(text) = cells.get(&range.start).cloned() {
-            for row in range.start.0..=range.end.0 {
+            for row in range.start.0..=range.end.0.min(last_row) {
                 cells.insert((row, range.start.1), charge(text.clone())?);
             }
         }
