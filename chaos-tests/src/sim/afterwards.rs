@@ -52,6 +52,25 @@ pub async fn converged(nation: &Nation, within: Duration) -> bool {
     }
 }
 
+/// Moves leadership to another voter and back, so that a node leads again after a transfer of its
+/// own. The faults seldom leave such a leader at the end of a run.
+pub(super) async fn transfer_and_back(nation: &Nation, within: Duration) {
+    let mut former = None;
+    for _ in 0..2 {
+        let Some((_, registry)) = nation.led(within).await else {
+            return;
+        };
+        let status = registry.status();
+        let Some(to) = former.or_else(|| registry.successor(&status)) else {
+            return;
+        };
+        former = Some(status.node);
+        // After a failure the current leader must serve all the same.
+        let _ = registry.transfer_leader(to, within).await;
+        Simulated::sleep(Duration::from_millis(200)).await;
+    }
+}
+
 /// Whether a node has no more log than its policy keeps when no member lacks any: that much behind the newest snapshot, and what does not make a purge or
 /// a snapshot yet.
 fn log_is_short(node: &Node) -> bool {

@@ -200,7 +200,14 @@ async fn script(seed: u64, nation: Nation, book: Book) {
     }
     Simulated::sleep(Duration::from_millis(50)).await;
     afterwards::check(&nation, &book.acknowledged());
-    if !nation.plan().loses_majority || observer.broken() {
+    if observer.broken() {
+        return;
+    }
+    if !nation.plan().loses_majority {
+        afterwards::transfer_and_back(&nation, HEAL_WITHIN).await;
+        if let Err(what) = clients::serves(&nation, seed ^ 0xbac4, &book, HEAL_WITHIN).await {
+            observer.violated(Invariant::Convergence, what);
+        }
         return;
     }
     let begun = lost_majority::begin_anew(&nation, seed, &book, HEAL_WITHIN).await;
