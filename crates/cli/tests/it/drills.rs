@@ -152,7 +152,8 @@ async fn a_node_that_died_is_started_again(desk: &Desk) {
 
 /// Stands for `ssh` to the machines of all sites.
 const SITE: &str = r#"#!/bin/sh
-cluster=$(dirname "$(dirname "$0")")/cluster
+# Absolute, so that it matches no node of another test.
+cluster=$(cd "$(dirname "$0")/.." && pwd)/cluster
 config=$cluster/nodes/$2/node.toml
 # In brackets, so that it does not find itself.
 process() { grep -lsz -- "$cluster/[n]odes/$2/node.toml" /proc/[0-9]*/cmdline | cut -d/ -f3 | grep . ; }

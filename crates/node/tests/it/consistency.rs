@@ -333,6 +333,8 @@ fn a_node_that_lags_or_is_cut_off_refuses_what_it_cannot_promise() {
     for (node, kind, number) in [(follower, "follower", 10), (LEARNER, "learner", 20)] {
         let seen = write(&cluster, leader, number + 1);
         wait_until_seen(&cluster, node, &seen);
+        // Before its first barrier a node's staleness is unknown, which would pass for stale below.
+        wait_until_fresh(&cluster, node, &seen);
 
         // It hears no appends, and can still ask.
         cut(&cluster, node, &[], &others(node));
@@ -407,6 +409,7 @@ fn without_any_leader_every_node_says_so() {
     let seen = write(&cluster, leader, 1);
     for node in [follower, LEARNER] {
         wait_until_seen(&cluster, node, &seen);
+        wait_until_fresh(&cluster, node, &seen);
     }
     for node in [follower, LEARNER] {
         cut(&cluster, node, &others(node), &others(node));
