@@ -190,3 +190,22 @@ tests:
     promql_expr_test:
       - { expr: &webhooks 'count(ALERTS{alertname="BanyanWebhookBacklog",alertstate="firing"})', eval_time: 19m, exp_samples: [] }
       - { expr: *webhooks, eval_time: 22m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: a job keeps failing, and the replicas differ
+    interval: 1m
+    input_series:
+      - { series: 'banyan_job_failing{node="central-1",name="digest"}', values: "1x20" }
+      - { series: 'banyan_job_failing{node="central-1",name="scrub"}', values: "0x20" }
+      - { series: 'banyan_health_condition{node="central-1",condition="replicas_differ",blocks="nothing"}', values: "1x20" }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: BanyanJobFailing }
+      - eval_time: 16m
+        alertname: BanyanJobFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, node: central-1, name: digest }
+            exp_annotations: { summary: the job digest keeps failing on central-1, runbook: docs/jobs.md }
+      - eval_time: 5m
+        alertname: BanyanReplicasDiffer
+        exp_alerts:
+          - exp_labels: { severity: critical, condition: replicas_differ }
+            exp_annotations: { summary: "the replicas do not agree: replicas_differ", runbook: docs/runbooks/damage.md }

@@ -55,6 +55,21 @@ groups:
           summary: "{{ $labels.node }} refuses writes: {{ $labels.condition }}"
           runbook: docs/operations.md#health
 
+      - alert: BanyanReplicasDiffer
+        expr: max by (condition) (banyan_health_condition{condition=~"replicas_differ|member_diverged"}) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "the replicas do not agree: {{ $labels.condition }}"
+          runbook: docs/runbooks/damage.md
+
+      - alert: BanyanJobFailing
+        expr: banyan_job_failing == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "the job {{ $labels.name }} keeps failing on {{ $labels.node }}"
+          runbook: docs/jobs.md
+
       - alert: BanyanDegraded
         expr: banyan_health_condition{blocks="nothing",condition!="certificate_expiring"} == 1
         for: 1m

@@ -30,3 +30,22 @@ tests:
     input_series:
       - { series: 'banyan_backup_archive_lag_seconds{job="banyan",node="voter"}', values: "+Inf +Inf" }
     alert_rule_test: [*lagging]
+
+  - name: a learner knows no backup
+    interval: 5m
+    input_series:
+      - { series: 'banyan_backup_age_seconds{job="banyan",node="voter"}', values: "600 900 1200" }
+      - { series: 'banyan_backup_age_seconds{job="banyan",node="learner"}', values: "+Inf +Inf +Inf" }
+    alert_rule_test:
+      - { eval_time: 12m, alertname: BanyanBackupStale }
+
+  - name: no backup is restorable
+    interval: 1m
+    input_series:
+      - { series: 'banyan_backup_age_seconds{job="banyan",node="voter"}', values: "172900+60x12" }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: BanyanBackupStale
+        exp_alerts:
+          - exp_labels: { severity: critical, job: banyan }
+            exp_annotations: { summary: there is no restorable backup from the last two days, runbook: docs/backup.md }

@@ -18,3 +18,12 @@ groups:
         annotations:
           summary: "{{ $labels.node }} does not archive its access records"
           runbook: docs/backup.md
+
+      # The voter that knows the newest backup counts. +Inf means that none is restorable.
+      - alert: BanyanBackupStale
+        expr: min by (job) (banyan_backup_age_seconds) > 2 * 86400
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "there is no restorable backup from the last two days"
+          runbook: docs/backup.md

@@ -49,7 +49,7 @@ fi
 cd "$work"
 mv "$share"/zsh/{site-functions,vendor-completions}
 cp "$package/debian/control" debian
-install -Dm755 -t "$root/DEBIAN" "$package"/debian/{postinst,prerm}
+install -Dm755 -t "$root/DEBIAN" "$package"/debian/{postinst,prerm,postrm}
 cat >debian/changelog <<END
 banyan ($version) stable; urgency=medium
 
