@@ -17,6 +17,7 @@ const FILES: &[&str] = &[
     "banyan/v1/cluster.proto",
     "banyan/v1/upgrade.proto",
     "banyan/v1/backup.proto",
+    "banyan/v1/jobs.proto",
     "banyan/v1/access.proto",
     "banyan/v1/feed.proto",
     "banyan/internal/v1/feed.proto",
@@ -25,6 +26,7 @@ const FILES: &[&str] = &[
     "banyan/internal/v1/command.proto",
     "banyan/internal/v1/record.proto",
     "banyan/internal/v1/peer.proto",
+    "banyan/internal/v1/replicas.proto",
     "banyan/internal/v1/values.proto",
 ];
 

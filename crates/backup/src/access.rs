@@ -1,17 +1,22 @@
-//! Archives and restores the chains of access records.
+//! Archives the chains of access records.
 //!
 //! Each node archives its journal, which covers what it could not ship. The leader archives its
 //! access store, which covers what was pruned earlier and the nodes that have no backup key.
 
+mod chain;
+
+use std::collections::BTreeMap;
+
 use banyan_objects::{Error, Objects};
-use banyan_storage::{AccessStore, ChainError, SEGMENT_RECORDS_MAX};
+use banyan_storage::ChainError;
 use banyan_wire::internal_v1::{AccessSegment, ArchivedRecord};
 use banyan_wire::record::access::ChainId;
-use futures::{TryStreamExt as _, stream};
+pub(crate) use chain::{Expected, SAMPLE_RECORDS, rotated};
+use futures::{StreamExt as _, stream};
 
-use crate::error::{Result, damaged, local};
+use crate::error::{BackupError, Result, local, or_damage};
 use crate::repository::CONCURRENCY;
-use crate::stream::{Gap, Head};
+use crate::stream::{Gap, Head, cover, segment_name};
 use crate::{Replica, Repository};
 
 /// In the order of a restore: journals continue what was shipped.
@@ -42,24 +47,125 @@ pub async fn with_records(
 }
 
 impl Replica {
-    /// Archives the journal and, with `shipped`, the access store.
-    pub(crate) async fn archive_access(
+    /// Archives the journal if `may_write`. In any case, a journal that was reverted to older data
+    /// continues as a new chain, so that it cannot be spliced into its own archive.
+    pub(crate) async fn archive_journal(
         &self,
         repository: &Repository,
-        shipped: bool,
+        may_write: bool,
     ) -> Result<()> {
         let journal = &self.stores.journal;
-        if let Some(id) = journal.chain().map_err(local)? {
-            self.archive_chain(repository, JOURNALS, id, journal.sequences().end)
+        let Some(id) = journal.chain().map_err(local)? else {
+            return Ok(());
+        };
+        let head = repository.chain_head(JOURNALS, id).await?;
+        let archived = id.at(head.next, head.last.clone().into());
+        if !head.last.is_empty() && journal.branch_if_forked(&archived).map_err(local)? {
+            tracing::error!(chain = %id, "the journal contradicts its archive and continues as a new chain");
+            return Box::pin(self.archive_journal(repository, may_write)).await;
+        }
+        if may_write {
+            let end = journal.sequences().end;
+            self.archive_chain(repository, (JOURNALS, id), head, end)
                 .await?;
         }
-        if shipped {
-            let heads = self.stores.access.heads().map_err(local)?;
-            let chains = Vec::from_iter(heads.0.into_iter().map(|(id, head)| Ok((id, head.next))));
-            let archive = |(id, end)| self.archive_chain(repository, SHIPPED, id, end);
-            stream::iter(chains)
-                .try_for_each_concurrent(CONCURRENCY, archive)
+        Ok(())
+    }
+
+    /// Archives the access store, and returns the ends of its chains. A broken one delays no other.
+    pub(crate) async fn archive_shipped(
+        &self,
+        repository: &Repository,
+    ) -> Result<BTreeMap<String, u64>> {
+        let heads = self.stores.access.heads().map_err(local)?;
+        let ends = Vec::from_iter(heads.0.into_iter().map(|(id, head)| (id, head.next)));
+        let archive = |(id, end)| async move {
+            let head = repository.chain_head(SHIPPED, id).await?;
+            self.archive_chain(repository, (SHIPPED, id), head, end)
+                .await
+        };
+        let results = stream::iter(ends.clone())
+            .map(archive)
+            .buffer_unordered(CONCURRENCY);
+        results
+            .collect::<Vec<_>>()
+            .await
+            .into_iter()
+            .collect::<Result<()>>()?;
+        Ok(ends
+            .into_iter()
+            .map(|(id, end)| (chain::name_of(id), end))
+            .collect())
+    }
+
+    /// Archives the access store, uploads again what the repository has lost, and returns what it
+    /// must hold. With a `sample` seed, only some records are read and the others are listed.
+    pub(crate) async fn back_up_access(
+        &self,
+        repository: &Repository,
+        sample: Option<i64>,
+    ) -> Result<BTreeMap<String, u64>> {
+        let heads = self.stores.access.heads().map_err(local)?;
+        // A failure here must not prevent the backup. Archiving and verification report it.
+        let _ = self.archive_shipped(repository).await;
+        let mut budget = sample.map_or(u64::MAX, |_| SAMPLE_RECORDS);
+        for head in rotated(Vec::from_iter(heads.0.values()), sample) {
+            let mended = self
+                .mend(repository, head.id(), head.next, &mut budget)
+                .await;
+            if let Err(error @ BackupError::Unavailable(_)) = mended {
+                return Err(error);
+            }
+        }
+        Ok(heads
+            .0
+            .iter()
+            .map(|(id, head)| (chain::name_of(*id), head.next))
+            .collect())
+    }
+
+    async fn mend(
+        &self,
+        repository: &Repository,
+        id: ChainId,
+        end: u64,
+        budget: &mut u64,
+    ) -> Result<()> {
+        let stream = chain::stream_of(SHIPPED, id);
+        let (mut head, mut from) = (repository.chain_head(SHIPPED, id).await?, 1);
+        while from < end {
+            let mut reader = repository.read(stream.clone(), &head, from).await?;
+            while *budget > 0
+                && let Ok(Some(batch)) = or_damage(reader.next().await)?
+            {
+                *budget = budget.saturating_sub(batch.len() as u64);
+                from += batch.len() as u64;
+            }
+            if *budget == 0 {
+                from = from.max(reader.listed_end);
+            }
+            for (start, end) in &reader.unreadable {
+                repository
+                    .delete(&segment_name(&stream, &(*start..*end)))
+                    .await?;
+            }
+            match head.gap_at(from) {
+                Some(gap) => from = gap.entries.end,
+                None => break,
+            }
+        }
+        if from < end {
+            head.gaps.retain(|gap| gap.entries.end <= from);
+            (head.next, head.last) = (from, Vec::new());
+            self.archive_chain(repository, (SHIPPED, id), head, end)
                 .await?;
+        }
+        // The journal's own stream only repeats these records, unless it is further.
+        let journal = chain::stream_of(JOURNALS, id);
+        if let Some((guessed, Some(cause))) = repository.head_or_guess(&journal).await?
+            && !crate::repository::is_wrong_key(&cause)
+        {
+            repository.put_head(&journal, &guessed).await?;
         }
         Ok(())
     }
@@ -67,14 +173,14 @@ impl Replica {
     async fn archive_chain(
         &self,
         repository: &Repository,
-        directory: &str,
-        id: ChainId,
+        (directory, id): (&str, ChainId),
+        mut head: Head,
         end: u64,
     ) -> Result<()> {
-        let stream = format!("{directory}/{}.{:016x}", id.node, id.chain);
-        let mut head = repository.head(&stream).await?.unwrap_or_default();
+        let stream = chain::stream_of(directory, id);
         if head.next == 0 {
-            head.next = 1;
+            let held = cover(repository.segments(&stream).await?, 1);
+            head.next = held.last().map_or(1, |segment| segment.end);
             repository.put_head(&stream, &head).await?;
         }
         while head.next < end {
@@ -93,8 +199,10 @@ impl Replica {
                         hash: segment.previous.to_vec(),
                     });
                     head.next = segment.first;
+                } else if !head.last.is_empty() && head.last != segment.previous {
+                    return Err(local(ChainError::Fork(id, next)));
                 }
-                next = segment.next;
+                (next, head.last) = (segment.next, segment.hash.to_vec());
                 for payload in segment.records {
                     bytes += payload.len();
                     records.push(ArchivedRecord {
@@ -131,47 +239,9 @@ impl Replica {
 }
 
 impl Repository {
-    /// Where each gapless run of a stream starts, and the chain's hash there.
-    pub(crate) async fn runs(&self, stream: &str) -> Result<Vec<(u64, Vec<u8>)>> {
-        let head: Head = self.get_json(&format!("{stream}/head")).await?;
-        let later = head.gaps.into_iter().map(|gap| (gap.entries.end, gap.hash));
-        Ok([(1, Vec::new())].into_iter().chain(later).collect())
+    /// The head for a writer; the default if it is missing or unreadable, so that it is rebuilt.
+    async fn chain_head(&self, directory: &str, id: ChainId) -> Result<Head> {
+        let head = or_damage(self.head(&chain::stream_of(directory, id)).await)?;
+        Ok(head.ok().flatten().unwrap_or_default())
     }
-
-    /// Appends the records of a stream that `store` lacks, and adds their number to `count`.
-    pub(crate) async fn restore_chain(
-        &self,
-        stream: &str,
-        store: &AccessStore,
-        count: &mut u64,
-    ) -> Result<()> {
-        let id = chain_of(stream).ok_or_else(|| damaged(stream, "not the name of a chain"))?;
-        for (start, hash) in self.runs(stream).await? {
-            let mut head = store.heads().map_err(local)?.of(id);
-            let mut lost = start.saturating_sub(head.next);
-            if lost > 0 {
-                head = id.at(start, hash.into());
-            }
-            let mut reader = self.read(stream.to_owned(), head.next).await?;
-            while let Some(batch) = reader.batches.try_next().await? {
-                let segments = batch.chunks(SEGMENT_RECORDS_MAX).map(|chunk| {
-                    let mut segment =
-                        head.extend(chunk.iter().map(|(_, it)| it.payload.clone()).collect());
-                    (head, segment.lost) = (segment.end(), std::mem::take(&mut lost));
-                    segment
-                });
-                store.append(segments.collect()).map_err(local)?;
-                *count += batch.len() as u64;
-            }
-        }
-        Ok(())
-    }
-}
-
-fn chain_of(stream: &str) -> Option<ChainId> {
-    let (node, chain) = stream.rsplit('/').next()?.split_once('.')?;
-    Some(ChainId {
-        node: node.parse().ok()?,
-        chain: u64::from_str_radix(chain, 16).ok()?,
-    })
 }

@@ -1,29 +1,29 @@
-//! Schedules a node's backup work: operators' jobs and continuous archiving.
-//!
-//! The leader archives the log. Other voters watch the archive and step in when it lags. Every node
-//! archives its own access records.
+//! The backup work of a running node. The node's job driver calls the methods that take
+//! `requested`, which is true when an operator asked for the run. They return whether they worked.
 
-mod last_backup;
+mod archiving;
+mod operator;
+mod schedule;
+mod survey;
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
-use std::time::Duration;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::{Arc, MutexGuard, PoisonError};
+use std::time::{Duration, SystemTime};
 
 use banyan_consensus::{Clock as _, Consensus, SystemClock};
 use banyan_domain::NodeId;
 use banyan_objects::Objects;
 use banyan_storage::Stores;
-use banyan_wire::v1::{BackupTarget, RunBackupRequest, RunBackupResponse};
+use banyan_wire::v1::{BackupTarget, RunBackupResponse};
+pub use survey::BackupStatus;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, watch};
+use tokio::time::Instant;
 
 use crate::error::{BackupError, Result, local};
 use crate::settings::resolved;
-use crate::{Repository, Settings};
-
-const POLL: Duration = Duration::from_secs(1);
-/// A follower archives the log once it lags by this many intervals.
-const TAKEOVER_INTERVALS: u32 = 3;
+use crate::{Repository, Schedule, Settings};
 
 /// The node that is backed up.
 pub struct Replica {
@@ -47,176 +47,122 @@ pub struct Replica {
 pub struct Agent {
     replica: Replica,
     settings: Settings,
+    schedule: Schedule,
     runtime: Handle,
-    /// The running or most recent job.
+    started: Instant,
+    /// The running or most recent job of an operator.
     job: Mutex<Option<(u64, watch::Receiver<RunBackupResponse>)>>,
-    /// The repository in use, while it works. Held during a round of archiving.
-    current: Mutex<Option<Repository>>,
+    /// Held during a round of archiving, a survey, and a backup or prune, respectively.
+    archiving: Mutex<()>,
+    surveying: Mutex<()>,
+    locking: Mutex<()>,
     /// When the log and the access records were last complete in the archive; 0 if never.
     log_ms: AtomicI64,
     access_ms: AtomicI64,
-    last_backup: Mutex<Option<last_backup::Lookup>>,
+    restoring_access: AtomicBool,
+    known: std::sync::Mutex<Known>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// The repository in use, and when its key and credentials files were written.
+    repository: Option<(Repository, [Option<SystemTime>; 2])>,
+    /// The repository in which this node last took a lock.
+    locked: Option<Repository>,
+    survey: survey::Survey,
+    /// Why the latest survey and the latest round of archiving failed.
+    survey_failure: Option<String>,
+    archive_failure: Option<String>,
+    /// When a backup was last taken because of damage.
+    mended: Option<Instant>,
 }
 
 impl Agent {
-    /// Starts archiving. The agent's tasks end with `runtime`.
-    pub fn start(replica: Replica, settings: Settings, runtime: &Handle) -> Arc<Self> {
-        let agent = Arc::new(Self {
+    /// Creates an agent that does nothing until it is called. Operators' jobs run on `runtime`.
+    pub fn new(
+        replica: Replica,
+        settings: Settings,
+        schedule: Schedule,
+        runtime: &Handle,
+    ) -> Arc<Self> {
+        let is_restoring = replica.stores.access_restore().read().unwrap_or(true);
+        Arc::new(Self {
             replica,
             settings,
+            schedule,
             runtime: runtime.clone(),
+            started: Instant::now(),
             job: Mutex::default(),
-            last_backup: Mutex::default(),
-            current: Mutex::default(),
+            archiving: Mutex::default(),
+            surveying: Mutex::default(),
+            locking: Mutex::default(),
             log_ms: AtomicI64::new(0),
             access_ms: AtomicI64::new(SystemClock.now().get()),
+            restoring_access: AtomicBool::new(is_restoring),
+            known: std::sync::Mutex::default(),
+        })
+    }
+
+    /// Creates an agent that archives until `runtime` ends, for a program without a job driver.
+    pub fn start(replica: Replica, settings: Settings, runtime: &Handle) -> Arc<Self> {
+        let agent = Self::new(replica, settings, Schedule::default(), runtime);
+        let this = Arc::clone(&agent);
+        runtime.spawn(async move {
+            loop {
+                tokio::time::sleep(this.settings.interval).await;
+                if let Err(error) = this.archive_round(false).await {
+                    tracing::warn!(%error, "archiving failed");
+                }
+            }
         });
-        runtime.spawn(Arc::clone(&agent).archive_continuously());
         agent
+    }
+
+    /// The time between two rounds of archiving.
+    pub fn interval(&self) -> Duration {
+        self.settings.interval
+    }
+
+    /// When backups are taken, verified and pruned.
+    pub fn schedule(&self) -> Schedule {
+        self.schedule
     }
 
     /// The lag of the log archive and of the access records, in seconds.
     pub fn lag(&self) -> [f64; 2] {
         [&self.log_ms, &self.access_ms].map(|time| match time.load(Ordering::Relaxed) {
             0 => f64::INFINITY,
-            time => SystemClock.now().get().abs_diff(time) as f64 / 1_000.0,
+            time => age(time).as_secs_f64(),
         })
     }
 
-    /// Starts a job unless one is running, and waits briefly for its result.
-    pub async fn poll(self: &Arc<Self>, request: &RunBackupRequest) -> RunBackupResponse {
-        let (job, mut result) = {
-            let mut slot = self.job.lock().await;
-            slot.take_if(|(job, result)| *job != request.job && result.borrow().finished);
-            slot.get_or_insert_with(|| (request.job, self.spawn(request.clone())))
-                .clone()
-        };
-        match tokio::time::timeout(POLL, result.wait_for(|it| it.finished)).await {
-            Ok(Ok(response)) if job == request.job => response.clone(),
-            _ => RunBackupResponse::default(),
+    /// Releases this node's locks in the repository. Cancel its jobs next.
+    pub async fn stop(&self) {
+        let locked = self.known().locked.take();
+        if let Some(repository) = locked {
+            repository.release_locks().await;
         }
     }
 
-    /// Runs one round of archiving. With `last`, a follower does not leave the log to the leader.
-    pub async fn archive(&self, last: bool) -> Result<()> {
-        let mut current = self.current.lock().await;
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The repository in use. It is opened again when its keys or credentials have changed.
+    fn repository(&self) -> Result<Option<Repository>> {
         let Some(target) = self.resolve(&BackupTarget::default())? else {
-            return Ok(());
+            return Ok(None);
         };
-        let repository = match current.take() {
-            Some(repository) if repository.target == target => repository,
-            _ => Repository::open(target, &self.settings.key_file)?,
-        };
-        let tolerated = if last || self.replica.consensus.leads() {
-            Duration::ZERO
-        } else {
-            self.settings.interval * TAKEOVER_INTERVALS
-        };
-        self.round(&repository, tolerated, true).await?;
-        *current = Some(repository);
-        Ok(())
-    }
-
-    async fn archive_continuously(self: Arc<Self>) {
-        let mut reported = None;
-        loop {
-            tokio::time::sleep(self.settings.interval).await;
-            let failure = self
-                .archive(false)
-                .await
-                .err()
-                .map(|error| error.to_string());
-            match &failure {
-                _ if failure == reported => {}
-                Some(error) => tracing::warn!(error, "archiving failed"),
-                None => tracing::info!("archiving resumed"),
-            }
-            reported = failure;
+        let files = [&self.settings.key_file, Path::new(&target.credentials_file)];
+        let written = files.map(|file| file.metadata().and_then(|it| it.modified()).ok());
+        let cached = self.known().repository.clone();
+        if let Some((repository, _)) = cached.filter(|it| it.0.target == target && it.1 == written)
+        {
+            return Ok(Some(repository));
         }
-    }
-
-    async fn round(
-        &self,
-        repository: &Repository,
-        tolerated: Duration,
-        in_use: bool,
-    ) -> Result<()> {
-        let replica = &self.replica;
-        let record = |gauge: &AtomicI64, time| {
-            if in_use {
-                gauge.store(time, Ordering::Relaxed);
-            }
-        };
-        let mut log = Ok(());
-        if replica.voter {
-            repository.check(Some(&replica.cluster)).await?;
-            log = replica
-                .archive_log(repository, tolerated)
-                .await
-                .map(|time| record(&self.log_ms, time));
-        } else {
-            // A learner may have a key of its own, which cannot read the marker.
-            repository.check_exists().await?;
-        }
-        if !matches!(log, Err(BackupError::Invalid(_))) {
-            let now = SystemClock.now().get();
-            let shipped = replica.voter && tolerated.is_zero();
-            Box::pin(replica.archive_access(repository, shipped)).await?;
-            record(&self.access_ms, now);
-        }
-        log
-    }
-
-    fn spawn(self: &Arc<Self>, request: RunBackupRequest) -> watch::Receiver<RunBackupResponse> {
-        let (sender, receiver) = watch::channel(RunBackupResponse::default());
-        let agent = Arc::clone(self);
-        self.runtime.spawn(async move {
-            let mut response = RunBackupResponse {
-                finished: true,
-                ..Default::default()
-            };
-            if let Err(error) = agent.run(request, &mut response).await {
-                tracing::warn!(%error, "backup job failed");
-                response.failure = error.to_string();
-                response.invalid =
-                    matches!(error, BackupError::Invalid(_) | BackupError::Damaged(_));
-            }
-            sender.send_replace(response);
-        });
-        receiver
-    }
-
-    async fn run(&self, request: RunBackupRequest, response: &mut RunBackupResponse) -> Result<()> {
-        let replica = &self.replica;
-        response.target = self.resolve(&request.target.unwrap_or_default())?;
-        let Some(target) = &response.target else {
-            return Ok(());
-        };
-        let repository = Repository::open(target.clone(), &self.settings.key_file)?;
-        if request.snapshot {
-            if !replica.voter {
-                return Err(BackupError::Invalid(
-                    "only a voter can take a backup".into(),
-                ));
-            }
-            repository.initialise(&replica.cluster).await?;
-            let create = Box::pin(replica.create(&repository, request.full));
-            let backup = repository.locked("create", "prune", create).await?;
-            tracing::info!(id = backup.id, position = backup.position, "backup created");
-            response.backup = Some(backup);
-        }
-        if request.follow {
-            replica
-                .stores
-                .backup_target()
-                .write(target)
-                .map_err(local)?;
-        }
-        if replica.voter {
-            replica.catch_up().await?;
-        }
-        let in_use = response.target == self.resolve(&BackupTarget::default())?;
-        self.round(&repository, Duration::ZERO, in_use).await
+        let repository = Repository::open(target, &self.settings.key_file)?;
+        self.known().repository = Some((repository.clone(), written));
+        Ok(Some(repository))
     }
 
     /// The repository that a request means; `None` if it names none and none is in use.
@@ -235,4 +181,26 @@ impl Agent {
         };
         Ok(Some(target).filter(|target| !target.url.is_empty()))
     }
+
+    /// Whether this node has found a repository at this place before.
+    fn has_seen(&self, repository: &Repository) -> Result<bool> {
+        let seen = self.replica.stores.repository_seen().read();
+        Ok(is_at(repository, &seen.map_err(local)?))
+    }
+}
+
+fn is_at(repository: &Repository, url: &str) -> bool {
+    !url.is_empty() && resolved(url) == resolved(&repository.target.url)
+}
+
+fn vanished(repository: &Repository) -> String {
+    format!(
+        "the repository at {} has vanished; if it is not a missing mount, start a new one with `banyan backup create --take-over`",
+        repository.target.url
+    )
+}
+
+/// The distance from now. A time in the future came from a wrong clock, and is not recent.
+fn age(time_ms: i64) -> Duration {
+    Duration::from_millis(SystemClock.now().get().abs_diff(time_ms))
 }

@@ -1,22 +1,45 @@
-//! Appends committed log entries to a repository.
+//! Appends committed log entries to a repository, after checking that they continue its history.
 
 use std::time::Duration;
 
 use banyan_consensus::{Clock as _, SystemClock, restore};
+use banyan_domain::Position;
 use banyan_storage::{LogRecord, ReadView};
-use banyan_wire::internal_v1::{ArchivedPayload, ArchivedRecord, archived_payload};
+use banyan_wire::internal_v1::{ArchivedPayload, ArchivedRecord};
 use prost::Message as _;
 
-use crate::error::{BackupError, Result, local};
-use crate::manifest::{CHUNK_BYTES, History};
+use crate::error::{BackupError, Result, local, or_damage};
+use crate::history::{CONFLICT, Fork, History};
+use crate::images::{self, Reuse};
+use crate::manifest::CHUNK_BYTES;
 use crate::stream::{Gap, Head};
-use crate::{Replica, Repository, images};
+use crate::{Replica, Repository};
 
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
+const TAKE_OVER: &str =
+    "if this cluster is the one to keep, run `banyan backup create --take-over`";
 
-/// The time and the card commands of an entry that holds commands.
-pub(crate) fn batch_of(payload: &[u8]) -> Result<Option<archived_payload::Batch>> {
-    Ok(ArchivedPayload::decode(payload).map_err(local)?.batch)
+/// The parts of a log entry that backups read.
+pub(crate) fn payload_of(bytes: &[u8]) -> Result<ArchivedPayload> {
+    ArchivedPayload::decode(bytes).map_err(local)
+}
+
+/// This cluster's place in a repository.
+pub(crate) struct Claim {
+    pub(crate) history: History,
+    /// `None` until the history's first backup begins.
+    pub(crate) head: Option<Head>,
+    /// Why no backup may be added.
+    pub(crate) conflict: Option<String>,
+    /// Whether the log does not continue the archive, so that nothing may be written.
+    pub(crate) is_forked: bool,
+}
+
+impl Claim {
+    /// Whether this cluster may write its log and its access records.
+    pub(crate) fn may_write(&self) -> bool {
+        self.conflict.is_none() || (self.head.is_some() && !self.is_forked)
+    }
 }
 
 impl Replica {
@@ -24,8 +47,17 @@ impl Replica {
         self.stores.state.view().map_err(local)
     }
 
+    /// The applied position and the history that it belongs to, on branch 0.
+    pub(crate) fn position(&self) -> Result<(Position, History)> {
+        let view = self.view()?;
+        let applied = view.applied().map_err(local)?.map(|it| it.position);
+        let membership = view.membership().map_err(local)?.unwrap_or_default();
+        Ok((applied.unwrap_or_default(), self.history(&membership)?))
+    }
+
     pub(crate) fn history(&self, membership: &[u8]) -> Result<History> {
         Ok(History {
+            branch: 0,
             timeline: self.stores.timeline().read().map_err(local)?,
             incarnation: restore::incarnation_of(membership).map_err(local)?,
         })
@@ -48,87 +80,93 @@ impl Replica {
         Ok(now)
     }
 
-    /// Makes the log archive resume at `next`, unless it can continue from where it is.
-    pub(crate) async fn start_archive(
+    /// Compares `own`, this cluster's history, with what the repository holds.
+    pub(crate) async fn claim(&self, repository: &Repository, own: History) -> Result<Claim> {
+        let all = repository.histories().await?;
+        let branch = all.last().map_or(0, |it| it.branch);
+        let history = History { branch, ..own };
+        let head = repository.head_or_guess(&history.stream()).await?;
+        let mut head = head.map(|(head, _)| head).filter(|head| head.next > 0);
+        let mut is_forked = false;
+        if let Some(head) = &mut head {
+            self.check_origin(head)?;
+            is_forked = !self.continues(repository, history, head).await?;
+        } else if let Some(before) = all.iter().rfind(|it| it.timeline == own.timeline)
+            && let Ok(Some(mut head)) = or_damage(repository.head(&before.stream()).await)?
+        {
+            self.check_origin(&mut head)?;
+        }
+        let conflict = if is_forked {
+            Some("this cluster's log does not continue the archive, as after a revert to older disks".into())
+        } else if all.last().is_some_and(|newest| *newest > history) {
+            Some(
+                "a cluster that was restored or recovered later has written to the repository"
+                    .into(),
+            )
+        } else {
+            repository.rival(&all, history).await?
+        };
+        Ok(Claim {
+            history,
+            head,
+            conflict: conflict.map(|cause: String| format!("{cause}; {TAKE_OVER}")),
+            is_forked,
+        })
+    }
+
+    /// Records that this cluster runs without being archived, so that a restore says so.
+    pub(crate) async fn note_fork(&self, repository: &Repository, history: History) -> Result<()> {
+        let time_ms = SystemClock.now().get();
+        repository
+            .put_json(CONFLICT, &Fork { history, time_ms })
+            .await
+    }
+
+    /// Whether this node's history includes the end of the archive. True if it cannot tell yet.
+    async fn continues(
         &self,
         repository: &Repository,
         history: History,
-        next: u64,
-    ) -> Result<()> {
-        let mut head = repository
-            .head(&history.stream())
-            .await?
-            .unwrap_or_default();
-        self.check_origin(&mut head)?;
-        if head.next < next && (head.next == 0 || !self.holds(head.next)) {
-            head.gaps.push(Gap {
-                entries: head.next..next,
-                complete_ms: head.complete_ms,
-                hash: Vec::new(),
-            });
-            head.next = next;
-            repository.put_head(&history.stream(), &head).await?;
+        head: &mut Head,
+    ) -> Result<bool> {
+        let index = head.next - 1;
+        if self.position()?.0.index < index {
+            // Either this node lags, or the cluster has lost entries.
+            if self.catch_up().await.is_err() {
+                return Ok(true);
+            }
+            if self.position()?.0.index < index {
+                return Ok(false);
+            }
         }
-        Ok(())
+        if head
+            .witness
+            .is_some_and(|it| self.witness(it.0).is_ok_and(|own| own != Some(it)))
+        {
+            return Ok(false);
+        }
+        let Some(own) = self.committed(index, 1)?.into_iter().next() else {
+            return Ok(true);
+        };
+        if head.last.is_empty() && head.gap_at(index).is_none() {
+            let mut reader = repository.read(history.stream(), head, index).await?;
+            let archived = or_damage(reader.next().await)?.ok().flatten();
+            if let Some((_, record)) = archived.into_iter().flatten().next() {
+                let (term, bytes) = (record.term, record.payload);
+                head.last = restore::hash_of(&LogRecord { index, term, bytes }).into();
+            }
+        }
+        Ok(head.last.is_empty() || head.last == restore::hash_of(&own))
     }
 
-    /// Archives the applied entries, unless the archive lags by less than `tolerated`. Returns the
-    /// time up to which the archive is complete.
-    pub(crate) async fn archive_log(
-        &self,
-        repository: &Repository,
-        tolerated: Duration,
-    ) -> Result<i64> {
-        let now = SystemClock.now().get();
-        let ago = |age: Duration| now - age.as_millis() as i64 - 1;
-        // Read before the position, so that the position covers it.
-        let fresh_ms = self.consensus.staleness().map_or(0, ago);
-        let (applied, membership) = {
-            let view = self.view()?;
-            (
-                view.applied().map_err(local)?,
-                view.membership().map_err(local)?,
-            )
-        };
-        let applied = applied.map(|it| it.position).unwrap_or_default();
-        let stream = self.history(&membership.unwrap_or_default())?.stream();
-        let needs_backup =
-            |cause: &str| BackupError::Unavailable(format!("{cause}; run `banyan backup create`"));
-        let head = repository.head(&stream).await?;
-        let mut head =
-            head.ok_or_else(|| needs_backup("the archive has no backup to start from"))?;
-        self.check_origin(&mut head)?;
-        let recent = !tolerated.is_zero() && (ago(tolerated)..now).contains(&head.complete_ms);
-        if recent || head.next > applied.index + 1 {
-            return Ok(head.complete_ms);
-        }
-        while head.next <= applied.index {
-            // After a snapshot is installed, the log can hold uncommitted entries below the
-            // applied position. If it has the applied entry, all earlier ones are committed.
-            let last = self.entries(applied.index, applied.index)?;
-            let entries = self.entries(head.next, applied.index)?;
-            if entries.is_empty() || last.first().is_none_or(|last| last.term != applied.term) {
-                return Err(needs_backup(
-                    "log entries were purged before they were archived",
-                ));
-            }
-            let mut records = Vec::new();
-            for entry in entries {
-                records.push(self.with_images(repository, entry).await?);
-            }
-            repository.append(&stream, &mut head, records).await?;
-        }
-        // A time in the future came from a wrong clock.
-        if fresh_ms > head.complete_ms || head.complete_ms > SystemClock.now().get() {
-            head.complete_ms = fresh_ms;
-            repository.put_head(&stream, &head).await?;
-        }
-        Ok(head.complete_ms)
+    /// The log index and time of the first command from `index` on.
+    fn witness(&self, index: u64) -> Result<Option<(u64, i64)>> {
+        let first = self.view()?.audit_from(index, 0, 1).map_err(local)?;
+        Ok(first.first().map(|it| (it.position.index, it.time.get())))
     }
 
     fn check_origin(&self, head: &mut Head) -> Result<()> {
-        let first = self.view()?.audit_from(0, 0, 1).map_err(local)?;
-        let origin = first.first().map(|record| record.time.get());
+        let origin = self.witness(0)?.map(|(_, time)| time);
         if head.origin.is_some() && head.origin != origin {
             let cause = "the repository belongs to another cluster with the same name";
             return Err(BackupError::Invalid(cause.into()));
@@ -137,53 +175,149 @@ impl Replica {
         Ok(())
     }
 
-    fn holds(&self, index: u64) -> bool {
-        self.stores
-            .log
-            .bounds()
-            .first
-            .is_some_and(|first| first <= index)
-    }
-
-    /// One segment's worth of entries; none if `first` was purged.
-    fn entries(&self, first: u64, last: u64) -> Result<Vec<LogRecord>> {
-        if self.holds(first) {
-            let entries = self
-                .stores
-                .log
-                .read(first..last + 1, CHUNK_BYTES)
-                .map_err(local)?;
-            if entries.first().is_some_and(|entry| entry.index == first) {
-                return Ok(entries);
+    /// Makes the archive continue after a backup at `index`, unless it can from where it is.
+    /// Returns the backup's history.
+    pub(crate) async fn start_archive(
+        &self,
+        repository: &Repository,
+        (own, index): (History, u64),
+        take_over: bool,
+        interval: Duration,
+    ) -> Result<History> {
+        let mut claim = self.claim(repository, own).await?;
+        match claim.conflict {
+            Some(cause) if !take_over => return Err(BackupError::Invalid(cause)),
+            Some(_) => (claim.history.branch, claim.head) = (claim.history.branch + 1, None),
+            None => {}
+        }
+        let (stream, mut head) = (claim.history.stream(), claim.head.unwrap_or_default());
+        if head.next > 0 {
+            if head.next > index || self.holds(head.next) {
+                // A head that could not be read is replaced.
+                if !matches!(or_damage(repository.head(&stream).await)?, Ok(Some(_))) {
+                    repository.put_head(&stream, &head).await?;
+                }
+                return Ok(claim.history);
+            }
+            // Another voter may still have the entries.
+            tokio::time::sleep((2 * interval).min(CATCH_UP_TIMEOUT)).await;
+            if or_damage(repository.head(&stream).await)?
+                .is_ok_and(|it| it.is_some_and(|it| it.next > head.next))
+            {
+                return Ok(claim.history);
             }
         }
-        Ok(Vec::new())
+        head.gaps.push(Gap {
+            entries: head.next..index + 1,
+            complete_ms: head.complete_ms,
+            hash: Vec::new(),
+        });
+        let last = self.committed(index, 1)?.first().map(restore::hash_of);
+        (head.next, head.last) = (index + 1, last.map(Vec::from).unwrap_or_default());
+        self.check_origin(&mut head)?;
+        repository.put_head(&stream, &head).await?;
+        Ok(claim.history)
+    }
+
+    /// Archives the entries through `last`. The cluster had acknowledged no others at `fresh_ms`.
+    pub(crate) async fn archive_log(
+        &self,
+        repository: &Repository,
+        (history, head): (History, &mut Head),
+        last: u64,
+        fresh_ms: i64,
+    ) -> Result<()> {
+        let stream = history.stream();
+        if head.next > last + 1 {
+            return Ok(());
+        }
+        while head.next <= last {
+            let mut entries = self.committed(head.next, CHUNK_BYTES)?;
+            entries.retain(|entry| entry.index <= last);
+            let Some(end) = entries.last() else {
+                let cause = "log entries were purged before they were archived; a backup is due";
+                return Err(BackupError::Unavailable(cause.into()));
+            };
+            let (end, mut records) = (end.index, Vec::new());
+            for entry in entries {
+                let payload = payload_of(&entry.bytes)?;
+                if entry.index == end {
+                    head.last = restore::hash_of(&entry).into();
+                }
+                let witness = payload.batch.is_some().then_some(entry.index);
+                let images = self.save_captures(repository, payload).await?;
+                head.witness = witness.map(|index| (index, 0)).or(head.witness);
+                records.push(ArchivedRecord {
+                    payload: entry.bytes,
+                    term: entry.term,
+                    images,
+                });
+            }
+            if let Some((index, _)) = head.witness {
+                head.witness = self.witness(index)?.filter(|it| it.0 <= end);
+            }
+            repository.append(&stream, head, records).await?;
+        }
+        // A time in the future came from a wrong clock.
+        if fresh_ms > head.complete_ms || head.complete_ms > SystemClock.now().get() {
+            head.complete_ms = fresh_ms;
+            repository.put_head(&stream, head).await?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn holds(&self, index: u64) -> bool {
+        let first = self.stores.log.bounds().first;
+        first.is_some_and(|first| first <= index)
+    }
+
+    /// Up to `bytes` of applied entries, and at least one; none if `first` was purged.
+    fn committed(&self, first: u64, bytes: usize) -> Result<Vec<LogRecord>> {
+        let applied = self
+            .stores
+            .state
+            .applied()
+            .map(|it| it.position)
+            .unwrap_or_default();
+        let read = |first: u64, bytes| {
+            if !self.holds(first) {
+                return Ok(Vec::new());
+            }
+            let entries = self.stores.log.read(first..applied.index + 1, bytes);
+            let entries = entries.map_err(local)?;
+            let was_purged = entries.first().is_none_or(|it| it.index != first);
+            Ok(if was_purged { Vec::new() } else { entries })
+        };
+        // After a snapshot is installed, the log can hold uncommitted entries below the applied
+        // position. If it has the applied entry, all earlier ones are committed.
+        if read(applied.index, 1)?
+            .first()
+            .is_none_or(|it| it.term != applied.term)
+        {
+            return Ok(Vec::new());
+        }
+        read(first, bytes)
     }
 
     /// Uploads the images that an entry captures, before the entry itself is archived.
-    async fn with_images(
+    async fn save_captures(
         &self,
         repository: &Repository,
-        entry: LogRecord,
-    ) -> Result<ArchivedRecord> {
-        let mut images = Vec::new();
-        for envelope in batch_of(&entry.bytes)?.unwrap_or_default().commands {
+        payload: ArchivedPayload,
+    ) -> Result<Vec<String>> {
+        let mut names = Vec::new();
+        for envelope in payload.batch.unwrap_or_default().commands {
             if let Some(step) = envelope.command.and_then(|command| command.card)
                 && step.capture.is_some()
             {
-                images.extend(images::referenced(
+                names.extend(images::referenced(
                     &self.view()?,
                     std::iter::once(step.card),
                 )?);
             }
         }
-        repository
-            .save_images(self.images.as_ref(), &mut images, false)
-            .await?;
-        Ok(ArchivedRecord {
-            payload: entry.bytes,
-            term: entry.term,
-            images,
-        })
+        let saved = repository.save_images(self.images.as_ref(), &mut names, Reuse::Present);
+        saved.await?;
+        Ok(names)
     }
 }

@@ -18,6 +18,14 @@ pub(crate) fn local(error: impl Error) -> BackupError {
     BackupError::Local(chain(&error))
 }
 
+/// Separates damage, which a caller may work around, from other failures.
+pub(crate) fn or_damage<T>(result: Result<T>) -> Result<std::result::Result<T, String>> {
+    match result {
+        Err(BackupError::Damaged(cause)) => Ok(Err(cause)),
+        result => result.map(Ok),
+    }
+}
+
 pub(crate) fn damaged(name: &str, cause: impl std::fmt::Display) -> BackupError {
     BackupError::Damaged(format!(
         "the backup is damaged or incomplete: {name}: {cause}"

@@ -1,15 +1,44 @@
 //! Copies card images between the image store and a repository.
 
-use banyan_domain::cards::{CardId, CardView as _};
+use std::ops::Range;
+
+use banyan_domain::cards::{CardId, CardKey, CardView as _};
 use banyan_objects::{Error, Objects};
-use banyan_storage::ReadView;
+use banyan_storage::{ReadView, Series};
 use banyan_wire::cards::object_name;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
-use crate::error::{BackupError, Result, local};
+use crate::error::{BackupError, Result, local, or_damage};
 use crate::repository::Repository;
 
 const CONCURRENCY: usize = 16;
+const CARDS_PER_LIST: u64 = 1_000;
+const SAMPLE_LISTS: usize = 100;
+
+/// Which of the repository's copies need no upload.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reuse {
+    Present,
+    Intact,
+    Never,
+}
+
+/// The card file numbers in the groups that share a list of images.
+pub(crate) fn groups(view: &ReadView) -> Result<Vec<Range<u64>>> {
+    let total = view.card_number(&CardKey::Total).map_err(local)?;
+    let reserved = view.reserved(Series::CardFiles).map_err(local)?;
+    let firsts = (1..=total).step_by(CARDS_PER_LIST as usize);
+    let groups = firsts.map(|first| first..first + CARDS_PER_LIST);
+    Ok(groups
+        .filter(|it| reserved.at_or_after(it.start) < it.end.min(total + 1))
+        .collect())
+}
+
+/// Whether list `number` is among the lists whose images are read this time. The sample moves
+/// with `seed`.
+pub(crate) fn is_sampled(number: usize, lists: usize, seed: i64) -> bool {
+    (number + seed.unsigned_abs() as usize) % lists < SAMPLE_LISTS
+}
 
 /// The names of the images that these card files refer to.
 pub(crate) fn referenced(view: &ReadView, ids: impl Iterator<Item = u64>) -> Result<Vec<String>> {
@@ -42,10 +71,16 @@ impl Repository {
         &self,
         store: Option<&Objects>,
         names: &mut Vec<String>,
-        full: bool,
+        reuse: Reuse,
     ) -> Result<u64> {
         let save = |name: String| async move {
-            if !full && self.contains(&name).await? {
+            let is_intact = async || Ok(or_damage(self.get(&name).await)?.is_ok());
+            let reused = match reuse {
+                Reuse::Present => self.contains(&name).await?,
+                Reuse::Intact => is_intact().await?,
+                Reuse::Never => false,
+            };
+            if reused {
                 return Ok((Some(name), 0));
             }
             match required(store)?.get(&name).await {
@@ -55,7 +90,7 @@ impl Repository {
                     .map(|()| (Some(name), data.len())),
                 Err(Error::NotFound | Error::Corrupt { .. }) => {
                     tracing::warn!("the image store has lost an image; run `banyan card collect`");
-                    Ok((self.contains(&name).await?.then_some(name), 0))
+                    Ok((is_intact().await?.then(|| name.clone()), 0))
                 }
                 Err(error) => Err(unavailable(error)),
             }

@@ -11,7 +11,10 @@
 //! log/HISTORY/...          committed log entries
 //! access/journals/CHAIN/.. access records, from each node's journal
 //! access/shipped/CHAIN/... access records, from the leader's access store
-//! locks/...                keep `create` and `prune` apart
+//! spares/...               copies of the marker and the manifests, and parity of state files
+//! verified                 the result of the latest scheduled verification
+//! conflict                 left by a cluster whose log does not continue the archive
+//! locks/...                leases that keep `create` and `prune` apart
 //! ```
 #![deny(missing_docs)]
 
@@ -20,9 +23,13 @@ mod agent;
 mod archive;
 mod create;
 mod error;
+mod history;
 mod images;
+mod lease;
 mod manifest;
+mod merge;
 mod prune;
+mod rekey;
 mod repository;
 mod restore;
 mod settings;
@@ -30,7 +37,7 @@ mod stream;
 mod verify;
 
 pub use access::with_records;
-pub use agent::{Agent, Replica};
+pub use agent::{Agent, BackupStatus, Replica};
 pub use repository::Repository;
-pub use restore::Destination;
-pub use settings::Settings;
+pub use restore::{Destination, Surroundings};
+pub use settings::{Schedule, Settings};

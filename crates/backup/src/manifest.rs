@@ -1,35 +1,20 @@
 //! A backup's manifest, and the chunks of its state files.
+//!
+//! Backups share chunks, so one lost chunk could spoil all of them. Each file therefore has a parity
+//! object, the XOR of its chunks, from which any one of them can be rebuilt.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_storage::{CheckpointFile, CheckpointManifest};
 use banyan_wire::v1::BackupSummary;
 use futures::{Stream, StreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 
-use crate::error::{BackupError, Result};
+use crate::error::{BackupError, Result, or_damage};
+use crate::history::History;
 use crate::repository::{CONCURRENCY, Repository};
 
 pub(crate) const CHUNK_BYTES: usize = 4 << 20;
-
-/// One linear log. A restore starts a new timeline; recovery from quorum loss, a new incarnation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct History {
-    pub(crate) timeline: i64,
-    pub(crate) incarnation: u64,
-}
-
-impl History {
-    pub(crate) fn of_stream(stream: &str) -> Option<Self> {
-        let (timeline, incarnation) = stream.strip_prefix("log/")?.split_once('.')?;
-        Some(Self {
-            timeline: timeline.parse().ok()?,
-            incarnation: incarnation.parse().ok()?,
-        })
-    }
-
-    pub(crate) fn stream(self) -> String {
-        format!("log/{}.{}", self.timeline, self.incarnation)
-    }
-}
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Manifest {
@@ -42,11 +27,80 @@ pub(crate) struct Manifest {
     pub(crate) checkpoint: CheckpointManifest,
     /// Objects that list the backup's card images.
     pub(crate) image_lists: Vec<String>,
+    /// Whether every record was read before the upload. Release 0.2 did not, and wrote neither
+    /// spares nor the fields below.
+    #[serde(default)]
+    pub(crate) checked: bool,
+    /// Whether a node took it by itself. Only these are pruned automatically.
+    #[serde(default)]
+    pub(crate) scheduled: bool,
+    /// For each access chain, the number after the last record that the repository must have.
+    #[serde(default)]
+    pub(crate) access: BTreeMap<String, u64>,
+    /// Set if only the spare copy could be read.
+    #[serde(skip)]
+    pub(crate) damage: Option<String>,
 }
 
 impl Manifest {
     pub(crate) fn name(&self) -> String {
         format!("backups/{}", self.summary.id)
+    }
+
+    /// The names of its chunks and image lists.
+    pub(crate) fn chunk_names(&self) -> impl Iterator<Item = String> {
+        let state = self.checkpoint.files.iter().flat_map(chunks);
+        state.map(|(_, name)| name).chain(self.image_lists.clone())
+    }
+}
+
+/// The backups of a repository.
+pub(crate) struct Backups {
+    /// Oldest first.
+    pub(crate) manifests: Vec<Manifest>,
+    /// The causes for which no copy of a manifest can be read, by id. Ids sort by time.
+    pub(crate) unreadable: BTreeMap<String, String>,
+}
+
+impl Backups {
+    /// The backup with this id, or all that can be read. The result is not empty.
+    pub(crate) fn select(&self, id: Option<&str>) -> Result<Vec<&Manifest>> {
+        let is_meant = |other: &str| id.is_none_or(|id| id == other);
+        let found = Vec::from_iter(self.manifests.iter().filter(|it| is_meant(&it.summary.id)));
+        if !found.is_empty() {
+            return Ok(found);
+        }
+        Err(
+            match self.unreadable.iter().find(|(other, _)| is_meant(other)) {
+                Some((_, cause)) => BackupError::Damaged(cause.clone()),
+                None => BackupError::NotFound(format!(
+                    "the repository has no complete backup {}",
+                    id.unwrap_or("yet")
+                )),
+            },
+        )
+    }
+
+    /// The newest backup of each history from `first` on.
+    pub(crate) fn newest_from(&self, first: History) -> Vec<&Manifest> {
+        let later = self.manifests.iter().filter(|it| it.history >= first);
+        let newest = BTreeMap::from_iter(later.map(|it| (it.history, it)));
+        newest.into_values().collect()
+    }
+}
+
+pub(crate) fn spare(name: &str) -> String {
+    format!("spares/{name}")
+}
+
+pub(crate) fn parity_name(file: &CheckpointFile) -> String {
+    format!("spares/parity/{}", blake3::Hash::from(file.blake3))
+}
+
+pub(crate) fn add_to_parity(parity: &mut Vec<u8>, chunk: &[u8]) {
+    parity.resize(parity.len().max(chunk.len()), 0);
+    for (sum, byte) in parity.iter_mut().zip(chunk) {
+        *sum ^= byte;
     }
 }
 
@@ -60,39 +114,61 @@ pub(crate) fn chunks(file: &CheckpointFile) -> Vec<(u64, String)> {
 }
 
 impl Repository {
-    /// All manifests, oldest first.
-    pub(crate) async fn manifests(&self) -> Result<Vec<Manifest>> {
-        let mut manifests: Vec<Manifest> = Vec::new();
-        for name in self.names("backups").await? {
-            manifests.push(self.get_json(&name).await?);
+    pub(crate) async fn backups(&self) -> Result<Backups> {
+        // A spare is written after its manifest and deleted before it.
+        let spares = self.names(&spare("backups")).await?;
+        let mut names = BTreeSet::from_iter(self.names("backups").await?);
+        // Older spares were left by release 0.2's prune.
+        let oldest = names.first().cloned();
+        let spared = spares.iter().filter_map(|it| it.strip_prefix("spares/"));
+        names.extend(
+            spared
+                .filter(|it| Some(*it) > oldest.as_deref())
+                .map(String::from),
+        );
+        let (mut manifests, mut unreadable) = (Vec::<Manifest>::new(), BTreeMap::new());
+        for name in names {
+            match or_damage(self.get_json(&name).await)? {
+                Ok(manifest) => manifests.push(manifest),
+                Err(cause) => match or_damage(self.get_json(&spare(&name)).await)? {
+                    Ok(manifest) => manifests.push(Manifest {
+                        damage: Some(cause),
+                        ..manifest
+                    }),
+                    Err(_) => drop(unreadable.insert(name["backups/".len()..].to_owned(), cause)),
+                },
+            }
         }
         manifests.sort_by_key(|it| (it.history, it.checkpoint.index, it.started_ms));
-        Ok(manifests)
+        Ok(Backups {
+            manifests,
+            unreadable,
+        })
     }
 
     /// Reads a state file as offsets and data, in order.
-    pub(crate) fn read_file(
-        &self,
-        file: &CheckpointFile,
-    ) -> impl Stream<Item = Result<(u64, Vec<u8>)>> {
-        stream::iter(chunks(file))
-            .map(move |(offset, name)| async move { Ok((offset, self.get(&name).await?)) })
-            .buffered(CONCURRENCY)
+    pub(crate) fn read_file<'a>(
+        &'a self,
+        file: &'a CheckpointFile,
+    ) -> impl Stream<Item = Result<(u64, Vec<u8>)>> + Unpin + 'a {
+        let read = move |(offset, name): (u64, String)| async move {
+            let cause = match or_damage(self.get(&name).await)? {
+                Ok(data) => return Ok((offset, data)),
+                Err(cause) => cause,
+            };
+            let rebuilt = or_damage(self.rebuild(file, offset).await)?;
+            let data = rebuilt.map_err(|_| BackupError::Damaged(cause.clone()))?;
+            self.fall_back(cause).map(|()| (offset, data))
+        };
+        stream::iter(chunks(file)).map(read).buffered(CONCURRENCY)
     }
-}
 
-/// The backup with this id, or all backups. The result is not empty.
-pub(crate) fn select<'a>(all: &'a [Manifest], id: Option<&str>) -> Result<Vec<&'a Manifest>> {
-    let found = Vec::from_iter(
-        all.iter()
-            .filter(|it| id.is_none_or(|id| id == it.summary.id)),
-    );
-    if found.is_empty() {
-        let cause = format!(
-            "the repository has no complete backup {}",
-            id.unwrap_or("yet")
-        );
-        return Err(BackupError::NotFound(cause));
+    async fn rebuild(&self, file: &CheckpointFile, offset: u64) -> Result<Vec<u8>> {
+        let mut data = self.get(&parity_name(file)).await?;
+        for (_, name) in chunks(file).into_iter().filter(|it| it.0 != offset) {
+            add_to_parity(&mut data, &self.get(&name).await?);
+        }
+        data.truncate((file.size - offset) as usize);
+        Ok(data)
     }
-    Ok(found)
 }

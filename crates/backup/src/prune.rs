@@ -2,40 +2,89 @@
 
 use std::collections::BTreeSet;
 
+use banyan_consensus::{Clock as _, SystemClock};
 use banyan_wire::backup::Pruned;
-use futures::{TryStreamExt as _, stream};
 
-use crate::error::Result;
-use crate::manifest::{Manifest, chunks, select};
-use crate::repository::{CONCURRENCY, Repository};
+use crate::Repository;
+use crate::error::{BackupError, Result};
+use crate::lease::Lock;
+use crate::manifest::{Backups, Manifest, parity_name, spare};
 use crate::stream::range_of;
 
+/// Which backups to delete.
+#[derive(Clone, Copy)]
+pub(crate) struct Retention {
+    /// The number of newest backups that stay in any case.
+    pub(crate) keep: usize,
+    /// If set, only scheduled backups from before this time are deleted.
+    pub(crate) scheduled_before_ms: Option<i64>,
+}
+
+impl Retention {
+    /// The backups to delete and those to keep.
+    pub(crate) fn split(self, backups: &Backups) -> (Vec<&Manifest>, Vec<&Manifest>) {
+        let older = backups.manifests.len().saturating_sub(self.keep.max(1));
+        let (old, newest) = backups.manifests.split_at(older);
+        let (old, mut kept): (Vec<_>, Vec<_>) = old.iter().partition(|it| {
+            self.scheduled_before_ms
+                .is_none_or(|time| it.scheduled && it.started_ms < time)
+        });
+        kept.extend(newest);
+        (old, kept)
+    }
+}
+
 impl Repository {
-    /// Keeps the newest `keep` backups, at least one, and all images and access records.
+    /// Keeps the newest `keep` backups, at least one, and all images and access records. Deletes
+    /// nothing unless the newest backup is restorable.
     pub async fn prune(&self, keep: usize, dry_run: bool) -> Result<Pruned> {
+        let scheduled_before_ms = None;
+        self.prune_by(
+            Retention {
+                keep,
+                scheduled_before_ms,
+            },
+            dry_run,
+        )
+        .await
+    }
+
+    pub(crate) async fn prune_by(&self, retention: Retention, dry_run: bool) -> Result<Pruned> {
         self.check(None).await?;
-        let work = Box::pin(self.remove_old(keep.max(1), dry_run));
+        let work = Box::pin(self.remove_old(retention, dry_run));
         if dry_run {
             work.await
         } else {
-            self.locked("prune", "create", work).await
+            self.locked(Lock::Prune, work).await
         }
     }
 
-    async fn remove_old(&self, keep: usize, dry_run: bool) -> Result<Pruned> {
-        let manifests = self.manifests().await?;
-        self.verify_none_lost(&manifests).await?;
-        let manifests = select(&manifests, None)?;
-        let (old, kept) = manifests.split_at(manifests.len().saturating_sub(keep));
+    async fn remove_old(&self, retention: Retention, dry_run: bool) -> Result<Pruned> {
+        let backups = self.backups().await?;
         // An old backup may be the only good one.
-        self.verify_states(&kept[kept.len() - 1..]).await?;
+        self.verify_newest(&backups, SystemClock.now().get())
+            .await?;
+        let (old, kept) = retention.split(&backups);
+        let mut removed = Vec::from_iter(old.iter().map(|it| it.summary.id.clone()));
+        for (id, cause) in &backups.unreadable {
+            // Its chunks are unknown, so nothing can be deleted while it stays.
+            if retention.scheduled_before_ms.is_some() || kept.iter().any(|it| it.summary.id < *id)
+            {
+                return Err(BackupError::Damaged(cause.clone()));
+            }
+            removed.push(id.clone());
+        }
 
-        let mut unused = BTreeSet::from_iter(self.names("chunks").await?);
-        for manifest in kept {
-            let state = manifest.checkpoint.files.iter().flat_map(chunks);
-            for name in state
-                .map(|(_, name)| name)
-                .chain(manifest.image_lists.clone())
+        let mut unused = BTreeSet::new();
+        for directory in ["chunks", "spares/parity", "spares/backups"] {
+            unused.extend(self.names(directory).await?);
+        }
+        for manifest in &kept {
+            let parity = manifest.checkpoint.files.iter().map(parity_name);
+            for name in manifest
+                .chunk_names()
+                .chain(parity)
+                .chain([spare(&manifest.name())])
             {
                 unused.remove(&name);
             }
@@ -47,21 +96,20 @@ impl Repository {
         let log = self.names("log").await?.into_iter();
         unused.extend(log.filter(|name| !kept.iter().any(|it| needs(it, name))));
 
+        let objects = removed.len() + unused.len();
         if !dry_run {
             // Manifests go first, so that an interruption leaves no partial backup.
-            for manifest in old {
-                self.delete(&manifest.name()).await?;
+            for name in removed.iter().map(|id| format!("backups/{id}")) {
+                self.delete(&spare(&name)).await?;
+                self.delete(&name).await?;
             }
-            stream::iter(unused.iter().map(Ok))
-                .try_for_each_concurrent(CONCURRENCY, |name| self.delete(name))
-                .await?;
+            self.delete_all(&Vec::from_iter(unused)).await?;
         }
-        let ids = |list: &[&Manifest]| list.iter().map(|it| it.summary.id.clone()).collect();
         Ok(Pruned {
             dry_run,
-            removed: ids(old),
-            kept: ids(kept),
-            objects: old.len() + unused.len(),
+            removed,
+            kept: kept.iter().map(|it| it.summary.id.clone()).collect(),
+            objects,
         })
     }
 }

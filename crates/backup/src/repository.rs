@@ -1,27 +1,33 @@
-//! A backup repository: object access, the format marker and locks.
+//! A backup repository: object access and the format marker.
 
+use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
 
-use banyan_consensus::{Clock as _, SystemClock};
 use banyan_objects::{Error, Keys, Location, Store};
 use banyan_wire::v1::BackupTarget;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::error::{BackupError, Result, damaged, local};
-use crate::settings::locate;
+use crate::error::{BackupError, Result, damaged, local, or_damage};
+use crate::settings::{is_private_tmp, locate};
 
 /// Requests in flight. With the chunk size, this bounds memory.
 pub(crate) const CONCURRENCY: usize = 4;
-const MARKER: &str = "repository";
+pub(crate) const MARKER: &str = "repository";
+pub(crate) const SPARE_MARKER: &str = "spares/repository";
 const FORMAT: u32 = 1;
-/// A lock of this age was left by a process that died.
-const LOCK_EXPIRY_MS: i64 = 7 * 24 * 3_600_000;
+const WRONG_KEY: &str = "wrong key";
 
-/// The backups and archives of one cluster.
+/// The backups and archives of one cluster. Clones share their locks.
+#[derive(Clone)]
 pub struct Repository {
     pub(crate) target: BackupTarget,
-    store: Store,
+    pub(crate) store: Arc<Store>,
+    /// The locks that this process holds.
+    pub(crate) held: Arc<Mutex<BTreeSet<String>>>,
+    /// If spare copies may be used, the damage that they have covered.
+    recovered: Option<Arc<Mutex<BTreeSet<String>>>>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -36,45 +42,92 @@ impl Repository {
         let keys = Keys::load(key_file).map_err(|error| BackupError::Invalid(error.to_string()))?;
         let (location, prefix) = locate(&target)?;
         let store = Store::open(location, prefix, keys).map_err(BackupError::Invalid)?;
-        Ok(Self { target, store })
+        Ok(Self {
+            target,
+            store: Arc::new(store),
+            held: Arc::default(),
+            recovered: None,
+        })
     }
 
-    /// Creates the repository unless it exists.
+    /// A handle that reads spare copies in place of damaged objects.
+    pub(crate) fn with_spares(&self) -> Self {
+        Self {
+            recovered: Some(Arc::default()),
+            ..self.clone()
+        }
+    }
+
+    /// Notes damage that the caller can work around, or fails if spares may not be used.
+    pub(crate) fn fall_back(&self, cause: String) -> Result<()> {
+        let Some(recovered) = &self.recovered else {
+            return Err(BackupError::Damaged(cause));
+        };
+        recovered
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(cause);
+        Ok(())
+    }
+
+    pub(crate) fn recovered(&self) -> Vec<String> {
+        let all = self.recovered.iter();
+        all.flat_map(|it| it.lock().unwrap_or_else(PoisonError::into_inner).clone())
+            .collect()
+    }
+
+    /// Creates the repository, which must not exist.
     pub(crate) async fn initialise(&self, cluster: &str) -> Result<()> {
         let url = &self.target.url;
         if let (Location::Directory(path), _) = locate(&self.target)? {
+            if is_private_tmp(url) {
+                let cause = format!("{url} would be deleted when the node stops (PrivateTmp)");
+                return Err(BackupError::Invalid(cause));
+            }
             std::fs::create_dir_all(&path)
                 .and_then(|()| std::fs::File::open(path.join(".."))?.sync_all())
                 .map_err(|error| BackupError::Invalid(format!("cannot create {url}: {error}")))?;
         }
-        if self.contains(MARKER).await? {
-            return self.check(Some(cluster)).await;
-        }
         // Pruning would delete other people's files here. A missing bucket fails the write below.
-        for directory in ["backups", "chunks", "log"] {
-            if self
-                .names(directory)
-                .await
-                .is_ok_and(|names| !names.is_empty())
-            {
+        for directory in ["backups", "chunks", "log", "spares"] {
+            let is_used = self.names(directory).await.is_ok_and(|it| !it.is_empty());
+            // Another node may be creating it.
+            if is_used && !self.contains(MARKER).await? {
                 let cause = format!("{url} is not a backup repository, but contains {directory}/");
                 return Err(BackupError::Invalid(cause));
             }
         }
-        self.put_json(
-            MARKER,
-            &Marker {
-                format: FORMAT,
-                cluster: cluster.into(),
-            },
-        )
-        .await
+        self.write_marker(cluster, &[MARKER, SPARE_MARKER]).await
     }
 
-    /// Checks that the repository exists. This needs no key.
+    /// Checks the repository for a writer, and replaces a marker that is missing or damaged.
+    pub(crate) async fn mend_marker(&self, cluster: &str) -> Result<()> {
+        self.with_spares().check(Some(cluster)).await?;
+        for name in [MARKER, SPARE_MARKER] {
+            if or_damage(self.get(name).await)?.is_err() {
+                self.write_marker(cluster, &[name]).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn write_marker(&self, cluster: &str, names: &[&str]) -> Result<()> {
+        let (format, cluster) = (FORMAT, cluster.to_owned());
+        let marker = Marker { format, cluster };
+        for name in names {
+            self.put_json(name, &marker).await?;
+        }
+        Ok(())
+    }
+
+    /// Checks that the repository exists. A learner's key need not be able to read it.
     pub(crate) async fn check_exists(&self) -> Result<()> {
         let absent = matches!(locate(&self.target)?.0, Location::Directory(path) if matches!(path.try_exists(), Ok(false)));
-        if absent || !self.contains(MARKER).await? {
+        if absent
+            || !(self.contains(MARKER).await?
+                || self.contains(SPARE_MARKER).await?
+                || self.has_readable_backup().await?)
+        {
             let cause = format!("no backup repository at {}", self.target.url);
             return Err(BackupError::NotFound(cause));
         }
@@ -84,7 +137,16 @@ impl Repository {
     /// Checks the key, the format and, if given, the cluster's name.
     pub(crate) async fn check(&self, expected: Option<&str>) -> Result<()> {
         self.check_exists().await?;
-        let Marker { format, cluster } = self.get_json(MARKER).await?;
+        let marker = match or_damage(self.get_json(MARKER).await)? {
+            Ok(marker) => marker,
+            Err(cause) => match or_damage(self.get_json(SPARE_MARKER).await)? {
+                Ok(spare) => self.fall_back(cause).map(|()| spare)?,
+                // Release 0.2 wrote no spare. A manifest proves the key.
+                Err(_) if self.has_readable_backup().await? => return self.fall_back(cause),
+                Err(_) => return Err(BackupError::Damaged(cause)),
+            },
+        };
+        let Marker { format, cluster } = marker;
         let cause = match expected {
             _ if format != FORMAT => format!("has format {format}; this release reads {FORMAT}"),
             Some(name) if name != cluster => format!("belongs to cluster {cluster}, not {name}"),
@@ -93,32 +155,11 @@ impl Repository {
         Err(BackupError::Invalid(format!("{} {cause}", self.target.url)))
     }
 
-    /// Runs `work` under a lock of kind `own`, unless one of kind `other` exists. Both sides write
-    /// before they look, so they never both proceed.
-    pub(crate) async fn locked<T>(
-        &self,
-        own: &str,
-        other: &str,
-        work: impl Future<Output = Result<T>>,
-    ) -> Result<T> {
-        let now = SystemClock.now().get();
-        let lock = format!("locks/{own}/{}.{now}", std::process::id());
-        self.put(&lock, &[]).await?;
-        let guarded = async {
-            for name in self.names(&format!("locks/{other}")).await? {
-                let time = name.rsplit('.').next().and_then(|time| time.parse().ok());
-                if time.is_some_and(|time: i64| time > now - LOCK_EXPIRY_MS) {
-                    return Err(BackupError::Unavailable(format!(
-                        "`backup {other}` is running; if it was killed, delete {}/{name}",
-                        self.target.url
-                    )));
-                }
-            }
-            work.await
-        };
-        let result = guarded.await;
-        let released = self.delete(&lock).await;
-        result.and_then(|value| released.map(|()| value))
+    async fn has_readable_backup(&self) -> Result<bool> {
+        match self.names("backups").await?.last() {
+            Some(name) => Ok(or_damage(self.get(name).await)?.is_ok()),
+            None => Ok(false),
+        }
     }
 
     pub(crate) async fn get(&self, name: &str) -> Result<Vec<u8>> {
@@ -137,6 +178,14 @@ impl Repository {
         self.explain(directory, self.store.list(directory).await)
     }
 
+    pub(crate) async fn sizes(&self, directory: &str) -> Result<Vec<(String, u64)>> {
+        self.explain(directory, self.store.sizes(directory).await)
+    }
+
+    pub(crate) async fn directories(&self, directory: &str) -> Result<Vec<String>> {
+        self.explain(directory, self.store.directories(directory).await)
+    }
+
     pub(crate) async fn delete(&self, name: &str) -> Result<()> {
         self.explain(name, self.store.delete(name).await)
     }
@@ -145,23 +194,42 @@ impl Repository {
         serde_json::from_slice(&self.get(name).await?).map_err(|error| damaged(name, error))
     }
 
+    /// `None` if the object does not exist.
+    pub(crate) async fn find_json<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>> {
+        match self.store.get(name).await {
+            Err(Error::NotFound) => Ok(None),
+            found => {
+                serde_json::from_slice(&self.explain(name, found)?).map_err(|it| damaged(name, it))
+            }
+        }
+    }
+
     pub(crate) async fn put_json(&self, name: &str, value: &impl Serialize) -> Result<()> {
         self.put(name, &serde_json::to_vec(value).map_err(local)?)
             .await
     }
 
-    fn explain<T>(&self, name: &str, result: std::result::Result<T, Error>) -> Result<T> {
+    pub(crate) fn explain<T>(
+        &self,
+        name: &str,
+        result: std::result::Result<T, Error>,
+    ) -> Result<T> {
         result.map_err(|error| match error {
             Error::Unavailable { causes } => BackupError::Unavailable(format!(
                 "cannot access {}/{name}: {causes}",
                 self.target.url
             )),
             Error::Corrupt { causes } if causes == "unknown key" => BackupError::Damaged(format!(
-                "wrong key: {}/{name} is encrypted with a key that is not in the key file",
+                "{WRONG_KEY}: {}/{name} is encrypted with a key that is not in the key file",
                 self.target.url
             )),
             Error::Corrupt { causes } => damaged(name, causes),
             error => damaged(name, error),
         })
     }
+}
+
+/// Whether damage means that the key file lacks a key.
+pub(crate) fn is_wrong_key(cause: &str) -> bool {
+    cause.starts_with(WRONG_KEY)
 }

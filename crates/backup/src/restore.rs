@@ -1,22 +1,32 @@
 //! Restores nodes. Every data directory is built and checked before any is replaced.
 
+mod carry;
+mod guard;
+mod later;
 mod state;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banyan_consensus::network::Probed;
 use banyan_consensus::{Clock as _, Member, SystemClock};
 use banyan_domain::NodeId;
 use banyan_objects::Objects;
-use banyan_storage::{FirstStart, Identity, Staging, StoreOptions, Stores};
+use banyan_storage::{FirstStart, Identity, Setting, Staging, StoreOptions, Stores};
 use banyan_wire::backup::{RestoreOptions, Restored, Until};
+use futures::future::BoxFuture;
 
 use crate::Repository;
-use crate::error::{BackupError, Result, chain, local};
-use crate::manifest::{Manifest, select};
+use crate::access::Expected;
+use crate::error::{BackupError, Result, chain, local, or_damage};
+use crate::manifest::{Backups, Manifest};
+use crate::repository::is_wrong_key;
 
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(600);
+/// With more access records than this, the running node restores them.
+const INLINE_RECORDS_MAX: u64 = 10_000;
+const REPORT: &str = "restore-report.json";
 
 /// A stopped node to restore.
 pub struct Destination {
@@ -34,103 +44,179 @@ pub struct Destination {
     pub images: Option<Objects>,
 }
 
+/// What a restore knows about the cluster, beyond the repository.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Surroundings {
+    /// Returns the voters that are running.
+    pub probe: Option<Box<dyn Fn() -> BoxFuture<'static, Vec<Probed>> + Send + Sync>>,
+    /// Whether the restored nodes are configured to read this repository.
+    pub reads_repository: bool,
+}
+
 struct Restore<'a> {
     repository: &'a Repository,
     options: &'a RestoreOptions,
-    manifests: &'a [Manifest],
-    base: &'a Manifest,
+    backups: &'a Backups,
+    /// The access records that the restored history refers to.
+    access: Expected,
     report: Restored,
 }
 
 impl Repository {
-    /// Restores stopped nodes. Their data is unchanged unless everything could be read.
+    /// As [`Repository::restore_in`], without asking the voters whether they are running.
     pub async fn restore(
         &self,
         nodes: &[Destination],
         options: &RestoreOptions,
     ) -> Result<Restored> {
+        Box::pin(self.restore_in(&Surroundings::default(), nodes, options)).await
+    }
+
+    /// Restores stopped nodes. Their data is unchanged unless everything could be read.
+    pub async fn restore_in(
+        &self,
+        surroundings: &Surroundings,
+        nodes: &[Destination],
+        options: &RestoreOptions,
+    ) -> Result<Restored> {
+        let repository = &match options.fall_back || options.allow_incomplete {
+            true => self.with_spares(),
+            false => self.clone(),
+        };
         for node in nodes {
-            self.check(Some(&node.identity.cluster)).await?;
+            offer_spares(repository.check(Some(&node.identity.cluster)).await)?;
         }
-        let manifests = self.manifests().await?;
-        let base = base(&manifests, options)?;
+        let backups = &self.backups().await?;
+        let bases = bases(backups, options)?;
         let stagings = nodes.iter().map(|node| node.stage(options));
         let stagings = stagings.collect::<Result<Vec<_>>>()?;
-        let report = Restored {
-            dry_run: options.dry_run,
-            backup: base.summary.id.clone(),
-            nodes: nodes.iter().map(|node| node.name.clone()).collect(),
-            ..Default::default()
-        };
+        let guard = Box::pin(self.guard(surroundings, nodes, options)).await?;
         let mut restore = Restore {
-            repository: self,
+            repository,
             options,
-            manifests: &manifests,
-            base,
-            report,
+            backups,
+            access: Expected::default(),
+            report: Restored {
+                dry_run: options.dry_run,
+                backup: bases[0].summary.id.clone(),
+                nodes: nodes.iter().map(|node| node.name.clone()).collect(),
+                ..Default::default()
+            },
         };
-        restore.tolerate(self.verify_none_lost(&manifests).await)?;
-        let now = SystemClock.now().get();
-        // A node restored without the first voter refuses every archived timeline, and adopts the
-        // first voter's on contact.
-        let mut timeline = manifests.last().unwrap_or(base).history.timeline + 1;
-        if nodes.iter().any(|node| node.members.is_some()) {
-            timeline = timeline.max(now);
-        }
+        restore.check_choice(bases[0]).await?;
         for (node, staging) in nodes.iter().zip(&stagings) {
-            let path = staging.path();
-            let build = async |stores: &Stores| {
+            let (path, restore, bases) = (&staging.path(), &mut restore, &bases);
+            let build = |stores: Stores| async move {
                 if let Some(members) = &node.members {
-                    Box::pin(restore.access(stores)).await?;
-                    Box::pin(restore.state(node, stores, members, &path)).await?;
+                    Box::pin(restore.state(node, &stores, bases, members, path)).await?;
+                    Box::pin(restore.access(&stores, surroundings)).await?;
                 }
-                stores.timeline().write(&timeline).map_err(local)
+                if !options.test {
+                    stores.backup_target().write(&self.target).map_err(local)?;
+                    stores
+                        .repository_seen()
+                        .write(&self.target.url)
+                        .map_err(local)?;
+                }
+                stores.timeline().write(&guard.timeline).map_err(local)
             };
-            node.with_stores(&path, build).await?;
+            with_stores(path, &node.identity, &node.options, build).await?;
         }
         let mut report = restore.report;
-        if !options.dry_run {
-            for staging in stagings {
-                report
-                    .replaced
-                    .extend(staging.commit(&now.to_string()).map_err(local)?);
+        report.recovered = repository.recovered();
+        if options.dry_run {
+            return Ok(report);
+        }
+        self.check_still_quiet(&guard).await?;
+        let label = SystemClock.now().get().to_string();
+        for (node, staging) in nodes.iter().zip(stagings) {
+            if node.members.is_some() {
+                report.report = Some(node.directory.join(REPORT));
+                Setting::at(&staging.path(), REPORT)
+                    .write(&report)
+                    .map_err(local)?;
             }
+            report
+                .replaced
+                .extend(staging.commit(&label).map_err(local)?);
         }
         Ok(report)
     }
 }
 
 impl Restore<'_> {
-    /// Fills the first voter's access store. Every journal starts empty, as a new chain.
-    async fn access(&mut self, stores: &Stores) -> Result<()> {
-        for directory in crate::access::DIRECTORIES {
-            for stream in self.repository.streams(directory).await? {
-                let count = &mut self.report.access_records;
-                let result = self
-                    .repository
-                    .restore_chain(&stream, &stores.access, count)
-                    .await;
-                self.tolerate(result)?;
+    /// Checks that no newer backup or history than `base` is lost or unreadable.
+    async fn check_choice(&mut self, base: &Manifest) -> Result<()> {
+        let (repository, backups) = (self.repository, self.backups);
+        if self.options.backup.is_none() {
+            repository.check_single_history(backups).await?;
+            for (_, cause) in backups.unreadable.range(base.summary.id.clone()..) {
+                offer_older(repository.fall_back(cause.clone()), Some(base))?;
             }
         }
-        Ok(())
+        self.tolerate(repository.verify_none_lost(&backups.manifests).await)
     }
 
-    /// Handles damage that still leaves a consistent state.
+    /// Fills the first voter's access store, or leaves that to the running node. Every journal
+    /// starts empty, as a new chain.
+    async fn access(&mut self, stores: &Stores, surroundings: &Surroundings) -> Result<()> {
+        let repository = self.repository;
+        let chains = repository.chains(std::mem::take(&mut self.access)).await?;
+        for cause in chains.iter().filter_map(|it| it.damage.clone()) {
+            self.tolerate(Err(BackupError::Damaged(cause)))?;
+        }
+        let records: u64 = chains.iter().map(|it| it.end() - 1).sum();
+        let may_defer =
+            surroundings.reads_repository && !self.options.test && !self.options.dry_run;
+        if may_defer && records > INLINE_RECORDS_MAX {
+            for chain in &chains {
+                self.tolerate(chain.check_end(repository).await)?;
+            }
+            self.report.access_records_deferred = records;
+            return stores.access_restore().write(&true).map_err(local);
+        }
+        let (records, damage) = repository.load_chains(&chains, &stores.access).await?;
+        self.report.access_records = records;
+        damage
+            .into_iter()
+            .try_for_each(|cause| self.tolerate(Err(BackupError::Damaged(cause))))
+    }
+
+    /// Handles damage that loses data, but still leaves a consistent state.
     fn tolerate(&mut self, result: Result<()>) -> Result<()> {
         let Err(BackupError::Damaged(cause)) = result else {
             return result;
         };
         if !self.options.allow_incomplete {
-            return Err(BackupError::Damaged(format!(
-                "{cause}; --allow-incomplete restores without it"
-            )));
+            let advice = "; --allow-incomplete restores without it";
+            return Err(BackupError::Damaged(
+                cause.trim_end_matches(advice).to_owned() + advice,
+            ));
         }
         if !self.report.skipped.contains(&cause) {
             self.report.skipped.push(cause);
         }
         Ok(())
     }
+}
+
+fn offer_spares<T>(result: Result<T>) -> Result<T> {
+    offer_older(result, None)
+}
+
+/// Adds to a damage error how to restore in spite of it.
+fn offer_older<T>(result: Result<T>, older: Option<&Manifest>) -> Result<T> {
+    or_damage(result)?.map_err(|cause| {
+        BackupError::Damaged(match older {
+            _ if is_wrong_key(&cause) => cause,
+            None => format!("{cause}; --fall-back tries the spare copies"),
+            Some(older) => format!(
+                "{cause}; --fall-back tries the spare copies, then backup {} and the log after it",
+                older.summary.id
+            ),
+        })
+    })
 }
 
 impl Destination {
@@ -150,41 +236,44 @@ impl Destination {
         };
         Err(BackupError::Invalid(cause))
     }
-
-    /// Runs `work` on new stores, and closes them.
-    async fn with_stores<T>(
-        &self,
-        path: &Path,
-        work: impl AsyncFnOnce(&Stores) -> Result<T>,
-    ) -> Result<T> {
-        let options = StoreOptions {
-            loading: true,
-            ..self.options.clone()
-        };
-        let stores =
-            Stores::open(path, &self.identity, FirstStart::Permitted, &options).map_err(local)?;
-        let result = work(&stores).await;
-        let closed = stores.closed();
-        drop(stores);
-        if !closed.wait(CLOSE_TIMEOUT) {
-            return Err(BackupError::Local("the stores did not close".into()));
-        }
-        result
-    }
 }
 
-/// The newest backup that holds nothing from after the restore point.
-fn base<'a>(manifests: &'a [Manifest], options: &RestoreOptions) -> Result<&'a Manifest> {
-    let precedes = |it: &&Manifest| match options.until {
+/// Runs `work` on new stores, and closes them.
+pub(crate) async fn with_stores<T, F: Future<Output = Result<T>>>(
+    path: &Path,
+    identity: &Identity,
+    options: &StoreOptions,
+    work: impl FnOnce(Stores) -> F,
+) -> Result<T> {
+    let options = StoreOptions {
+        loading: true,
+        ..options.clone()
+    };
+    let stores = Stores::open(path, identity, FirstStart::Permitted, &options).map_err(local)?;
+    let closed = stores.closed();
+    let result = Box::pin(work(stores)).await;
+    if !closed.wait(CLOSE_TIMEOUT) {
+        return Err(BackupError::Local("the stores did not close".into()));
+    }
+    result
+}
+
+/// The backups that hold nothing from after the restore point, newest first. There is at least one.
+fn bases<'a>(backups: &'a Backups, options: &RestoreOptions) -> Result<Vec<&'a Manifest>> {
+    let mut all = backups.select(options.backup.as_deref())?;
+    let newest = all[all.len() - 1].history;
+    all.retain(|it| !it.history.is_abandoned_by(newest));
+    let oldest = all[0].summary.time.clone();
+    all.retain(|it| match options.until {
         Until::End => true,
         Until::Time(time) => it.last_write_ms.max(it.history.timeline) <= time,
         Until::Position(index) => it.checkpoint.index <= index,
-    };
-    let candidates = select(manifests, options.backup.as_deref())?;
-    candidates.iter().copied().rfind(precedes).ok_or_else(|| {
-        let oldest = &candidates[0].summary.time;
-        BackupError::NotFound(format!(
+    });
+    if all.is_empty() {
+        return Err(BackupError::NotFound(format!(
             "the restore point precedes the oldest usable backup, taken at {oldest}"
-        ))
-    })
+        )));
+    }
+    all.reverse();
+    Ok(all)
 }

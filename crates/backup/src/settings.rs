@@ -19,6 +19,32 @@ pub struct Settings {
     pub interval: Duration,
 }
 
+/// When nodes take, verify and prune backups. A time of zero turns its feature off.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct Schedule {
+    /// The time between two backups.
+    pub every: Duration,
+    /// The time between two verifications.
+    pub verify_every: Duration,
+    /// A newest backup of this age is reported as stale.
+    pub max_age: Duration,
+    /// The number of scheduled backups to keep.
+    pub keep: usize,
+}
+
+impl Default for Schedule {
+    fn default() -> Self {
+        let day = Duration::from_secs(86_400);
+        Self {
+            every: day,
+            verify_every: day,
+            max_age: 2 * day,
+            keep: 7,
+        }
+    }
+}
+
 impl Settings {
     /// Fills the empty fields of a target with the configured values.
     #[must_use]
@@ -66,6 +92,18 @@ pub(crate) fn locate(target: &BackupTarget) -> Result<(Location, &str)> {
         credentials_file: target.credentials_file.as_str().into(),
     };
     Ok((location, prefix))
+}
+
+/// Whether a directory is in a temporary file system that systemd deletes when the service stops.
+pub(crate) fn is_private_tmp(url: &str) -> bool {
+    let (mounts, path) = (
+        std::fs::read_to_string("/proc/self/mountinfo"),
+        resolved(url),
+    );
+    mounts.unwrap_or_default().lines().any(|line| {
+        matches!(Vec::from_iter(line.split(' '))[..], [_, _, _, source, point, ..]
+            if source.contains("/systemd-private-") && path.starts_with(point))
+    })
 }
 
 /// A URL in a form for comparing: the existing part of a path has no links and no `..`.

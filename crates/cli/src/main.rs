@@ -27,9 +27,9 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
     access, backup, biometric, birth, card, cluster, completions, correction, death, demo, digest,
-    directory, drill, duplicate, events, explain, household, import, leader, link, member, officer,
-    person, pin, pki, quality, recover, residence, stats, stay, subscription, synth, unit, upgrade,
-    verify, whoami,
+    directory, drill, duplicate, events, explain, household, import, job, leader, link, member,
+    officer, person, pin, pki, quality, recover, residence, stats, stay, subscription, synth, unit,
+    upgrade, verify, whoami,
 };
 use exit::Exit;
 use failure::Failure;
@@ -133,7 +133,7 @@ enum Noun {
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),
-    /// Clusters: init, status, set-time; local clusters: prepare, up, down
+    /// Clusters: init, status, check, set-time; local clusters: prepare, up, down
     #[command(subcommand)]
     Cluster(cluster::Command),
     /// Leadership: transfer
@@ -145,9 +145,12 @@ enum Noun {
     /// Upgrades: status, finalize
     #[command(subcommand)]
     Upgrade(upgrade::Command),
-    /// Backups: create, list, verify, restore, prune
+    /// Backups: create, list, verify, restore, prune, rekey
     #[command(subcommand)]
     Backup(backup::Command),
+    /// Background jobs: list, run
+    #[command(subcommand)]
+    Job(job::Command),
     /// Recover from permanent quorum loss (last resort)
     Recover(recover::Recover),
     /// Compare the state of all nodes at the same log position
@@ -269,6 +272,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Member(command) => member::run(global, &command).await,
         Noun::Upgrade(command) => upgrade::run(global, command).await,
         Noun::Backup(command) => Box::pin(backup::run(global, command)).await,
+        Noun::Job(command) => Box::pin(job::run(global, command)).await,
         Noun::Recover(command) => recover::run(global, &command).await,
         Noun::Digest(command) => digest::run(global, &command).await,
         Noun::Verify(command) => verify::run(global, &command).await,
@@ -443,6 +447,8 @@ mod tests {
             "backup create",
             "backup restore",
             "backup prune",
+            "backup rekey",
+            "job run",
             "drill all",
             "drill recover",
             "demo",

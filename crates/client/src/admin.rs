@@ -5,6 +5,7 @@ use std::time::Duration;
 use banyan_wire::v1;
 use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
 use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;
+use banyan_wire::v1::cluster_jobs_client::ClusterJobsClient;
 use banyan_wire::v1::cluster_time_client::ClusterTimeClient;
 use banyan_wire::v1::cluster_upgrade_client::ClusterUpgradeClient;
 use tonic::Status;
@@ -105,6 +106,40 @@ impl Client {
         .await
     }
 
+    /// Lists one node's background jobs.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn list_jobs(&self, endpoint: &str) -> Result<Read<v1::ListJobsResponse>, CallError> {
+        read(self.question(endpoint)?, |link, time| async move {
+            let request = timed(v1::ListJobsRequest {}, time);
+            Ok(ClusterJobsClient::new(link.channel)
+                .list_jobs(request)
+                .await?
+                .into_inner())
+        })
+        .await
+    }
+
+    /// Asks one node to run a job now. [`Client::list_jobs`] shows when the run has ended.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn run_job(
+        &self,
+        endpoint: &str,
+        name: &str,
+    ) -> Result<Read<v1::RunJobResponse>, CallError> {
+        read(self.question(endpoint)?, |link, time| async move {
+            let request = timed(v1::RunJobRequest { name: name.into() }, time);
+            Ok(ClusterJobsClient::new(link.channel)
+                .run_job(request)
+                .await?
+                .into_inner())
+        })
+        .await
+    }
+
     /// Makes one node take a checkpoint of its state now. Tries this endpoint only, until the deadline.
     ///
     /// # Errors
@@ -155,6 +190,24 @@ impl Client {
         let request = v1::DisturbDiskRequest {
             full: true,
             ..v1::DisturbDiskRequest::default()
+        };
+        self.disturb_disk(endpoint, request).await
+    }
+
+    /// Like [`Client::fill_disk`], but the node pauses for `time`, 15 minutes at most, and then
+    /// resumes by itself.
+    ///
+    /// # Errors
+    /// As [`Client::delay_syncs`].
+    pub async fn fill_disk_for(
+        &self,
+        endpoint: &str,
+        time: Duration,
+    ) -> Result<Read<v1::DisturbDiskResponse>, CallError> {
+        let request = v1::DisturbDiskRequest {
+            full: true,
+            for_ms: u64::try_from(time.as_millis()).unwrap_or(u64::MAX),
+            sync_delay_ms: 0,
         };
         self.disturb_disk(endpoint, request).await
     }

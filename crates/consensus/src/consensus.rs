@@ -41,7 +41,7 @@ use crate::{
     parts::{Parts, RawValues, StartOptions},
     reads::barrier::{Barriers, Freshness, LeaderBarriers},
     settings::{SettingsError, Timing, raft_config},
-    state::{Incarnation, Retired, SnapshotInbox, StateMachine},
+    state::{Incarnation, Retired, StateMachine},
     types::TypeConfig,
     writes::{error::ProposeError, proposer::Proposer},
 };
@@ -175,8 +175,7 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             .map_err(|error| StartError::Recovery(error.to_string()))?;
         network.set_fence(Arc::clone(&fence));
         admission.fence = Some(fence);
-        let inbox = SnapshotInbox::new(stores.state.clone());
-        let peers = Peers::new(network.tls()?, network.clone(), admission, inbox);
+        let peers = Peers::new(network.tls()?, network.clone(), admission, stores.clone());
         let log = LogAdapter::new(stores.clone());
         let written = stores.log.clone();
         let parts = Parts {

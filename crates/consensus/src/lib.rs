@@ -9,6 +9,7 @@
 //! * `leader`, `cluster`: leadership and membership.
 //! * [`loading`]: a cluster that begins with a population.
 //! * [`recovery`]: a cluster that lost its majority for good, begun anew.
+//! * [`repair`]: refills a node whose state was damaged.
 #![deny(missing_docs)]
 
 pub mod clock;
@@ -23,6 +24,7 @@ mod parts;
 pub mod production;
 mod reads;
 pub mod recovery;
+pub mod repair;
 pub mod restore;
 pub mod settings;
 mod state;
@@ -35,6 +37,7 @@ pub use cluster::disk_space::DiskSpace;
 pub use cluster::member::Member;
 pub use cluster::membership::{MemberChange, MemberChangeError};
 pub use cluster::pings::PingWire;
+pub use cluster::replicas::{Comparison, ReplicaDigest, Witness};
 pub use cluster::status::{MemberStatus, Role, Status};
 pub use compat::*;
 pub use consensus::{Consensus, Failure, NotRecovered, StartError};

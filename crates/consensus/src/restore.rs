@@ -23,6 +23,20 @@ pub async fn replay(state: &StateStore, records: Vec<LogRecord>) -> io::Result<(
     machine.apply(futures::stream::iter(entries)).await
 }
 
+/// Identifies a log entry by its term and content, equally on every node and release.
+#[must_use]
+pub fn hash_of(LogRecord { index, term, bytes }: &LogRecord) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&term.to_be_bytes());
+    // Each node encodes memberships itself, so their bytes may differ.
+    if let Ok(entry) = payload::entry_from_bytes(*term, *index, bytes.clone())
+        && matches!(entry.payload, openraft::EntryPayload::Normal(_))
+    {
+        hasher.update(bytes);
+    }
+    hasher.finalize().into()
+}
+
 /// The incarnation in a stored membership.
 ///
 /// # Errors

@@ -16,6 +16,7 @@ pub mod access;
 mod backups;
 mod clients;
 mod copying;
+mod damaging;
 mod disks;
 mod error;
 mod files;

@@ -9,6 +9,7 @@ pub mod cluster;
 mod compat;
 pub mod demo;
 pub mod error;
+pub mod jobs;
 pub mod live;
 pub mod load;
 pub mod observer;

@@ -179,7 +179,8 @@ pub async fn run(
         Some(count) => count,
         None => post_run::persons_now(cluster, &all, options.caught_up_within).await?,
     };
-    if let (Some(nodes), true) = (plan.strike.away(), options.lead_there) {
+    let is_damage = matches!(plan.strike, Strike::Rot(_) | Strike::RollBack(_));
+    if let (Some(nodes), true) = (plan.strike.away(), options.lead_there && !is_damage) {
         fault_injection::lead_from(cluster, nodes, observer).await?;
     }
 
@@ -212,9 +213,7 @@ pub async fn run(
         Strike::Kill(_) | Strike::Cut(_) | Strike::Fill(_) => {
             history::recovery_time(&writes, struck.from, struck.until)
         }
-        Strike::Lead(_) | Strike::Restart(_) | Strike::Slow(_) | Strike::Stall(_) => {
-            Some(longest_pause)
-        }
+        _ => Some(longest_pause),
     };
     let while_down = |at: Duration| (struck.until..struck.back).contains(&at);
     let mut reads = history.reads();

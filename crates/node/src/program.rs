@@ -2,8 +2,9 @@
 //! command line; the bench starts the same node with raw values, which no configuration allows (ADR 0027).
 
 use std::io::{self, Write as _};
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 use std::sync::mpsc;
 
 use anyhow::Context as _;
@@ -11,7 +12,8 @@ use banyan_consensus::{StartError as ConsensusError, loading};
 use nix::sys::stat::{Mode, umask};
 
 use crate::config::{LoadError, Loaded, NodeConfig};
-use crate::node::{Ended, Listeners, LoadingError, Node, StartError, SurvivorError};
+use crate::node::remedy::Remedy;
+use crate::node::{Ended, ExamineError, Listeners, LoadingError, Node, StartError, SurvivorError};
 use crate::open_files::{self, OpenFilesError};
 use crate::{hardening, logging};
 
@@ -82,6 +84,11 @@ fn code_of(error: &anyhow::Error) -> u8 {
     if error.is::<LoadError>() || error.is::<OpenFilesError>() {
         return exit::CONFIGURATION;
     }
+    if let Some(ExamineError::Open(StartError::DataDirectory(_) | StartError::NotFormed { .. })) =
+        error.downcast_ref()
+    {
+        return exit::DATA_DIRECTORY;
+    }
     let start = match (error.downcast_ref(), error.downcast_ref()) {
         (Some(LoadingError::NotFirst { .. }), _) => return exit::USAGE,
         (Some(LoadingError::Load(loading::LoadError::Disk(_))), _) => return exit::FAILED,
@@ -129,13 +136,33 @@ pub fn run(
     let (wake, woken) = mpsc::channel();
     // Before the stores are opened: a signal during a long recovery is then not lost.
     watch_signals(wake.clone())?;
+    let remedy = Remedy::of(&config);
+    // Reloads are for a running node, which reads its files when it starts.
+    let stop_asked = || woken.try_iter().any(|wake| matches!(wake, Wake::Signal));
+    let prepared = remedy.prepare(&stop_asked);
+    if prepared
+        .as_ref()
+        .is_err_and(|error| Remedy::is_lack_of_space(&logging::chain(error)))
+    {
+        restart(&remedy, &stop_asked);
+    }
+    if !prepared? {
+        exit_at_once(0);
+    }
     let listeners = Listeners::bind(&config)?;
     if raw_values == RawValues::Carried {
         tracing::warn!(
             "this node accepts raw values: use it for benchmarks only, not as a registry"
         );
     }
-    let node = Node::start_with(config, listeners, unknown_keys, first_start, raw_values)?;
+    let started = Node::start_with(config, listeners, unknown_keys, first_start, raw_values);
+    if started
+        .as_ref()
+        .is_err_and(|error| remedy.cures_start(error))
+    {
+        restart(&remedy, &stop_asked);
+    }
+    let node = started?;
     node.on_ended(move |ended| {
         let _ = wake.send(Wake::Ended(ended));
     });
@@ -152,12 +179,32 @@ pub fn run(
                 return Ok(ExitCode::SUCCESS);
             }
             Wake::Ended(ended) => {
+                if remedy.cures(&ended.cause) {
+                    restart(&remedy, &stop_asked);
+                }
                 // Everything durable is durable already, and a faulty store is not to be touched again.
                 let _ = writeln!(io::stderr(), "stopped by a fault: {ended}");
                 exit_at_once(exit::FAULT);
             }
         }
     }
+}
+
+/// Replaces this process with a new one under the same id. Returns only if that fails.
+fn restart(remedy: &Remedy, stop_asked: &dyn Fn() -> bool) {
+    remedy.pause_before_restart();
+    if stop_asked() {
+        exit_at_once(0);
+    }
+    tracing::warn!("restarting to recover");
+    // The file is gone if the package was upgraded meanwhile.
+    let installed = std::env::current_exe().ok().filter(|path| path.exists());
+    let mut arguments = std::env::args_os();
+    let error = Command::new(installed.unwrap_or_else(|| "/proc/self/exe".into()))
+        .arg0(arguments.next().unwrap_or_default())
+        .args(arguments)
+        .exec();
+    tracing::error!(%error, "cannot restart");
 }
 
 /// Reloads the log level and the certificates. Other settings need a restart.
@@ -170,6 +217,9 @@ fn reload(file: &Path, node: &Node) {
         ),
     }
     let _logged = node.certificates().reload();
+    if let Some(service) = node.service() {
+        node.certificates().report_expiries(service);
+    }
 }
 
 /// Ends the process without running anything more. An ordinary exit would tear RocksDB down while other threads are in it, and the process

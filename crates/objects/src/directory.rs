@@ -8,6 +8,7 @@ use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use object_store::local::LocalFileSystem;
@@ -17,6 +18,9 @@ use crate::error::SiteError;
 
 /// File operations cannot be cancelled, so a hung mount must not take the whole blocking pool.
 const THREADS_MAX: usize = 64;
+const STAGED: &str = "#0";
+/// A staged file of this age was left by a crash.
+const ABANDONED: Duration = Duration::from_secs(86_400);
 
 pub(crate) struct Directory {
     root: PathBuf,
@@ -41,6 +45,29 @@ impl Directory {
         Ok(self.run(move |root| write(root, &name, &object)).await?)
     }
 
+    /// Removes the files that interrupted writes have left in one directory, where permitted.
+    pub(crate) async fn remove_abandoned(&self, directory: &str) {
+        let directory = PathBuf::from(directory);
+        let remove = move |root: &Path| {
+            for entry in fs::read_dir(root.join(directory))?.flatten() {
+                let name = entry.file_name();
+                if name
+                    .to_str()
+                    .is_some_and(|it| it.starts_with(".tmp") && it.ends_with(STAGED))
+                    && entry
+                        .metadata()?
+                        .modified()?
+                        .elapsed()
+                        .is_ok_and(|age| age > ABANDONED)
+                {
+                    fs::remove_file(entry.path())?;
+                }
+            }
+            Ok(())
+        };
+        let _ = self.run(remove).await;
+    }
+
     async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
@@ -63,15 +90,27 @@ impl Directory {
 fn create_directories(root: &Path, relative: &Path) -> io::Result<()> {
     let mut parent = root.to_owned();
     for segment in relative {
-        if let Err(error) = fs::create_dir(parent.join(segment))
-            && error.kind() != ErrorKind::AlreadyExists
-        {
-            return Err(error);
+        let directory = parent.join(segment);
+        match fs::create_dir(&directory) {
+            // A service may be forbidden to set the group id bit, and some mounts have no modes.
+            Ok(()) => drop(
+                fs::set_permissions(&directory, shared_like(&parent, 0o2770)?)
+                    .or_else(|_| fs::set_permissions(&directory, shared_like(&parent, 0o770)?)),
+            ),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(error),
         }
         File::open(&parent)?.sync_all()?;
         parent.push(segment);
     }
     Ok(())
+}
+
+/// Gives the group the rights that it has in `parent`, whatever the umask. Nodes with different
+/// user ids can then share a directory through a group.
+fn shared_like(parent: &Path, mask: u32) -> io::Result<Permissions> {
+    let mode = parent.metadata()?.permissions().mode() | 0o700;
+    Ok(Permissions::from_mode(mode & mask))
 }
 
 /// Writes a file atomically and durably.
@@ -83,9 +122,11 @@ fn write(root: &Path, name: &Path, object: &[u8]) -> io::Result<()> {
     }
     // `LocalFileSystem` does not list files whose names end in `#` and a number.
     let mut staged = tempfile::Builder::new()
-        .suffix("#0")
-        .permissions(Permissions::from_mode(0o660))
+        .suffix(STAGED)
         .tempfile_in(&parent)?;
+    let _ = staged
+        .as_file()
+        .set_permissions(shared_like(&parent, 0o660)?);
     staged.as_file_mut().write_all(object)?;
     staged.as_file().sync_all()?;
     staged.persist(root.join(name))?;

@@ -80,9 +80,16 @@ impl From<object_store::Error> for SiteError {
         if matches!(error, object_store::Error::NotFound { .. }) {
             return Self::Missing;
         }
-        // Drop the response body, which can echo the access key and the signed request.
+        // Keep only the error code of the response body, which can echo the access key and the signed request.
+        let code = text
+            .split_once("<Code>")
+            .and_then(|it| it.1.split_once('<'));
+        let code = code
+            .map(|it| it.0)
+            .filter(|it| it.len() <= 64 && it.chars().all(char::is_alphanumeric));
+        let code = code.map(|code| format!(", {code}")).unwrap_or_default();
         Self::Unreachable(match text.split(": ").collect::<Vec<_>>()[..] {
-            [start, status, ..] if start.ends_with("status code") => format!("HTTP {status}"),
+            [start, status, ..] if start.ends_with("status code") => format!("HTTP {status}{code}"),
             [start, ..] if start.starts_with("Server returned") => start.into(),
             _ => text,
         })

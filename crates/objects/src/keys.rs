@@ -69,6 +69,17 @@ impl Keys {
             .is_some_and(|rest| rest.starts_with(&self.0[0].id))
     }
 
+    /// Whether an object was encrypted with any of these keys.
+    pub(crate) fn has_key_of(&self, object: &[u8]) -> bool {
+        let header = object.strip_prefix(MAGIC_AND_VERSION).unwrap_or_default();
+        self.0.iter().any(|key| header.starts_with(&key.id))
+    }
+
+    /// Whether these keys include the one with which `other` encrypts.
+    pub fn include_current_of(&self, other: &Self) -> bool {
+        self.0.iter().any(|key| key.id == other.0[0].id)
+    }
+
     pub(crate) fn encrypt(&self, name: &str, data: &[u8]) -> Result<Bytes, Unspecified> {
         let key = &self.0[0];
         let mut salt = [0; SALT_BYTES];

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::{ClientOptions, RetryConfig};
 use reqwest::Url;
@@ -51,7 +51,14 @@ pub(crate) fn open(
     let credential = |key| {
         value(&text, key).ok_or_else(|| format!("{file} needs exactly one line `{key} = VALUE`"))
     };
-    AmazonS3Builder::new()
+    let mut builder = AmazonS3Builder::new();
+    if text
+        .lines()
+        .any(|line| line.trim_start().starts_with("aws_session_token"))
+    {
+        builder = builder.with_token(credential("aws_session_token")?);
+    }
+    builder
         .with_endpoint(endpoint.as_str())
         .with_bucket_name(bucket)
         .with_region(region)
@@ -61,6 +68,8 @@ pub(crate) fn open(
         // One retry covers a stale pooled connection. After that, another site is a better choice.
         .with_retry(RetryConfig { max_retries: 1, ..RetryConfig::default() })
         .with_disable_bulk_delete(true)
+        // Buckets with Object Lock refuse uploads without a checksum.
+        .with_checksum_algorithm(Checksum::SHA256)
         .build()
         .map_err(|error| error.to_string())
 }

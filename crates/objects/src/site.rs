@@ -94,13 +94,35 @@ impl Site {
     }
 
     pub(crate) async fn list(&self, prefix: &Path) -> Result<Vec<String>, SiteError> {
-        self.with_store(|store| {
-            let objects = store.list(Some(prefix));
-            objects
-                .map_ok(|meta| String::from(meta.location))
-                .try_collect()
-        })
-        .await
+        let objects = self.request(self.sizes(prefix)).await?;
+        Ok(objects.into_iter().map(|(name, _)| name).collect())
+    }
+
+    /// Lists names and sizes. The timeout applies to each page, so any number can be listed.
+    pub(crate) async fn sizes(&self, prefix: &Path) -> Result<Vec<(String, u64)>, SiteError> {
+        let listing = self.with_store(|store| async move { Ok(store.list(Some(prefix))) });
+        let (mut listing, mut objects) = (listing.await?, Vec::new());
+        while let Some(meta) = self
+            .request(async { Ok(listing.try_next().await?) })
+            .await?
+        {
+            objects.push((String::from(meta.location), meta.size));
+        }
+        if let Backend::Directory(directory) = &self.backend {
+            self.request(async {
+                directory.remove_abandoned(prefix.as_ref()).await;
+                // A root that disappeared meanwhile must not look like an empty site.
+                directory.store().await
+            })
+            .await?;
+        }
+        Ok(objects)
+    }
+
+    pub(crate) async fn directories(&self, prefix: &Path) -> Result<Vec<Path>, SiteError> {
+        let listed =
+            self.with_store(|store| async move { store.list_with_delimiter(Some(prefix)).await });
+        Ok(listed.await?.common_prefixes)
     }
 
     pub(crate) async fn delete(&self, path: &Path) -> Result<(), SiteError> {

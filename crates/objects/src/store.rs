@@ -10,14 +10,11 @@ use crate::site::Site;
 use crate::{Error, Keys, Location, SiteConfig};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-const LIST_TIMEOUT: Duration = Duration::from_secs(600);
 const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
 
 /// Like [`Objects`](crate::Objects), but with one copy, so an object may be overwritten.
 pub struct Store {
     site: Site,
-    /// The same location with a longer timeout.
-    lister: Site,
     /// Empty or ending in `/`. It is not authenticated, so the objects can be moved together.
     prefix: String,
     keys: Keys,
@@ -35,14 +32,9 @@ impl Store {
             site: String::new(),
             location,
         };
-        let (mut site, mut lister) = (Site::open(&config)?, Site::open(&config)?);
-        (site.timeout, lister.timeout) = (REQUEST_TIMEOUT, LIST_TIMEOUT);
-        Ok(Self {
-            site,
-            lister,
-            prefix,
-            keys,
-        })
+        let mut site = Site::open(&config)?;
+        site.timeout = REQUEST_TIMEOUT;
+        Ok(Self { site, prefix, keys })
     }
 
     /// Stores an object atomically and durably.
@@ -69,18 +61,61 @@ impl Store {
 
     /// Returns the sorted full names of the objects at any depth below a directory.
     pub async fn list(&self, directory: &str) -> Result<Vec<String>, Error> {
+        let objects = self.sizes(directory).await?;
+        Ok(objects.into_iter().map(|(name, _)| name).collect())
+    }
+
+    /// Like [`Store::list`], with each object's stored size.
+    pub async fn sizes(&self, directory: &str) -> Result<Vec<(String, u64)>, Error> {
         let path = self.path(directory)?;
-        let paths = retry(|| self.lister.list(&path)).await?.into_iter();
-        let names = paths.filter_map(|path| Some(path.strip_prefix(&self.prefix)?.to_owned()));
-        let mut names = Vec::from_iter(names.filter(|name| parse_name(name).is_ok()));
+        let found = retry(|| self.site.sizes(&path)).await?.into_iter();
+        let mut objects =
+            Vec::from_iter(found.filter_map(|(path, size)| Some((self.name(&path)?, size))));
+        objects.sort_unstable();
+        Ok(objects)
+    }
+
+    /// Returns the sorted full names of the directories directly below one. Some may be empty.
+    pub async fn directories(&self, directory: &str) -> Result<Vec<String>, Error> {
+        let path = self.path(directory)?;
+        let found = retry(|| self.site.directories(&path)).await?;
+        let mut names = Vec::from_iter(found.iter().filter_map(|it| self.name(it.as_ref())));
         names.sort_unstable();
         Ok(names)
+    }
+
+    /// Encrypts an object with the current key if one of `retired` encrypts it now, and returns
+    /// whether it does. With `dry_run`, nothing is written.
+    pub async fn rekey(&self, name: &str, retired: &Keys, dry_run: bool) -> Result<bool, Error> {
+        let path = self.path(name)?;
+        let read = || async {
+            let object = self.site.get(&path).await?;
+            retired
+                .has_key_of(&object)
+                .then(|| retired.decrypt(name, &object))
+                .transpose()
+        };
+        match retry(read).await? {
+            Some(data) if !dry_run => self.put(name, &data).await.map(|()| true),
+            data => Ok(data.is_some()),
+        }
+    }
+
+    /// The keys of this store.
+    #[must_use]
+    pub fn keys(&self) -> &Keys {
+        &self.keys
     }
 
     /// Deletes an object if it exists.
     pub async fn delete(&self, name: &str) -> Result<(), Error> {
         let path = self.path(name)?;
         found(retry(|| self.site.delete(&path)).await).map(drop)
+    }
+
+    fn name(&self, path: &str) -> Option<String> {
+        let name = path.strip_prefix(&self.prefix)?;
+        parse_name(name).is_ok().then(|| name.to_owned())
     }
 
     fn path(&self, name: &str) -> Result<Path, Error> {

@@ -32,7 +32,7 @@ impl fmt::Debug for Providers {
 }
 
 impl Providers {
-    /// Loads the keys cached in `directory`. The caller must run [`Provider::refresh_keys`].
+    /// Loads the keys cached in `directory`. The caller must run [`Provider::job`].
     ///
     /// # Errors
     /// A CA file or a client secret cannot be read.

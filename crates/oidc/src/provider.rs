@@ -1,6 +1,6 @@
 //! One identity provider: discovery, key rotation and the key cache on disk.
 //!
-//! Only [`Provider::refresh_keys`] fetches keys. Requests just wake it, so tokens with invented key
+//! Only [`Provider::job`] fetches keys. Requests just wake it, so tokens with invented key
 //! ids can neither flood the provider nor cancel a fetch.
 
 use std::fs;
@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use banyan_service::clock::SharedClock;
+use banyan_service::jobs::{Job, Outcome, Placement};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::{Notify, Semaphore, watch};
@@ -116,35 +117,64 @@ impl Provider {
         &self.settings
     }
 
-    /// Fetches the keys periodically and when a token names an unknown one. Never returns.
+    /// The job that fetches the keys periodically, and when a token names an unknown one.
+    #[must_use]
+    pub fn job(self: &Arc<Self>) -> Job {
+        let name = format!("sign-in-keys-{}", self.settings.realm.name());
+        let (this, waker, period) = (
+            Arc::clone(self),
+            Arc::clone(self),
+            self.settings.key_refresh,
+        );
+        Job::new(
+            name,
+            Placement::EveryNode,
+            period,
+            move || Arc::clone(&this),
+            |this, _| Box::pin(async { this.refresh().await.map(|()| Outcome::Done) }),
+        )
+        .first_after(Duration::ZERO)
+        .woken_by(move || Box::pin(Arc::clone(&waker).keys_wanted()))
+    }
+
+    /// Does the work of [`Provider::job`] without a service. Never returns.
     pub async fn refresh_keys(self: Arc<Self>) {
-        let realm = self.settings.realm.name();
         loop {
-            let attempted = Some(self.clock.monotonic());
-            let fetched = self.fetch().await.inspect_err(|error| {
-                tracing::warn!(realm, %error, "cannot refresh the token signing keys");
-            });
-            if let Ok(cached) = &fetched {
-                let (this, cached) = (Arc::clone(&self), Arc::clone(cached));
-                let saving = tokio::task::spawn_blocking(move || this.save(&cached.published));
-                if let Ok(Err(error)) = saving.await {
-                    tracing::warn!(realm, %error, "cannot cache the token signing keys");
-                }
+            if let Err(error) = self.refresh().await {
+                tracing::warn!(
+                    realm = self.settings.realm.name(),
+                    error,
+                    "cannot fetch the keys"
+                );
             }
-            self.state.send_modify(|state| {
-                *state = State {
-                    attempted,
-                    failed: fetched.is_err(),
-                    cached: fetched.ok().or(state.cached.take()),
-                };
-            });
-            sleep(FETCH_PAUSE).await;
-            let _ = timeout(
-                self.settings.key_refresh.saturating_sub(FETCH_PAUSE),
-                self.wanted.notified(),
-            )
-            .await;
+            let _ = timeout(self.settings.key_refresh, Arc::clone(&self).keys_wanted()).await;
         }
+    }
+
+    async fn keys_wanted(self: Arc<Self>) {
+        sleep(FETCH_PAUSE).await;
+        self.wanted.notified().await;
+    }
+
+    async fn refresh(self: &Arc<Self>) -> Result<(), String> {
+        let attempted = Some(self.clock.monotonic());
+        let fetched = self.fetch().await;
+        let mut result = fetched.as_ref().map(drop).map_err(ToString::to_string);
+        if let Ok(cached) = &fetched {
+            let (this, cached) = (Arc::clone(self), Arc::clone(cached));
+            let saving = tokio::task::spawn_blocking(move || this.save(&cached.published));
+            if let Ok(Err(error)) = saving.await {
+                result = Err(format!("cannot cache the token signing keys: {error}"));
+            }
+        }
+        self.state.send_modify(|state| {
+            *state = State {
+                attempted,
+                failed: fetched.is_err(),
+                cached: fetched.ok().or(state.cached.take()),
+            };
+        });
+        result
     }
 
     pub(crate) async fn verify(&self, token: &str, audience: &str) -> Result<Claims, TokenError> {

@@ -131,6 +131,8 @@ pub enum SeededBug {
     MigrationSkipsRecord,
     /// Delivering a new card leaves the previous one valid.
     OldCardStaysValid,
+    /// A node accepts a leader whose log contradicts its committed entries.
+    DivergenceIgnored,
 }
 
 #[cfg(feature = "seeded-bugs")]

@@ -17,6 +17,7 @@ mod drafts;
 pub mod feed;
 pub mod health;
 mod identification;
+pub mod jobs;
 pub mod metrics;
 pub mod operation;
 mod persons;

@@ -2,6 +2,7 @@
 
 mod access;
 mod health;
+pub(crate) mod jobs;
 mod matching;
 mod stores;
 mod webhooks;
@@ -113,10 +114,12 @@ pub struct Metrics {
     pub(crate) access: access::AccessMetrics,
     pub(crate) webhooks: webhooks::WebhookMetrics,
     pub(crate) matching: matching::MatchingMetrics,
+    pub(crate) jobs: jobs::JobMetrics,
     access_records: Counter,
     access_record_seconds: Histogram,
     scans_held: Gauge,
     backup_lag: [Gauge<f64, AtomicU64>; 2],
+    backup_age: Gauge<f64, AtomicU64>,
     config_unknown_keys: Gauge,
     raft_role: Family<RoleLabel, Gauge>,
     raft_term: Unsigned,
@@ -155,10 +158,12 @@ impl Metrics {
             access: Default::default(),
             webhooks: Default::default(),
             matching: Default::default(),
+            jobs: Default::default(),
             access_records: Counter::default(),
             access_record_seconds: latency(),
             scans_held: Gauge::default(),
             backup_lag: Default::default(),
+            backup_age: Gauge::default(),
             config_unknown_keys: Gauge::default(),
             raft_role: Family::default(),
             raft_term: Unsigned::default(),
@@ -192,12 +197,20 @@ impl Metrics {
         self.backup_lag[1].set(access);
     }
 
+    /// Sets the age of the newest restorable backup, in seconds.
+    pub fn set_backup_age(&self, seconds: f64) {
+        self.backup_age.set(seconds);
+    }
+
     fn registered(mut self, cluster: &str, node: &str, site: &str) -> Self {
         let owned = |text: &str| text.to_owned();
         let r = &mut self.registry;
         self.access.register(r);
         self.webhooks.register(r);
         self.matching.register(r);
+        self.jobs.register(r);
+        let help = "Age of the newest restorable backup; +Inf if this node knows of none";
+        r.register("backup_age_seconds", help, self.backup_age.clone());
         self.health.register(r);
         self.stores.register(r);
         let help = "Peer calls refused because of a certificate or the membership";

@@ -93,6 +93,9 @@ pub struct Service {
     pub(crate) signer: Option<Arc<dyn crate::confirmation::NodeSigner>>,
     pub(crate) drill_reports: Option<Arc<std::path::Path>>,
     pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
+    pub(crate) jobs: Arc<crate::jobs::board::Board>,
+    /// Whether the data comes from `backup restore --test`.
+    pub(crate) test_copy: bool,
 }
 
 impl From<Arc<ServiceParts>> for Service {
@@ -116,6 +119,8 @@ impl Service {
         Self {
             refusals: Refusals::new(&parts),
             shipping: Arc::default(),
+            jobs: Arc::default(),
+            test_copy: parts.stores.is_test_copy(),
             parts,
             observations: Arc::default(),
             usage: Arc::default(),

@@ -26,6 +26,7 @@ use rocksdb::{
 use crate::codec::{self, Kind};
 use crate::fault::{DatabaseError, Fault};
 use crate::lock::Hold;
+use crate::scrub::{self, Pace, ScrubError};
 
 /// The most records in a new segment. A query decodes a whole segment for each index entry.
 pub const SEGMENT_RECORDS_MAX: usize = 256;
@@ -283,6 +284,16 @@ impl AccessStore {
         let key = segment_key(joined.id(), joined.next);
         batch.put(&key, encode(&key, &joined));
         self.write(batch)
+    }
+
+    /// Reads every record of the database, if there is one.
+    pub(crate) fn scrub(&self, pace: &mut Pace) -> Result<(), ScrubError> {
+        if !self.0.directory.exists() {
+            return Ok(());
+        }
+        let failed = |error: ChainError| ScrubError::Failed(error.to_string());
+        let families = [DEFAULT_COLUMN_FAMILY_NAME, HEADS, INDEX];
+        scrub::database("access", self.db().map_err(failed)?, &families, pace)
     }
 
     fn write(&self, batch: WriteBatch) -> Result<(), ChainError> {

@@ -21,8 +21,21 @@ pub(crate) fn found(directory: &Path) -> io::Result<Option<String>> {
     }
 }
 
+/// Whether a mark is about the state alone, which another replica can replace.
+pub(crate) fn is_of_state(what: &str) -> bool {
+    what.starts_with("state store ")
+}
+
+pub(crate) fn clear(directory: &Path) -> io::Result<()> {
+    files::remove_durably(&directory.join(FILE))
+}
+
 /// Marks the directory, durably. That this fails changes nothing for the running node, which stops on the fault in any case.
 pub(crate) fn mark(directory: &Path, fault: &Fault) {
+    // Repairable damage must not hide damage that is not.
+    if matches!(found(directory), Ok(Some(what)) if !is_of_state(&what)) {
+        return;
+    }
     if let Err(error) =
         files::write_atomically(&directory.join(FILE), format!("{fault}\n").as_bytes())
     {

@@ -14,7 +14,9 @@
 //!           /journal/            node-local records; WAL, synced
 //!           /journal.watermark   the newest access record known to be synced
 //!           /access/             voters only: the access records of all nodes; WAL, synced
-//!           /damaged.txt         only where stored content was found damaged: the directory is refused
+//!           /damaged.txt         only where stored content was found damaged: the directory is refused until it is repaired
+//!           /damaged-state/      the state that the latest repair set aside
+//!           /reserve             empty space, released when the disk is full
 //!           /loading.txt         only while a population is loaded before the first start: likewise
 //!           /loaded.txt          what was loaded last
 //!           /verification.notes  only where `banyand verify` was interrupted: where it goes on
@@ -33,6 +35,7 @@
 #![deny(missing_docs)]
 
 mod access;
+mod ballast;
 pub mod codec;
 mod compat;
 mod damage;
@@ -49,7 +52,9 @@ mod metrics;
 mod options;
 mod pacing;
 mod pending;
+mod repair;
 mod rolled_back;
+mod scrub;
 mod settings;
 mod staging;
 mod state;
@@ -57,6 +62,7 @@ mod stores;
 mod taken_out;
 
 pub use access::{AccessHits, AccessStore, AccessTerm, ChainError, SEGMENT_RECORDS_MAX};
+pub use ballast::Ballast;
 pub use compat::*;
 pub use disk_faults::DiskFaultInjector;
 pub use fault::{DatabaseError, Fault, FaultCell};
@@ -67,14 +73,16 @@ pub use log::{LogBounds, LogDone, LogRecord, LogStore, Watermark};
 pub use metrics::{Histogram, JournalMetrics, LatencyCounter, LogMetrics, Metrics, StateMetrics};
 pub use options::StoreOptions;
 pub use pending::Pending;
-pub use settings::Setting;
+pub use repair::needs_repair;
+pub use scrub::{Pace, ScrubError};
+pub use settings::{Setting, TEST_TIMELINE, drill_full_until, timeline_of};
 pub use staging::Staging;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Incoming,
     InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest,
-    ManifestError, NameMatch, NameQuery, RawValue, ReadView, ReadersBusy, Records, Rewind,
-    Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep, VerifiedCheckpoint,
-    VerifyError, Violation, decide, open, schema,
+    ManifestError, NameMatch, NameQuery, RawValue, ReadView, ReadersBusy, Records, Reserved,
+    Rewind, Series, Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep,
+    VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};

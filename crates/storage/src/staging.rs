@@ -29,12 +29,21 @@ impl Staging {
             path: directory.to_owned(),
             source,
         };
-        files::create_directory(directory).map_err(failed)?;
-        let owner = fs::metadata(directory).map_err(failed)?.uid();
-        if owner != nix::unistd::geteuid().as_raw() {
-            let cause = format!("it belongs to user {owner}; run the command as that user");
+        let (user, absolute) = (nix::unistd::geteuid(), std::path::absolute(directory));
+        // Root could create the directory anywhere, and the node could then not open it.
+        if !user.is_root() {
+            files::create_directory(directory).map_err(failed)?;
+        }
+        let absolute = absolute.map_err(failed)?;
+        let mut existing = absolute.ancestors();
+        if let Some((path, owner)) = existing.find_map(|it| Some((it, it.metadata().ok()?.uid())))
+            && owner != user.as_raw()
+        {
+            let path = path.display();
+            let cause = format!("{path} belongs to user {owner}; run the command as that user");
             return Err(failed(io::Error::other(cause)));
         }
+        files::create_directory(directory).map_err(failed)?;
         let _hold = Hold::take(directory)?;
         files::remove_directory(&directory.join(STAGED)).map_err(failed)?;
         Ok(Self {
@@ -92,7 +101,11 @@ fn content(directory: &Path) -> io::Result<Vec<OsString>> {
     for entry in fs::read_dir(directory)? {
         let name = entry?.file_name();
         let text = name.to_string_lossy();
-        if !matches!(&*text, "lock" | "lost+found" | STAGED) && !text.starts_with(REPLACED) {
+        if !matches!(
+            &*text,
+            "lock" | "lost+found" | STAGED | crate::ballast::FILE
+        ) && !text.starts_with(REPLACED)
+        {
             names.push(name);
         }
     }

@@ -169,6 +169,17 @@ impl Stores {
         first_start: FirstStart,
         options: &StoreOptions,
     ) -> Result<Self, OpenError> {
+        Self::open_with(directory, identity, first_start, options, None)
+    }
+
+    /// With `repair`, the time in ms, a state that is marked as damaged is replaced by an empty one.
+    pub(crate) fn open_with(
+        directory: &Path,
+        identity: &Identity,
+        first_start: FirstStart,
+        options: &StoreOptions,
+        repair: Option<i64>,
+    ) -> Result<Self, OpenError> {
         let io_error = |path: &Path| {
             let path = path.to_owned();
             move |source| OpenError::Io { path, source }
@@ -185,8 +196,10 @@ impl Stores {
         }
         let hold = Hold::take(directory)?;
         let found = identity::begin(directory, identity, first_start)?;
-        if let Some(what) = damage::found(directory).map_err(io_error(directory))? {
-            let path = directory.to_owned();
+        let damage = damage::found(directory).map_err(io_error(directory))?;
+        let repair = repair.filter(|_| damage.as_deref().is_some_and(damage::is_of_state));
+        if let (Some(what), None) = (&damage, repair) {
+            let (path, what) = (directory.to_owned(), what.clone());
             return Err(OpenError::FoundDamaged { path, what });
         }
         if taken_out::is(directory).map_err(io_error(directory))? {
@@ -220,13 +233,16 @@ impl Stores {
             fault.clone(),
             forming,
         )?;
+        if let Some(now) = repair {
+            crate::repair::set_aside(directory, &damage.unwrap_or_default(), now)?;
+        }
         let state = StateStore::open(
             directory,
             options,
             &shared,
             fault.clone(),
             log.clone(),
-            forming,
+            forming || repair.is_some(),
         )?;
         let journal = Journal::open(
             &directory.join("journal"),

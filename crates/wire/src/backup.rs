@@ -1,6 +1,7 @@
 //! The JSON messages between `banyan backup` and `banyand backup`, which works on a repository
 //! without a running cluster. The response is a serialised `Result`.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -67,6 +68,13 @@ pub enum Action {
         /// Delete nothing.
         dry_run: bool,
     },
+    /// Encrypts again what old keys encrypt. Returns [`Rekeyed`].
+    Rekey {
+        /// A file with the old keys.
+        retire: PathBuf,
+        /// Only count the objects.
+        dry_run: bool,
+    },
 }
 
 /// How far a restore replays the log.
@@ -83,6 +91,7 @@ pub enum Until {
 
 /// What to restore.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct RestoreOptions {
     /// The backup to start from; by default the newest that precedes the restore point.
     pub backup: Option<String>,
@@ -94,6 +103,14 @@ pub struct RestoreOptions {
     pub allow_incomplete: bool,
     /// Build and check the restored data, then discard it.
     pub dry_run: bool,
+    /// Replay the log to its end although `backup` is given.
+    pub replay: bool,
+    /// Work around damage with spare copies, or with an older backup and the log. Loses nothing.
+    pub fall_back: bool,
+    /// Restore although the cluster is alive.
+    pub force: bool,
+    /// Make a copy that can affect no other cluster, repository or subscriber.
+    pub test: bool,
 }
 
 /// The content of a repository.
@@ -104,6 +121,9 @@ pub struct Catalogue {
     /// The archive has every write that was acknowledged before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub archived_until: Option<String>,
+    /// Damage that was found. After a verification, it is in spare copies only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The result of a restore.
@@ -124,6 +144,15 @@ pub struct Restored {
     pub replaced: Vec<PathBuf>,
     /// The damage that was tolerated.
     pub skipped: Vec<String>,
+    /// The damage that was worked around without loss.
+    #[serde(default)]
+    pub recovered: Vec<String>,
+    /// The number of access records that the first voter restores after it has started.
+    #[serde(default)]
+    pub access_records_deferred: u64,
+    /// The file in the first voter's data directory that holds this result.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub report: Option<PathBuf>,
 }
 
 /// The state at the restore point.
@@ -143,6 +172,30 @@ pub struct RestoredState {
     /// See [`Until::Position`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub digest: Option<String>,
+    /// The number of later commands that were discarded, by name.
+    #[serde(default)]
+    pub discarded: BTreeMap<String, u64>,
+    /// The first and last reserved number of each kind.
+    #[serde(default)]
+    pub reserved_numbers: BTreeMap<String, [u64; 2]>,
+    /// The later restrictions that stay in force, one line each.
+    #[serde(default)]
+    pub carried_forward: Vec<String>,
+    /// Subscriptions that were added after the restore point. They get no notice.
+    #[serde(default)]
+    pub discarded_subscriptions: Vec<String>,
+}
+
+/// The result of retiring keys.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Rekeyed {
+    /// Whether nothing was written.
+    pub dry_run: bool,
+    /// The number of objects that were read.
+    pub objects: u64,
+    /// How many of them had a retired key.
+    pub rewritten: u64,
 }
 
 /// The result of pruning.

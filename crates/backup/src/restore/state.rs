@@ -1,49 +1,75 @@
-//! Rebuilds the replicated state: installs a backup, replays the log and reserves later numbers.
+//! Rebuilds the replicated state: installs a backup and replays the log.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use banyan_consensus::{Member, restore};
-use banyan_domain::{FeatureLevel, NodeId, View as _};
-use banyan_storage::{
-    EntryKind, InstallError, LogRecord, StateEntry, StateStore, Stores, UpgradeStep,
-};
+use banyan_domain::NodeId;
+use banyan_storage::{InstallError, LogRecord, StateStore, Stores};
 use banyan_wire::backup::{RestoredState, Until};
 use banyan_wire::json::timestamp;
 use futures::TryStreamExt as _;
 
-use super::{Destination, Restore};
-use crate::archive::batch_of;
-use crate::error::{BackupError, Result, chain, damaged, local};
-use crate::images;
+use super::{Destination, Restore, offer_older, offer_spares};
+use crate::archive::payload_of;
+use crate::error::{BackupError, Result, chain, damaged, local, or_damage};
 use crate::manifest::Manifest;
+use crate::{Repository, images};
 
-const MIGRATION_STEP_RECORDS: u32 = 10_000;
+impl Repository {
+    pub(crate) async fn install(&self, state: &StateStore, manifest: &Manifest) -> Result<()> {
+        if let Some(cause) = &manifest.damage {
+            self.fall_back(cause.clone())?;
+        }
+        let incoming = state
+            .begin_install(manifest.checkpoint.clone())
+            .map_err(local)?;
+        for (number, file) in manifest.checkpoint.files.iter().enumerate() {
+            let mut chunks = self.read_file(file);
+            while let Some((offset, data)) = chunks.try_next().await? {
+                incoming.write(number, offset, &data).map_err(local)?;
+            }
+        }
+        let verified = incoming.verified().map_err(|error| match error {
+            InstallError::Verify(_) => damaged(&manifest.name(), chain(&error)),
+            error => local(error),
+        })?;
+        state.install(verified).await.map(drop).map_err(local)
+    }
+}
 
-impl Restore<'_> {
+impl<'a> Restore<'a> {
+    /// `bases` are the backups to try, newest first.
     pub(super) async fn state(
         &mut self,
         node: &Destination,
         stores: &Stores,
+        bases: &[&'a Manifest],
         members: &BTreeMap<NodeId, Member>,
         path: &Path,
     ) -> Result<()> {
-        let (state, base, until) = (&stores.state, self.base, self.options.until);
-        self.install(state, base).await?;
+        let (state, until) = (&stores.state, self.options.until);
+        let base = self.install_first(state, bases).await?;
+        self.report.backup.clone_from(&base.summary.id);
+        self.access.add_all(&base.access);
+        if !base.checked {
+            let anchors = state
+                .view()
+                .map_err(local)?
+                .access_anchors()
+                .map_err(local)?;
+            anchors
+                .0
+                .values()
+                .for_each(|head| self.access.add(head.id(), head.next));
+        }
         if !matches!(until, Until::End) {
             self.replay(state, base, until, Some(node)).await?;
-        } else if self.options.backup.is_none() {
-            match self.replay(state, base, until, Some(node)).await {
-                result if self.options.allow_incomplete => self.tolerate(result)?,
-                result => result?,
-            }
+        } else if self.options.backup.is_none() || self.options.replay {
+            let replayed = self.replay(state, base, until, Some(node)).await;
+            self.tolerate(replayed.and_then(|()| reaches(state, base, bases[0])))?;
         }
-        for list in &base.image_lists {
-            match self.repository.get_json(list).await {
-                Ok(names) => self.images(node, names).await?,
-                Err(error) => self.tolerate(Err(error))?,
-            }
-        }
+        self.listed_images(node, state, base).await?;
         let applied = state.applied();
         let mut restored = RestoredState {
             position: applied.map_or(0, |it| it.position.index),
@@ -59,63 +85,76 @@ impl Restore<'_> {
             let (digest, _) = state.digest_now().map_err(local)?;
             restored.digest = Some(blake3::Hash::from(digest).to_string());
         }
-        self.reserve(node, state, &path.join("later"), &mut restored)
-            .await?;
+        let scratch = path.join("later");
+        Box::pin(self.honour_later(node, state, base, &scratch, &mut restored)).await?;
         self.report.state = Some(restored);
-        let incarnations = self.manifests.iter().map(|it| it.history.incarnation);
+        let incarnations = self
+            .backups
+            .manifests
+            .iter()
+            .map(|it| it.history.incarnation);
         let (id, incarnation) = (
             NodeId(node.identity.node),
             incarnations.fold(0, u64::max) + 1,
         );
-        restore::begin(stores, id, members, incarnation)
-            .await
-            .map(drop)
-            .map_err(local)
+        let begun = restore::begin(stores, id, members, incarnation).await;
+        begun.map(drop).map_err(local)
     }
 
-    async fn install(&self, state: &StateStore, manifest: &Manifest) -> Result<()> {
-        let incoming = state
-            .begin_install(manifest.checkpoint.clone())
-            .map_err(local)?;
-        for (number, file) in manifest.checkpoint.files.iter().enumerate() {
-            let mut chunks = self.repository.read_file(file);
-            while let Some((offset, data)) = chunks.try_next().await? {
-                incoming.write(number, offset, &data).map_err(local)?;
+    /// Installs the first backup or, if the options allow it, the first that is not damaged.
+    async fn install_first(
+        &self,
+        state: &StateStore,
+        bases: &[&'a Manifest],
+    ) -> Result<&'a Manifest> {
+        let mut failure = None;
+        for base in bases {
+            match or_damage(Box::pin(self.repository.install(state, base)).await)? {
+                Ok(()) => return Ok(base),
+                Err(cause) => {
+                    offer_older(
+                        self.repository.fall_back(cause.clone()),
+                        bases.get(1).copied(),
+                    )?;
+                    failure.get_or_insert(cause);
+                }
             }
         }
-        let verified = incoming.verified().map_err(|error| match error {
-            InstallError::Verify(_) => damaged(&manifest.name(), chain(&error)),
-            error => local(error),
-        })?;
-        state.install(verified).await.map(drop).map_err(local)
+        Err(BackupError::Damaged(failure.unwrap_or_default()))
     }
 
     /// Applies the entries after a backup, and restores their images to `node`.
-    async fn replay(
+    pub(super) async fn replay(
         &mut self,
         state: &StateStore,
         base: &Manifest,
         until: Until,
         node: Option<&Destination>,
     ) -> Result<()> {
-        let mut log = self
-            .repository
-            .read(base.history.stream(), base.checkpoint.index + 1)
+        let (repository, stream) = (self.repository, base.history.stream());
+        let (head, damage) = repository.required_head(&stream).await?;
+        self.tolerate(damage.map_or(Ok(()), |cause| Err(BackupError::Damaged(cause))))?;
+        self.access.add_all(&head.access);
+        let mut log = repository
+            .read(stream, &head, base.checkpoint.index + 1)
             .await?;
         let mut reached = false;
-        while !reached && let Some(batch) = log.batches.try_next().await? {
+        while !reached && let Some(batch) = log.next().await? {
             let (mut entries, mut images) = (Vec::new(), Vec::new());
             for (index, record) in batch {
+                let payload = payload_of(&record.payload)?;
                 reached = match until {
                     Until::End => false,
-                    Until::Time(time) => {
-                        batch_of(&record.payload)?.is_some_and(|it| it.leader_time_ms > time)
-                    }
+                    Until::Time(time) => payload
+                        .batch
+                        .as_ref()
+                        .is_some_and(|it| it.leader_time_ms > time),
                     Until::Position(last) => index > last,
                 };
                 if reached {
                     break;
                 }
+                self.access.add_entry(&payload);
                 images.extend(record.images);
                 entries.push(LogRecord {
                     index,
@@ -141,6 +180,29 @@ impl Restore<'_> {
         )))
     }
 
+    /// Restores a backup's images. If a list of them is damaged, the state says what it held.
+    async fn listed_images(
+        &mut self,
+        node: &Destination,
+        state: &StateStore,
+        base: &Manifest,
+    ) -> Result<()> {
+        let view = state.view().map_err(local)?;
+        let mut groups = images::groups(&view)?.into_iter();
+        for list in &base.image_lists {
+            let group = groups.next().unwrap_or_default();
+            let names = match or_damage(self.repository.get_json(list).await)? {
+                Ok(names) => names,
+                Err(cause) => {
+                    offer_spares(self.repository.fall_back(cause))?;
+                    images::referenced(&view, group)?
+                }
+            };
+            self.images(node, names).await?;
+        }
+        Ok(())
+    }
+
     async fn images(&mut self, node: &Destination, names: Vec<String>) -> Result<()> {
         if !names.is_empty() {
             let store = images::required(node.images.as_ref())?;
@@ -151,74 +213,14 @@ impl Restore<'_> {
         }
         Ok(())
     }
-
-    /// Numbers are computed by apply and do not appear in the log. So this rebuilds the final state
-    /// of each history that continues past the restore point, and reserves the difference.
-    async fn reserve(
-        &mut self,
-        node: &Destination,
-        state: &StateStore,
-        scratch: &Path,
-        restored: &mut RestoredState,
-    ) -> Result<()> {
-        let base = self.base;
-        let mut newest = BTreeMap::from_iter(self.manifests.iter().map(|it| (it.history, it)));
-        for (history, mut manifest) in newest.split_off(&base.history) {
-            let next = restored.position + 1;
-            if history == base.history
-                && let Ok(log) = self.repository.read(history.stream(), next).await
-                && log.end > manifest.checkpoint.index
-            {
-                if log.end == next {
-                    continue;
-                }
-                // The operator may have named this backup because the newest one is damaged.
-                if self.options.backup.is_some() {
-                    manifest = base;
-                }
-            }
-            let compare = async |later: &Stores| {
-                let mut rebuilt = self.install(&later.state, manifest).await;
-                if rebuilt.is_ok() {
-                    rebuilt = self.replay(&later.state, manifest, Until::End, None).await;
-                }
-                self.tolerate(rebuilt)?;
-                let later = later.state.view().map_err(local)?.for_one_pass();
-                state.reserve(&later).map_err(local)
-            };
-            let (pins, serials) = node.with_stores(scratch, compare).await?;
-            std::fs::remove_dir_all(scratch).map_err(local)?;
-            restored.reserved_pins += pins;
-            restored.reserved_serials += serials;
-        }
-        if restored.reserved_pins + restored.reserved_serials > 0 {
-            enable_reservations(state).await?;
-        }
-        Ok(())
-    }
 }
 
-/// Raises the feature level, because release 0.1 would ignore reservations.
-async fn enable_reservations(state: &StateStore) -> Result<()> {
-    let target = FeatureLevel::RELEASE_0_2;
-    while state
-        .view()
-        .map_err(local)?
-        .features()
-        .map_err(local)?
-        .level
-        < target
-    {
-        let mut position = state.applied().map(|it| it.position).unwrap_or_default();
-        position.index += 1;
-        let kind = EntryKind::Upgrade(UpgradeStep {
-            target,
-            records: MIGRATION_STEP_RECORDS,
-        });
-        state
-            .apply(vec![StateEntry { position, kind }])
-            .await
-            .map_err(local)?;
+/// Fails unless the log after `base` has brought the state as far as the backup `newest`.
+pub(super) fn reaches(state: &StateStore, base: &Manifest, newest: &Manifest) -> Result<()> {
+    let index = state.applied().map_or(0, |it| it.position.index);
+    if base.history == newest.history && index >= newest.checkpoint.index {
+        return Ok(());
     }
-    Ok(())
+    let cause = format!("the log after backup {} does not reach it", base.summary.id);
+    Err(damaged(&newest.name(), cause))
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_drill::backup::execute;
 use banyan_drill::cluster::LocalCluster;
-use banyan_wire::backup::{Action, BackupError, Catalogue, Pruned, Source, absolute};
+use banyan_wire::backup::{Action, BackupError, Catalogue, Pruned, Rekeyed, Source, absolute};
 use banyan_wire::v1::BackupTarget;
 use clap::{Args, Subcommand};
 use indicatif::HumanBytes;
@@ -41,6 +41,17 @@ pub(crate) enum Command {
         #[arg(long, value_name = "COUNT", default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..))]
         keep: u16,
         /// Only show what would be deleted
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Encrypt again with the current key what old keys encrypt, so that they can be removed
+    Rekey {
+        #[command(flatten)]
+        access: Access,
+        /// File with the old keys; they must also still be in the key file
+        #[arg(long, value_name = "FILE")]
+        retire: PathBuf,
+        /// Only count the objects that have an old key
         #[arg(long)]
         dry_run: bool,
     },
@@ -155,7 +166,12 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         }
         Command::Verify { access, backup } => {
             let found = execute(&access.source(global), Action::Verify(backup)).await?;
-            output.answer(&found, || describe(&found) + "\nEverything is intact.");
+            output.answer(&found, || {
+                describe(&found) + match found.warnings.is_empty() {
+                    true => "\nEverything is intact.",
+                    false => "\nEverything that a restore needs is intact. `banyan backup create` renews the newest spare copies.",
+                }
+            });
         }
         Command::Prune {
             access,
@@ -174,13 +190,31 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
                 format!("{verb} {removed} backup(s), {objects} object(s) in all. Kept: {kept}.")
             });
         }
+        Command::Rekey {
+            access,
+            retire,
+            dry_run,
+        } => {
+            let done: Rekeyed =
+                execute(&access.source(global), Action::Rekey { retire, dry_run }).await?;
+            let verb = if dry_run { "Would rewrite" } else { "Rewrote" };
+            output.answer(&done, || {
+                format!("{verb} {} of {} objects.", done.rewritten, done.objects)
+            });
+        }
     }
     Ok(Exit::Done)
 }
 
 fn describe(catalogue: &Catalogue) -> String {
+    let warnings = String::from_iter(
+        catalogue
+            .warnings
+            .iter()
+            .map(|it| format!("\nWarning: {it}")),
+    );
     let Some(until) = &catalogue.archived_until else {
-        return "The repository has no complete backup.".into();
+        return format!("The repository has no complete backup.{warnings}");
     };
     let mut rows = table([
         "backup", "node", "position", "persons", "images", "state", "uploaded",
@@ -196,5 +230,8 @@ fn describe(catalogue: &Catalogue) -> String {
             HumanBytes(backup.uploaded_bytes).to_string(),
         ]);
     }
-    format!("{}\nThe log is archived until {until}.", text_of(&rows))
+    format!(
+        "{}\nThe log is archived until {until}.{warnings}",
+        text_of(&rows)
+    )
 }

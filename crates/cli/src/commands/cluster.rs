@@ -1,5 +1,6 @@
 //! `banyan cluster`: forms and inspects clusters, and runs one on this machine.
 
+mod check;
 mod init;
 mod set_time;
 mod status;
@@ -31,6 +32,9 @@ pub(crate) enum Command {
     SetTime(set_time::SetTime),
     /// Show the status reported by each node
     Status,
+    /// Exit non-zero unless there is a leader, writes are accepted, the survival goal is held,
+    /// replicas agree and backups are recent
+    Check,
     /// Stop the nodes started by `cluster up`, keeping their data
     Down(Down),
 }
@@ -87,6 +91,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Init(arguments) => init::run(global, &arguments).await,
         Command::SetTime(arguments) => set_time::run(global, arguments).await,
         Command::Status => status::run(global).await,
+        Command::Check => check::run(global).await,
         Command::Down(down) => stop(global, &down).await,
     }
 }

@@ -38,7 +38,7 @@ pub(crate) enum Command {
         #[command(subcommand)]
         drill: AnyDrill,
     },
-    /// Run all fault scenarios in sequence and write a summary
+    /// Run the fault scenarios that damage no data in sequence and write a summary
     All(all::All),
     /// Test recovery from quorum loss on a copy of one voter's data
     Recover(recover::Recover),
@@ -76,8 +76,21 @@ pub(crate) enum Drill {
     SlowDisk(Disk),
     /// Stall a node's disk under load
     DiskStall(Disk),
-    /// Simulate a full disk under load, then restart the stopped node
+    /// Simulate a full disk under load; the node pauses and resumes by itself
     DiskFull(Disk),
+    /// Flip one bit in a node's state under load; the node finds it and repairs itself
+    BitRot(Damage),
+    /// Start a node on an older copy of its data under load; the node must stop
+    Rollback(Damage),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Damage {
+    /// Node whose data is affected [default: a voter that follows]
+    #[arg(value_name = "NODE")]
+    whose: Option<String>,
+    #[command(flatten)]
+    how: How,
 }
 
 #[derive(Debug, Args)]
@@ -212,6 +225,10 @@ impl Drill {
             Self::DiskFull(Disk { whose, away, how }) => {
                 (Scenario::DiskFull { node: whose }, Some(away.down), how)
             }
+            Self::BitRot(Damage { whose, how }) => (Scenario::BitRot { node: whose }, None, how),
+            Self::Rollback(Damage { whose, how }) => {
+                (Scenario::Rollback { node: whose }, None, how)
+            }
         }
     }
 }
@@ -243,11 +260,12 @@ async fn rehearse(global: &Global, drill: AnyDrill, only_plan: bool) -> Result<E
 }
 
 fn list(global: &Global, extra: Option<Listed>) -> Exit {
-    let all = Kind::ALL.map(|kind| Listed {
+    let listed = |kind: Kind| Listed {
         scenario: kind.name(),
         rehearses: kind.rehearses(),
-    });
-    let all = Vec::from_iter(all.into_iter().chain(extra));
+    };
+    let all = Kind::ALL.map(listed).into_iter().chain(extra);
+    let all = Vec::from_iter(all.chain(Kind::DAMAGING.map(listed)));
     global.output().answer(&all, || {
         let mut rows = table(["scenario", "rehearses"]);
         for kind in &all {
@@ -291,6 +309,7 @@ fn plan_failure(error: &PlanError) -> Failure {
         PlanError::NotVoter { .. }
         | PlanError::Leads { .. }
         | PlanError::NobodyElse
-        | PlanError::NoProvince => Failure::because(Exit::Usage, error).with_next(status),
+        | PlanError::NoProvince
+        | PlanError::Elsewhere { .. } => Failure::because(Exit::Usage, error).with_next(status),
     }
 }

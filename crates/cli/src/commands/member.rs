@@ -29,7 +29,7 @@ pub(crate) enum Command {
     /// Demote voters to learners
     Demote(Voters),
     /// Change a member's endpoints to those in a topology file
-    Update(Add),
+    Update(Update),
     /// Replace a member: add the new node, promote it if the old one was a voter, remove the old
     /// one
     Replace(Replace),
@@ -55,6 +55,21 @@ pub(crate) struct Add {
     /// Name of the node in the topology file
     #[arg(value_name = "NODE")]
     new: String,
+    /// Topology file that defines the node
+    #[arg(long, value_name = "FILE")]
+    topology: PathBuf,
+    #[command(flatten)]
+    how: How,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Update {
+    /// Name of the node in the topology file
+    #[arg(value_name = "NODE", required_unless_present = "all")]
+    new: Option<String>,
+    /// Update every member whose endpoints have changed
+    #[arg(long, conflicts_with = "new")]
+    all: bool,
     /// Topology file that defines the node
     #[arg(long, value_name = "FILE")]
     topology: PathBuf,
@@ -123,7 +138,7 @@ impl Command {
     fn how(&self) -> &How {
         match self {
             Self::Add(Add { how, .. })
-            | Self::Update(Add { how, .. })
+            | Self::Update(Update { how, .. })
             | Self::Promote(Voters { how, .. })
             | Self::Demote(Voters { how, .. })
             | Self::Replace(Replace { how, .. })
@@ -137,12 +152,16 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
     let status = first_status(&session).await?;
     let plan = match command {
         Command::Add(Add { new, topology, .. }) => vec![add(&new_node(topology, new)?)],
-        Command::Update(Add { new, topology, .. }) => {
-            vec![from_topology(
-                "update",
-                Change::Update,
-                &new_node(topology, new)?,
-            )]
+        Command::Update(update) => {
+            let nodes = match &update.new {
+                Some(name) => vec![new_node(&update.topology, name)?],
+                None => moved(&status, &update.topology)?,
+            };
+            Vec::from_iter(
+                nodes
+                    .iter()
+                    .map(|node| from_topology("update", Change::Update, node)),
+            )
         }
         Command::Promote(Voters { nodes, .. }) => vec![voters("promote", &status, nodes, &[])?],
         Command::Demote(Voters { nodes, .. }) => vec![voters("demote", &status, &[], nodes)?],
@@ -223,6 +242,25 @@ fn new_node(topology: &Path, name: &str) -> Result<Node, Failure> {
             ),
         )
     })
+}
+
+/// The members that have other endpoints in the topology.
+fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<Node>, Failure> {
+    let has_moved = |node: &&Node| {
+        let mut members = status
+            .members
+            .iter()
+            .filter(|it| it.node_id == node.id().get());
+        members.any(|it| {
+            it.peer_endpoint != node.peer_endpoint() || it.client_endpoint != node.client_endpoint()
+        })
+    };
+    Ok(read_topology(topology)?
+        .nodes()
+        .iter()
+        .filter(has_moved)
+        .cloned()
+        .collect())
 }
 
 fn add(node: &Node) -> Planned {
@@ -355,7 +393,7 @@ fn words(shape: &Shape) -> String {
         )
     };
     let mut lines: Vec<String> = shape.steps.iter().map(line).collect();
-    if shape.dry_run {
+    if shape.dry_run || lines.is_empty() {
         lines.push("Nothing was done.".to_owned());
     }
     lines.join("\n")

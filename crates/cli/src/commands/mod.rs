@@ -23,6 +23,7 @@ mod export;
 mod find;
 pub(crate) mod household;
 pub(crate) mod import;
+pub(crate) mod job;
 pub(crate) mod leader;
 pub(crate) mod link;
 pub(crate) mod member;

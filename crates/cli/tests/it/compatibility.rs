@@ -112,10 +112,33 @@ async fn released_backups_restore_to_a_point_in_the_log_archive() {
         fixture.lose_data();
         let point = &release.documents("stored.json")[0]["restore_point"];
         let _cluster = fixture.restore(&format!("--until {point}")).await;
-        assert_same_answers(release, "point.jsonl", &fixture.desk);
+        // The release undid the later restrictions of organisations, which now stay in force.
+        let check = || {
+            for recorded in release.documents("point.jsonl") {
+                let output = rerun(&fixture.desk, &recorded);
+                let mut expected = recorded["output"].clone();
+                let entries = expected[0].get_mut("entries").and_then(Value::as_array_mut);
+                for (at, old) in entries.into_iter().flatten().enumerate() {
+                    match old["entry"]["id"].as_str() {
+                        Some("finance") => {
+                            old["entry"]["organisation"]["purposes"] = ["tax1"].into()
+                        }
+                        Some("other2") => old["entry"]["suspended"] = true.into(),
+                        _ => continue,
+                    }
+                    assert_eq!(
+                        output[0]["entries"][at]["provenance"]["principal"],
+                        "restore"
+                    );
+                    *old = serde_json::json!({ "entry": old["entry"] });
+                }
+                assert_same_values(&expected, &output, &format!("{}: ", recorded["command"]));
+            }
+        };
+        check();
         let finalize = "banyan upgrade finalize && banyan verify";
         fixture.desk.types(finalize).ends_with(0);
-        assert_same_answers(release, "point.jsonl", &fixture.desk);
+        check();
     }
 }
 

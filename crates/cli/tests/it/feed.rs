@@ -391,10 +391,15 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
     let pin = it.birth(3, INSIDE);
     it.refused(&resume, "BNY-0345");
     let events = it.watch(&format!("--from {kept}"));
+    assert_eq!(pins(&events), json!([pin]));
+    assert!(events[0]["sequence"].as_u64() > Some(2));
+    it.refused(&resume, &format!("the last surviving cursor is {kept}"));
+    let sent = it.receiver.wait("a", 4).await;
+    let notice = sent[2].json();
     assert_eq!(
-        (pins(&events), &events[0]["sequence"]),
-        (json!([pin]), &json!(2))
+        (&notice["kind"], &notice["cursor"]),
+        (&json!("RegistryRestored"), &json!(kept))
     );
-    assert_eq!(it.receiver.wait("a", 3).await[2].json(), events[0]);
+    assert_eq!(sent[3].json(), events[0]);
     it.finish();
 }

@@ -5,5 +5,6 @@ pub(crate) mod member;
 pub(crate) mod membership;
 pub(crate) mod peers;
 pub(crate) mod pings;
+pub(crate) mod replicas;
 pub(crate) mod rollback;
 pub(crate) mod status;

@@ -1,7 +1,9 @@
 //! The peer service, call forwarding, and link control for tests.
 
-use std::{future::Future, sync::Arc, time::Duration};
+use std::sync::{Arc, atomic::AtomicU64};
+use std::{collections::BTreeMap, future::Future, time::Duration};
 
+use banyan_storage::Stores;
 use banyan_wire::{internal_v1 as wire, v1};
 use futures::future::join_all;
 use openraft::storage::RaftStateMachine;
@@ -10,6 +12,7 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use crate::{
     cluster::member::Member,
     consensus::Consensus,
+    network::replicas::Replica,
     network::{
         Admission, ForwardError, ForwardHandler, Links, PeerConfig, PeerNetwork, PeerService,
         PeerVersion, Reloadable, ServeError,
@@ -31,6 +34,9 @@ pub(crate) struct Peers<R> {
     network: PeerNetwork<R>,
     admission: Admission,
     inbox: SnapshotInbox,
+    pub(crate) stores: Stores,
+    /// See [`Consensus::replicas_differ_at`].
+    pub(crate) differ_at: AtomicU64,
 }
 
 impl<R> Peers<R> {
@@ -38,13 +44,15 @@ impl<R> Peers<R> {
         tls: Reloadable<PeerConfig>,
         network: PeerNetwork<R>,
         admission: Admission,
-        inbox: SnapshotInbox,
+        stores: Stores,
     ) -> Self {
         Self {
             tls,
             network,
             admission,
-            inbox,
+            inbox: SnapshotInbox::new(stores.state.clone()),
+            differ_at: stores.replicas_differ().read().unwrap_or_default().into(),
+            stores,
         }
     }
 
@@ -164,6 +172,14 @@ where
             .map_or(0, |peers| peers.network.outgoing().sent())
     }
 
+    /// Makes new connections also try these peer endpoints, by node id. A cluster whose addresses
+    /// have all changed can then elect a leader and record them. Only the first call counts.
+    pub fn also_try(&self, endpoints: BTreeMap<u64, String>) {
+        if let Some(peers) = self.peers() {
+            let _ = peers.network.connections().alternatives.set(endpoints);
+        }
+    }
+
     /// The certificates of peer connections, for reloading; none on a simulated network.
     #[must_use]
     pub fn peer_tls(&self) -> Option<Reloadable<PeerConfig>> {
@@ -194,6 +210,7 @@ where
             peers.inbox.clone(),
             self.barriers().leader(),
             self.clock(),
+            Replica(self.clone()),
         ))
     }
 

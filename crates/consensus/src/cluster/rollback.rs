@@ -1,54 +1,116 @@
-//! Detects a node that runs on an older copy of its data directory.
+//! Detects a node whose history no longer fits the cluster's.
 //!
 //! A heartbeat names the last entry that its receiver acknowledged. A conflict there proves to both
-//! sides that the receiver has lost entries. It may have lost votes and access records too, so it
+//! sides that the receiver was rolled back. It may have lost votes and access records too, so it
 //! must not catch up and carry on.
+//!
+//! If no leader notices a rollback, a majority can forget a committed entry. The nodes that applied
+//! the entry then diverge. Raft assumes that committed entries match and would accept the new
+//! leader's log, so appends are checked before they reach it.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use banyan_domain::NodeId;
-use openraft::storage::RaftStateMachine;
+use banyan_domain::{NodeId, Position};
+use banyan_seeded_bugs::{SeededBug, planted};
+use openraft::{
+    Raft, async_runtime::watch::WatchReceiver as _, raft::AppendEntriesRequest,
+    storage::RaftStateMachine,
+};
 use openraft_rt::AsyncRuntime;
 use tokio::sync::watch;
 use tonic::Status;
 
-use crate::{consensus::Consensus, types::TypeConfig};
+use crate::{
+    consensus::Consensus,
+    types::{TypeConfig, position},
+};
 
 pub(crate) const ROLLED_BACK: &str = "the receiver has lost log entries that it had acknowledged";
+const DIVERGED: &str = "the receiver has applied entries that contradict the leader's log";
 
-/// The rollbacks that this node has detected.
+/// Why a node must stop permanently.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Loss {
+    RolledBack,
+    Diverged,
+}
+
+impl Loss {
+    /// What a `DATA_LOSS` refusal reports.
+    pub(crate) fn of_refusal(refusal: &Status) -> Self {
+        match refusal.message() {
+            DIVERGED => Self::Diverged,
+            _ => Self::RolledBack,
+        }
+    }
+}
+
+/// The losses that this node has detected.
 #[derive(Debug, Default)]
 pub(crate) struct Rollbacks {
-    own: watch::Sender<bool>,
-    members: watch::Sender<BTreeSet<u64>>,
+    own: watch::Sender<Option<Loss>>,
+    members: watch::Sender<BTreeMap<u64, Loss>>,
 }
 
 impl Rollbacks {
-    pub(crate) fn set_own(&self) {
-        self.own.send_replace(true);
+    pub(crate) fn set_own(&self, loss: Loss) {
+        self.own.send_modify(|own| *own = own.or(Some(loss)));
     }
 
-    /// Refuses a peer's request once this node is known to be rolled back.
+    /// Refuses a peer's request once this node has a loss.
     pub(crate) fn admit(&self) -> Result<(), Status> {
-        if *self.own.borrow() {
-            return Err(Status::data_loss(ROLLED_BACK));
+        match *self.own.borrow() {
+            None => Ok(()),
+            Some(Loss::RolledBack) => Err(Status::data_loss(ROLLED_BACK)),
+            Some(Loss::Diverged) => Err(Status::data_loss(DIVERGED)),
         }
-        Ok(())
     }
 
     pub(crate) fn has_member(&self, node: u64) -> bool {
-        self.members.borrow().contains(&node)
+        self.members.borrow().contains_key(&node)
     }
 
-    pub(crate) fn set_member(&self, node: u64, rolled_back: bool) {
+    pub(crate) fn set_member(&self, node: u64, loss: Option<Loss>) {
         self.members.send_if_modified(|nodes| {
-            if rolled_back {
-                nodes.insert(node)
-            } else {
-                nodes.remove(&node)
-            }
+            let before = match loss {
+                Some(loss) => nodes.insert(node, loss),
+                None => nodes.remove(&node),
+            };
+            before != loss
         });
     }
+}
+
+/// Whether a current leader's append shows that its log lacks this node's committed entry.
+pub(crate) fn contradicts<R, SM>(
+    raft: &Raft<TypeConfig<R>, SM>,
+    request: &AppendEntriesRequest<TypeConfig<R>>,
+) -> bool
+where
+    R: AsyncRuntime,
+    SM: RaftStateMachine<TypeConfig<R>>,
+{
+    // Read together: only a leader of this term or a later one must have the entry.
+    let (term, committed) = {
+        let metrics = raft.metrics();
+        let metrics = metrics.borrow_watched();
+        (metrics.current_term, metrics.local_committed)
+    };
+    let Some(committed) = committed.filter(|_| request.vote.leader_id.term >= term) else {
+        return false;
+    };
+    let entries = request.entries.iter().map(|entry| &entry.log_id);
+    let mut named = entries
+        .chain(&request.prev_log_id)
+        .chain(&request.leader_commit);
+    named.any(|theirs| !in_one_log(position(&committed), position(theirs)))
+        && !planted(SeededBug::DivergenceIgnored)
+}
+
+/// Terms never decrease along a log.
+fn in_one_log(one: Position, other: Position) -> bool {
+    (one.index > other.index || one.term <= other.term)
+        && (one.index < other.index || one.term >= other.term)
 }
 
 impl<R, SM> Consensus<R, SM>
@@ -58,21 +120,70 @@ where
 {
     /// Resolves when this node turns out to be rolled back. It must then stop permanently.
     pub async fn rolled_back(&self) {
+        self.lost(Loss::RolledBack).await;
+    }
+
+    /// Resolves when this node turns out to have applied entries that the leader's log contradicts.
+    /// It must then stop permanently.
+    pub async fn diverged(&self) {
+        self.lost(Loss::Diverged).await;
+    }
+
+    /// Whether an append contradicts this node's committed entries. A caller that delivers peers'
+    /// messages itself must then withhold it and stop the node.
+    #[must_use]
+    pub fn is_contradicted_by(&self, request: &AppendEntriesRequest<TypeConfig<R>>) -> bool {
+        contradicts(self.raft(), request)
+    }
+
+    /// Whether this node knows that `node`, itself or a member that it has led, is rolled back or
+    /// has diverged.
+    #[must_use]
+    pub fn is_rolled_back(&self, node: NodeId) -> bool {
+        self.loss_of(node).is_some()
+    }
+
+    /// Whether this node knows that `node` has diverged.
+    #[must_use]
+    pub fn has_diverged(&self, node: NodeId) -> bool {
+        self.loss_of(node) == Some(Loss::Diverged)
+    }
+
+    fn loss_of(&self, node: NodeId) -> Option<Loss> {
+        let known = self.peers()?.network().rollbacks();
+        if node.get() == *self.raft().node_id() {
+            return *known.own.borrow();
+        }
+        known.members.borrow().get(&node.get()).copied()
+    }
+
+    async fn lost(&self, loss: Loss) {
         let Some(peers) = self.peers() else {
             return std::future::pending().await;
         };
         let mut own = peers.network().rollbacks().own.subscribe();
         // The sender lives as long as `self`.
-        let _ = own.wait_for(|own| *own).await;
+        let _ = own.wait_for(|own| *own == Some(loss)).await;
     }
+}
 
-    /// Whether this node knows that `node` is rolled back: itself, or a member that it has led.
-    #[must_use]
-    pub fn is_rolled_back(&self, node: NodeId) -> bool {
-        self.peers().is_some_and(|peers| {
-            let known = peers.network().rollbacks();
-            let own = node.get() == *self.raft().node_id() && known.admit().is_err();
-            own || known.has_member(node.get())
-        })
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_entries_share_a_log_only_if_their_terms_follow_their_indexes() {
+        let at = |term, index| Position { term, index };
+        for (other, expected) in [
+            (at(3, 10), true),
+            (at(2, 9), true),
+            (at(4, 11), true),
+            (at(4, 10), false),
+            (at(2, 10), false),
+            (at(4, 9), false),
+            (at(2, 11), false),
+        ] {
+            assert_eq!(in_one_log(at(3, 10), other), expected, "{other}");
+        }
     }
 }

@@ -34,7 +34,7 @@ use tonic::{Code, Status, transport::Channel};
 use crate::{
     cluster::disk_space::Disks,
     cluster::member::Member,
-    cluster::rollback::{ROLLED_BACK, Rollbacks},
+    cluster::rollback::{Loss, ROLLED_BACK, Rollbacks},
     log::LogFloor,
     network::{
         connections::{self, Client, Connections, Purpose},
@@ -139,6 +139,14 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
     /// What of this node's log is given up.
     pub fn log_floor(&self) -> LogFloor {
         self.shared.floor.clone()
+    }
+
+    pub(crate) fn connections(&self) -> &Connections {
+        &self.shared.connections
+    }
+
+    pub(crate) fn timing(&self) -> Timing {
+        self.shared.timing
     }
 
     pub(crate) fn pacer(&self) -> &Pacer {
@@ -335,7 +343,7 @@ impl<R: AsyncRuntime> PeerClient<R> {
             answer.inspect_err(|refusal| {
                 taken_out.hear(refusal, self.votes());
                 if refusal.code() == Code::DataLoss {
-                    rollbacks.set_member(self.target, true);
+                    rollbacks.set_member(self.target, Some(Loss::of_refusal(refusal)));
                 }
             })
         };
@@ -405,7 +413,8 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         if self.purpose == Purpose::Heartbeat {
             // The first release reports a rollback as a conflict, which openraft counts as contact.
             let lost = matches!(response, Err(AppendError::Conflict { .. }));
-            self.network.rollbacks().set_member(self.target, lost);
+            let loss = lost.then_some(Loss::RolledBack);
+            self.network.rollbacks().set_member(self.target, loss);
             if lost {
                 return Err(unreachable(ROLLED_BACK));
             }

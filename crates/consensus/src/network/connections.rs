@@ -8,6 +8,7 @@ use std::{
 };
 
 use banyan_wire::internal_v1::peer_client;
+use futures::{TryFutureExt as _, future::select_ok};
 use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
@@ -45,7 +46,9 @@ pub(crate) struct Connections {
     cluster: String,
     pub(crate) tls: Result<Reloadable<PeerConfig>, TlsError>,
     channels: Mutex<BTreeMap<(u64, Purpose), (String, Channel)>>,
-    pub(super) fence: OnceLock<Arc<super::fence::Fence>>,
+    pub(crate) fence: OnceLock<Arc<super::fence::Fence>>,
+    /// Peer endpoints that are tried beside those of the membership.
+    pub(crate) alternatives: Arc<OnceLock<BTreeMap<u64, String>>>,
 }
 
 impl fmt::Debug for Connections {
@@ -70,6 +73,7 @@ impl Connections {
             tls: PeerConfig::new(&tls).map(Reloadable::from),
             channels: Mutex::default(),
             fence: OnceLock::new(),
+            alternatives: Arc::default(),
         }
     }
 
@@ -112,7 +116,15 @@ impl Connections {
             .keep_alive_timeout(Duration::from_secs(10))
             .keep_alive_while_idle(true);
         let (tls, cluster) = (self.tls.clone()?, self.cluster.clone());
-        let connector = move |uri| connect(uri, tls.clone(), cluster.clone(), target);
+        let alternatives = Arc::clone(&self.alternatives);
+        let connector = move |uri: Uri| {
+            let other = alternatives.get().and_then(|it| it.get(&target));
+            let other = other.and_then(|it| format!("http://{it}").parse::<Uri>().ok());
+            let other = other.filter(|other| other.authority() != uri.authority());
+            let attempt = |uri| Box::pin(connect(uri, tls.clone(), cluster.clone(), target));
+            // The handshake checks the node's id, so whichever completes first is the right peer.
+            select_ok([uri].into_iter().chain(other).map(attempt)).map_ok(|(first, _)| first)
+        };
         Ok(builder.connect_with_connector_lazy(tower::service_fn(connector)))
     }
 }

@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use banyan_storage::{Fault, Stores};
+use banyan_storage::{Fault, Stores, TEST_TIMELINE};
 use tonic::metadata::MetadataMap;
 
 use super::admission::TAKEN_OUT;
@@ -16,6 +16,7 @@ use super::admission::TAKEN_OUT;
 const PRODUCT: &str = "banyan-timeline/";
 const FENCED: &str =
     "the cluster was restored from a backup, and this node's data predates the restore";
+const TEST_COPY: &str = "the receiver is a test restore";
 
 #[derive(Debug)]
 pub(crate) struct Fence {
@@ -40,8 +41,12 @@ impl Fence {
         Ok(Arc::new(Self { stores, state }))
     }
 
+    pub(crate) fn timeline(&self) -> i64 {
+        self.state().timeline
+    }
+
     pub(crate) fn user_agent(&self) -> String {
-        format!("{PRODUCT}{}", self.state().timeline)
+        format!("{PRODUCT}{}", self.timeline())
     }
 
     /// Admits requests of this node's timeline. When a voter has a newer one, an empty node adopts
@@ -52,6 +57,7 @@ impl Fence {
         match theirs.cmp(&state.timeline) {
             Ordering::Equal => {}
             Ordering::Less => return Err(TAKEN_OUT),
+            Ordering::Greater if state.timeline == TEST_TIMELINE => return Err(TEST_COPY),
             Ordering::Greater if !voter => return Err(FENCED),
             Ordering::Greater => {
                 let has_data = self.stores.log.read_vote().is_some();

@@ -7,6 +7,8 @@
 //! * `barriers`: read barriers, which every member may ask for.
 //! * `forwards`: clients' calls that a node sends on to the leader.
 //! * `shipping`: access records, between each member and the leader.
+//! * `replicas`: digests, entry hashes and the state for a repair.
+//! * `probes`: whether a cluster is alive, for a caller on any timeline.
 //! * `shares`: what one node may take of another's connections and memory.
 //! * `span`: which answers to an append openraft may be given.
 //! * `taken_out`: what a node learns late of its place in the cluster.
@@ -19,7 +21,7 @@ mod accepted;
 pub(crate) mod admission;
 pub(crate) mod barriers;
 pub(crate) mod client;
-mod connections;
+pub(crate) mod connections;
 mod donations;
 pub(crate) mod fence;
 pub(crate) mod forwards;
@@ -30,7 +32,9 @@ mod outgoing;
 mod pacing;
 pub(crate) mod pings;
 pub(crate) mod pipeline;
+pub(crate) mod probes;
 mod reloadable;
+pub(crate) mod replicas;
 pub(crate) mod server;
 pub(crate) mod shared;
 mod shares;
@@ -50,6 +54,7 @@ pub use incoming::connections_max;
 pub use links::Links;
 pub use pacing::Pacer;
 pub use pings::PeerVersion;
+pub use probes::{Probed, probe};
 pub use reloadable::Reloadable;
 pub use server::{PeerService, ServeError};
 pub use tls::{PeerConfig, PeerTls, TlsError, check_own, identity_of_certificate};

@@ -32,6 +32,7 @@ use tower::util::MapResponseLayer;
 use crate::{
     clock::Clock,
     cluster::disk_space::DiskSpace,
+    cluster::rollback::{Loss, contradicts},
     network::{
         CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, HTTP2_FRAME_BYTES, PENDING_RESETS_MAX,
         Reloadable, STREAM_WINDOW_BYTES, STREAMS_MAX,
@@ -42,6 +43,8 @@ use crate::{
         forwards::{self, ForwardHandler},
         incoming,
         messages::{self, MessageFault},
+        probes,
+        replicas::Replica,
         shipping, snapshot_receive,
         tls::{PeerConfig, PeerTls, TlsError},
     },
@@ -70,6 +73,7 @@ where
     inbox: SnapshotInbox,
     barriers: Arc<LeaderBarriers>,
     clock: Arc<dyn Clock>,
+    replica: Replica<R, SM>,
 }
 
 impl<R, SM> Clone for PeerService<R, SM>
@@ -117,6 +121,7 @@ where
         inbox: SnapshotInbox,
         barriers: Arc<LeaderBarriers>,
         clock: Arc<dyn Clock>,
+        replica: Replica<R, SM>,
     ) -> Self {
         Self {
             inner: Arc::new(Inner {
@@ -126,6 +131,7 @@ where
                 inbox,
                 barriers,
                 clock,
+                replica,
             }),
         }
     }
@@ -170,6 +176,8 @@ where
         let pacer = gate.network.pacer().clone();
         let reads = barriers::service(Arc::clone(&gate.barriers), pacer.clone());
         let reads = InterceptedService::new(reads, members.clone());
+        let replicas = InterceptedService::new(gate.replica.clone().service(), members.clone());
+        let probes = probes::service(gate.replica.clone(), gate.admission.clone());
         let shipping = forwarded
             .clone()
             .map(|handler| InterceptedService::new(shipping::service(handler), members.clone()));
@@ -193,6 +201,8 @@ where
             .add_service(service)
             .add_service(reads)
             .add_service(donations)
+            .add_service(replicas)
+            .add_service(probes)
             .add_optional_service(forwards)
             .add_optional_service(shipping)
             .serve_with_incoming_shutdown(
@@ -230,6 +240,14 @@ where
         self.admission.admit(peer, vote(&request))?;
         self.network.rollbacks().admit()?;
         Ok(request)
+    }
+
+    /// Refuses an append, and all later requests, if it contradicts what this node has committed.
+    fn check_history(&self, request: &AppendEntriesRequest<TypeConfig<R>>) -> Result<(), Status> {
+        if contradicts(&self.raft, request) {
+            self.network.rollbacks().set_own(Loss::Diverged);
+        }
+        self.network.rollbacks().admit()
     }
 
     fn admitted_vote(
@@ -286,7 +304,7 @@ where
             .and_then(|message| messages::append_from_wire::<R>(message).map_err(malformed))
             .and_then(|request| {
                 this.inner.admission.admit(this.peer, &request.vote)?;
-                this.inner.network.rollbacks().admit()?;
+                this.inner.check_history(&request)?;
                 if !request.entries.is_empty() {
                     this.inner.network.disks().admit_data()?;
                 }
@@ -370,11 +388,12 @@ where
     ) -> Result<Response<wire::AppendReply>, Status> {
         let inner = &self.inner;
         let request = inner.admitted(call, messages::append_from_wire::<R>, |it| &it.vote)?;
+        inner.check_history(&request)?;
         // Only heartbeats arrive here without entries; probes use the stream.
         let heartbeat = request.entries.is_empty();
         let result = inner.raft.append_entries(request).await.map_err(stopped)?;
         if heartbeat && matches!(result, Err(AppendError::Conflict { .. })) {
-            inner.network.rollbacks().set_own();
+            inner.network.rollbacks().set_own(Loss::RolledBack);
             inner.network.rollbacks().admit()?;
         }
         Ok(Response::new(messages::append_result_to_wire::<R>(&result)))

@@ -210,13 +210,13 @@ fn broken<R: AsyncRuntime>(reason: impl ToString) -> Unsent<R> {
     RPCError::Network(NetworkError::from_string(reason)).into()
 }
 
-fn frame(kind: snapshot_frame::Kind) -> wire::SnapshotFrame {
+pub(super) fn frame(kind: snapshot_frame::Kind) -> wire::SnapshotFrame {
     wire::SnapshotFrame { kind: Some(kind) }
 }
 
 /// Reads and sends what is needed. It ends early when the receiver goes away (the channel closes), or when a file cannot be
 /// read: then the stream ends without its end mark, and the receiver gives up.
-async fn send_files<R: AsyncRuntime>(
+pub(super) async fn send_files<R: AsyncRuntime>(
     checkpoint: Checkpoint,
     needs: Vec<wire::FileNeed>,
     frames: mpsc::Sender<wire::SnapshotFrame>,

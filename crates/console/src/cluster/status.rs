@@ -148,6 +148,8 @@ pub(super) async fn show(page: Page) -> Reply {
             }
             h2 { (page.t("cluster.certificates")) }
             (certificates(&page, &view))
+            h2 { (page.t("cluster.jobs")) }
+            (jobs(&page, &view))
         }
     };
     // After a failover to a learner, this moves `banyan console` on until it finds a voter.
@@ -218,6 +220,32 @@ fn member(page: &Page, view: &View, member: &MemberStatus) -> Markup {
             }
         }
     }
+}
+
+fn jobs(page: &Page, view: &View) -> Markup {
+    let heads = [
+        "cluster.job",
+        "cluster.node",
+        "cluster.job_success",
+        "cluster.job_error",
+    ]
+    .map(|it| page.t(it));
+    let rows = html! {
+        @for (node, overview) in view.reports() {
+            @for job in overview.jobs.iter().filter(|it| it.active) {
+                tr {
+                    th scope="row" { code { (job.name) } }
+                    td { (node.node) }
+                    td { @if job.last_success_ms != 0 { (ui::time(job.last_success_ms)) } }
+                    td {
+                        @if job.failing { span.tag.bad { (page.t("cluster.job_failing")) } " " }
+                        @if job.last_failure_ms != 0 { (ui::time(job.last_failure_ms)) " " span lang="en" { (job.last_error) } }
+                    }
+                }
+            }
+        }
+    };
+    ui::table(page.t("cluster.jobs"), &heads, rows)
 }
 
 fn certificates(page: &Page, view: &View) -> Markup {

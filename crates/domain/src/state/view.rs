@@ -52,6 +52,8 @@ pub struct Counters {
     /// No outcome is stored under a key below this one; none while no outcome is stored. Here the search for expired keys
     /// begins, past those that were dropped before.
     pub first_key: Option<IdempotencyKey>,
+    /// Person keys below `next_person` that a restore has reserved. They have no records.
+    pub reserved: u64,
 }
 
 impl Default for Counters {
@@ -67,6 +69,7 @@ impl Default for Counters {
             last_time: Timestamp(0),
             keys: 0,
             first_key: None,
+            reserved: 0,
         }
     }
 }
@@ -75,10 +78,15 @@ impl Counters {
     /// Test persons on record: they have records like everybody, and are not among [`Self::persons`].
     #[must_use]
     pub const fn test_persons(&self) -> u64 {
-        self.next_person
-            .saturating_sub(1)
+        self.records()
             .saturating_sub(self.persons)
             .saturating_sub(self.closed)
+    }
+
+    /// The number of person records, including closed ones and test persons.
+    #[must_use]
+    pub const fn records(&self) -> u64 {
+        self.next_person.saturating_sub(1 + self.reserved)
     }
 }
 

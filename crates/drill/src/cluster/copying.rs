@@ -20,6 +20,9 @@ const UNCHANGING: [&str; 2] = ["sst", "blob"];
 /// Where a node receives a snapshot: no part of what it holds, and files that still grow.
 const RECEIVED: &str = "incoming";
 
+/// Reserved space, which a node allocates again.
+const BALLAST: &str = "reserve";
+
 /// What one node held when it was stopped.
 #[derive(Debug)]
 pub struct Copy {
@@ -98,11 +101,11 @@ impl LocalCluster {
     }
 }
 
-fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
+pub(super) fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        if entry.file_name() == RECEIVED {
+        if entry.file_name() == RECEIVED || entry.file_name() == BALLAST {
             continue;
         }
         let (path, copy) = (entry.path(), to.join(entry.file_name()));

@@ -28,6 +28,9 @@ impl LocalCluster {
             ended = ended.and(self.kill(std::slice::from_ref(name)).await);
         }
         let all = self.nodes_left();
+        for name in &all {
+            ended = ended.and(self.end_rollback(name).await.map(drop));
+        }
         let running = self.running();
         // Links and disks heal by themselves; this is only sooner. A cluster that does not allow them to be disturbed has none that are.
         let _ = self.heal(&running).await;

@@ -23,6 +23,8 @@ const SYNC_DELAY: Duration = Duration::from_millis(300);
 const SYNC_STALL: Duration = Duration::from_secs(10);
 /// Nodes that were cut off heal their links so much later than planned, should nobody tell them to.
 const HEAL_LATER: Duration = Duration::from_secs(30);
+/// A compaction can replace a damaged table before the scrub reads it.
+const FLIPS_MAX: usize = 3;
 
 /// When what happened, on the history's clock.
 #[derive(Default)]
@@ -56,6 +58,8 @@ pub(super) async fn carry_out(
         Strike::Slow(node) => slow(cluster, node, SYNC_DELAY, options, history, observer).await,
         Strike::Stall(node) => slow(cluster, node, SYNC_STALL, options, history, observer).await,
         Strike::Fill(node) => fill(cluster, node, options, history, observer).await,
+        Strike::Rot(node) => rot(cluster, node, options, history, observer).await,
+        Strike::RollBack(node) => roll_back(cluster, node, options, history, observer).await,
     }
 }
 
@@ -154,7 +158,7 @@ async fn slow(
     whole_again(cluster, one, struck, options, history, observer).await
 }
 
-/// A node stops on a full disk by itself; it is started again as if somebody had made room.
+/// A node pauses on a full disk, and resumes by itself.
 async fn fill(
     cluster: &mut LocalCluster,
     node: &String,
@@ -165,28 +169,103 @@ async fn fill(
     observer.note(&format!("the disk of {node} is full"));
     let one = std::slice::from_ref(node);
     let leader_lost = holds_leader(cluster, one).await?;
-    cluster.will_end(one)?;
     let from = history.now();
-    cluster.fill_disk(node).await?;
+    cluster.fill_disk_for(node, options.down).await?;
     let until = history.now();
-    wait_for::condition(
-        "a node to stop on a full disk",
-        STOPPED_WITHIN,
-        async || match cluster.running().contains(node) {
-            true => Err(format!("{node} runs")),
-            false => Ok(()),
-        },
-    )
-    .await?;
-    observer.note(&format!("{node} has stopped"));
-    tokio::time::sleep(options.down).await;
-
-    let back = history.now();
-    cluster.start_node(node)?;
-    observer.note(&format!("{node} restarted with free disk space"));
+    let operator = cluster.operator()?;
+    let has_paused = async || match operator.status(node).await {
+        Ok(_) => Err(format!("{node} answers")),
+        Err(_) => Ok(()),
+    };
+    wait_for::condition("a node to pause on a full disk", STOPPED_WITHIN, has_paused).await?;
+    observer.note(&format!("{node} has paused"));
+    tokio::time::sleep((from + options.down).saturating_sub(history.now())).await;
+    observer.note(&format!("{node} has free disk space again"));
     let struck = Struck {
         from,
         until,
+        back: history.now(),
+        leader_lost,
+        ..Struck::default()
+    };
+    whole_again(cluster, one, struck, options, history, observer).await
+}
+
+/// Flips a bit, and has the node scrub. It must find the damage and refill its state.
+async fn rot(
+    cluster: &mut LocalCluster,
+    node: &String,
+    options: &Options,
+    history: &History,
+    observer: &mut dyn Observer,
+) -> Result<Struck, DrillError> {
+    let (one, operator) = (std::slice::from_ref(node), cluster.operator()?);
+    let (leader_lost, repairs) = (holds_leader(cluster, one).await?, cluster.repairs(node));
+    let from = history.now();
+    for _ in 0..FLIPS_MAX {
+        // A snapshot writes the tables.
+        let flushed = Box::pin(operator.take_snapshot(node)).await;
+        let what = "cannot make a node write its tables";
+        flushed.map_err(|source| DrillError::Call { what, source })?;
+        cluster.flip_bit(node)?;
+        observer.note(&format!("one bit flipped in the state of {node}"));
+        let scrub = crate::jobs::run(&operator, node, "scrub").await;
+        if !scrub.is_ok_and(|it| !it.failing) || cluster.repairs(node) != repairs {
+            break;
+        }
+    }
+    let has_begun = async || match cluster.repairs(node) == repairs {
+        true => Err(format!("{node} has not set its state aside")),
+        false => Ok(()),
+    };
+    wait_for::condition("a damaged node to repair itself", LEADS_WITHIN, has_begun).await?;
+    observer.note(&format!("{node} found the damage and refills its state"));
+    let struck = Struck {
+        from,
+        until: from,
+        back: history.now(),
+        leader_lost,
+        ..Struck::default()
+    };
+    let struck = whole_again(cluster, one, struck, options, history, observer).await?;
+    // A small state is repaired too quickly to show whether writes went on.
+    tokio::time::sleep(options.after).await;
+    Ok(Struck {
+        back: history.now(),
+        ..struck
+    })
+}
+
+/// Starts a node on an older copy of its data. It must stop, and run again on its current data.
+async fn roll_back(
+    cluster: &mut LocalCluster,
+    node: &String,
+    options: &Options,
+    history: &History,
+    observer: &mut dyn Observer,
+) -> Result<Struck, DrillError> {
+    let (one, all) = (std::slice::from_ref(node), cluster.node_names());
+    let (leader_lost, from) = (holds_leader(cluster, one).await?, history.now());
+    cluster.keep_old_data(node).await?;
+    observer.note(&format!("the data of {node} was copied"));
+    // The node must acknowledge entries that the copy lacks.
+    tokio::time::sleep(options.after).await;
+    cluster
+        .wait_caught_up(&all, options.caught_up_within)
+        .await?;
+    cluster.roll_back(node).await?;
+    observer.note(&format!("{node} started on the older copy"));
+    if !cluster.end_rollback(node).await? {
+        return Err(ClusterError::RollbackUnnoticed { node: node.clone() }.into());
+    }
+    let back = history.now();
+    cluster.start_node(node)?;
+    observer.note(&format!(
+        "{node} stopped by itself, and started again on its current data"
+    ));
+    let struck = Struck {
+        from,
+        until: from,
         back,
         leader_lost,
         ..Struck::default()

@@ -26,8 +26,12 @@ pub enum Strike {
     Slow(String),
     /// Its disk takes ten seconds for each sync.
     Stall(String),
-    /// Its disk is full: it stops, and is started again when there is room.
+    /// Its disk is full: it pauses, and resumes when there is room.
     Fill(String),
+    /// One bit of its state is flipped; it repairs itself.
+    Rot(String),
+    /// It starts on an older copy of its data, stops, and gets its current data back.
+    RollBack(String),
 }
 
 impl Strike {
@@ -36,6 +40,7 @@ impl Strike {
         match self {
             Strike::Kill(nodes) | Strike::Cut(nodes) => Some(nodes),
             Strike::Fill(node) => Some(std::slice::from_ref(node)),
+            Strike::Rot(node) | Strike::RollBack(node) => Some(std::slice::from_ref(node)),
             Strike::Lead(_) | Strike::Restart(_) | Strike::Slow(_) | Strike::Stall(_) => None,
         }
     }
@@ -86,6 +91,8 @@ pub enum PlanError {
     NobodyElse,
     #[error("no province has only learners")]
     NoProvince,
+    #[error("this drill changes the data directory of {node}, which is not on this machine")]
+    Elsewhere { node: String },
 }
 
 impl Plan {
@@ -213,7 +220,21 @@ impl Members<'_> {
                 })
             }
             Scenario::DiskFull { node } => Strike::Fill(self.or_leader(cluster, node.as_deref())?),
+            Scenario::BitRot { node } => Strike::Rot(self.to_damage(cluster, node.as_deref())?),
+            Scenario::Rollback { node } => {
+                Strike::RollBack(self.to_damage(cluster, node.as_deref())?)
+            }
         })
+    }
+
+    /// The named node, or a voter that follows. Another voter must hold the data too.
+    fn to_damage(&self, cluster: &LocalCluster, node: Option<&str>) -> Result<String, PlanError> {
+        let follower = self.next_leader(None)?;
+        let node = self.or_leader(cluster, node.or(Some(&follower)))?;
+        match cluster.has_data_of(&node) {
+            true => Ok(node),
+            false => Err(PlanError::Elsewhere { node }),
+        }
     }
 
     /// The named node, or the one that leads.
@@ -261,7 +282,7 @@ impl Members<'_> {
                 let lost = |voter: &&&v1::MemberStatus| nodes.contains(&voter.node);
                 self.voters.iter().filter(lost).collect()
             }
-            Strike::Fill(node) => {
+            Strike::Fill(node) | Strike::Rot(node) | Strike::RollBack(node) => {
                 let lost = |voter: &&&v1::MemberStatus| voter.node == *node;
                 self.voters.iter().filter(lost).collect()
             }

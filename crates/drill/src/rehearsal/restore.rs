@@ -76,8 +76,7 @@ pub async fn run(cluster: &LocalCluster, mut source: Source) -> Result<RestoreRe
     Ok(report)
 }
 
-/// The scratch cluster has its own certificate authorities and loopback ports, so it cannot fence
-/// the live nodes.
+/// The scratch cluster is a test restore, with its own certificate authorities and loopback ports.
 async fn restore(
     topology: &Topology,
     directory: &Path,
@@ -102,6 +101,7 @@ async fn restore(
     let started = Instant::now();
     let point = RestoreOptions {
         until: Until::Position(report.position),
+        test: true,
         ..Default::default()
     };
     let restored = LocalCluster::prepare(&options)?

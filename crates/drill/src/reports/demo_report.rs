@@ -164,7 +164,9 @@ impl Drill {
                 Strike::Lead(node)
                 | Strike::Slow(node)
                 | Strike::Stall(node)
-                | Strike::Fill(node) => vec![node.clone()],
+                | Strike::Fill(node)
+                | Strike::Rot(node)
+                | Strike::RollBack(node) => vec![node.clone()],
             },
             rto_ms: outcome.rto.map(milliseconds),
             longest_pause_ms: milliseconds(outcome.longest_pause),
@@ -208,6 +210,8 @@ impl Drill {
             (None, "slow-disk") => row("slow disk", format!("{nodes}{leader}")),
             (None, "disk-stall") => row("stalled disk", format!("{nodes}{leader}")),
             (None, "disk-full") => row("full disk", format!("{nodes}{leader}")),
+            (None, "bit-rot") => row("bit flipped", format!("{nodes}{leader}")),
+            (None, "rollback") => row("rolled back", format!("{nodes}{leader}")),
             (None, _) => row("nodes killed", format!("{nodes}{leader}")),
         }
     }
@@ -216,9 +220,8 @@ impl Drill {
     pub fn resumed(&self) -> &'static str {
         match self.scenario.as_str() {
             // Nothing there marks a moment from which writes could not go on.
-            "leader-transfer" | "rolling-restart" | "slow-disk" | "disk-stall" => {
-                "longest pause of all writes"
-            }
+            "leader-transfer" | "rolling-restart" | "slow-disk" | "disk-stall" | "bit-rot"
+            | "rollback" => "longest pause of all writes",
             _ => "writes resumed after",
         }
     }

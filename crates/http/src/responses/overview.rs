@@ -17,6 +17,17 @@ shapes! {
         backup_failure: Option<String> = given(it.backup_failure),
         drills: Vec<DrillSummary> = Shape::list(it.drills, sent)?,
         drills_failure: Option<String> = given(it.drills_failure),
+        jobs: Vec<Job> = Shape::list(it.jobs, sent)?,
+    }
+    Job => Job {
+        name: String = it.name,
+        placement: String = it.placement,
+        period_ms: u64 = it.period_ms,
+        active: bool = it.active,
+        failing: bool = it.failing,
+        last_success: Option<String> = timestamp(it.last_success_ms),
+        last_failure: Option<String> = timestamp(it.last_failure_ms),
+        last_error: Option<String> = given(it.last_error),
     }
     StatusResponse => NodeStatus {
         node: String = it.node,

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use banyan_consensus::network::{PeerConfig, Reloadable};
 use banyan_domain::NodeId;
+use banyan_service::Service;
 use banyan_service::clock::SharedClock;
+use banyan_service::jobs::{Job, Outcome, Placement};
 use rustls::ServerConfig;
-use tokio_util::sync::CancellationToken;
 
 use super::{Credentials, PemFiles};
 use crate::config::NodeConfig;
@@ -68,15 +69,34 @@ impl Certificates {
         self.load(&PemFiles::read(self.config.tls()))
     }
 
-    /// Reloads changed files until `stop`.
-    pub(crate) async fn watch(self: Arc<Self>, stop: CancellationToken) {
-        let mut seen = None;
-        let tick = || stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL));
-        while tick().await.is_some() {
-            let this = Arc::clone(&self);
-            seen = tokio::task::spawn_blocking(move || this.poll(seen))
-                .await
-                .ok();
+    /// The job that reloads changed files, and reports when the certificates in use expire.
+    pub(crate) fn job(self: &Arc<Self>, service: &Service) -> Job {
+        self.report_expiries(service);
+        let this = Arc::clone(self);
+        let init = move || (Arc::clone(&this), None);
+        Job::new(
+            "certificates",
+            Placement::EveryNode,
+            POLL_INTERVAL,
+            init,
+            |(this, seen), run| {
+                let (polled, before) = (Arc::clone(this), seen.take());
+                Box::pin(async move {
+                    let poll = tokio::task::spawn_blocking(move || polled.poll(before));
+                    let (files, polls) = seen.insert(poll.await.map_err(|it| it.to_string())?);
+                    this.report_expiries(run.service);
+                    if *polls > 0 && this.active().files != *files {
+                        return Err("the files were refused; see `banyand config check`".to_owned());
+                    }
+                    Ok(Outcome::Done)
+                })
+            },
+        )
+    }
+
+    pub(crate) fn report_expiries(&self, service: &Service) {
+        for (name, not_after) in self.expiries() {
+            service.set_certificate_expiry(name, not_after);
         }
     }
 

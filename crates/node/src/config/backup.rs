@@ -1,14 +1,15 @@
-//! The `[backup]` section: the key, the repository and the archiving interval.
+//! The `[backup]` section: the key, the repository and the schedule.
 
 use std::time::Duration;
 
-use banyan_backup::Settings;
+use banyan_backup::{Schedule, Settings};
 use banyan_wire::backup::absolute;
 use banyan_wire::v1::BackupTarget;
 use serde::Deserialize;
 use serde_json::json;
 use toml::Value;
 
+use super::checks::PERIOD_MAX;
 use super::read::Reader;
 
 #[derive(Debug, Default, Deserialize)]
@@ -20,9 +21,29 @@ pub(super) struct RawBackup {
     region: Option<Value>,
     credentials_file: Option<Value>,
     interval: Option<Value>,
+    every: Option<Value>,
+    verify_every: Option<Value>,
+    max_age: Option<Value>,
+    keep: Option<Value>,
 }
 
 impl RawBackup {
+    pub(super) fn schedule(&self, reader: &mut Reader<'_>) -> Schedule {
+        let mut it = Schedule::default();
+        let mut period = |key, value: &Option<Value>, default| {
+            reader.duration(key, value.as_ref(), default, Duration::ZERO..=PERIOD_MAX)
+        };
+        it.every = period("backup.every", &self.every, it.every);
+        it.verify_every = period("backup.verify_every", &self.verify_every, it.verify_every);
+        it.max_age = period(
+            "backup.max_age",
+            &self.max_age,
+            it.max_age.max(2 * it.every),
+        );
+        it.keep = reader.count("backup.keep", self.keep.as_ref(), it.keep, 1..=10_000);
+        it
+    }
+
     pub(super) fn read(self, reader: &mut Reader<'_>) -> Option<Settings> {
         let base = reader.base;
         let mut text = |key, value: Option<Value>| {
@@ -57,11 +78,17 @@ impl RawBackup {
     }
 }
 
-pub(super) fn to_json(settings: &Settings) -> serde_json::Value {
+pub(super) fn to_json(settings: &Settings, schedule: Schedule) -> serde_json::Value {
     let mut values = json!(settings.target);
     values["key_file"] = settings.key_file.display().to_string().into();
-    values["interval"] = humantime::format_duration(settings.interval)
-        .to_string()
-        .into();
+    for (key, time) in [
+        ("interval", settings.interval),
+        ("every", schedule.every),
+        ("verify_every", schedule.verify_every),
+        ("max_age", schedule.max_age),
+    ] {
+        values[key] = humantime::format_duration(time).to_string().into();
+    }
+    values["keep"] = schedule.keep.into();
     values
 }

@@ -8,6 +8,7 @@ mod abis;
 mod access_log;
 mod backup;
 mod check;
+mod checks;
 mod fault;
 mod images;
 mod keys;

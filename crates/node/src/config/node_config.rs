@@ -42,6 +42,8 @@ pub struct NodeConfig {
     pub(crate) webhooks: Option<super::webhooks::WebhookSettings>,
     pub(crate) abis: Option<banyan_abis_client::Options>,
     pub(crate) backup: Option<banyan_backup::Settings>,
+    pub(crate) backup_schedule: banyan_backup::Schedule,
+    pub(crate) checks: super::checks::Checks,
     pub(crate) oidc: Vec<banyan_oidc::Settings>,
     pub(crate) console_boundaries: Option<(PathBuf, std::sync::Arc<banyan_console::Boundaries>)>,
     pub(crate) console_idle_timeout: std::time::Duration,
@@ -272,6 +274,12 @@ fn build(
         abis,
         archive_access_after: raw.access_log.read(reader),
         webhooks: raw.webhooks.and_then(|it| it.read(site.role(), reader)),
+        checks: raw.checks.read(reader),
+        backup_schedule: raw
+            .backup
+            .as_ref()
+            .map(|it| it.schedule(reader))
+            .unwrap_or_default(),
         backup: raw.backup.and_then(|backup| backup.read(reader)),
         oidc: raw.oidc.read(reader),
         console_boundaries: raw.console.boundaries(reader),

@@ -25,6 +25,7 @@ pub(super) struct RawNodeConfig {
     pub(super) registrars: RawRegistrars,
     pub(super) drills: RawDrills,
     pub(super) access_log: super::access_log::RawAccessLog,
+    pub(super) checks: super::checks::RawChecks,
     pub(super) webhooks: Option<super::webhooks::RawWebhooks>,
     pub(super) abis: Option<super::abis::RawAbis>,
     pub(super) images: Option<RawImages>,

@@ -88,7 +88,8 @@ impl NodeConfig {
             "access_log": { "archive_after": time(self.archive_access_after) },
             "abis": self.abis.as_ref().map(super::abis::to_json),
             "webhooks": self.webhooks.as_ref().map(|it| &it.shown),
-            "backup": self.backup.as_ref().map(super::backup::to_json),
+            "backup": self.backup.as_ref().map(|it| super::backup::to_json(it, self.backup_schedule)),
+            "checks": self.checks.to_json(),
             "oidc": super::sign_in::to_json(&self.oidc),
             "console": {
                 "idle_timeout": time(self.console_idle_timeout),

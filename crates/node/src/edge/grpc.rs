@@ -15,6 +15,7 @@ use banyan_wire::v1::access_log_server::AccessLogServer;
 use banyan_wire::v1::cards_server::CardsServer;
 use banyan_wire::v1::cluster_admin_server::ClusterAdminServer;
 use banyan_wire::v1::cluster_backup_server::ClusterBackupServer;
+use banyan_wire::v1::cluster_jobs_server::ClusterJobsServer;
 use banyan_wire::v1::cluster_overview_server::ClusterOverviewServer;
 use banyan_wire::v1::cluster_time_server::ClusterTimeServer;
 use banyan_wire::v1::cluster_upgrade_server::ClusterUpgradeServer;
@@ -113,6 +114,7 @@ pub(crate) async fn serve_with<H: Health>(
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
     let time = ClusterTimeServer::new(parts.admin.clone());
     let backup = ClusterBackupServer::new(parts.admin.clone());
+    let jobs = ClusterJobsServer::new(parts.admin.clone());
     let upgrade = ClusterUpgradeServer::new(parts.admin.clone());
     let admin = ClusterAdminServer::new(parts.admin)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
@@ -144,6 +146,7 @@ pub(crate) async fn serve_with<H: Health>(
         .add_service(time)
         .add_service(upgrade)
         .add_service(backup)
+        .add_service(jobs)
         .add_service(health.named_layer(parts.health))
         .add_service(reflection)
         .add_service(reflection_alpha)

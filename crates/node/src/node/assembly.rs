@@ -112,7 +112,7 @@ impl Node {
             .as_ref()
             .map(|images| images.open())
             .transpose()?;
-        let matcher = config
+        let mut matcher = config
             .abis
             .clone()
             .map(banyan_abis_client::Client::new)
@@ -130,6 +130,7 @@ impl Node {
         if let Err(error) = examining::forget(&config) {
             tracing::warn!(%error, "cannot remove the files of an interrupted verification");
         }
+        matcher.take_if(|_| stores.is_test_copy());
         let id = NodeId(node.id().get());
         loading::not_from_the_future(&stores, &stores.state, id, Timestamp(clock.now_ms()))?;
         let raft = runtime("raft", config.runtime().raft_threads())?;
@@ -149,13 +150,16 @@ impl Node {
             clock_offset_max: banyan_consensus::OFFSET_MAX,
             raw_values,
         }))?;
+        if stores.log.read_vote().is_some() {
+            raft.block_on(follow_move(&config, &consensus));
+        }
         let certificates = Certificates::new(credentials, &config, &clock, consensus.peer_tls());
         let _ = certificates.authorities.providers.set(providers);
         let edge = runtime("edge", config.runtime().edge_threads())?;
         stores.journal.answer_on(edge.handle().clone());
         let (ended_sender, ended) = watch::channel(None);
         let started = Self {
-            backups: Backups::start(&config, &consensus, &stores, &metrics)?,
+            backups: Backups::new(&config, &consensus, &stores)?,
             readiness: Arc::new(Readiness::default()),
             consensus,
             stores,
@@ -189,13 +193,14 @@ impl Node {
                     .map(|it| Arc::clone(&it.webhooks)),
             )
             .with_drill_reports(started.config.drill_reports.as_deref());
-        let monitor = monitor::start(
-            service.clone(),
-            &started.config,
-            Arc::clone(&started.certificates),
-            started.edge_stop.clone(),
-        );
-        started.edge_tasks.spawn_on(monitor, started.edge.handle());
+        started.backups.start(&service);
+        for job in monitor::jobs(&service, &started.config, &started.certificates) {
+            let job = started
+                .edge_stop
+                .clone()
+                .run_until_cancelled_owned(service.run_job(job));
+            started.edge_tasks.spawn_on(job, started.edge.handle());
+        }
         let _ = started.service.set(service.clone());
         let gate = started.gate(&parts);
         let forwarded = Arc::new(Forwarded {
@@ -350,9 +355,6 @@ impl Node {
     ) -> Result<(), StartError> {
         let _in_runtime = self.edge.enter();
         let (reporter, health_service) = tonic_health::server::health_reporter();
-        let (scans, stop) = (Arc::clone(&services), self.edge_stop.clone());
-        self.edge_tasks
-            .spawn(async move { scans.watch_scans(stop).await });
         let authorities = &self.certificates.authorities;
         let adapters = sign_in::start(&self.config, authorities, &service, &gate, &self.edge_tasks);
         let tokens = Some(Arc::clone(&adapters.tokens));
@@ -364,8 +366,6 @@ impl Node {
             health: health_service,
             gate,
         };
-        self.edge_tasks
-            .spawn(Arc::clone(&self.certificates).watch(self.edge_stop.clone()));
         let client_tls = self.certificates.grpc.clone();
         let connections = self.accept(parts, "client", asynchronous("client", client)?, client_tls);
         let stop = self.edge_stop.clone();
@@ -393,9 +393,11 @@ impl Node {
                 tracing::error!(%error, "the health listener ended");
             }
         });
+        let probed = service.clone();
         self.readiness
-            .set_probe(move || watching::serves(&service.health()));
+            .set_probe(move || watching::serves(&probed.health()));
         self.edge_tasks.spawn(watching::report_health(
+            service,
             Arc::clone(&self.readiness),
             reporter,
             self.edge_stop.clone(),
@@ -477,9 +479,11 @@ impl Node {
             self.stores.clone(),
             log_policy(&self.config),
         );
+        let agent = self.backups.agent();
         HttpParts {
             metrics: Arc::clone(&parts.metrics),
             refresh: Arc::new(move || {
+                readings::refresh_backups(&metrics, agent.as_deref());
                 metrics.set_health(&service.health());
                 readings::refresh(&metrics, &consensus, &stores, &policy);
             }),
@@ -502,6 +506,25 @@ impl Node {
             tracing::error!(%cause, "a fault has ended this node");
             let _ = ended.send(Some(cause));
         });
+    }
+}
+
+/// If this node has moved, the others may have too, and nobody could then be elected to record it.
+async fn follow_move(config: &NodeConfig, consensus: &NodeConsensus) {
+    // Raft publishes the membership shortly after its start.
+    let published = consensus.wait_for(Duration::from_secs(2), |it| it.term > 0);
+    let _late = published.await;
+    let (own, members) = (member(config.node()), consensus.status().members);
+    if members
+        .get(&own.node)
+        .is_some_and(|it| it.member.peer_endpoint != own.peer_endpoint)
+    {
+        let nodes = config.topology().nodes().iter();
+        consensus.also_try(
+            nodes
+                .map(|it| (it.id().get(), it.peer_endpoint()))
+                .collect(),
+        );
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banyan_backup::{Agent, Replica};
 use banyan_consensus::Consensus;
 use banyan_domain::NodeId;
-use banyan_service::metrics::Metrics;
+use banyan_service::Service;
 use banyan_storage::Stores;
 use tokio::runtime::Runtime;
 
@@ -14,21 +14,18 @@ use super::error::StartError;
 use super::opening::runtime;
 use crate::config::NodeConfig;
 
-const METRICS_INTERVAL: Duration = Duration::from_millis(500);
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Empty if the node has no `[backup]` section.
+/// Empty if the node has no `[backup]` section, or is a test restore.
 pub(super) struct Backups(Option<(Arc<Agent>, Runtime)>);
 
 impl Backups {
-    pub(super) fn start(
+    pub(super) fn new(
         config: &NodeConfig,
         consensus: &Consensus,
         stores: &Stores,
-        metrics: &Arc<Metrics>,
     ) -> Result<Self, StartError> {
-        metrics.set_backup_lag([f64::INFINITY; 2]);
-        let Some(settings) = config.backup.clone() else {
+        let Some(settings) = config.backup.clone().filter(|_| !stores.is_test_copy()) else {
             return Ok(Self(None));
         };
         let replica = Replica {
@@ -40,17 +37,18 @@ impl Backups {
             stores: stores.clone(),
             images: config.images.as_ref().map(|it| it.open()).transpose()?,
         };
-        // A job and a round of archiving can each block one thread.
-        let runtime = runtime("backup", 3)?;
-        let agent = Agent::start(replica, settings, runtime.handle());
-        let (watched, metrics) = (Arc::clone(&agent), Arc::clone(metrics));
-        runtime.spawn(async move {
-            loop {
-                metrics.set_backup_lag(watched.lag());
-                tokio::time::sleep(METRICS_INTERVAL).await;
-            }
-        });
+        // Jobs read local disks on these threads.
+        let runtime = runtime("backup", 4)?;
+        let agent = Agent::new(replica, settings, config.backup_schedule, runtime.handle());
         Ok(Self(Some((agent, runtime))))
+    }
+
+    pub(super) fn start(&self, service: &Service) {
+        if let Some((_, runtime)) = &self.0 {
+            for job in service.backup_jobs() {
+                runtime.spawn(service.run_job(job));
+            }
+        }
     }
 
     pub(super) fn agent(&self) -> Option<Arc<Agent>> {
@@ -66,6 +64,7 @@ impl Backups {
         if !matches!(runtime.block_on(last), Ok(Ok(()))) {
             tracing::warn!("the archive could not be completed before stopping");
         }
+        runtime.block_on(async { tokio::time::timeout(STOP_TIMEOUT, agent.stop()).await.ok() });
         runtime.shutdown_timeout(STOP_TIMEOUT);
     }
 }

@@ -10,6 +10,7 @@ mod monitor;
 mod opening;
 mod readings;
 mod recovering;
+pub(crate) mod remedy;
 mod repository;
 mod sign_in;
 mod watch;

@@ -1,103 +1,142 @@
-//! The background task that feeds the health model, logs its changes and ships access records.
+//! A node's jobs, and those among them that feed the health model.
 
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_service::Service;
-use banyan_service::health::{Blocks, DiskReading};
+use banyan_service::cluster::replicas;
+use banyan_service::health::{Blocks, Check, DiskReading};
+use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_storage::Ballast;
 use nix::sys::statvfs::statvfs;
-use tokio::time::sleep;
-use tokio_util::sync::CancellationToken;
 
 use crate::certificates::Certificates;
 use crate::config::NodeConfig;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(200);
-const TIME_INTERVAL: Duration = Duration::from_secs(60);
 /// The default reserve, limited to a quarter of the file system.
 const RESERVE_BYTES: u64 = 1 << 30;
+/// The largest ballast; it is limited to a quarter of the reserve.
+const BALLAST_BYTES: u64 = 32 << 20;
 
-/// Measures the disk once, blocking, and returns the task that runs until `stop`.
-pub(super) fn start(
-    service: Service,
+/// The jobs for the edge runtime. Measures the disk once, and blocks.
+pub(super) fn jobs(
+    service: &Service,
     config: &NodeConfig,
-    certificates: Arc<Certificates>,
-    stop: CancellationToken,
-) -> impl Future<Output = ()> + use<> {
-    let (directory, reserve) = (
-        config.data_dir().to_owned(),
-        config.storage().disk_reserve(),
-    );
-    let measure = move || {
-        statvfs(&directory).map(|stats| {
-            let default =
-                RESERVE_BYTES.min(stats.blocks().saturating_mul(stats.fragment_size()) / 4);
-            DiskReading {
-                available_bytes: stats
-                    .blocks_available()
-                    .saturating_mul(stats.fragment_size()),
-                reserve_bytes: reserve.map_or(default, |bytes| bytes.0),
-            }
-        })
-    };
-    match measure() {
-        Ok(disk) => service.observe_disk(disk),
-        Err(error) => tracing::warn!(%error, "cannot measure the free disk space"),
+    certificates: &Arc<Certificates>,
+) -> Vec<Job> {
+    let mut jobs = service.standard_jobs(config.archive_access_after);
+    jobs.extend([
+        disk(service, config),
+        conditions(),
+        certificates.job(service),
+    ]);
+    let checks = config.checks;
+    if !checks.digest_every.is_zero() {
+        jobs.push(replicas::digest(checks.digest_every));
     }
-    let archive_after = config.archive_access_after;
-    let mut reported = Vec::new();
-    let mut report_expiries = move |service: &Service| {
-        let expiries = certificates.expiries();
-        for (name, not_after) in expiries.iter().filter(|it| !reported.contains(*it)) {
-            service.set_certificate_expiry(name, *not_after);
+    if !checks.scrub_every.is_zero() {
+        jobs.push(replicas::scrub(checks.scrub_every, checks.scrub_rate.0));
+    }
+    jobs
+}
+
+/// The file system of the data directory.
+#[derive(Clone)]
+pub(super) struct Disk {
+    directory: PathBuf,
+    reserve: Option<u64>,
+}
+
+impl Disk {
+    pub(super) fn of(config: &NodeConfig) -> Self {
+        Self {
+            directory: config.data_dir().to_owned(),
+            reserve: config.storage().disk_reserve().map(|bytes| bytes.0),
         }
-        reported = expiries;
-    };
-    report_expiries(&service);
-    async move {
-        let disk = async {
-            loop {
-                sleep(SAMPLE_INTERVAL).await;
-                report_expiries(&service);
-                if let Ok(Ok(disk)) = tokio::task::spawn_blocking(measure.clone()).await {
-                    service.observe_disk(disk);
-                }
-            }
-        };
-        let time = async {
-            loop {
-                sleep(TIME_INTERVAL).await;
-                service.track_time().await;
-            }
-        };
-        tokio::select! {
-            () = stop.cancelled() => {}
-            () = disk => {}
-            () = time => {}
-            () = service.maintain_access_log(archive_after) => {}
-            () = service.deliver_webhooks() => {}
-            () = service.screen_cards() => {}
-            () = watch_conditions(&service) => {}
+    }
+
+    /// Measures the free space, after releasing the ballast if the disk is full. Blocks.
+    pub(super) fn reclaim(&self) -> io::Result<DiskReading> {
+        let disk = self.measure()?;
+        if disk.available_bytes >= disk.reserve_bytes / 2 {
+            return Ok(disk);
         }
+        Ballast::of(&self.directory).release()?;
+        self.measure()
+    }
+
+    /// Like [`Disk::reclaim`], and renews the ballast once there is ample space.
+    fn tend(&self) -> io::Result<DiskReading> {
+        let disk = self.reclaim()?;
+        if disk.available_bytes > disk.reserve_bytes.saturating_mul(2) {
+            // Without a ballast, a full disk only makes the node wait before it can start.
+            let _ = Ballast::of(&self.directory).keep(BALLAST_BYTES.min(disk.reserve_bytes / 4));
+        }
+        Ok(disk)
+    }
+
+    fn measure(&self) -> io::Result<DiskReading> {
+        let stats = statvfs(&self.directory)?;
+        let bytes = |blocks: u64| blocks.saturating_mul(stats.fragment_size());
+        Ok(DiskReading {
+            available_bytes: bytes(stats.blocks_available()),
+            reserve_bytes: self
+                .reserve
+                .unwrap_or(RESERVE_BYTES.min(bytes(stats.blocks()) / 4)),
+        })
     }
 }
 
-async fn watch_conditions(service: &Service) {
-    let mut logged = Vec::new();
-    loop {
-        sleep(SAMPLE_INTERVAL).await;
-        service.observe_replication();
-        let health = service.health();
-        for check in logged.extract_if(.., |check| !health.has(*check)) {
-            tracing::info!(condition = check.name, "health condition cleared");
-        }
-        for condition in health.conditions {
-            let (check, detail) = (condition.check, condition.detail);
-            // Every start and every election makes a node briefly stale.
-            if check.blocks != Blocks::Consistency && !logged.contains(&check) {
-                tracing::warn!(condition = check.name, detail, "{}", check.summary);
-                logged.push(check);
-            }
+fn disk(service: &Service, config: &NodeConfig) -> Job {
+    let disk = Disk::of(config);
+    if let Ok(reading) = disk.tend() {
+        service.observe_disk(reading);
+    }
+    Job::new(
+        "disk",
+        Placement::EveryNode,
+        SAMPLE_INTERVAL,
+        move || disk.clone(),
+        |disk, run| {
+            let disk = disk.clone();
+            Box::pin(async move {
+                let reading = async { tokio::task::spawn_blocking(move || disk.tend()).await? };
+                run.service
+                    .observe_disk(reading.await.map_err(|it| it.to_string())?);
+                Ok(Outcome::Done)
+            })
+        },
+    )
+}
+
+fn conditions() -> Job {
+    Job::new(
+        "health",
+        Placement::EveryNode,
+        SAMPLE_INTERVAL,
+        Vec::new,
+        |logged, run| {
+            run.service.observe_replication();
+            log_changes(run.service, logged);
+            Box::pin(async { Ok(Outcome::Done) })
+        },
+    )
+}
+
+fn log_changes(service: &Service, logged: &mut Vec<Check>) {
+    let health = service.health();
+    for check in logged.extract_if(.., |check| !health.has(*check)) {
+        tracing::info!(condition = check.name, "health condition cleared");
+    }
+    for condition in health.conditions {
+        let (check, detail) = (condition.check, condition.detail);
+        // Every start and every election makes a node briefly stale.
+        if check.blocks != Blocks::Consistency && !logged.contains(&check) {
+            tracing::warn!(condition = check.name, detail, "{}", check.summary);
+            logged.push(check);
         }
     }
 }

@@ -28,16 +28,19 @@ pub(crate) fn store_options(config: &NodeConfig) -> StoreOptions {
     }
 }
 
+pub(super) fn identity(config: &NodeConfig) -> Identity {
+    Identity {
+        cluster: config.topology().cluster().to_owned(),
+        node: config.node().id().get(),
+    }
+}
+
 pub(super) fn open_stores_with(
     config: &NodeConfig,
     first_start: FirstStart,
     options: &StoreOptions,
 ) -> Result<Stores, StartError> {
-    let identity = Identity {
-        cluster: config.topology().cluster().to_owned(),
-        node: config.node().id().get(),
-    };
-    let opened = Stores::open(config.data_dir(), &identity, first_start, options);
+    let opened = Stores::open(config.data_dir(), &identity(config), first_start, options);
     opened.map_err(|error| match error {
         OpenError::Identity(IdentityError::NotFormed { .. } | IdentityError::Unfinished { .. }) => {
             StartError::NotFormed {

@@ -51,6 +51,11 @@ pub(super) fn refresh(
     });
 }
 
+pub(super) fn refresh_backups(metrics: &Metrics, agent: Option<&banyan_backup::Agent>) {
+    metrics.set_backup_lag(agent.map_or([f64::INFINITY; 2], |agent| agent.lag()));
+    metrics.set_backup_age(agent.map_or(f64::INFINITY, |agent| agent.backup_age()));
+}
+
 fn store_readings(stores: &Stores, policy: &LogPolicy) -> Vec<StoreReading> {
     let figures = stores.metrics();
     let (log, state, journal) = (figures.log, figures.state, figures.journal);

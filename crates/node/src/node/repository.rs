@@ -1,12 +1,18 @@
 //! `banyand backup`: the operations of `banyan backup` that need no running cluster.
 
-use banyan_backup::{Destination, Repository};
+use std::path::Path;
+
+use banyan_backup::{Destination, Repository, Surroundings};
+use banyan_consensus::network::probe;
+use banyan_domain::NodeId;
 use banyan_service::cluster::plan::planned_members;
 use banyan_storage::Identity;
 use banyan_wire::backup::{Action, BackupError, Source};
 use serde_json::{Value, json};
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::opening::{runtime, store_options};
+use crate::certificates::PemFiles;
 use crate::config::NodeConfig;
 use crate::{hardening, open_files};
 
@@ -33,19 +39,70 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
             "name the repository with --from".into(),
         ));
     }
+    let url = target.url.clone();
     let repository = Repository::open(target, &key_file)?;
     let runtime = runtime("backup", 2).map_err(invalid)?;
     Ok(match action {
         Action::List => json!(runtime.block_on(repository.list())?),
         Action::Verify(id) => json!(runtime.block_on(repository.verify(id.as_deref()))?),
         Action::Prune { keep, dry_run } => {
-            json!(runtime.block_on(repository.prune(keep, dry_run))?)
+            json!(runtime.block_on(until_signal(&repository, repository.prune(keep, dry_run)))?)
+        }
+        Action::Rekey { retire, dry_run } => {
+            json!(runtime.block_on(until_signal(
+                &repository,
+                repository.rekey(&retire, dry_run)
+            ))?)
         }
         Action::Restore(options) => {
             let nodes: Result<Vec<_>, _> = configs.iter().map(destination).collect();
-            json!(runtime.block_on(repository.restore(&nodes?, &options))?)
+            let surroundings = surroundings(&configs, &url, &key_file);
+            json!(runtime.block_on(repository.restore_in(&surroundings, &nodes?, &options))?)
         }
     })
+}
+
+/// Runs work that takes a lock in the repository, and releases the lock if a signal stops it.
+async fn until_signal<T>(
+    repository: &Repository,
+    work: impl Future<Output = Result<T, BackupError>>,
+) -> Result<T, BackupError> {
+    let mut terminate = signal(SignalKind::terminate()).map_err(invalid)?;
+    let mut interrupt = signal(SignalKind::interrupt()).map_err(invalid)?;
+    tokio::select! {
+        result = Box::pin(work) => return result,
+        _ = terminate.recv() => {}
+        _ = interrupt.recv() => {}
+    }
+    repository.release_locks().await;
+    Err(BackupError::Unavailable(
+        "stopped by a signal; it is safe to repeat".into(),
+    ))
+}
+
+fn surroundings(configs: &[NodeConfig], url: &str, key_file: &Path) -> Surroundings {
+    let mut surroundings = Surroundings::default();
+    let mut settings = configs.iter().map(|config| config.backup.as_ref());
+    surroundings.reads_repository = settings.all(|it| {
+        it.is_some_and(|it| it.key_file == key_file && ["", url].contains(&it.target.url.as_str()))
+    });
+    // Without certificates, only the archive shows whether the cluster is alive.
+    let with_tls = |config| {
+        Some((
+            config,
+            PemFiles::read(NodeConfig::tls(config)).peer_tls().ok()?,
+        ))
+    };
+    if let Some((config, tls)) = configs.iter().find_map(with_tls) {
+        let (topology, mut members) = (config.topology(), planned_members(config.topology()));
+        let voters = topology.nodes().iter().filter(|it| it.is_voter());
+        let voters = Vec::from_iter(voters.filter_map(|it| members.remove(&NodeId(it.id().get()))));
+        let cluster = topology.cluster().to_owned();
+        surroundings.probe = Some(Box::new(move || {
+            probe(cluster.clone(), tls.clone(), voters.clone())
+        }));
+    }
+    surroundings
 }
 
 fn destination(config: &NodeConfig) -> Result<Destination, BackupError> {

@@ -22,7 +22,7 @@ pub(super) fn start(
 ) -> Arc<Adapters> {
     let providers = authorities.providers.get().cloned().unwrap_or_default();
     for provider in providers.all() {
-        let refreshing = Arc::clone(provider).refresh_keys();
+        let refreshing = service.run_job(provider.job());
         tasks.spawn(gate.stop.clone().run_until_cancelled_owned(refreshing));
     }
     Arc::new(Adapters {

@@ -4,8 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::Role;
+use banyan_service::Service;
 use banyan_service::health::{Blocks, Health};
-use banyan_storage::Stores;
+use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_storage::{Fault, Stores};
 use banyan_wire::v1::registry_server::RegistryServer;
 use tokio_util::sync::CancellationToken;
 use tonic::server::NamedService;
@@ -26,6 +28,9 @@ const ROLLBACK_NOTICE: Duration = Duration::from_secs(1);
 const ROLLED_BACK: &str = "this node was rolled back to an older copy of its data directory and \
     lacks entries that it had acknowledged: replace it (docs/runbooks/rolled-back.md)";
 
+const DIVERGED: &str = "this node has applied entries that contradict the leader's log. Keep its data \
+    directory, which may hold the only copy of acknowledged writes (docs/runbooks/rolled-back.md)";
+
 /// What a node with this health serves.
 pub(super) fn serves(health: &Health) -> Result<Serves, &'static str> {
     if let Some(reason) = health.blocker(Blocks::Readiness) {
@@ -39,7 +44,7 @@ pub(super) fn serves(health: &Health) -> Result<Serves, &'static str> {
 }
 
 /// The names under which health is asked for: the service's, and none, which is the whole node's.
-const HEALTH_NAMES: [&str; 14] = [
+const HEALTH_NAMES: [&str; 15] = [
     <RegistryServer<RegistryService> as NamedService>::NAME,
     banyan_wire::v1::cards_server::SERVICE_NAME,
     banyan_wire::v1::access_log_server::SERVICE_NAME,
@@ -51,6 +56,7 @@ const HEALTH_NAMES: [&str; 14] = [
     banyan_wire::v1::cluster_overview_server::SERVICE_NAME,
     banyan_wire::v1::cluster_admin_server::SERVICE_NAME,
     banyan_wire::v1::cluster_backup_server::SERVICE_NAME,
+    banyan_wire::v1::cluster_jobs_server::SERVICE_NAME,
     banyan_wire::v1::cluster_time_server::SERVICE_NAME,
     banyan_wire::v1::cluster_upgrade_server::SERVICE_NAME,
     "",
@@ -58,29 +64,37 @@ const HEALTH_NAMES: [&str; 14] = [
 
 /// Keeps gRPC health in step with readiness until `stop`, then says "not serving" and ends the streams of those who watch: a stop would wait for them.
 pub(super) async fn report_health(
+    service: Service,
     readiness: Arc<Readiness>,
     mut health: HealthReporter,
     stop: CancellationToken,
 ) {
-    let mut interval = tokio::time::interval(HEALTH_INTERVAL);
-    let mut said = None;
-    loop {
-        tokio::select! {
-            () = stop.cancelled() => break,
-            _ = interval.tick() => {}
-        }
-        let status = if readiness.ready().is_ok() {
-            ServingStatus::Serving
-        } else {
-            ServingStatus::NotServing
-        };
-        // Everyone who watches is told each time.
-        if said.replace(status) != Some(status) {
-            for name in HEALTH_NAMES {
-                health.set_service_status(name, status).await;
-            }
-        }
-    }
+    let reporter = health.clone();
+    let init = move || (Arc::clone(&readiness), reporter.clone(), None);
+    let job = Job::new(
+        "grpc-health",
+        Placement::EveryNode,
+        HEALTH_INTERVAL,
+        init,
+        |state, _| {
+            let (readiness, health, said) = state;
+            Box::pin(async move {
+                let status = match readiness.ready() {
+                    Ok(_) => ServingStatus::Serving,
+                    Err(_) => ServingStatus::NotServing,
+                };
+                // Everyone who watches is told each time.
+                if said.replace(status) != Some(status) {
+                    for name in HEALTH_NAMES {
+                        health.set_service_status(name, status).await;
+                    }
+                }
+                Ok(Outcome::Done)
+            })
+        },
+    );
+    let job = service.run_job(job.first_after(Duration::ZERO));
+    stop.run_until_cancelled(job).await;
     for name in HEALTH_NAMES {
         health
             .set_service_status(name, ServingStatus::NotServing)
@@ -105,6 +119,12 @@ pub(super) async fn fault(consensus: NodeConsensus, stores: Stores) -> Ended {
             consensus.shutdown(None).await;
             tokio::time::sleep(ROLLBACK_NOTICE).await;
             ROLLED_BACK.to_owned()
+        }
+        () = consensus.diverged() => {
+            stores.fault().set(Fault::damage("log", DIVERGED));
+            consensus.shutdown(None).await;
+            tokio::time::sleep(ROLLBACK_NOTICE).await;
+            DIVERGED.to_owned()
         }
         () = consensus.taken_out() => {
             stores.refuse_from_now_on();

@@ -15,6 +15,7 @@ use super::receiver::Copies;
 use super::shipper::TICK;
 use crate::directory::limits::{Used, day_of};
 use crate::feed::events::events_in;
+use crate::jobs::{Job, Outcome, Placement};
 
 /// How long records wait for an anchor unless one is urgent.
 const INTERVAL: Duration = Duration::from_secs(30);
@@ -54,19 +55,26 @@ pub(crate) fn used_today(
     Ok(used)
 }
 
-pub(super) async fn run(chains: Chains<'_>) {
-    let service = chains.0;
-    let mut last = service.clock.monotonic();
-    loop {
-        tokio::time::sleep(TICK).await;
-        let now = service.clock.monotonic();
-        if service.shipping.urgent.swap(false, Ordering::Relaxed) || now - last >= INTERVAL {
-            last = now;
-            anchor(chains)
-                .await
-                .unwrap_or_else(|error| chains.report(&error));
-        }
-    }
+pub(super) fn job() -> Job {
+    Job::new(
+        "access-anchor",
+        Placement::Leader,
+        INTERVAL,
+        || None,
+        |last, run| {
+            let (chains, now) = (Chains(run.service), run.service.clock.monotonic());
+            Box::pin(async move {
+                let urgent = run.service.shipping.urgent.swap(false, Ordering::Relaxed);
+                if !(urgent || run.requested || now - *last.get_or_insert(now) >= INTERVAL) {
+                    return Ok(Outcome::Idle);
+                }
+                *last = Some(now);
+                chains.counted(anchor(chains).await)?;
+                Ok(Outcome::Done)
+            })
+        },
+    )
+    .polled(TICK)
 }
 
 /// On the leader, proposes one entry if any chain can advance.

@@ -127,7 +127,15 @@ impl Chains<'_> {
         Ok(segment)
     }
 
-    /// Counts a failure of background work, and logs at most one a minute.
+    /// Counts a failure that ends a job's run. The driver logs it.
+    pub(super) fn counted<T>(self, result: Result<T, ChainError>) -> Result<T, String> {
+        result.map_err(|error| {
+            self.0.metrics.access.failures.inc();
+            error.to_string()
+        })
+    }
+
+    /// Counts a failure that a job works around, and logs at most one a minute.
     pub(super) fn report(self, error: &ChainError) {
         self.0.metrics.access.failures.inc();
         let minute = self.0.clock.now_ms() / 60_000;

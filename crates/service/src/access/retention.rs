@@ -11,34 +11,39 @@ use banyan_wire::internal_v1::{AccessSegment, ChainHead};
 use prost::Message as _;
 
 use super::chains::Chains;
+use crate::jobs::{Job, Outcome, Placement};
 
 const PERIOD_MAX: Duration = Duration::from_secs(3_600);
 const OBJECT_BYTES: usize = 1 << 20;
 
-pub(super) async fn run(chains: Chains<'_>, after: Duration) {
-    let Some(objects) = chains.0.images.as_deref() else {
-        return;
-    };
+pub(super) fn job(after: Duration) -> Job {
     let period = after.clamp(Duration::from_secs(1), PERIOD_MAX);
-    let archiver = Archiver {
-        chains,
-        objects,
-        period_ms: period.as_millis() as i64,
-        after_ms: after.as_millis() as i64,
-    };
-    let mut progress = BTreeMap::new();
-    loop {
-        tokio::time::sleep(period).await;
-        if !chains.are_stored_here() {
-            continue;
-        }
-        for (id, anchor) in chains.anchors().unwrap_or_default().0 {
-            let archived = archiver
-                .archive(&anchor, progress.entry(id).or_insert(1))
-                .await;
-            archived.unwrap_or_else(|error| chains.report(&error));
-        }
-    }
+    let init = move || (period, after, BTreeMap::new());
+    Job::new(
+        "access-archive",
+        Placement::Voters,
+        period,
+        init,
+        |state, run| {
+            let ((period, after, progress), chains) = (state, Chains(run.service));
+            Box::pin(async move {
+                let archiver = Archiver {
+                    chains,
+                    objects: run.service.images.as_deref().ok_or("no object store")?,
+                    period_ms: period.as_millis() as i64,
+                    after_ms: after.as_millis() as i64,
+                };
+                // A broken chain delays no other.
+                let mut result = Ok(Outcome::Done);
+                for (id, anchor) in chains.counted(chains.anchors())?.0 {
+                    let archived = archiver.archive(&anchor, progress.entry(id).or_insert(1));
+                    result = chains.counted(archived.await).and(result);
+                }
+                result
+            })
+        },
+    )
+    .limited_to(PERIOD_MAX * 24)
 }
 
 struct Archiver<'a> {

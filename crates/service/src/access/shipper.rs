@@ -11,13 +11,10 @@ use banyan_storage::{ChainError, Journal};
 use banyan_wire::internal_v1::{AccessSegment, ChainHead, ShipRequest, StoredAccess};
 use banyan_wire::record::access::Heads;
 use bytes::Bytes;
-use futures::future::BoxFuture;
 use prost::Message as _;
-use tokio::time::sleep;
 
 use super::chains::{Chains, SHIPMENT_BYTES};
-use super::{anchors, retention};
-use crate::Service;
+use crate::jobs::{Job, Outcome, Placement};
 
 pub(super) const TICK: Duration = Duration::from_millis(500);
 const SHIP_TIMEOUT: Duration = Duration::from_secs(20);
@@ -26,32 +23,21 @@ const PRUNE_DELAY: Duration = Duration::from_secs(60);
 /// Above this fraction of its budget, a journal is anchored and pruned without delay.
 const PRESSURE_DIVISOR: u64 = 8;
 
-impl Service {
-    /// Ships, anchors, prunes and archives access records until the future is dropped.
-    pub fn maintain_access_log(&self, archive_after: Duration) -> BoxFuture<'_, ()> {
-        let chains = Chains(self);
-        Box::pin(async move {
-            tokio::join!(
-                Box::pin(ship(chains)),
-                Box::pin(prune(chains)),
-                Box::pin(anchors::run(chains)),
-                Box::pin(retention::run(chains, archive_after))
-            );
-        })
-    }
-}
-
-async fn ship(chains: Chains<'_>) {
-    let mut known = None;
-    loop {
-        let more = exchange(chains, &mut known).await;
-        if !more
-            .inspect_err(|error| chains.report(error))
-            .unwrap_or(false)
-        {
-            sleep(TICK).await;
-        }
-    }
+pub(super) fn ship_job() -> Job {
+    Job::new(
+        "access-ship",
+        Placement::EveryNode,
+        TICK,
+        || None,
+        |known, run| {
+            let chains = Chains(run.service);
+            Box::pin(async move {
+                let more = chains.counted(exchange(chains, known).await)?;
+                Ok(if more { Outcome::More } else { Outcome::Done })
+            })
+        },
+    )
+    .first_after(Duration::ZERO)
 }
 
 /// Calls the leader once, and returns whether to call again at once. `known` is its last reply.
@@ -80,6 +66,14 @@ async fn exchange(
             .await
             .inspect_err(|error| chains.report(error))
             .unwrap_or_default();
+    }
+    if service
+        .backups
+        .as_ref()
+        .is_some_and(|it| it.is_restoring_access())
+    {
+        // Queries then list this site as not having reported.
+        request.journal_end = None;
     }
     let (leads, mut ours) = (leader.node == service.facts.id, Heads::default());
     if !leads {
@@ -158,15 +152,21 @@ fn is_under_pressure(journal: &Journal) -> bool {
     metrics.bytes > metrics.budget_bytes / PRESSURE_DIVISOR
 }
 
-async fn prune(chains: Chains<'_>) {
-    let mut waiting = None;
-    loop {
-        sleep(TICK).await;
-        chains.0.refusals.summarise();
-        if let Err(error) = prune_once(chains, &mut waiting).await {
-            chains.report(&error);
-        }
-    }
+pub(super) fn prune_job() -> Job {
+    Job::new(
+        "access-prune",
+        Placement::EveryNode,
+        TICK,
+        || None,
+        |waiting, run| {
+            let chains = Chains(run.service);
+            Box::pin(async move {
+                run.service.refusals.summarise();
+                chains.counted(prune_once(chains, waiting).await)?;
+                Ok(Outcome::Done)
+            })
+        },
+    )
 }
 
 /// `waiting` is an earlier anchor and the time at which it was seen.

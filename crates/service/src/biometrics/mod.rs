@@ -13,4 +13,4 @@ mod worker;
 
 pub(crate) use probes::{identify, probe, verify};
 pub(crate) use record::require_matching;
-pub(crate) use worker::Matcher;
+pub(crate) use worker::{Matcher, jobs};

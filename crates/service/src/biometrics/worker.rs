@@ -10,14 +10,16 @@ use banyan_domain::cards::{Backlog, CardId, CardStep, CardView as _, EnrolmentPr
 use banyan_wire::errors::Code;
 use futures::future::BoxFuture;
 use tokio::sync::watch;
-use tokio::time::sleep;
 
 use super::enroller::Enroller;
 use super::gallery::{Gallery, Result, unavailable};
 use super::{record, screening, status};
 use crate::Service;
+use crate::jobs::{Job, Outcome, Placement};
 
 const TICK: Duration = Duration::from_millis(500);
+/// A pass includes enrolling whatever the matcher lacks, which can be the whole gallery.
+const PASS_TIME_MAX: Duration = Duration::from_secs(24 * 3_600);
 const FILES_PER_PASS: usize = 32;
 /// Captures audited in each pass: few as a rule, and many while files fail, because a matcher
 /// with a damaged record may refuse every search.
@@ -45,22 +47,37 @@ impl Service {
         self
     }
 
-    /// Screens card files whenever this node leads, until the future is dropped.
+    /// Runs only the screening jobs, until the future is dropped.
     pub fn screen_cards(&self) -> BoxFuture<'_, ()> {
-        let measure = async move {
-            loop {
-                sleep(TICK).await;
-                let status = self.consensus.leads().then(|| status::known(self).ok());
-                self.metrics
-                    .matching
-                    .set(&status.flatten().unwrap_or_default());
-            }
-        };
-        let work = Box::pin(Worker::default().run(self));
-        Box::pin(async move {
-            tokio::join!(work, measure);
-        })
+        self.run_jobs(jobs())
     }
+}
+
+pub(crate) fn jobs() -> [Job; 2] {
+    let screen = Job::new(
+        "screening",
+        Placement::Leader,
+        TICK,
+        Worker::default,
+        |worker, run| Box::pin(worker.step(run.service)),
+    );
+    let measure = Job::new(
+        "screening-metrics",
+        Placement::Leader,
+        TICK,
+        || (),
+        |(), run| {
+            let status = status::known(run.service).unwrap_or_default();
+            run.service.metrics.matching.set(&status);
+            Box::pin(async { Ok(Outcome::Done) })
+        },
+    );
+    [
+        screen
+            .limited_to(PASS_TIME_MAX)
+            .on_leave(|service| report(service, "")),
+        measure.on_leave(|service| service.metrics.matching.set(&Default::default())),
+    ]
 }
 
 #[derive(Default)]
@@ -73,26 +90,23 @@ struct Worker {
 }
 
 impl Worker {
-    async fn run(mut self, service: &Service) {
-        loop {
-            if self.after == CardId::default() {
-                sleep(TICK).await;
-            }
-            let result = if service.consensus.leads() {
-                Box::pin(self.pass(service)).await
-            } else {
-                self = Self::default();
-                Ok(())
-            };
-            let problem = match result {
-                Ok(()) => self.failed.values().next().map(|(_, cause)| cause.clone()),
-                Err(error) => {
-                    (self.after, self.failed) = Default::default();
-                    (error.known_code() != Some(Code::MatchingOff)).then_some(error.message)
+    async fn step(&mut self, service: &Service) -> std::result::Result<Outcome, String> {
+        let problem = match Box::pin(self.pass(service)).await {
+            Ok(()) => self.failed.values().next().map(|(_, cause)| cause.clone()),
+            Err(error) => {
+                (self.after, self.failed) = Default::default();
+                if error.known_code() == Some(Code::MatchingOff) {
+                    report(service, "");
+                    return Ok(Outcome::Idle);
                 }
-            };
-            report(service, &problem.unwrap_or_default());
+                Some(error.message)
+            }
+        };
+        report(service, problem.as_deref().unwrap_or_default());
+        if self.after != CardId::default() {
+            return Ok(Outcome::More);
         }
+        problem.map_or(Ok(Outcome::Done), Err)
     }
 
     async fn pass(&mut self, service: &Service) -> Result<()> {
@@ -156,8 +170,5 @@ async fn screen(gallery: Gallery<'_>, progress: EnrolmentProgress, id: CardId) -
 }
 
 fn report(service: &Service, problem: &str) {
-    let before = service.matcher.problem.send_replace(problem.to_owned());
-    if before.is_empty() && !problem.is_empty() {
-        tracing::warn!(cause = problem, "card files are waiting for the matcher");
-    }
+    service.matcher.problem.send_replace(problem.to_owned());
 }

@@ -103,6 +103,8 @@ pub(crate) async fn status(
         .clock
         .monotonic()
         .saturating_duration_since(service.started);
+    let backups = service.backups.as_ref().map(|it| it.status());
+    let backups = backups.unwrap_or_default();
     Ok(StatusResponse {
         cluster: service.facts.topology.cluster().to_owned(),
         node_id: service.facts.id.get(),
@@ -137,6 +139,8 @@ pub(crate) async fn status(
             .map(Into::into)
             .collect(),
         clock_ms: service.clock.now_ms(),
+        backup_repository: backups.repository,
+        last_backup_ms: backups.newest_ms.unwrap_or(0),
     })
 }
 

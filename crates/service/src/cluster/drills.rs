@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_domain::{FieldFault, NodeId};
+use banyan_storage::drill_full_until;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{
     CutLinksRequest, CutLinksResponse, DisturbDiskRequest, DisturbDiskResponse, ErrorDetail,
@@ -105,7 +106,10 @@ pub(crate) async fn disturb_disk(
     check_disturbance(request)?;
     let disk = service.stores.disk().clone();
     if request.full {
-        tracing::warn!("the disk is full for a drill: this node will stop");
+        let until = service.clock.now_ms() + request.for_ms.cast_signed();
+        let recorded = drill_full_until(service.stores.directory()).write(&until);
+        recorded.map_err(|error| ErrorDetail::new(Code::StorageFault, error.to_string()))?;
+        tracing::warn!(for_ms = request.for_ms, "the disk is full for a drill");
         disk.fill();
         return Ok(DisturbDiskResponse {});
     }
@@ -160,7 +164,7 @@ fn check_disturbance(request: DisturbDiskRequest) -> Result<(), ErrorDetail> {
         let rule = format!("sync_delay_ms {sync_delay_ms} must be at most {SYNC_DELAY_MS_MAX}");
         fault("sync_delay_ms", rule);
     }
-    if sync_delay_ms > 0 && !(1..=FOR_MS_MAX).contains(&for_ms) {
+    if (sync_delay_ms > 0 && for_ms == 0) || for_ms > FOR_MS_MAX {
         let rule = format!("for_ms {for_ms} must be from 1 to {FOR_MS_MAX}");
         fault("for_ms", rule);
     }

@@ -6,6 +6,7 @@ pub(crate) mod drills;
 pub(crate) mod members;
 pub(crate) mod overview;
 pub mod plan;
+pub mod replicas;
 pub(crate) mod time;
 pub(crate) mod upgrade;
 pub(crate) mod verification;

@@ -1,4 +1,4 @@
-//! One node's status together with its certificates, last backup and drill reports.
+//! One node's status together with its certificates, last backup, jobs and drill reports.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -34,6 +34,7 @@ pub(crate) async fn get_overview(
             Ok(time) => overview.last_backup_ms = time.unwrap_or(0),
             Err(cause) => overview.backup_failure = cause,
         },
+        None if service.test_copy => overview.backup_failure = "this is a test restore".into(),
         None => overview.backup_failure = "the node has no [backup] configuration".into(),
     }
     match service.drill_reports.clone() {
@@ -47,6 +48,7 @@ pub(crate) async fn get_overview(
         }
         None => overview.drills_failure = "drills.reports_dir is not set".into(),
     }
+    overview.jobs = service.jobs.list();
     overview.status = Some(admin::status(service, context, &v1::StatusRequest {}).await?);
     Ok(overview)
 }

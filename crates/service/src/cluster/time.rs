@@ -10,6 +10,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, SetTimeRequest, SetTimeResponse};
 
 use super::upgrade::{check_enabled, confirmed_progress};
+use crate::jobs::{Job, Outcome, Placement};
 use crate::pipeline::errors;
 use crate::{CallContext, Service};
 
@@ -19,6 +20,7 @@ const IDLE_MAX_MS: i64 = 24 * HOUR_MS;
 /// A larger step forwards needs confirmation.
 const JUMP_MAX_MS: i64 = 7 * 24 * HOUR_MS;
 const VIET_NAM_OFFSET_MS: i64 = 7 * HOUR_MS;
+const TRACK_PERIOD: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(1);
 
 /// The registry's time beside this node's clock.
@@ -87,21 +89,42 @@ pub(super) async fn start(service: &Service, context: &CallContext) -> Result<()
 }
 
 impl Service {
-    /// Advances the time of an idle cluster, so that idleness is not taken for a clock jump. Call
-    /// it periodically on every node.
+    /// Advances the time of an idle cluster, so that idleness is not taken for a clock jump. The
+    /// `time` job does this every minute.
     pub async fn track_time(&self) {
-        let times = Times::of(self);
-        let due = times.clock - times.registry > IDLE_MAX_MS || !is_tracked(self);
-        if due
-            && times.registry != 0
-            && !times.jumped()
-            && can_set(self)
-            && require_agreed_clock(self).is_ok()
-            && let Err(error) = propose(self, times, None, RETRY).await
-        {
+        if let Err(error) = advance(self).await {
             tracing::warn!(code = error.code, "cannot advance the registry's time");
         }
     }
+}
+
+pub(crate) fn job() -> Job {
+    Job::new(
+        "time",
+        Placement::Leader,
+        TRACK_PERIOD,
+        || (),
+        |(), run| {
+            Box::pin(async move {
+                advance(run.service).await.map_err(|it| it.message)?;
+                Ok(Outcome::Done)
+            })
+        },
+    )
+}
+
+async fn advance(service: &Service) -> Result<(), ErrorDetail> {
+    let times = Times::of(service);
+    let due = times.clock - times.registry > IDLE_MAX_MS || !is_tracked(service);
+    if due
+        && times.registry != 0
+        && !times.jumped()
+        && can_set(service)
+        && require_agreed_clock(service).is_ok()
+    {
+        propose(service, times, None, RETRY).await?;
+    }
+    Ok(())
 }
 
 pub(crate) async fn set_time(

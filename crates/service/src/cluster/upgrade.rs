@@ -160,7 +160,7 @@ fn local_progress(service: &Service) -> Result<UpgradeProgress, ErrorDetail> {
         latest_level: FeatureLevel::LATEST.0,
         migrating: features.migration.is_some(),
         records_migrated: features.migration.map_or(0, |migration| migration.migrated),
-        records: view.counters().map_err(unreadable)?.next_person - 1,
+        records: view.counters().map_err(unreadable)?.records(),
     })
 }
 

@@ -95,7 +95,7 @@ pub(crate) async fn start_verification(
     let counters = view.counters().map_err(unread)?;
     let verification = Arc::new(Verification {
         position: service.as_of(&view)?.position,
-        persons: counters.next_person - 1,
+        persons: counters.records(),
         started: Instant::now(),
         reached: Mutex::default(),
     });

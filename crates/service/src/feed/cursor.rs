@@ -1,10 +1,10 @@
 //! Cursors: `SEQUENCE-MARK`, where the mark is a hash of that event's log index and time.
 //!
-//! A restore gives the sequences after its point to other events. The mark detects that, while
-//! cursors up to that point stay valid.
+//! A restore discards the events after its point and reserves their sequences; one by release 0.2
+//! gave them to other events. The mark detects both, while cursors up to that point stay valid.
 
 use banyan_domain::{Event, EventSequence, ValueFault, ViewFault};
-use banyan_storage::ReadView;
+use banyan_storage::{ReadView, Series};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
@@ -34,6 +34,22 @@ impl Cursor {
         }
     }
 
+    /// The sequence to continue after, or the error for a cursor whose event is gone.
+    pub(super) fn require(self, view: &ReadView) -> Result<Result<u64, ErrorDetail>, ViewFault> {
+        let sequence = match (self.resolve(view)?, self) {
+            (Some(sequence), _) => return Ok(Ok(sequence)),
+            (None, Self::After { sequence, .. }) => sequence,
+            (None, _) => 0,
+        };
+        let text = if view.reserved(Series::Events)?.at_or_before(sequence) < sequence {
+            let last = at(view, sequence)?;
+            format!("a restore discarded the cursor's event; the last surviving cursor is {last}")
+        } else {
+            "the cursor's event is not in this registry; it may have been lost in a restore".into()
+        };
+        Ok(Err(ErrorDetail::new(Code::CursorLost, text)))
+    }
+
     /// The sequence to continue after; `None` if this state does not have the cursor's event.
     pub(super) fn resolve(self, view: &ReadView) -> Result<Option<u64>, ViewFault> {
         match self {
@@ -51,18 +67,17 @@ pub(super) fn event(view: &ReadView, sequence: u64) -> Result<Option<Event>, Vie
     Ok(first.filter(|it| it.sequence.get() == sequence))
 }
 
+/// The cursor after a sequence, which may be a reserved one.
+pub(super) fn at(view: &ReadView, sequence: u64) -> Result<String, ViewFault> {
+    let last = view.reserved(Series::Events)?.at_or_before(sequence);
+    Ok(after(event(view, last)?.as_ref()))
+}
+
 /// The cursor after an event, or before the first.
 pub(super) fn after(event: Option<&Event>) -> String {
     event.map_or_else(
         || START.to_owned(),
         |it| format!("{}-{:016x}", it.sequence.get(), mark_of(it)),
-    )
-}
-
-pub(super) fn lost() -> ErrorDetail {
-    ErrorDetail::new(
-        Code::CursorLost,
-        "the cursor's event is not in this registry; it may have been lost in a restore",
     )
 }
 

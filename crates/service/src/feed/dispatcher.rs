@@ -9,11 +9,11 @@ use banyan_wire::v1::ErrorDetail;
 use futures::future::BoxFuture;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::sleep;
 
 use super::status::describe;
 use super::worker;
 use crate::Service;
+use crate::jobs::{Job, Outcome, Placement};
 use crate::pipeline::errors;
 
 const TICK: Duration = Duration::from_millis(100);
@@ -54,34 +54,53 @@ impl Shared {
 }
 
 impl Service {
-    /// Delivers webhooks whenever this node leads, until the future is dropped.
+    /// Runs only the webhook jobs, until the future is dropped.
     pub fn deliver_webhooks(&self) -> BoxFuture<'_, ()> {
-        let report =
-            |error: ErrorDetail| tracing::debug!(code = error.code, "cannot maintain webhooks");
-        let supervise = async move {
-            let mut workers = Workers::default();
-            loop {
-                sleep(TICK).await;
-                workers.update(self).unwrap_or_else(report);
-            }
-        };
-        let replicate = async move {
-            loop {
-                sleep(CHECKPOINT_INTERVAL).await;
-                checkpoint(self).await.unwrap_or_else(report);
-            }
-        };
-        Box::pin(async move {
-            tokio::join!(supervise, replicate);
-        })
+        self.run_jobs(jobs())
     }
 }
 
+pub(crate) fn jobs() -> [Job; 2] {
+    let deliver = Job::new(
+        "webhooks",
+        Placement::Leader,
+        TICK,
+        Workers::default,
+        |workers, run| {
+            let updated = workers.update(run.service).map_err(|it| it.message);
+            Box::pin(async { updated.map(|()| Outcome::Done) })
+        },
+    );
+    let (name, period) = ("webhook-progress", CHECKPOINT_INTERVAL);
+    let replicate = Job::new(
+        name,
+        Placement::Leader,
+        period,
+        || (),
+        |(), run| {
+            Box::pin(async move {
+                checkpoint(run.service).await.map_err(|it| it.message)?;
+                Ok(Outcome::Done)
+            })
+        },
+    );
+    [
+        deliver
+            .first_after(Duration::ZERO)
+            .on_leave(|service| service.feed.progress().clear()),
+        replicate.on_leave(|service| {
+            service.metrics.webhooks.backlog_events.set(0);
+            service.metrics.webhooks.backlog_seconds.set(0);
+        }),
+    ]
+}
+
+/// Dropping it stops the workers.
 #[derive(Default)]
 struct Workers {
     tasks: JoinSet<()>,
     running: BTreeMap<u64, (StoredSubscription, AbortHandle)>,
-    /// The revision that `running` reflects; `None` on a follower.
+    /// The revision that `running` reflects.
     revision: Option<u64>,
     head: Option<u64>,
     wake: watch::Sender<()>,
@@ -90,11 +109,6 @@ struct Workers {
 impl Workers {
     fn update(&mut self, service: &Service) -> Result<(), ErrorDetail> {
         while self.tasks.try_join_next().is_some() {}
-        if !service.consensus.leads() {
-            self.revision = None;
-            self.run_only(service, Vec::new());
-            return Ok(());
-        }
         service.read_local(|view| {
             let latest = (Some(view.feed_revision()?), view.feed_head(None)?);
             if latest.0 != self.revision {
@@ -134,33 +148,31 @@ impl Workers {
 /// Updates the backlog metrics, and proposes one entry if any worker has advanced.
 async fn checkpoint(service: &Service) -> Result<(), ErrorDetail> {
     let (mut progress, mut events, mut seconds) = (Vec::new(), 0, 0);
-    if service.consensus.leads() {
-        service.read_local(|view| {
-            for mut it in view.subscriptions()? {
-                let delivered = service
-                    .feed
-                    .progress()
-                    .get(&it.salt)
-                    .map_or(0, |it| it.delivered);
-                if delivered > it.delivered {
-                    it.delivered = delivered;
-                    progress.push(FeedProgress {
-                        name: it.name.clone(),
-                        salt: it.salt,
-                        delivered,
-                    });
-                }
-                if it.confirmed && !it.paused {
-                    let status = describe(service, view, &it)?;
-                    (events, seconds) = (
-                        status.backlog.max(events),
-                        status.backlog_seconds.max(seconds),
-                    );
-                }
+    service.read_local(|view| {
+        for mut it in view.subscriptions()? {
+            let delivered = service
+                .feed
+                .progress()
+                .get(&it.salt)
+                .map_or(0, |it| it.delivered);
+            if delivered > it.delivered {
+                it.delivered = delivered;
+                progress.push(FeedProgress {
+                    name: it.name.clone(),
+                    salt: it.salt,
+                    delivered,
+                });
             }
-            Ok(())
-        })?;
-    }
+            if it.confirmed && !it.paused {
+                let status = describe(service, view, &it)?;
+                (events, seconds) = (
+                    status.backlog.max(events),
+                    status.backlog_seconds.max(seconds),
+                );
+            }
+        }
+        Ok(())
+    })?;
     service.metrics.webhooks.backlog_events.set(events);
     service.metrics.webhooks.backlog_seconds.set(seconds);
     if progress.is_empty() {

@@ -1,5 +1,6 @@
 //! Pages of events, filtered, redacted, counted and logged for one purpose.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use banyan_domain::drafts::DraftView as _;
@@ -65,31 +66,32 @@ pub(crate) async fn read_events(
         reading = service.open_latest(context).await?;
     }
     let scope = filter.authorise(&reading, context)?;
-    let after = reading
-        .read(|view| from.resolve(view))?
-        .ok_or_else(cursor::lost)?;
-    let (reading, mut page) = scan(service, reading, scope.clone(), after, limit).await?;
+    let after = reading.read(|view| from.require(view))??;
+    let range = after + 1..u64::MAX;
+    let (reading, mut page) = scan(service, reading, scope.clone(), range, limit).await?;
     let logged = page.admit(service, context, &reading, &scope, READ).await?;
     Ok(logged.with(ReadEventsResponse {
         events: page.events,
-        cursor: cursor::after(reading.read(|view| cursor::event(view, page.end))?.as_ref()),
-        more: reading.read(|view| view.feed_head(None))? > Some(page.end),
+        cursor: reading.read(|view| cursor::at(view, page.end))?,
+        more: !reading
+            .read(|view| view.events_from(EventSequence(page.end + 1), 1))?
+            .is_empty(),
         as_of: Some(service.close_reading(reading)?),
     }))
 }
 
-/// Finds up to `limit` events after a sequence, on a blocking thread.
+/// Finds up to `limit` events in a range of sequences, on a blocking thread.
 pub(super) async fn scan(
     service: &Service,
     reading: ReadSnapshot,
     scope: Scope,
-    after: u64,
+    range: Range<u64>,
     limit: usize,
 ) -> Result<(ReadSnapshot, Page), ErrorDetail> {
     let permit = Arc::clone(&service.feed.scans).acquire_owned().await;
     let scan = move || {
         let (_permit, units) = (permit, reading.units()?);
-        let page = reading.read(|view| Page::fill(view, units, &scope, after, limit))?;
+        let page = reading.read(|view| Page::fill(view, units, &scope, &range, limit))?;
         Ok((reading, page))
     };
     let stopped = |_| ErrorDetail::new(Code::ShuttingDown, "the node is stopping");
@@ -101,17 +103,18 @@ impl Page {
         view: &ReadView,
         units: UnitsOn<'_>,
         scope: &Scope,
-        after: u64,
+        range: &Range<u64>,
         limit: usize,
     ) -> Result<Self, ViewFault> {
         let mut page = Self {
             events: Vec::new(),
             persons: Vec::new(),
-            end: after,
+            end: range.start - 1,
         };
         let mut cost = 0;
         while cost < COST_MAX {
-            let chunk = view.events_from(EventSequence(page.end + 1), CHUNK)?;
+            let mut chunk = view.events_from(EventSequence(page.end + 1), CHUNK)?;
+            chunk.retain(|event| event.sequence.get() < range.end);
             for event in &chunk {
                 page.end = event.sequence.get();
                 if scope.grant.kinds.contains(&event.kind) {

@@ -1,5 +1,7 @@
 //! The requests that subscribers receive.
 
+use std::ops::Range;
+
 use banyan_wire::internal_v1::{StoredSubscription, TopicMessage};
 use banyan_wire::json::{feed::FeedEvent, timestamp};
 use banyan_wire::v1;
@@ -24,6 +26,20 @@ impl Message {
             time_ms: event.time_ms,
             subject: event.kind.clone(),
             text: json!(FeedEvent::of(event)).to_string(),
+        }
+    }
+
+    /// Tells a subscriber that a restore discarded the events after `cursor`.
+    pub(super) fn restored(discarded: &Range<u64>, cursor: String, time_ms: i64) -> Self {
+        let (kind, next) = ("RegistryRestored", discarded.end);
+        let time = timestamp(time_ms);
+        let text = json!({ "kind": kind, "time": time, "cursor": cursor, "next_sequence": next });
+        Self {
+            sequence: discarded.start,
+            id: format!("restore-{time_ms}"),
+            time_ms,
+            subject: kind.into(),
+            text: text.to_string(),
         }
     }
 

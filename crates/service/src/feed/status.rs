@@ -1,7 +1,7 @@
 //! The state and backlog of subscriptions.
 
 use banyan_domain::{Role, ViewFault};
-use banyan_storage::ReadView;
+use banyan_storage::{ReadView, Series};
 use banyan_wire::internal_v1::StoredSubscription;
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -36,9 +36,14 @@ pub(super) fn describe(
     it: &StoredSubscription,
 ) -> Result<v1::Subscription, ViewFault> {
     let (topic, next) = (it.topic(), it.delivered + 1);
+    let reserved = match topic {
+        Some(_) => Default::default(),
+        None => view.reserved(Series::Events)?,
+    };
+    let head = view.feed_head(topic.as_ref())?.unwrap_or(0);
     let oldest_ms = match &topic {
         Some(topic) => view.topic_message(topic, next)?.map(|it| it.time_ms),
-        None => cursor::event(view, next)?.map(|it| it.time.get()),
+        None => cursor::event(view, reserved.at_or_after(next))?.map(|it| it.time.get()),
     };
     let last_error = service
         .feed
@@ -60,10 +65,9 @@ pub(super) fn describe(
         state: state.into(),
         secret_version: it.secret_version,
         delivered: it.delivered,
-        backlog: view
-            .feed_head(topic.as_ref())?
-            .unwrap_or(0)
-            .saturating_sub(it.delivered),
+        backlog: reserved
+            .used_through(head)
+            .saturating_sub(reserved.used_through(it.delivered)),
         backlog_seconds: oldest_ms
             .and_then(|then| u64::try_from((service.clock.now_ms() - then) / 1_000).ok())
             .unwrap_or(0),

@@ -9,7 +9,7 @@ use banyan_wire::v1::{
     SubscriptionAction as Action,
 };
 
-use super::cursor::{self, Cursor};
+use super::cursor::Cursor;
 use super::filter::{Filter, check_owner};
 use super::status::describe;
 use super::update::{Plan, commit, open_at_leader, refused};
@@ -186,9 +186,7 @@ impl Edit<'_> {
         } else {
             let from = Cursor::parse(&self.request.cursor)
                 .map_err(|it| ErrorDetail::invalid_fields(&[it.at("cursor")]))?;
-            reading
-                .read(|view| from.resolve(view))?
-                .ok_or_else(cursor::lost)?
+            reading.read(|view| from.require(view))??
         };
         self.with_next_secret(new)
     }

@@ -6,11 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::{Actor, Principal, Role};
+use banyan_storage::Series;
 use banyan_wire::internal_v1::StoredSubscription;
 use banyan_wire::v1::{self, ErrorDetail, consistency::Level};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
+use super::cursor;
 use super::events::{DELIVER, scan};
 use super::filter::{Filter, Scope, check_owner};
 use super::message::Message;
@@ -167,7 +169,17 @@ impl Worker {
             return Ok(Step::Idle);
         }
         if let Some(scope) = &self.scope {
-            let (reading, mut page) = scan(service, reading, scope.clone(), after, PAGE).await?;
+            let reserved = reading.read(|view| view.reserved(Series::Events))?;
+            let discarded = reserved.next_range(after + 1);
+            if let Some((range, time)) = discarded.clone().filter(|it| it.0.start <= after + 1) {
+                let cursor = reading.read(|view| cursor::at(view, after))?;
+                self.queue
+                    .push_back(Message::restored(&range, cursor, time.get()));
+                self.subscription.delivered = range.end - 1;
+                return Ok(Step::Loaded);
+            }
+            let range = after + 1..discarded.map_or(u64::MAX, |it| it.0.start);
+            let (reading, mut page) = scan(service, reading, scope.clone(), range, PAGE).await?;
             page.admit(service, context, &reading, scope, DELIVER)
                 .await?;
             self.queue

@@ -22,6 +22,7 @@ impl Service {
         };
         self.check_replica(&status, &mut health);
         self.check_resources(&mut health);
+        self.check_backups(&mut health);
         if status.role == Role::Leader {
             self.check_writes(&status, &mut health);
             self.check_members(&status, &mut health);
@@ -30,8 +31,13 @@ impl Service {
     }
 
     fn check_replica(&self, status: &Status, health: &mut Health) {
-        if self.consensus.is_rolled_back(status.node) {
+        if self.consensus.has_diverged(status.node) {
+            health.add(Check::DIVERGED, "");
+        } else if self.consensus.is_rolled_back(status.node) {
             health.add(Check::ROLLED_BACK, "");
+        }
+        if let Some(index) = self.consensus.replicas_differ_at() {
+            health.add(Check::REPLICAS_DIFFER, format!("at index {index}"));
         }
         let Some(own) = status
             .members
@@ -75,6 +81,9 @@ impl Service {
             let time = banyan_wire::json::timestamp(not_after.saturating_mul(1000));
             health.add(check, format!("{name}, {}", time.unwrap_or_default()));
         }
+        if let Some(damage) = &seen.damage {
+            health.add(Check::STORE_DAMAGED, damage);
+        }
         let journal = self.stores.journal.metrics();
         let (used, budget) = (journal.bytes, journal.budget_bytes);
         if self.stores.journal.is_refusing() || used + JOURNAL_ROOM_MIN_BYTES > budget {
@@ -93,6 +102,28 @@ impl Service {
             seen.disk.reserve_bytes >> 20,
         );
         health.add(check, format!("{free} MiB free, reserve {reserve} MiB"));
+    }
+
+    fn check_backups(&self, health: &mut Health) {
+        if self.test_copy {
+            health.add(Check::TEST_COPY, "");
+        }
+        let Some(agent) = &self.backups else { return };
+        let status = agent.status();
+        for (check, detail) in [
+            (Check::BACKUP_CONFLICT, status.conflict),
+            (Check::BACKUP_DAMAGED, status.damage),
+            (Check::BACKUP_STALE, status.stale),
+            (Check::ARCHIVE_STALLED, status.stalled),
+            (
+                Check::ACCESS_RESTORING,
+                agent.is_restoring_access().then(String::new),
+            ),
+        ] {
+            if let Some(detail) = detail {
+                health.add(check, detail);
+            }
+        }
     }
 
     fn check_writes(&self, status: &Status, health: &mut Health) {
@@ -116,7 +147,9 @@ impl Service {
     fn check_members(&self, status: &Status, health: &mut Health) {
         let election_max = self.facts.topology.timing().election_max;
         for (node, seen) in &status.members {
-            if self.consensus.is_rolled_back(*node) {
+            if self.consensus.has_diverged(*node) {
+                health.add(Check::MEMBER_DIVERGED, &seen.member.name);
+            } else if self.consensus.is_rolled_back(*node) {
                 health.add(Check::MEMBER_ROLLED_BACK, &seen.member.name);
             } else if self.is_stalled(seen) && seen.acked.is_some_and(|ago| ago < election_max) {
                 health.add(Check::VOTER_STALLED, &seen.member.name);

@@ -63,6 +63,8 @@ checks! {
         "the cluster is not formed, or this node is not part of it yet";
     ROLLED_BACK "rolled_back" Readiness "runbooks/rolled-back.md"
         "this node runs on an older copy of its data directory";
+    DIVERGED "diverged" Readiness "runbooks/rolled-back.md"
+        "this node has applied entries that contradict the leader's log";
     CERTIFICATE_EXPIRED "certificate_expired" Readiness "certificates.md"
         "the peer or server certificate has expired";
     JOURNAL_FULL "journal_full" Readiness "errors/BNY-0412.md"
@@ -91,6 +93,24 @@ checks! {
         "this node's topology and the membership have different endpoints";
     MEMBER_ROLLED_BACK "member_rolled_back" Nothing "runbooks/rolled-back.md"
         "a member was rolled back to an older copy of its data and must be replaced";
+    MEMBER_DIVERGED "member_diverged" Nothing "runbooks/rolled-back.md"
+        "a member has applied entries that the cluster has lost, and has stopped";
+    REPLICAS_DIFFER "replicas_differ" Nothing "runbooks/damage.md"
+        "the replicas differ, and none has a clear majority";
+    STORE_DAMAGED "store_damaged" Nothing "runbooks/damage.md"
+        "the scrub found damage that this node cannot repair";
+    BACKUP_STALE "backup_stale" Nothing "backup.md"
+        "there is no recent restorable backup";
+    BACKUP_DAMAGED "backup_damaged" Nothing "backup.md"
+        "the newest backup is damaged";
+    BACKUP_CONFLICT "backup_conflict" Nothing "backup.md"
+        "the backup repository holds another history, or has vanished";
+    ARCHIVE_STALLED "archive_stalled" Nothing "backup.md"
+        "new writes are not reaching the backup repository";
+    ACCESS_RESTORING "access_restoring" Nothing "backup.md"
+        "older access records are still being restored";
+    TEST_COPY "test_copy" Nothing "backup.md"
+        "this cluster is a test restore, without backups, webhooks or matcher";
     VOTER_STALLED "voter_stalled" Nothing "runbooks/slow-disk.md"
         "a voter responds but does not replicate";
     SURVIVAL_AT_RISK "survival_at_risk" Nothing "runbooks/node-down.md"

@@ -16,6 +16,8 @@ pub(crate) struct Observations {
     pub(super) disk: DiskReading,
     /// Expiry times in seconds since the epoch.
     pub(crate) certificates: BTreeMap<String, i64>,
+    /// What the latest scrub found.
+    pub(crate) damage: Option<String>,
     /// Recent commit indexes of this leader, oldest first.
     commits: VecDeque<(Instant, Option<u64>)>,
     /// The index that every replicating voter has reached.

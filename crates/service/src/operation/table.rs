@@ -149,6 +149,12 @@ macro_rules! operation_table {
                     RunBackup(RunBackupRequest) -> RunBackupResponse
                         = run_backup in backup: ADMINISTER, Reads;
                 }
+                ClusterJobs {
+                    ListJobs(ListJobsRequest) -> ListJobsResponse
+                        = list_jobs in jobs::board: ADMINISTER, Reads;
+                    RunJob(RunJobRequest) -> RunJobResponse
+                        = run_job in jobs::board: ADMINISTER, Reads;
+                }
                 ClusterUpgrade {
                     UpgradeStatus(UpgradeStatusRequest) -> UpgradeStatusResponse
                         = upgrade_status in cluster::upgrade: ADMINISTER, Reads;

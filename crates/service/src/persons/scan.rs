@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::cursors::{Bounds, Scans};
 use super::scope::{Scope, Stand};
+use crate::jobs::{Job, Outcome, Placement};
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::{ResponseBudget, denied, with_fields};
@@ -56,13 +57,30 @@ impl ServiceParts {
         }
     }
 
-    /// Lets go of scans whose time is over, until the node stops.
+    /// Drops expired scans until `stop`, for callers that do not run the `scan-expiry` job.
     pub async fn watch_scans(&self, stop: CancellationToken) {
         while tokio::time::timeout(TICK, stop.cancelled()).await.is_err() {
-            self.scans.0.drop_expired(self.clock.monotonic());
-            self.metrics.set_scans_held(self.scans.0.count());
+            self.drop_expired_scans();
         }
     }
+
+    fn drop_expired_scans(&self) {
+        self.scans.0.drop_expired(self.clock.monotonic());
+        self.metrics.set_scans_held(self.scans.0.count());
+    }
+}
+
+pub(crate) fn expiry_job() -> Job {
+    Job::new(
+        "scan-expiry",
+        Placement::EveryNode,
+        TICK,
+        || (),
+        |(), run| {
+            run.service.drop_expired_scans();
+            Box::pin(async { Ok(Outcome::Done) })
+        },
+    )
 }
 
 /// What a scan goes on with.

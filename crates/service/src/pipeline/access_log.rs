@@ -141,7 +141,7 @@ impl Service {
             return Err(ErrorDetail::new(Code::DiskLow, text));
         }
         if self.consensus.is_rolled_back(self.facts.id) {
-            let text = "this node was rolled back and is stopping";
+            let text = "this node's history does not match the cluster's, and it is stopping";
             return Err(ErrorDetail::new(Code::ShuttingDown, text));
         }
         let begun = self.clock.monotonic();

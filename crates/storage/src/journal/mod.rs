@@ -31,6 +31,7 @@ use crate::mark::SyncedMark;
 use crate::metrics::{JournalMetrics, LatencyCounter};
 use crate::options::{Shared, StoreOptions};
 use crate::pending::{Answer, Pending};
+use crate::scrub::{self, Pace, ScrubError};
 use crate::stores::OpenError;
 
 /// The family of what is rewritten with every group. Records have a family of their own: in one with the totals, every file would overlap
@@ -132,6 +133,11 @@ impl std::fmt::Debug for Journal {
 }
 
 impl Journal {
+    pub(crate) fn scrub(&self, pace: &mut Pace) -> Result<(), ScrubError> {
+        let families = [DEFAULT_COLUMN_FAMILY_NAME, MARKERS];
+        scrub::database("journal", &self.0.core.db, &families, pace)
+    }
+
     /// Opens the journal in `directory`. `forming` allows to make it: otherwise one that is not there is a lost one. So is one that knows less
     /// than the mark beside it, or whose totals and records disagree: its numbers would begin anew, and records would be overwritten.
     pub(crate) fn open(

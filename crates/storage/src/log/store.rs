@@ -76,6 +76,10 @@ impl std::fmt::Debug for LogStore {
 }
 
 impl LogStore {
+    pub(crate) fn database(&self) -> &DB {
+        &self.0.core.db
+    }
+
     /// Opens the log in `directory`, and tells a torn tail (fine) from lost records (refused). `forming` allows to make it: otherwise one that
     /// is not there is a lost one, and a node that started empty in its place would vote a second time.
     pub(crate) fn open(

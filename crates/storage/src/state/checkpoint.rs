@@ -268,6 +268,10 @@ impl Checkpoint {
         }))
     }
 
+    pub(super) fn apart(&self) -> &Apart {
+        &self.0.apart
+    }
+
     /// For how long this process has had it.
     pub(super) fn age(&self) -> Duration {
         self.0.since.elapsed()
@@ -477,8 +481,11 @@ fn remove_litter(directory: &Path) -> io::Result<()> {
             .to_str()
             .is_none_or(|name| name != MANIFEST && !is_state_file(name))
             && entry.file_type()?.is_file()
+            // Another reader of the same checkpoint may have removed it.
+            && let Err(error) = fs::remove_file(entry.path())
+            && error.kind() != io::ErrorKind::NotFound
         {
-            fs::remove_file(entry.path())?;
+            return Err(error);
         }
     }
     Ok(())

@@ -326,7 +326,7 @@ pub(super) fn open_current(
         Some(number) => number,
         None if forming => 1,
         None => {
-            return Err(OpenError::Damaged(Fault::new(
+            return Err(OpenError::Damaged(Fault::damage(
                 "state",
                 "CURRENT is missing: the state is lost",
             )));
@@ -337,7 +337,7 @@ pub(super) fn open_current(
             .join("CURRENT")
             .exists()
     {
-        return Err(OpenError::Damaged(Fault::new(
+        return Err(OpenError::Damaged(Fault::damage(
             "state",
             format!("generation {number} is missing"),
         )));

@@ -5,6 +5,7 @@
 //! into batches, on flushes, on file boundaries, or on the codec. Nothing node-local is in the state.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -12,10 +13,11 @@ use banyan_domain::ViewFault;
 use rocksdb::ReadOptions;
 use serde::{Deserialize, Serialize};
 
+use super::core::Core;
 use super::generation::{OwnedReader, Reader};
 use super::records::{open, unread};
 use super::schema::Family;
-use crate::fault::FaultCell;
+use super::verify::NICE;
 
 /// Results that are kept.
 const RESULTS_KEPT: usize = 16;
@@ -116,22 +118,25 @@ impl DigestBoard {
     }
 }
 
-/// Hashes until the queue is closed.
-pub(super) fn run(board: &DigestBoard, jobs: &Receiver<DigestJob>, fault: &FaultCell) {
+/// Hashes at low priority until the store is closed.
+pub(super) fn run(core: &Core, jobs: &Receiver<DigestJob>) {
+    let _ = rustix::process::nice(NICE);
     while let Ok(DigestJob { index, reader }) = jobs.recv() {
-        let state = match hash(reader.borrow_dependent()) {
+        let state = match hash_until(reader.borrow_dependent(), &core.closing) {
             Ok((digest, entries)) => DigestState::Ready { digest, entries },
-            Err(error) => {
-                let fault = fault.set(error.into());
-                DigestState::Unknown(fault.to_string())
-            }
+            Err(_) if core.closing.load(Ordering::Relaxed) => return,
+            Err(error) => DigestState::Unknown(core.fault.set(error.into()).to_string()),
         };
-        board.put(index, state);
+        core.digests.put(index, state);
     }
 }
 
 /// The digest of everything in a snapshot, and the number of its keys.
 pub(super) fn hash(reader: &Reader<'_>) -> Result<([u8; 32], u64), ViewFault> {
+    hash_until(reader, &AtomicBool::new(false))
+}
+
+fn hash_until(reader: &Reader<'_>, stop: &AtomicBool) -> Result<([u8; 32], u64), ViewFault> {
     let mut hasher = blake3::Hasher::new();
     let mut chunk = Vec::with_capacity(CHUNK + 4096);
     let mut entries = 0;
@@ -148,6 +153,9 @@ pub(super) fn hash(reader: &Reader<'_>) -> Result<([u8; 32], u64), ViewFault> {
             if chunk.len() >= CHUNK {
                 hasher.update(&chunk);
                 chunk.clear();
+                if stop.load(Ordering::Relaxed) {
+                    return Err(ViewFault::Unreadable("the store is closing".to_owned()));
+                }
             }
             entries += 1;
             Ok(())

@@ -32,6 +32,7 @@ use banyan_wire::record;
 use serde::{Deserialize, Serialize};
 
 use super::records::Records;
+use super::reservations::Series;
 use super::schema::{self, Family};
 use super::view::{StateView, fault};
 use expected::{Entry, Sum};
@@ -64,10 +65,10 @@ pub struct IntegrityReport {
 
 impl IntegrityReport {
     /// Adds what was found of the persons between these two, who come next.
-    fn join(&mut self, ends: Option<[u64; 2]>, part: IntegrityReport) {
-        if let Some([first, last]) = ends {
+    fn join(&mut self, ends: Option<(u64, [u64; 2])>, part: IntegrityReport) {
+        if let Some((key, [first, last])) = ends {
             if first != self.persons + 1 {
-                self.gap(self.persons, first);
+                self.gap(self.persons, key);
             }
             self.persons = last;
         }
@@ -150,8 +151,8 @@ struct Tally {
 /// Persons whose keys stand together.
 #[derive(Default)]
 struct Part {
-    /// The first and the last of them; none where there are none.
-    ends: Option<[u64; 2]>,
+    /// The first one's key, and the ranks of the first and the last among all unreserved keys.
+    ends: Option<(u64, [u64; 2])>,
     tally: Tally,
     found: IntegrityReport,
 }
@@ -277,7 +278,7 @@ impl<S: Records + Sync> StateView<S> {
     }
 
     fn persons_from(&self, persons: Range<u64>, stopped: &AtomicBool) -> Result<Part, ViewFault> {
-        let units = self.units()?;
+        let (units, reserved) = (self.units()?, self.reserved(Series::Persons)?);
         let Part {
             mut ends,
             mut tally,
@@ -285,11 +286,12 @@ impl<S: Records + Sync> StateView<S> {
         } = Part::default();
         self.visit_whole_of(persons, |whole| {
             let person = whole.newest.person.get();
-            let [first, last] = ends.unwrap_or([person, person - 1]);
-            if person != last + 1 {
+            let rank = reserved.used_through(person);
+            let (key, [first, last]) = ends.unwrap_or((person, [rank, rank.saturating_sub(1)]));
+            if rank != last + 1 {
                 found.gap(last, person);
             }
-            ends = Some([first, person]);
+            ends = Some((key, [first, rank]));
             found.versions += u64::from(whole.versions);
             let level = self.features()?.index_level(whole.newest.person);
             tally.add(units, level, whole, self.kept(whole)?.as_ref(), &mut found);

@@ -85,12 +85,15 @@ pub(super) fn read_pointer(root: &Path) -> Result<Option<u64>, OpenError> {
     match fs::read_to_string(&path) {
         Ok(text) => match text.trim().parse() {
             Ok(number) => Ok(Some(number)),
-            Err(_) => Err(OpenError::Damaged(Fault::new(
+            Err(_) => Err(OpenError::Damaged(Fault::damage(
                 "state",
                 "CURRENT does not hold a number",
             ))),
         },
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => Err(OpenError::Damaged(
+            Fault::damage("state", "CURRENT does not hold text"),
+        )),
         Err(source) => Err(OpenError::Io { path, source }),
     }
 }

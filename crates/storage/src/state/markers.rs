@@ -27,8 +27,8 @@ pub(super) fn decode_applied(plain: &[u8]) -> Result<Applied, ViewFault> {
     })
 }
 
-pub(super) fn encode_counters(counters: &Counters) -> [u8; 80] {
-    let mut bytes = [0; 80];
+pub(super) fn encode_counters(counters: &Counters) -> Vec<u8> {
+    let mut bytes = vec![0; 80];
     bytes[..8].copy_from_slice(&counters.next_person.to_be_bytes());
     bytes[8..16].copy_from_slice(&counters.next_event.to_be_bytes());
     bytes[16..24].copy_from_slice(&counters.persons.to_be_bytes());
@@ -40,12 +40,20 @@ pub(super) fn encode_counters(counters: &Counters) -> [u8; 80] {
     if let Some(first) = &counters.first_key {
         bytes[64..].copy_from_slice(first.as_bytes());
     }
+    if counters.reserved > 0 {
+        bytes.extend(counters.reserved.to_be_bytes());
+    }
     bytes
 }
 
 pub(super) fn decode_counters(plain: &[u8]) -> Result<Counters, ViewFault> {
     let wrong = || fault("the counters have a wrong length");
-    let (numbers, first) = plain.split_at_checked(64).ok_or_else(wrong)?;
+    let (numbers, rest) = plain.split_at_checked(64).ok_or_else(wrong)?;
+    let (first, reserved) = rest.split_at_checked(16).ok_or_else(wrong)?;
+    let reserved = match reserved {
+        [] => 0,
+        word => u64::from_be_bytes(word.try_into().map_err(|_| wrong())?),
+    };
     let [person, event, persons, time, keys, household, closed, stay] =
         words(numbers).ok_or_else(wrong)?;
     let first_key = match first {
@@ -65,6 +73,7 @@ pub(super) fn decode_counters(plain: &[u8]) -> Result<Counters, ViewFault> {
         last_time: Timestamp(i64::from_be_bytes(time)),
         keys: u64::from_be_bytes(keys),
         first_key,
+        reserved,
     })
 }
 

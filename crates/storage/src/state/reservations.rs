@@ -1,7 +1,17 @@
-//! Reserves the PINs and card serials of history that a restore discards (ADR 0063).
+//! Reserves the identifiers of history that a restore discards (ADR 0063).
+//!
+//! PINs and serials are reserved one by one. Numbers that come from a counter are reserved as a
+//! range, which the counter then skips:
+//!
+//! | tag | key after the tag | value |
+//! |---|---|---|
+//! | 0x4e | [`Series`] 1, first number 8 | number after the last 8, time of the restore in ms 8 |
 
-use banyan_domain::ViewFault;
+use std::ops::Range;
+
 use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
+use banyan_domain::directory::{Approval, DirectoryKey, DirectoryValue, EntryId};
+use banyan_domain::{Mutation, Timestamp, View as _, ViewFault};
 use banyan_wire::record;
 use rocksdb::WriteOptions;
 
@@ -12,8 +22,83 @@ use super::store::StateStore;
 use super::view::{ReadView, StateView, fault};
 use crate::fault::Fault;
 
+const RESERVED_RANGE: u8 = 0x4e;
 const RESERVED_PIN: u8 = 0x4f;
 const BATCH_BYTES: usize = 1 << 20;
+
+/// A kind of number that a counter gives out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Series {
+    /// Person record ids.
+    Persons = 1,
+    /// Household ids.
+    Households = 2,
+    /// Short stay ids.
+    Stays = 3,
+    /// Event sequences.
+    Events = 4,
+    /// Card file numbers.
+    CardFiles = 5,
+}
+
+impl Series {
+    /// Every series.
+    pub const ALL: &[Self] = &[
+        Self::Persons,
+        Self::Households,
+        Self::Stays,
+        Self::Events,
+        Self::CardFiles,
+    ];
+}
+
+/// The reserved ranges of one series in order, each with the time of its restore.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reserved(Vec<(Range<u64>, Timestamp)>);
+
+impl Reserved {
+    /// The first range that ends after `number`.
+    #[must_use]
+    pub fn next_range(&self, number: u64) -> Option<(Range<u64>, Timestamp)> {
+        self.0.iter().find(|it| it.0.end > number).cloned()
+    }
+
+    /// The lowest number from `number` on that is not reserved.
+    #[must_use]
+    pub fn at_or_after(&self, number: u64) -> u64 {
+        let ranges = self.0.iter();
+        ranges.fold(
+            number,
+            |at, (it, _)| if it.contains(&at) { it.end } else { at },
+        )
+    }
+
+    /// The highest number up to `number` that is not reserved; 0 if there is none.
+    #[must_use]
+    pub fn at_or_before(&self, number: u64) -> u64 {
+        let ranges = self.0.iter().rev();
+        ranges.fold(
+            number,
+            |at, (it, _)| if it.contains(&at) { it.start - 1 } else { at },
+        )
+    }
+
+    /// How many of the numbers from 1 to `last` are not reserved.
+    #[must_use]
+    pub fn used_through(&self, last: u64) -> u64 {
+        let below = |it: &Range<u64>| it.end.min(last.saturating_add(1)).saturating_sub(it.start);
+        last.saturating_sub(self.0.iter().map(|it| below(&it.0)).sum())
+    }
+
+    /// The numbers from 1 to `last` that are not reserved.
+    pub fn used(&self, last: u64) -> impl Iterator<Item = u64> {
+        std::iter::successors(Some(self.at_or_after(1)), |at| {
+            Some(self.at_or_after(at + 1))
+        })
+        .take_while(move |number| *number <= last)
+    }
+}
 
 /// The reservation key for a PIN's index key.
 pub(super) fn reserved(key: &[u8]) -> Vec<u8> {
@@ -25,6 +110,34 @@ fn retagged(tag: u8, key: &[u8]) -> Vec<u8> {
 }
 
 impl<S: Records> StateView<S> {
+    /// The ranges of a series that restores have reserved.
+    pub fn reserved(&self, series: Series) -> Result<Reserved, ViewFault> {
+        let mut ranges = Vec::new();
+        let [from, until] = [0, 1].map(|more| [RESERVED_RANGE, series as u8 + more]);
+        self.records
+            .scan(Family::Indexes, &from, &until, |key, value| {
+                let (Some(start), ([end, time], [])) = (key.last_chunk(), value.as_chunks()) else {
+                    return Err(fault("a reserved range does not parse"));
+                };
+                let range = u64::from_be_bytes(*start)..u64::from_be_bytes(*end);
+                ranges.push((range, Timestamp(i64::from_be_bytes(*time))));
+                Ok(true)
+            })?;
+        Ok(Reserved(ranges))
+    }
+
+    /// The number that a series gives out next.
+    pub fn next_in(&self, series: Series) -> Result<u64, ViewFault> {
+        let counters = self.counters()?;
+        Ok(match series {
+            Series::Persons => counters.next_person,
+            Series::Households => counters.next_household,
+            Series::Stays => counters.next_stay,
+            Series::Events => counters.next_event,
+            Series::CardFiles => self.card_number(&CardKey::Total)? + 1,
+        })
+    }
+
     pub(super) fn has_index_key(&self, key: &[u8]) -> Result<bool, ViewFault> {
         Ok(self
             .records
@@ -83,6 +196,51 @@ impl StateStore {
             write(&view, changes)?;
         }
         Ok((pins, serials))
+    }
+
+    /// Makes a series continue at `next`, and reserves the numbers that it skips. Blocks.
+    ///
+    /// Like [`StateStore::reserve`], this bypasses the log. It needs feature level 3.
+    ///
+    /// # Errors
+    /// The state cannot be read or written.
+    pub fn skip_to(&self, series: Series, next: u64, time: Timestamp) -> Result<(), Fault> {
+        let (view, mut changes) = (self.view()?, Changes::default());
+        let (start, mut counters) = (view.next_in(series)?, view.counters()?);
+        if next <= start {
+            return Ok(());
+        }
+        let key = [&[RESERVED_RANGE, series as u8][..], &start.to_be_bytes()].concat();
+        let value = [next.to_be_bytes(), time.get().to_be_bytes()].concat();
+        changes.put(Family::Indexes, &key, &value);
+        let mut stage = |mutation| super::decide::stage(&mut changes, &mutation, None);
+        match series {
+            Series::Persons => {
+                counters.next_person = next;
+                counters.reserved += next - start;
+            }
+            Series::Households => counters.next_household = next,
+            Series::Stays => counters.next_stay = next,
+            Series::Events => counters.next_event = next,
+            Series::CardFiles => {
+                let total = Some(CardValue::Number(next - 1));
+                stage(Mutation::SetCardEntry(CardKey::Total, total));
+            }
+        }
+        stage(Mutation::PutCounters(counters));
+        Ok(write(&view, changes)?)
+    }
+
+    /// Replaces an officer's unused approvals. Blocks, and bypasses the log.
+    ///
+    /// # Errors
+    /// The state cannot be written.
+    pub fn set_approvals(&self, officer: EntryId, unused: Vec<Approval>) -> Result<(), Fault> {
+        let value = (!unused.is_empty()).then_some(DirectoryValue::Approvals(unused));
+        let mutation = Mutation::SetDirectory(DirectoryKey::Approvals(officer), value);
+        let mut changes = Changes::default();
+        super::decide::stage(&mut changes, &mutation, None);
+        Ok(write(&self.view()?, changes)?)
     }
 }
 

@@ -7,7 +7,7 @@
 //! |---|---|---|---|---|
 //! | 0x01 | markers | META applied | 0x01 | term 8, index 8, time in ms 8 |
 //! | | | META membership | 0x02 | bytes of the consensus crate |
-//! | | | META counters | 0x03 | next person 8, next event 8, persons 8, last time in ms 8, stored keys 8, next household 8, closed records 8, next short stay 8, first of the keys 16 (zero: none) |
+//! | | | META counters | 0x03 | next person 8, next event 8, persons 8, last time in ms 8, stored keys 8, next household 8, closed records 8, next short stay 8, first of the keys 16 (zero: none), reserved person keys 8 (absent: none) |
 //! | | | META units | 0x04 | reforms 4, BLAKE3 over the first list and all of them 32; absent: no reform |
 //! | | | META features | 0x05 | level 4, target of the migration 4 (zero: none), records migrated 8; absent: level 1 |
 //! | 0x02 | markers | REFORM | number 4, from 1 | `StoredReform` |
@@ -30,6 +30,7 @@
 //! | 0x2e | indexes | OFFICER | the name under which a person acts in the registry | person 8 |
 //! | 0x2f | indexes | RAW_VALUE | the caller's key | the caller's value; in clusters of the bench only |
 //! | 0x40 to 0x48 | indexes | the card system | see [`cards`] | |
+//! | 0x4e | indexes | ranges of numbers reserved by a restore | see `reservations.rs` | |
 //! | 0x4f | indexes | RESERVED_PIN, set by a restore or by ReservePin | as for PIN | empty |
 //! | 0x58 to 0x5a | indexes | terms, name search and quality counts | see [`search`] | |
 //! | 0x68, 0x69 | indexes | anchors of access chains, daily usage | see `anchors.rs` | |

@@ -141,7 +141,7 @@ impl StateStore {
             }),
             spawn("state-digest", {
                 let core = Arc::clone(&core);
-                move || digest::run(&core.digests, &digest_queue, &core.fault)
+                move || digest::run(&core, &digest_queue)
             }),
             spawn("state-upkeep", {
                 let core = Arc::clone(&core);

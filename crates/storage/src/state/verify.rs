@@ -23,7 +23,7 @@ const TABLES_OPEN_MAX: i32 = 64;
 const CACHE_BYTES: usize = 8 << 20;
 const THREADS_MAX: usize = 4;
 /// Added to the nice value of verification threads, so that requests go first.
-const NICE: i32 = 10;
+pub(crate) const NICE: i32 = 10;
 
 /// Why the files of a checkpoint do not match its manifest.
 #[derive(Debug, thiserror::Error)]

@@ -24,6 +24,9 @@ pub(crate) struct Create {
     /// Take a one-off backup, without moving continuous archiving to this repository
     #[arg(long)]
     no_archive: bool,
+    /// Use the repository for this cluster although it holds another history, or has vanished
+    #[arg(long)]
+    take_over: bool,
     /// Only show which node would take the backup
     #[arg(long)]
     dry_run: bool,
@@ -48,6 +51,7 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         target: Some(arguments.s3.target(arguments.to.as_deref())),
         full: arguments.full,
         follow: !arguments.no_archive,
+        take_over: arguments.take_over,
         ..Default::default()
     };
     let created = nodes.create(&session.client, request).await?;

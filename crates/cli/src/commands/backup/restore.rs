@@ -1,7 +1,7 @@
 //! `banyan backup restore`.
 
 use banyan_drill::backup::execute;
-use banyan_wire::backup::{Action, RestoreOptions, Restored, Until};
+use banyan_wire::backup::{Action, RestoreOptions, Restored, RestoredState, Until};
 use clap::Args;
 
 use super::Access;
@@ -10,6 +10,8 @@ use crate::failure::Failure;
 use crate::global::Global;
 use crate::moment;
 
+const CARRIED_LINES_MAX: usize = 20;
+
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
     #[command(flatten)]
@@ -17,13 +19,25 @@ pub(crate) struct Restore {
     /// Restore writes up to this time: RFC 3339, or "2026-11-22 21:30" in Viet Nam [default: all]
     #[arg(long, value_name = "TIME", value_parser = moment::parse_minute)]
     until: Option<i64>,
-    /// Start from this backup; without --until, replay no log
+    /// Start from this backup; without --until or --replay, replay no log
     #[arg(long, value_name = "ID")]
     backup: Option<String>,
+    /// Replay the log after --backup to its end
+    #[arg(long, requires = "backup")]
+    replay: bool,
+    /// Work around damage with spare copies, or with an older backup and the log; loses nothing
+    #[arg(long)]
+    fall_back: bool,
+    /// Restore although the cluster is alive; its nodes will stop, and later writes are lost
+    #[arg(long, conflicts_with = "test")]
+    force: bool,
+    /// Make a copy that never archives, sends no webhooks and cannot stop production's nodes
+    #[arg(long)]
+    test: bool,
     /// Move existing data aside; takes the full cluster name
     #[arg(long, value_name = "CLUSTER")]
     confirm: Option<String>,
-    /// Skip damaged images, access records and later history, whose PINs may then be reissued
+    /// As --fall-back, and skip what stays damaged: images, access records or the end of the log
     #[arg(long)]
     allow_incomplete: bool,
     /// Restore into a temporary directory, report the result and discard it
@@ -38,6 +52,10 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
         confirm: arguments.confirm,
         allow_incomplete: arguments.allow_incomplete,
         dry_run: arguments.dry_run,
+        replay: arguments.replay,
+        fall_back: arguments.fall_back,
+        force: arguments.force,
+        test: arguments.test,
     };
     let source = arguments.access.source(global);
     let restored = match arguments.access.cluster(global) {
@@ -50,7 +68,9 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
         }
         None => execute(&source, Action::Restore(options)).await?,
     };
-    global.output().answer(&restored, || describe(&restored));
+    global
+        .output()
+        .answer(&restored, || describe(&restored, arguments.test));
     Ok(if restored.skipped.is_empty() {
         Exit::Done
     } else {
@@ -58,7 +78,7 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
     })
 }
 
-fn describe(restored: &Restored) -> String {
+fn describe(restored: &Restored, is_test: bool) -> String {
     let verb = if restored.dry_run {
         "Would restore"
     } else {
@@ -80,6 +100,24 @@ fn describe(restored: &Restored) -> String {
         ),
         None => "The records will come from the topology's first voter: restore it too.".into(),
     });
+    lines.extend(restored.state.iter().flat_map(describe_later));
+    if let deferred @ 1.. = restored.access_records_deferred {
+        lines.push(format!(
+            "{deferred} access records follow once the nodes run."
+        ));
+    }
+    lines.extend(
+        restored
+            .recovered
+            .iter()
+            .map(|cause| format!("Worked around: {cause}")),
+    );
+    lines.extend(
+        restored
+            .report
+            .iter()
+            .map(|path| format!("Report: {}", path.display())),
+    );
     lines.extend(
         restored
             .skipped
@@ -93,7 +131,45 @@ fn describe(restored: &Restored) -> String {
             .map(|path| format!("Previous data: {}", path.display())),
     );
     if !restored.dry_run {
-        lines.push("Start the nodes, then run `banyan backup create` to resume archiving.".into());
+        lines.push(match is_test {
+            true => {
+                "Start the nodes. This is a test copy: it takes no backups and sends no webhooks."
+                    .into()
+            }
+            false => {
+                "Restore any other nodes, then start them all. Archiving resumes by itself.".into()
+            }
+        });
     }
     lines.join("\n")
+}
+
+/// What became of the history after the restore point.
+fn describe_later(state: &RestoredState) -> Vec<String> {
+    let mut lines = Vec::new();
+    if !state.discarded.is_empty() {
+        let counts = state
+            .discarded
+            .iter()
+            .map(|(name, count)| format!("{count} {name}"));
+        lines.push(format!("Discarded: {}.", Vec::from_iter(counts).join(", ")));
+    }
+    let carried = state.carried_forward.iter().take(CARRIED_LINES_MAX);
+    lines.extend(carried.map(|it| format!("Carried forward: {it}")));
+    if let more @ 1.. = state
+        .carried_forward
+        .len()
+        .saturating_sub(CARRIED_LINES_MAX)
+    {
+        lines.push(format!(
+            "Carried forward: {more} more; see the report or --json"
+        ));
+    }
+    let untold = state.discarded_subscriptions.iter();
+    lines.extend(
+        untold.map(|it| {
+            format!("Subscription {it} is discarded and gets no notice; tell its owner.")
+        }),
+    );
+    lines
 }

@@ -17,6 +17,13 @@ struct Shape {
     cluster: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     leader: Option<String>,
+    /// The node that up-to-date followers name, if it could not be asked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unconfirmed_leader: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_backup: Option<String>,
+    #[serde(skip)]
+    backup_line: Option<String>,
     survival_goal: String,
     survival_now: String,
     nodes: Vec<Node>,
@@ -82,15 +89,58 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
         session.client.status(session.any_node()?).await?;
     }
     // Who asks one node only wants to know of that one.
-    let shape = shape_of(&answers, session.node.is_none());
+    let mut shape = shape_of(&answers, session.node.is_none());
+    if let Some(named) = shape
+        .unconfirmed_leader
+        .clone()
+        .filter(|it| !answers.contains_key(it))
+        && let Ok(read) = session.client.status(&named).await
+    {
+        shape.unconfirmed_leader = None;
+        shape.leader = confirmed_leader(&[&read.answer]).map(|it| it.node.clone());
+    }
     let silent = shape.nodes.iter().filter(|node| !node.answers).count();
-    let exit = match (silent, &shape.leader) {
+    let exit = match (
+        silent,
+        shape.leader.as_ref().or(shape.unconfirmed_leader.as_ref()),
+    ) {
         (_, None) => Exit::Unavailable,
         (0, Some(_)) => Exit::Done,
         (_, Some(_)) => Exit::Partial,
     };
     global.output().answer(&shape, || status_words(&shape));
     Ok(exit)
+}
+
+fn has(status: &v1::StatusResponse, condition: &str) -> bool {
+    status.conditions.iter().any(|it| it.name == condition)
+}
+
+/// The node that says itself that it leads, and that a majority answers it.
+pub(super) fn confirmed_leader<'a>(
+    nodes: &[&'a v1::StatusResponse],
+) -> Option<&'a v1::StatusResponse> {
+    let leader = access::leader(nodes.iter().copied())?;
+    let is_deposed = nodes
+        .iter()
+        .any(|it| it.leader_id != 0 && it.term > leader.term);
+    (!is_deposed && !has(leader, "no_quorum")).then_some(leader)
+}
+
+fn last_backup(nodes: &[&v1::StatusResponse]) -> Option<String> {
+    banyan_wire::json::timestamp(nodes.iter().map(|it| it.last_backup_ms).max()?)
+}
+
+/// `None` if no node has a repository.
+pub(super) fn backup_line(nodes: &[&v1::StatusResponse]) -> Option<String> {
+    let url = nodes
+        .iter()
+        .map(|it| &it.backup_repository)
+        .find(|it| !it.is_empty())?;
+    Some(format!(
+        "newest restorable backup in {url}: {}",
+        last_backup(nodes).as_deref().unwrap_or("none")
+    ))
 }
 
 fn shape_of(
@@ -110,13 +160,23 @@ fn shape_of(
     let newest = answered
         .iter()
         .max_by_key(|status| (status.leader_id != 0, status.term));
-    let leader = newest.and_then(|status| {
-        let member = status
-            .members
-            .iter()
-            .find(|member| member.node_id == status.leader_id)?;
-        Some(member.node.clone())
-    });
+    let leader = confirmed_leader(&answered).map(|status| status.node.clone());
+    let is_current =
+        |status: &&&v1::StatusResponse| !has(status, "stale") && !has(status, "staleness_unknown");
+    let has_answered = |id| answered.iter().any(|status| status.node_id == id);
+    let naming = answered
+        .iter()
+        .filter(is_current)
+        .max_by_key(|status| status.term);
+    let unconfirmed_leader = naming
+        .filter(|it| leader.is_none() && !has_answered(it.leader_id))
+        .and_then(|status| {
+            let member = status
+                .members
+                .iter()
+                .find(|member| member.node_id == status.leader_id)?;
+            Some(member.node.clone())
+        });
     let speaker = access::leader(answered.iter().copied()).or(newest.copied());
     let members = speaker.map_or(&[][..], |status| &status.members);
     let mut nodes: Vec<Node> = answers
@@ -164,6 +224,9 @@ fn shape_of(
             .map(|status| status.cluster.clone())
             .unwrap_or_default(),
         leader,
+        unconfirmed_leader,
+        last_backup: last_backup(&answered),
+        backup_line: backup_line(&answered),
         survival_goal: speaker
             .map(|status| status.survival_goal.clone())
             .unwrap_or_default(),
@@ -253,15 +316,19 @@ fn status_words(shape: &Shape) -> String {
         notes.push("\n".to_owned());
     }
     let notes = notes.concat();
-    let leader = shape.leader.as_deref().unwrap_or("nobody");
-    // Others go on naming the one that they heard last.
-    let is_silent = |node: &Node| node.node == leader && !node.answers;
-    let doubt = match shape.nodes.iter().any(is_silent) {
-        true => ", which is unreachable: there may be no leader",
-        false => "",
+    let leader = match (&shape.leader, &shape.unconfirmed_leader) {
+        (None, Some(node)) => {
+            format!("leader unknown: followers name {node}, which is unreachable")
+        }
+        (leader, _) => format!("led by {}", leader.as_deref().unwrap_or("nobody")),
     };
+    let backup = shape
+        .backup_line
+        .as_ref()
+        .map(|it| format!("\n{it}"))
+        .unwrap_or_default();
     format!(
-        "cluster {}, led by {leader}{doubt}\n{}\n{notes}\nsurvival goal {}: {}",
+        "cluster {}, {leader}\n{}\n{notes}{backup}\nsurvival goal {}: {}",
         shape.cluster,
         text_of(&rows),
         shape.survival_goal,

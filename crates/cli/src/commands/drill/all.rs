@@ -80,6 +80,8 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             Kind::SlowDisk => Scenario::SlowDisk { node: None },
             Kind::DiskStall => Scenario::DiskStall { node: None },
             Kind::DiskFull => Scenario::DiskFull { node: None },
+            Kind::BitRot => Scenario::BitRot { node: None },
+            Kind::Rollback => Scenario::Rollback { node: None },
         };
         if !global.json {
             note(kind.name());

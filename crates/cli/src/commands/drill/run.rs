@@ -180,9 +180,15 @@ fn words(planned: &Planned) -> String {
             planned.down_seconds.unwrap_or_default()
         ),
         Strike::Fill(node) => format!(
-            "simulate a full disk on {node}, which stops it, and restart it after {} s",
+            "simulate a full disk on {node}, which pauses it for {} s",
             planned.down_seconds.unwrap_or_default()
         ),
+        Strike::Rot(node) => format!(
+            "flip one bit in the state of {node}, which then refills all of it from a voter"
+        ),
+        Strike::RollBack(node) => {
+            format!("start {node} on an older copy of its data, then put its current data back")
+        }
     };
     let goal = match (plan.survival_goal.as_str(), plan.covered) {
         ("none", false) => "not covered: the cluster has no survival goal".to_owned(),

@@ -10,6 +10,7 @@ use banyan_domain::{CountryCode, PersonVersion, VersionNumber, View as _, ViewFa
 use super::expected::Sum;
 use super::{Invariant, Run, Tally};
 use crate::state::records::Records;
+use crate::state::reservations::Series;
 use crate::state::schema::{Family, cards};
 use crate::state::view::StateView;
 
@@ -22,7 +23,11 @@ impl<S: Records> StateView<S> {
         let [mut files, mut events, mut queued, mut pending] = [Sum::default(); 4];
         let mut backlogs = BTreeMap::from_iter(Backlog::ALL.iter().map(|it| (*it, 0)));
         let mut counts = BTreeMap::new();
-        for id in (1..=self.card_number(&CardKey::Total)?).map(CardId) {
+        let reserved = self.reserved(Series::CardFiles)?;
+        for id in reserved
+            .used(self.card_number(&CardKey::Total)?)
+            .map(CardId)
+        {
             if !run.step() {
                 return Ok(());
             }

@@ -8,6 +8,7 @@ use banyan_wire::record;
 use super::expected::Sum;
 use super::{IntegrityReport, Invariant};
 use crate::state::records::Records;
+use crate::state::reservations::Series;
 use crate::state::schema::{self, Family};
 use crate::state::view::{StateView, fault};
 
@@ -20,7 +21,8 @@ impl<S: Records> StateView<S> {
         stopped: &AtomicBool,
     ) -> Result<IntegrityReport, ViewFault> {
         let mut found = IntegrityReport::default();
-        let (mut events, mut next) = (Sum::default(), 1);
+        let reserved = self.reserved(Series::Events)?;
+        let (mut events, mut next) = (Sum::default(), reserved.at_or_after(1));
         let (from, until) = ([schema::EVENT], [schema::EVENT + 1]);
         self.records
             .scan(Family::Events, &from, &until, |key, plain| {
@@ -31,7 +33,7 @@ impl<S: Records> StateView<S> {
                     let what = format!("event {next} is missing");
                     found.breach(Invariant::EventsAreWhole, None, what);
                 }
-                next = sequence.get() + 1;
+                next = reserved.at_or_after(sequence.get() + 1);
                 events.add(&schema::version_key(event.person, event.version), &[]);
                 Ok(!stopped.load(Ordering::Relaxed))
             })?;

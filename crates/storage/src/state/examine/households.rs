@@ -7,6 +7,7 @@ use banyan_domain::{
 use super::expected::{self, Entry};
 use super::{Invariant, Run, Tally, Whole};
 use crate::state::records::Records;
+use crate::state::reservations::Series;
 use crate::state::schema::{self, Family};
 use crate::state::view::{StateView, decode_household};
 
@@ -20,7 +21,7 @@ impl<S: Records> StateView<S> {
     ) -> Result<(), ViewFault> {
         // The newest version of a household comes first; below it stand the others.
         let (mut newest, mut below) = (0, 0);
-        let mut tasks = Vec::new();
+        let (mut tasks, reserved) = (Vec::new(), self.reserved(Series::Households)?);
         let (from, until) = ([schema::HOUSEHOLD], [schema::HOUSEHOLD + 1]);
         self.records
             .scan(Family::Households, &from, &until, |key, plain| {
@@ -30,7 +31,7 @@ impl<S: Records> StateView<S> {
                     number + 1 == below
                 } else {
                     let ends = below <= 1;
-                    newest += 1;
+                    newest = reserved.at_or_after(newest + 1);
                     tasks.extend(version.task());
                     tally.add_household(&version, run);
                     ends && household == newest
@@ -46,7 +47,7 @@ impl<S: Records> StateView<S> {
         if run.stopped {
             return Ok(());
         }
-        if below > 1 || newest + 1 != counters.next_household {
+        if below > 1 || reserved.at_or_after(newest + 1) != counters.next_household {
             let what = format!(
                 "{newest} households, {} counted",
                 counters.next_household - 1

@@ -82,7 +82,7 @@ impl<S: Records + Sync> StateView<S> {
             ("closed records", counters.closed, tally.closed),
             (
                 "persons and test persons",
-                counters.next_person - 1,
+                counters.records(),
                 run.found.persons,
             ),
             ("places without a count", 0, tally.residents.len() as u64),

@@ -4,6 +4,7 @@ use banyan_domain::{Counters, ViewFault};
 
 use super::{Invariant, Run};
 use crate::state::records::Records;
+use crate::state::reservations::Series;
 use crate::state::schema::{self, Family};
 use crate::state::view::{StateView, decode_stay};
 
@@ -39,7 +40,9 @@ impl<S: Records> StateView<S> {
                 below = version.version.get();
                 Ok(run.step())
             })?;
-        let counted = counters.next_stay - 1;
+        let counted = self
+            .reserved(Series::Stays)?
+            .used_through(counters.next_stay - 1);
         if !run.stopped && (stays != counted || below != 1) {
             let what = format!("{stays} short stays, {counted} counted");
             run.found.breach(Invariant::CountsAreTrue, None, what);

@@ -1,0 +1,338 @@
+//! Carries the restrictions of discarded history into a restored state. They are applied as
+//! ordinary commands of the principal `restore`, so they appear in histories and in the audit.
+
+mod directory;
+
+use banyan_domain::cards::{
+    Card, CardCommand, CardSettings, CardState, CardStep, CardView as _, MatchingMode, Queue,
+};
+use banyan_domain::directory::{self as entries, DirectoryChange, DirectoryView as _, Entry};
+use banyan_domain::{
+    Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
+    Office, Principal, Reason, Role, SourceDocument, Text, Timestamp, VersionNumber, ViewFault,
+};
+use banyan_storage::{EntryKind, EntryResult, ReadView, StateEntry, StateStore};
+use banyan_wire::backup::RestoredState;
+use banyan_wire::command::{command_to_wire, fingerprint};
+use banyan_wire::record::feed::{Change, FeedUpdate, StoredSubscription};
+
+use crate::error::{Result, local};
+
+const PRINCIPAL: &str = "restore";
+const REASON: &str = "carried forward from history that a restore discarded";
+const BATCH: usize = 256;
+
+/// What one discarded history restricted after the restore point.
+pub(super) struct Restrictions {
+    /// Its final entries: purposes, then organisations, then officers.
+    entries: Vec<Entry>,
+    /// Its final card files.
+    cards: Vec<Card>,
+    requires_matching: bool,
+    subscriptions: Vec<(Change, &'static str)>,
+    discarded_subscriptions: Vec<String>,
+}
+
+impl Restrictions {
+    /// With `is_same_timeline`, `later` once had every subscription of `own`.
+    pub(super) fn find(
+        own: &ReadView,
+        later: &ReadView,
+        is_same_timeline: bool,
+    ) -> std::result::Result<Self, ViewFault> {
+        let since = own.applied()?.map_or(Timestamp(0), |it| it.time);
+        let is_required =
+            |view: &ReadView| Ok(view.matching_mode()? == Some(MatchingMode::Required));
+        let mut found = Self {
+            entries: directory::restricted(own, later, since)?,
+            cards: Vec::new(),
+            requires_matching: is_required(later)? && !is_required(own)?,
+            subscriptions: Vec::new(),
+            discarded_subscriptions: Vec::new(),
+        };
+        for (province, state) in later.card_counts()?.into_keys() {
+            if !matches!(
+                state,
+                CardState::Held | CardState::Lost | CardState::Revoked | CardState::Rejected
+            ) {
+                continue;
+            }
+            let mut ids = Vec::new();
+            later.visit_card_queue(&Queue::Province(province), state, None, |(_, id)| {
+                ids.push(id);
+                true
+            })?;
+            for id in ids {
+                if let Some(before) = own.card(id)?.filter(|it| it.state != state)
+                    && let card = later.referenced_card(id)?
+                    && !steps(&before, &card).is_empty()
+                    && later.card_event(id, card.version)?.provenance.time >= since
+                {
+                    found.cards.push(card);
+                }
+            }
+        }
+        for old in own.subscriptions()? {
+            let new = later
+                .subscription(old.name())?
+                .filter(|it| it.salt == old.salt);
+            found
+                .subscriptions
+                .extend(subscription_change(old, new, is_same_timeline));
+        }
+        for new in later.subscriptions()? {
+            if own
+                .subscription(new.name())?
+                .is_none_or(|it| it.salt != new.salt)
+            {
+                found.discarded_subscriptions.push(new.name().to_string());
+            }
+        }
+        Ok(found)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+            && self.cards.is_empty()
+            && self.subscriptions.is_empty()
+            && !self.requires_matching
+    }
+
+    /// Applies the restrictions and reports them. Returns those that the rules refused.
+    pub(super) async fn apply(
+        self,
+        state: &StateStore,
+        node: NodeId,
+        report: &mut RestoredState,
+    ) -> Result<Vec<String>> {
+        let (view, mut commands) = (state.view().map_err(local)?, Vec::new());
+        for later in &self.entries {
+            let own = view.entry(later.kind(), &later.id).map_err(local)?;
+            let expected_version = own.as_ref().map_or(VersionNumber(0), |it| it.version);
+            let own = own.map(|it| it.entry);
+            let entry = directory::narrowed(own.as_ref(), later);
+            if own.as_ref() != Some(&entry) {
+                let line = directory::describe(own.as_ref(), &entry);
+                commands.push((
+                    line,
+                    Command::Directory(Box::new(DirectoryChange {
+                        entry,
+                        expected_version,
+                    })),
+                ));
+            }
+        }
+        for later in &self.cards {
+            let own = view.referenced_card(later.id).map_err(local)?;
+            for (step, effect) in steps(&own, later) {
+                let command = CardCommand {
+                    pin: own.pin,
+                    card: Some(own.id),
+                    expected_version: None,
+                    serial: own.serial(),
+                    reason: Some(Reason::new(REASON).map_err(local)?),
+                    step,
+                };
+                commands.push((
+                    format!("card file {}: {effect}", own.id),
+                    Command::Card(Box::new(command)),
+                ));
+            }
+        }
+        if self.requires_matching
+            && view.matching_mode().map_err(local)? != Some(MatchingMode::Required)
+        {
+            let settings = CardSettings {
+                matching: Some(MatchingMode::Required),
+                ..Default::default()
+            };
+            commands.push((
+                "biometric checks: required".into(),
+                Command::ConfigureCards(Box::new(settings)),
+            ));
+        }
+        drop(view);
+
+        let mut refused = Vec::new();
+        for batch in commands.chunks(BATCH) {
+            let (time, index) = state
+                .applied()
+                .map_or((Timestamp(0), 0), |it| (it.time, it.position.index));
+            let seal = |(at, (_, command)): (usize, &(String, Command))| {
+                envelope(command.clone(), node, time, (index, at))
+            };
+            let envelopes = batch
+                .iter()
+                .enumerate()
+                .map(seal)
+                .collect::<Result<Vec<_>>>()?;
+            let records = vec![None; envelopes.len()];
+            let results = apply(
+                state,
+                EntryKind::Commands {
+                    time,
+                    envelopes,
+                    records,
+                },
+            )
+            .await?;
+            for ((line, _), outcome) in batch
+                .iter()
+                .zip(results.into_iter().flat_map(|it| it.outcomes))
+            {
+                match outcome.result {
+                    Ok(_) => report.carried_forward.push(line.clone()),
+                    Err(cause) => refused.push(format!("cannot carry forward \"{line}\": {cause}")),
+                }
+            }
+        }
+        for (change, effect) in self.subscriptions {
+            let view = state.view().map_err(local)?;
+            let (name, mut change) = match &change {
+                Change::PutSubscription(it) => (it.name().clone(), change),
+                Change::RemoveSubscription(name) => (name.clone(), change),
+                _ => continue,
+            };
+            // An earlier history may have removed or paused it.
+            let Some(current) = view.subscription(&name).map_err(local)? else {
+                continue;
+            };
+            if let Change::PutSubscription(it) = &mut change {
+                it.paused |= current.paused;
+            }
+            let update = FeedUpdate {
+                revision: view.feed_revision().map_err(local)?,
+                change: Some(change),
+                progress: Vec::new(),
+            };
+            apply(state, EntryKind::Feed(update)).await?;
+            report
+                .carried_forward
+                .push(format!("subscription {name}: {effect}"));
+        }
+        report
+            .discarded_subscriptions
+            .extend(self.discarded_subscriptions);
+        Ok(refused)
+    }
+}
+
+/// The steps that make the restored file `own` at least as restricted as `later`.
+fn steps(own: &Card, later: &Card) -> Vec<(CardStep, &'static str)> {
+    use CardState::{Active, Held, Lost, Printing, Produced, Rejected, Revoked};
+
+    match (own.state, later.state) {
+        (Active, Lost) => vec![(CardStep::ReportLost, "lost")],
+        (Held, Lost) => vec![
+            (CardStep::Release, "released"),
+            (CardStep::ReportLost, "lost"),
+        ],
+        (Active, Held) => vec![(CardStep::Hold, "held")],
+        (Active | Held, Revoked) if later.cause.is_none() => vec![(CardStep::Revoke, "revoked")],
+        // The change to the person's record may be what the restore undoes, and a hold can end.
+        (Active, Revoked) => vec![(
+            CardStep::Hold,
+            "held, because a discarded change to the record had revoked it",
+        )],
+        (state, Rejected) if state.is_open() => vec![(CardStep::Reject, "rejected")],
+        (Printing | Produced, Held | Lost | Revoked) => vec![(
+            CardStep::Spoil,
+            "spoiled, because the card was later lost, held or revoked",
+        )],
+        _ => Vec::new(),
+    }
+}
+
+fn subscription_change(
+    old: StoredSubscription,
+    new: Option<StoredSubscription>,
+    is_same_timeline: bool,
+) -> Option<(Change, &'static str)> {
+    let put = |it| Change::PutSubscription(Box::new(it));
+    match new {
+        None if is_same_timeline => {
+            Some((Change::RemoveSubscription(old.name().clone()), "removed"))
+        }
+        Some(new) if new.secret_version > old.secret_version => {
+            let effect = if new.paused {
+                "paused, with the later secret"
+            } else {
+                "has the later secret"
+            };
+            let rotated = StoredSubscription {
+                paused: old.paused || new.paused,
+                secret_version: new.secret_version,
+                secret_salt: new.secret_salt,
+                key_check: new.key_check,
+                ..old
+            };
+            Some((put(rotated), effect))
+        }
+        new if !old.paused && new.as_ref().is_none_or(|it| it.paused) => Some((
+            put(StoredSubscription {
+                paused: true,
+                ..old
+            }),
+            "paused",
+        )),
+        _ => None,
+    }
+}
+
+/// Drops the approvals of searches, because each may be used once and may have been used since.
+pub(super) fn drop_approvals(state: &StateStore) -> Result<()> {
+    let view = state.view().map_err(local)?;
+    for officer in directory::all(&view, entries::EntryKind::Officer).map_err(local)? {
+        state
+            .set_approvals(officer.entry.id, Vec::new())
+            .map_err(local)?;
+    }
+    Ok(())
+}
+
+/// Applies an entry that is in no log. Only a state that no other node has yet may get one.
+pub(super) async fn apply(state: &StateStore, kind: EntryKind) -> Result<Vec<EntryResult>> {
+    let mut position = state.applied().map(|it| it.position).unwrap_or_default();
+    position.index += 1;
+    state
+        .apply(vec![StateEntry { position, kind }])
+        .await
+        .map_err(local)
+}
+
+fn envelope(
+    command: Command,
+    node: NodeId,
+    time: Timestamp,
+    place: (u64, usize),
+) -> Result<Envelope> {
+    let head = CommandHead {
+        office: Office::new(PRINCIPAL).map_err(local)?,
+        legal_basis: match command {
+            Command::Directory(_) => LegalBasis::LocalGovernment,
+            _ => LegalBasis::IdentityCard,
+        },
+        document: SourceDocument {
+            kind: DocumentKind::AuthorityDecision,
+            number: Text::new(PRINCIPAL).map_err(local)?,
+            issued: None,
+        },
+    };
+    let mut unique = [0; 10];
+    blake3::Hasher::new()
+        .update(format!("{place:?}").as_bytes())
+        .finalize_xof()
+        .fill(&mut unique);
+    Ok(Envelope {
+        actor: Actor {
+            principal: Principal::new(PRINCIPAL).map_err(local)?,
+            role: Role::Centre,
+            admitted_by: node,
+        },
+        key: IdempotencyKey::new(time, unique),
+        fingerprint: fingerprint(&command_to_wire(&head, &command)),
+        salt: 0,
+        head,
+        command,
+    })
+}

@@ -1,0 +1,131 @@
+//! Narrows directory entries to what both the restored and the discarded history allowed.
+
+use std::collections::BTreeSet;
+
+use banyan_domain::directory::{
+    Details, DirectoryView as _, Entry, EntryKind, EntryVersion, FeedGrant, Officer, Purpose,
+};
+use banyan_domain::{Timestamp, ViewFault};
+use banyan_storage::ReadView;
+
+pub(super) fn all(view: &ReadView, kind: EntryKind) -> Result<Vec<EntryVersion>, ViewFault> {
+    let mut entries = Vec::new();
+    view.visit_directory(kind, "", |entry| {
+        entries.push(entry);
+        true
+    })?;
+    Ok(entries)
+}
+
+/// The entries of `later` that restrict `own`, in an order in which they can be written.
+pub(super) fn restricted(
+    own: &ReadView,
+    later: &ReadView,
+    since: Timestamp,
+) -> Result<Vec<Entry>, ViewFault> {
+    let (mut found, mut officers, mut added) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for kind in [
+        EntryKind::Purpose,
+        EntryKind::Organisation,
+        EntryKind::Officer,
+    ] {
+        for EntryVersion {
+            mut entry,
+            provenance,
+            ..
+        } in all(later, kind)?
+        {
+            if let Some(before) = own.entry(kind, &entry.id)? {
+                if provenance.time >= since && narrowed(Some(&before.entry), &entry) != before.entry
+                {
+                    found.push(entry);
+                }
+                continue;
+            }
+            // A certificate works without an entry, so a suspension needs one.
+            let Some(officer) = entry.officer() else {
+                continue;
+            };
+            let organisation = later.entry(EntryKind::Organisation, &officer.organisation)?;
+            entry.suspended |= organisation.as_ref().is_some_and(|it| it.entry.suspended);
+            if let Some(organisation) = organisation.map(|it| it.entry).filter(|_| entry.suspended)
+            {
+                if own
+                    .entry(EntryKind::Organisation, &organisation.id)?
+                    .is_none()
+                    && added.insert(organisation.id.clone())
+                {
+                    found.push(organisation);
+                }
+                officers.push(entry);
+            }
+        }
+    }
+    found.extend(officers);
+    Ok(found)
+}
+
+/// An entry that allows nothing that `own` or `later` forbids.
+pub(super) fn narrowed(own: Option<&Entry>, later: &Entry) -> Entry {
+    let mut entry = own.unwrap_or(later).clone();
+    entry.suspended |= later.suspended;
+    match (&mut entry.details, &later.details) {
+        (Details::Organisation(it), Details::Organisation(later)) => {
+            it.purposes
+                .retain(|id| own.is_some() && later.purposes.contains(id));
+        }
+        (
+            Details::Officer(it),
+            Details::Officer(Officer {
+                organisation,
+                role,
+                subject,
+            }),
+        ) => {
+            it.subject
+                .take_if(|it| own.is_none() || Some(&*it) != subject.as_ref());
+            // The old post has ended, and the new one is discarded.
+            entry.suspended |= it.organisation != *organisation || it.role != *role;
+        }
+        (Details::Purpose(it), Details::Purpose(later)) => narrow_purpose(it, later),
+        _ => {}
+    }
+    entry
+}
+
+fn narrow_purpose(own: &mut Purpose, later: &Purpose) {
+    let checkable = &(&own.released | &own.verified) & &(&later.released | &later.verified);
+    own.verified = &(&own.verified | &later.verified) & &checkable;
+    own.released = &own.released & &later.released;
+    own.identity_required |= later.identity_required;
+    own.daily_limit = own.daily_limit.min(later.daily_limit);
+    own.miss_limit = own.miss_limit.min(later.miss_limit);
+    own.disclosure_delay_days = own.disclosure_delay_days.max(later.disclosure_delay_days);
+    own.biometric_verify &= later.biometric_verify;
+    own.biometric_identify &= later.biometric_identify;
+    own.feed = own
+        .feed
+        .take()
+        .zip(later.feed.as_ref())
+        .and_then(|(own, later)| {
+            let grant = FeedGrant {
+                kinds: &own.kinds & &later.kinds,
+                area: own.area.or(later.area),
+                daily_limit: own.daily_limit.min(later.daily_limit),
+            };
+            (!grant.kinds.is_empty() && later.area.is_none_or(|it| Some(it) == grant.area))
+                .then_some(grant)
+        });
+}
+
+/// A line of the report.
+pub(super) fn describe(own: Option<&Entry>, entry: &Entry) -> String {
+    let effect = match (own, &entry.details) {
+        _ if entry.suspended && own.is_none_or(|it| !it.suspended) => "suspended",
+        (None, _) => "added without purposes, for a suspended officer",
+        (_, Details::Organisation(_)) => "purposes withdrawn",
+        (_, Details::Officer(_)) => "sign-in withdrawn",
+        (_, Details::Purpose(_)) => "narrowed",
+    };
+    format!("{} {}: {effect}", entry.kind().label(), entry.id.as_str())
+}

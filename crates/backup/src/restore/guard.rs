@@ -1,0 +1,184 @@
+//! Refuses to restore a node of a cluster that is alive, and chooses the restored timeline.
+//!
+//! A restored first voter stops every node of an earlier timeline that it reaches.
+
+use std::time::Duration;
+
+use banyan_consensus::{Clock as _, SystemClock};
+use banyan_storage::{TEST_TIMELINE, timeline_of};
+use banyan_wire::backup::RestoreOptions;
+use tokio::time::{Instant, sleep};
+
+use super::{Destination, Surroundings};
+use crate::Repository;
+use crate::error::{BackupError, Result, or_damage};
+use crate::history::{CONFLICT, Fork};
+
+/// A follower takes over archiving after three intervals, at the end of a fourth.
+const QUIET_INTERVALS: u64 = 4;
+/// Release 0.2 did not record its interval. This was its default.
+const DEFAULT_INTERVAL_MS: u64 = 5_000;
+const WAIT_MAX_MS: u64 = 60_000;
+const POLL: Duration = Duration::from_millis(200);
+const CLOCK_ERROR_MAX_MS: i64 = 3_600_000;
+
+#[derive(Clone, Copy)]
+pub(super) struct Guard {
+    pub(super) timeline: i64,
+    /// The archive's progress, which must not change until the restore commits.
+    quiet: Option<Progress>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Progress {
+    /// The highest timeline, and that of the newest history.
+    highest: i64,
+    current: i64,
+    /// The sum of the heads' positions.
+    records: u64,
+    written_ms: i64,
+    interval_ms: u64,
+}
+
+impl Repository {
+    pub(super) async fn guard(
+        &self,
+        surroundings: &Surroundings,
+        nodes: &[Destination],
+        options: &RestoreOptions,
+    ) -> Result<Guard> {
+        let progress = self.progress().await?;
+        let has_first = nodes.iter().any(|node| node.members.is_some());
+        let unguarded = |timeline| Guard {
+            timeline,
+            quiet: None,
+        };
+        let probed = match &surroundings.probe {
+            Some(probe) if !options.dry_run && (options.test || !options.force) => probe().await,
+            _ => Vec::new(),
+        };
+        if options.test {
+            let is_test =
+                |reply: &banyan_wire::internal_v1::ProbeReply| reply.timeline == TEST_TIMELINE;
+            return match probed
+                .iter()
+                .find(|it| !it.reply.as_ref().is_some_and(is_test))
+            {
+                None => Ok(unguarded(TEST_TIMELINE)),
+                Some(voter) => Err(BackupError::Invalid(format!(
+                    "{} is running and accepts these certificates; give the test copy a topology and certificates of its own",
+                    voter.node
+                ))),
+            };
+        }
+        if options.force || options.dry_run {
+            return Ok(unguarded(progress.next_timeline(has_first)));
+        }
+
+        let (mut live, mut survivor) = (None, None);
+        for voter in probed {
+            match voter.reply {
+                Some(reply) if reply.has_quorum => {
+                    live = Some((reply.timeline, format!("{} has a quorum", voter.node)))
+                }
+                // It was restored, and waits for the others.
+                Some(reply) if reply.timeline > progress.highest => {}
+                _ => survivor = Some(voter.node),
+            }
+        }
+        if live.is_none() && self.advances(progress).await? {
+            live = Some((progress.current, "its archive is advancing".into()));
+        }
+        match (live, survivor) {
+            // These nodes missed a restore, and can join the cluster that it made.
+            (Some((timeline, _)), _)
+                if !has_first && nodes.iter().all(|it| it.predates(timeline)) =>
+            {
+                Ok(unguarded(timeline))
+            }
+            (Some((_, sign)), _) => Err(alive(&sign)),
+            (None, Some(node)) if has_first => Err(BackupError::Invalid(format!(
+                "{node} is running, and may have writes that the archive lacks. To recover from it, follow docs/runbooks/quorum-lost.md. To discard them, stop it or pass --force"
+            ))),
+            (None, _) => Ok(Guard {
+                timeline: progress.next_timeline(has_first),
+                quiet: Some(progress),
+            }),
+        }
+    }
+
+    /// Fails if the cluster has come back while the restore ran.
+    pub(super) async fn check_still_quiet(&self, guard: &Guard) -> Result<()> {
+        match guard.quiet {
+            Some(before) if before != self.progress().await? => {
+                Err(alive("its archive has advanced"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Watches the archive until it changes, or has been quiet for longer than a live one can be.
+    async fn advances(&self, before: Progress) -> Result<bool> {
+        let interval = Some(before.interval_ms)
+            .filter(|it| *it > 0)
+            .unwrap_or(DEFAULT_INTERVAL_MS);
+        let quiet_ms = (SystemClock.now().get() - before.written_ms).max(0) as u64;
+        let wait_ms = (QUIET_INTERVALS * interval)
+            .saturating_sub(quiet_ms)
+            .min(WAIT_MAX_MS);
+        let end = Instant::now() + Duration::from_millis(wait_ms);
+        while Instant::now() < end {
+            sleep(POLL).await;
+            if self.progress().await? != before {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn progress(&self) -> Result<Progress> {
+        let mut all = Progress::default();
+        for history in self.histories().await? {
+            (all.highest, all.current) = (all.highest.max(history.timeline), history.timeline);
+            if let Ok(Some(head)) = or_damage(self.head(&history.stream()).await)? {
+                (all.records, all.interval_ms) = (all.records + head.next, head.interval_ms);
+                all.written_ms = all.written_ms.max(head.complete_ms);
+            }
+        }
+        if let Ok(Some(fork)) = or_damage(self.find_json::<Fork>(CONFLICT).await)? {
+            all.written_ms = all.written_ms.max(fork.time_ms);
+        }
+        Ok(all)
+    }
+}
+
+impl Progress {
+    /// A node that is restored without the first voter refuses every archived timeline, and adopts
+    /// the first voter's on contact.
+    fn next_timeline(self, has_first: bool) -> i64 {
+        let now = SystemClock.now().get();
+        // The old cluster's clock may have been ahead. It must not seem to have outlived this restore.
+        let after = Some(self.written_ms + 1).filter(|it| *it < now + CLOCK_ERROR_MAX_MS);
+        let earliest = if has_first {
+            now.max(after.unwrap_or(0))
+        } else {
+            0
+        };
+        earliest.max(self.highest + 1)
+    }
+}
+
+impl Destination {
+    /// Whether the node has data from before the restore that began `timeline`.
+    fn predates(&self, timeline: i64) -> bool {
+        let own = timeline_of(&self.directory).read();
+        self.directory.join("identity.json").exists()
+            && own.is_ok_and(|it| (0..timeline).contains(&it))
+    }
+}
+
+fn alive(sign: &str) -> BackupError {
+    BackupError::Invalid(format!(
+        "the cluster is alive: {sign}. To replace one node, follow docs/runbooks/machine-replaced.md. To try a restore, pass --test. To replace the whole registry, stop every voter or pass --force"
+    ))
+}

@@ -1,0 +1,202 @@
+//! `banyan job`: lists and starts the nodes' background jobs.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use banyan_drill::cluster::access::reason;
+use banyan_drill::jobs;
+use banyan_wire::json::timestamp;
+use banyan_wire::v1;
+use clap::Subcommand;
+use futures::future::join_all;
+use serde::Serialize;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::output::{table, text_of};
+use crate::session::{Session, Usual};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Show each job's period, last success and last error; --node shows one node
+    List,
+    /// Run a job now wherever it is active, or on --node, and wait for its end
+    Run {
+        /// Name of the job, as in `banyan job list`
+        #[arg(value_name = "JOB")]
+        name: String,
+        /// Only show where it would run
+        #[arg(long)]
+        dry_run: bool,
+    },
+}
+
+#[derive(Default, Serialize)]
+struct Shape {
+    jobs: Vec<Job>,
+    /// The cause for each node that did not answer.
+    unreachable: BTreeMap<String, String>,
+}
+
+#[derive(Serialize)]
+struct Job {
+    name: String,
+    node: String,
+    placement: String,
+    period_ms: u64,
+    active: bool,
+    running: bool,
+    failing: bool,
+    failures: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_success: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_failure: Option<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    last_error: String,
+}
+
+impl Job {
+    fn new(node: &str, job: v1::Job) -> Self {
+        Self {
+            name: job.name,
+            node: node.to_owned(),
+            placement: job.placement,
+            period_ms: job.period_ms,
+            active: job.active,
+            running: job.running,
+            failing: job.failing,
+            failures: job.failures,
+            last_success: timestamp(job.last_success_ms),
+            last_failure: timestamp(job.last_failure_ms),
+            last_error: job.last_error,
+        }
+    }
+}
+
+pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
+    let session = Session::open(global, Usual::Operator)?;
+    let mut shape = list(&session).await?;
+    let mut exit = if shape.unreachable.is_empty() {
+        Exit::Done
+    } else {
+        Exit::Partial
+    };
+    if let Command::Run { name, dry_run } = command {
+        if shape.jobs.iter().all(|it| it.name != name) {
+            return Err(
+                Failure::new(Exit::NotFound, "no node has this job").with_next("banyan job list")
+            );
+        }
+        shape.jobs.retain(|it| it.name == name && it.active);
+        if shape.jobs.is_empty() {
+            let cause = format!("{name} is active on none of the nodes that answered");
+            return Err(Failure::new(Exit::Unavailable, cause).with_next("banyan job list"));
+        }
+        if !dry_run {
+            let runs = shape
+                .jobs
+                .iter()
+                .map(|it| jobs::run(&session.client, &it.node, &name));
+            let results = join_all(runs).await;
+            for (job, result) in std::mem::take(&mut shape.jobs).into_iter().zip(results) {
+                match result {
+                    Ok(ended) => shape.jobs.push(Job::new(&job.node, ended)),
+                    Err(cause) => drop(shape.unreachable.insert(job.node, cause)),
+                }
+            }
+            if shape.jobs.iter().any(|it| it.failing) {
+                exit = Exit::Fault;
+            } else if !shape.unreachable.is_empty() {
+                exit = Exit::Partial;
+            }
+        }
+    }
+    global.output().answer(&shape, || describe(&shape));
+    Ok(exit)
+}
+
+async fn list(session: &Session) -> Result<Shape, Failure> {
+    let nodes = session
+        .node
+        .clone()
+        .map_or_else(|| session.nodes.clone(), |node| vec![node]);
+    let answers = join_all(
+        nodes
+            .iter()
+            .map(|node| Box::pin(session.client.list_jobs(node))),
+    )
+    .await;
+    let (mut shape, mut failure) = (Shape::default(), None);
+    for (node, answer) in nodes.iter().zip(answers) {
+        match answer {
+            Ok(read) => shape
+                .jobs
+                .extend(read.answer.jobs.into_iter().map(|it| Job::new(node, it))),
+            Err(error) => {
+                shape.unreachable.insert(node.clone(), reason(&error));
+                failure = Some(error);
+            }
+        }
+    }
+    shape.jobs.sort_by(|a, b| a.name.cmp(&b.name));
+    failure
+        .filter(|_| shape.jobs.is_empty())
+        .map_or(Ok(shape), |error| Err(error.into()))
+}
+
+/// One row for each job, and below them the errors of each node.
+fn describe(shape: &Shape) -> String {
+    let (mut rows, mut notes) = (
+        table([
+            "job",
+            "placement",
+            "every",
+            "active on",
+            "state",
+            "last success",
+        ]),
+        String::new(),
+    );
+    for group in shape.jobs.chunk_by(|a, b| a.name == b.name) {
+        let active = Vec::from_iter(group.iter().filter(|it| it.active));
+        let state = match &active[..] {
+            [] => "inactive",
+            all if all.iter().any(|it| it.failing) => "FAILING",
+            all if all.iter().any(|it| it.running) => "running",
+            _ => "ok",
+        };
+        // The oldest, so that one node cannot hide behind the others.
+        let success = active
+            .iter()
+            .map(|it| it.last_success.clone())
+            .min()
+            .flatten();
+        rows.add_row([
+            group[0].name.clone(),
+            group[0].placement.clone(),
+            humantime::format_duration(Duration::from_millis(group[0].period_ms)).to_string(),
+            match &active[..] {
+                [] => String::new(),
+                [one] => one.node.clone(),
+                all => format!("{} nodes", all.len()),
+            },
+            state.to_owned(),
+            success.unwrap_or_else(|| "none yet".into()),
+        ]);
+        for job in group {
+            if let Some(time) = &job.last_failure {
+                let verb = if job.failing { "fails" } else { "last failed" };
+                notes += &format!(
+                    "\n{} on {} {verb} at {time}: {}",
+                    job.name, job.node, job.last_error
+                );
+            }
+        }
+    }
+    for (node, cause) in &shape.unreachable {
+        notes += &format!("\n{node}: {cause}");
+    }
+    text_of(&rows) + &notes
+}

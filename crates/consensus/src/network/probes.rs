@@ -1,0 +1,95 @@
+//! Probes, which tell a restore or a backup whether a cluster is alive. They bypass the fence.
+
+use std::time::Duration;
+
+use banyan_wire::internal_v1::{
+    ProbeReply, ProbeRequest, probes_client::ProbesClient, probes_server,
+};
+use futures::future::{BoxFuture, join_all};
+use openraft::storage::RaftStateMachine;
+use openraft_rt::AsyncRuntime;
+use tonic::service::{Interceptor, interceptor::InterceptedService};
+use tonic::{Code, Request, Response, Status};
+
+use super::connections::{Connections, Purpose};
+use super::{Admission, PeerTls, replicas::Replica};
+use crate::{Consensus, Member, types::TypeConfig};
+
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// A node that is running.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Probed {
+    /// Its name.
+    pub node: String,
+    /// `None` if its release has no probes.
+    pub reply: Option<ProbeReply>,
+}
+
+/// Returns those of `nodes` that are running and accept these certificates.
+#[must_use]
+pub fn probe(cluster: String, tls: PeerTls, nodes: Vec<Member>) -> BoxFuture<'static, Vec<Probed>> {
+    Box::pin(async move { ask(&Connections::new(cluster, tls), nodes).await })
+}
+
+impl Consensus {
+    /// Returns the other voters that are running.
+    #[must_use]
+    pub fn probe_voters(&self) -> BoxFuture<'_, Vec<Probed>> {
+        Box::pin(async move {
+            let (status, Some(peers)) = (self.status(), self.peers()) else {
+                return Vec::new();
+            };
+            let members = status.members.into_values();
+            let others = members.filter(|it| it.votes && it.member.node != status.node);
+            let others = others.map(|it| it.member).collect();
+            ask(peers.network().connections(), others).await
+        })
+    }
+}
+
+async fn ask(connections: &Connections, nodes: Vec<Member>) -> Vec<Probed> {
+    let one = |node: Member| async move {
+        let channel = connections.channel(node.node.get(), &node.peer_endpoint, Purpose::Forward);
+        let mut client = ProbesClient::new(channel.ok()?);
+        let reply = tokio::time::timeout(TIMEOUT, client.probe(ProbeRequest {}));
+        let reply = match reply.await.ok()? {
+            Ok(reply) => Some(reply.into_inner()),
+            Err(status) if status.code() == Code::Unimplemented => None,
+            Err(_) => return None,
+        };
+        let node = node.name;
+        Some(Probed { node, reply })
+    };
+    let replies = join_all(nodes.into_iter().map(one)).await;
+    replies.into_iter().flatten().collect()
+}
+
+pub(super) fn service<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
+    replica: Replica<R, SM>,
+    mut admission: Admission,
+) -> InterceptedService<probes_server::ProbesServer<Replica<R, SM>>, impl Interceptor + Clone> {
+    admission.fence = None;
+    let identify = move |call: Request<()>| admission.identify(&call).map(|_| call);
+    InterceptedService::new(probes_server::ProbesServer::new(replica), identify)
+}
+
+#[tonic::async_trait]
+impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> probes_server::Probes
+    for Replica<R, SM>
+{
+    async fn probe(&self, _: Request<ProbeRequest>) -> Result<Response<ProbeReply>, Status> {
+        let peers = self.peers()?;
+        // Long enough to span an election.
+        let recent = peers.network().timing().election_max * 4;
+        let fence = peers.admission().fence.as_ref();
+        let seen = peers.stores.repository_seen();
+        let seen = R::spawn_blocking(move || seen.read()).await;
+        Ok(Response::new(ProbeReply {
+            timeline: fence.map_or(0, |fence| fence.timeline()),
+            has_quorum: self.0.staleness().is_some_and(|age| age < recent),
+            repository: seen.and_then(|url| url)?,
+        }))
+    }
+}

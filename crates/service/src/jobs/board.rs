@@ -1,0 +1,80 @@
+//! The state of a node's jobs, and the operations that show and start them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use banyan_domain::FieldFault;
+use banyan_wire::v1::{self, ErrorDetail};
+use tokio::sync::watch;
+
+use crate::{CallContext, Service};
+
+/// Jobs by name.
+#[derive(Default)]
+pub(crate) struct Board(Mutex<BTreeMap<String, Arc<Slot>>>);
+
+pub(super) struct Slot {
+    status: Mutex<v1::Job>,
+    /// The number of runs that operators have asked for.
+    pub(super) requests: watch::Sender<u64>,
+}
+
+impl Slot {
+    pub(super) fn status(&self) -> MutexGuard<'_, v1::Job> {
+        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Board {
+    pub(super) fn register(&self, status: v1::Job) -> Arc<Slot> {
+        let name = status.name.clone();
+        let slot = Arc::new(Slot {
+            status: Mutex::new(status),
+            requests: watch::Sender::new(0),
+        });
+        self.slots().insert(name, Arc::clone(&slot));
+        slot
+    }
+
+    pub(crate) fn list(&self) -> Vec<v1::Job> {
+        self.slots()
+            .values()
+            .map(|it| it.status().clone())
+            .collect()
+    }
+
+    fn slots(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Slot>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+pub(crate) async fn list_jobs(
+    service: &Service,
+    _: &CallContext,
+    _: &v1::ListJobsRequest,
+) -> Result<v1::ListJobsResponse, ErrorDetail> {
+    Ok(v1::ListJobsResponse {
+        node: service.facts.name.clone(),
+        jobs: service.jobs.list(),
+    })
+}
+
+pub(crate) async fn run_job(
+    service: &Service,
+    _: &CallContext,
+    request: &v1::RunJobRequest,
+) -> Result<v1::RunJobResponse, ErrorDetail> {
+    let slots = service.jobs.slots();
+    let Some(slot) = slots.get(&request.name).filter(|it| it.status().active) else {
+        let active = slots.iter().filter(|(_, slot)| slot.status().active);
+        let names = Vec::from_iter(active.map(|(name, _)| name.as_str())).join(", ");
+        let rule = format!("must be a job that is active on this node: {names}");
+        return Err(ErrorDetail::invalid_fields(&[FieldFault::new(
+            "name", rule,
+        )]));
+    };
+    slot.requests.send_modify(|count| *count += 1);
+    let request = *slot.requests.borrow();
+    slot.status().requests = request;
+    Ok(v1::RunJobResponse { request })
+}

@@ -1,0 +1,33 @@
+//! Background jobs: one driver for all periodic work outside consensus. See `docs/jobs.md`.
+
+pub(crate) mod board;
+mod driver;
+mod job;
+mod placement;
+
+use std::time::Duration;
+
+pub use job::{Job, Outcome, Run, Step};
+pub use placement::Placement;
+
+use crate::Service;
+
+impl Service {
+    /// The jobs that need no configuration beyond the service's own.
+    #[must_use]
+    pub fn standard_jobs(&self, archive_access_after: Duration) -> Vec<Job> {
+        let mut jobs = vec![
+            crate::cluster::time::job(),
+            crate::cluster::replicas::log_check(self),
+            crate::persons::scan::expiry_job(),
+        ];
+        jobs.extend(crate::access::jobs(self, archive_access_after));
+        // A test copy may have production's configuration.
+        if !self.test_copy {
+            jobs.extend(crate::feed::dispatcher::jobs());
+            jobs.extend(crate::biometrics::jobs());
+            jobs.extend(self.images.is_some().then(crate::cards::collect::job));
+        }
+        jobs
+    }
+}

@@ -1,0 +1,102 @@
+//! Replaces a damaged state with an empty one that a peer refills (ADR 0071).
+//!
+//! The log, the vote and the journal stay. The mark of the damage is removed last, so no node runs
+//! on the empty state, and an interrupted repair starts again.
+
+use std::path::Path;
+use std::{fs, io};
+
+use crate::{Fault, FirstStart, Identity, OpenError, Setting, StoreOptions, Stores, damage, files};
+
+const SET_ASIDE: &str = "damaged-state";
+/// Exists while `state/` is the replacement.
+const REFILLING: &str = "refilling.txt";
+/// More repairs in one day point to a failing disk, which needs an operator.
+const PER_DAY_MAX: usize = 3;
+const DAY_MS: u64 = 86_400_000;
+
+/// Whether a data directory is marked as damaged, and only in its state.
+#[must_use]
+pub fn needs_repair(directory: &Path) -> bool {
+    matches!(damage::found(directory), Ok(Some(what)) if damage::is_of_state(&what))
+}
+
+impl OpenError {
+    /// If the state could not be opened because it is damaged, marks the directory for repair.
+    pub fn mark_for_repair(&self, directory: &Path) {
+        let fault = match self {
+            Self::Damaged(fault) if fault.damaged && fault.store == "state" => fault.clone(),
+            Self::Database {
+                store: "state",
+                source,
+            } => {
+                let text = source.to_string();
+                let signs = ["Corruption", "No such file", "Input/output error"];
+                if !signs.iter().any(|sign| text.contains(sign)) {
+                    return;
+                }
+                Fault::damage("state", text)
+            }
+            _ => return,
+        };
+        damage::mark(directory, &fault);
+    }
+}
+
+impl Stores {
+    /// Opens a directory that [`needs_repair`], with an empty state. Blocks.
+    ///
+    /// # Errors
+    /// As [`Stores::open`]; [`OpenError::FoundDamaged`] after three repairs in one day.
+    pub fn open_for_repair(
+        directory: &Path,
+        identity: &Identity,
+        options: &StoreOptions,
+        now_ms: i64,
+    ) -> Result<Self, OpenError> {
+        let first_start = FirstStart::Refused;
+        Self::open_with(directory, identity, first_start, options, Some(now_ms))
+    }
+
+    /// Lets the node start again. The state must be installed and fit the log. Blocks.
+    ///
+    /// # Errors
+    /// A marker cannot be removed.
+    pub fn end_repair(&self) -> io::Result<()> {
+        files::remove_durably(&self.directory.join(REFILLING))?;
+        damage::clear(&self.directory)
+    }
+}
+
+pub(crate) fn set_aside(directory: &Path, what: &str, now_ms: i64) -> Result<(), OpenError> {
+    let failed = |source| OpenError::Io {
+        path: directory.to_owned(),
+        source,
+    };
+    let (state, refilling) = (directory.join("state"), directory.join(REFILLING));
+    if !refilling.exists() {
+        let repairs = Setting::<Vec<i64>>::at(directory, "repairs.json");
+        let mut times = repairs.read().unwrap_or_default();
+        times.retain(|time| now_ms.abs_diff(*time) < DAY_MS);
+        if times.len() >= PER_DAY_MAX {
+            return Err(OpenError::FoundDamaged {
+                path: directory.to_owned(),
+                what: format!(
+                    "{what}; it was already repaired {PER_DAY_MAX} times today (docs/runbooks/damage.md)"
+                ),
+            });
+        }
+        times.push(now_ms);
+        repairs.write(&times).map_err(failed)?;
+        if state.exists() {
+            let aside = directory.join(SET_ASIDE);
+            files::remove_directory(&aside).map_err(failed)?;
+            fs::rename(&state, aside).map_err(failed)?;
+            files::sync_directory(directory).map_err(failed)?;
+        }
+        files::write_atomically(&refilling, what.as_bytes()).map_err(failed)?;
+    }
+    // Checkpoints link to the damaged tables.
+    files::remove_directory(&directory.join("checkpoints")).map_err(failed)?;
+    files::remove_directory(&state).map_err(failed)
+}

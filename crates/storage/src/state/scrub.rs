@@ -1,0 +1,57 @@
+//! Scrubs the state through a checkpoint, whose tables are links to the state's own.
+
+use std::fs::File;
+use std::io::{self, Read as _};
+
+use banyan_domain::ViewFault;
+use nix::errno::Errno;
+
+use super::checkpoint::{Checkpoint, CheckpointFile};
+use super::digest;
+use super::schema::Family;
+use crate::fault::Fault;
+use crate::scrub::{Pace, ScrubError};
+
+const READ_BYTES: usize = 64 << 10;
+
+impl Checkpoint {
+    /// Compares the files with the manifest, then reads every record. The second pass finds damage
+    /// that was there before the manifest was written. Blocks.
+    ///
+    /// # Errors
+    /// [`ScrubError`].
+    pub fn scrub(&self, pace: &mut Pace) -> Result<(), ScrubError> {
+        for file in &self.manifest().files {
+            self.scrub_file(file, pace)?;
+        }
+        let mut cancelled = None;
+        let read = self.apart().read(self.directory(), |view| {
+            Family::ALL.into_iter().try_for_each(|family| {
+                digest::scan(view.reader(), family, |key, plain| {
+                    pace.spend(key.len() + plain.len())
+                        .map_err(|error| ViewFault::Unreadable(cancelled.insert(error).to_string()))
+                })
+            })
+        });
+        read.map_err(|error| cancelled.unwrap_or_else(|| Fault::from(error).into()))
+    }
+
+    fn scrub_file(&self, file: &CheckpointFile, pace: &mut Pace) -> Result<(), ScrubError> {
+        let failed = |error: io::Error| Fault {
+            damaged: error.kind() == io::ErrorKind::NotFound
+                || error.raw_os_error() == Some(Errno::EIO as i32),
+            ..Fault::new("state", format!("{} cannot be read: {error}", file.name))
+        };
+        let mut source = File::open(self.directory().join(&file.name)).map_err(failed)?;
+        let (mut hasher, mut buffer) = (blake3::Hasher::new(), vec![0; READ_BYTES]);
+        while let count @ 1.. = source.read(&mut buffer).map_err(failed)? {
+            hasher.update(&buffer[..count]);
+            pace.spend(count)?;
+        }
+        if hasher.finalize() != file.blake3 {
+            let cause = format!("{} does not match its checksum", file.name);
+            return Err(Fault::damage("state", cause).into());
+        }
+        Ok(())
+    }
+}
