@@ -23,6 +23,7 @@ pub mod observer;
 pub mod peers;
 pub mod plan;
 pub mod proof;
+pub mod rollback;
 pub mod run;
 pub mod runtime;
 mod snapshots;

@@ -36,7 +36,7 @@ mod service;
 
 pub use book::{Acknowledged, Book};
 pub use population::Population;
-pub use service::serves;
+pub use service::{serves, writes};
 
 /// Endpoints of clients begin here.
 const CLIENT_FROM: u64 = 1_000;

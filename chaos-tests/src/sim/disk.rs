@@ -96,7 +96,30 @@ pub struct Cut {
     pub groups: usize,
 }
 
+/// What a machine's disk held at one moment.
+#[derive(Debug)]
+pub struct DiskCopy(LogImage, Image, Vec<Image>, u64);
+
 impl Machine {
+    /// Copies the disk. The process must be gone.
+    pub fn copy(&self) -> DiskCopy {
+        let inner = self.inner();
+        DiskCopy(
+            inner.log.durable.clone(),
+            inner.flushed.clone(),
+            inner.checkpoints.clone(),
+            inner.installed,
+        )
+    }
+
+    /// Puts a copy back. The process must be gone.
+    pub fn roll_back(&self, DiskCopy(log, state, checkpoints, installed): DiskCopy) {
+        let mut inner = self.inner();
+        (inner.log.view, inner.log.durable) = (log.clone(), log);
+        (inner.current, inner.flushed) = (state.clone(), state);
+        (inner.checkpoints, inner.installed) = (checkpoints, installed);
+    }
+
     /// An empty one. Its disk draws from a seed of its own.
     pub fn new(node: u64, seed: u64, speed: Speed) -> Arc<Self> {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);

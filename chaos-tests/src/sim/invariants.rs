@@ -139,6 +139,10 @@ pub enum Invariant {
         props(source = "Raft, liveness under a fair network")
     )]
     Convergence,
+    /// After rolled-back voters have formed a majority, it goes on, and every node that applied
+    /// what it lost stops.
+    #[strum(serialize = "diverged nodes stop", props(source = "ADR 0071"))]
+    DivergedNodesStop,
     /// No task panics.
     #[strum(serialize = "nothing panics", props(source = "style 1.8"))]
     NoPanic,

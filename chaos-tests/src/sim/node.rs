@@ -311,7 +311,7 @@ impl Node {
     }
 
     /// The process ends on a fault, as `banyand` does.
-    fn fail(self: &Arc<Self>, reason: &str) {
+    pub(super) fn fail(self: &Arc<Self>, reason: &str) {
         self.observer.sometimes("a node stopped on a fault");
         self.observer.event("fault", &[self.id()]);
         self.observer

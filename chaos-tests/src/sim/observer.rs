@@ -80,6 +80,8 @@ struct Inner {
     answered: Vec<(Duration, u64)>,
     /// The highest index that any client has seen of a linearizable read or an acknowledged write.
     shown: u64,
+    /// Whether a majority has forgotten committed entries.
+    forked: bool,
 }
 
 /// Clones are one.
@@ -137,6 +139,11 @@ impl Observer {
         let mut inner = self.inner();
         inner.begins_anew = Some(node);
         inner.recoveries += 1;
+    }
+
+    /// A majority forgets committed entries. The invariants that assume one history end here.
+    pub fn forks(&self) {
+        self.inner().forked = true;
     }
 
     /// A promise was broken.
@@ -433,6 +440,14 @@ impl Inner {
     }
 
     fn violated(&mut self, invariant: Invariant, what: String) {
+        if self.forked
+            && !matches!(
+                invariant,
+                Invariant::DivergedNodesStop | Invariant::NodesOutliveFaults
+            )
+        {
+            return;
+        }
         self.violations_seen += 1;
         let known = |violation: &Violation| violation.invariant == invariant;
         if self.violations.len() < VIOLATIONS_KEPT

@@ -157,11 +157,16 @@ pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admiss
     };
     let (net, observer) = node.wiring();
     let (id, clock) = (node.id(), node.clock.clone());
-    let peers = net.clone();
+    let (peers, own) = (net.clone(), Arc::downgrade(node));
     net.serve(id, &host, move |from, request| {
         if !admits(&admission, &registry, from, &request) {
             observer.sometimes("a voter that was taken out was not heard");
             return std::future::ready(Answer::NotAdmitted).boxed();
+        }
+        if matches!(&request, Request::Append(append) if registry.is_contradicted_by(append)) {
+            own.upgrade()
+                .inspect(|node| node.fail("the leader's log contradicts its own"));
+            return std::future::ready(Answer::Stopped).boxed();
         }
         let (registry, disk) = (registry.clone(), disk.clone());
         let (observer, clock) = (observer.clone(), clock.clone());

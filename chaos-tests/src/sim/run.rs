@@ -13,6 +13,7 @@ use super::{
     nation::Nation,
     observer::{Observer, Seen, Violation},
     plan::Plan,
+    rollback,
     runtime::{self, Simulated, now},
     upgrade,
 };
@@ -207,6 +208,10 @@ async fn script(seed: u64, nation: Nation, book: Book) {
         afterwards::transfer_and_back(&nation, HEAL_WITHIN).await;
         if let Err(what) = clients::serves(&nation, seed ^ 0xbac4, &book, HEAL_WITHIN).await {
             observer.violated(Invariant::Convergence, what);
+        } else if seed.is_multiple_of(2)
+            && let Err(what) = rollback::stage(&nation, seed, &book, HEAL_WITHIN).await
+        {
+            observer.violated(Invariant::DivergedNodesStop, what);
         }
         return;
     }

@@ -23,6 +23,7 @@ pub const STATES: &[&str] = &[
     "a linearizable read was answered",
     "a local read was answered",
     "a log that was begun anew held more than the state",
+    "a diverged node stopped",
     "a log was purged",
     "a log was truncated",
     "a lost node was replaced",

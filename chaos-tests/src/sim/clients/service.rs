@@ -27,12 +27,7 @@ pub async fn serves(
     within: Duration,
 ) -> Result<(), String> {
     let until = now() + within;
-    let mut client = Client::new(nation.clone(), seed, NUMBER, known.clone());
-    while !client.birth().await {
-        if now() > until {
-            return Err(format!("no write was accepted: {}", stands(nation)));
-        }
-    }
+    let mut client = registered(nation, seed, known, until).await?;
     let Some((_, registry)) = nation.led(until.saturating_sub(now())).await else {
         return Err(format!("nobody leads: {}", stands(nation)));
     };
@@ -55,4 +50,34 @@ pub async fn serves(
         }
     }
     Ok(())
+}
+
+/// Registers one birth.
+///
+/// # Errors
+/// No write was accepted in time.
+pub async fn writes(
+    nation: &Nation,
+    seed: u64,
+    known: &Book,
+    within: Duration,
+) -> Result<(), String> {
+    registered(nation, seed, known, now() + within)
+        .await
+        .map(drop)
+}
+
+async fn registered(
+    nation: &Nation,
+    seed: u64,
+    known: &Book,
+    until: Duration,
+) -> Result<Client, String> {
+    let mut client = Client::new(nation.clone(), seed, NUMBER, known.clone());
+    while !client.birth().await {
+        if now() > until {
+            return Err(format!("no write was accepted: {}", stands(nation)));
+        }
+    }
+    Ok(client)
 }

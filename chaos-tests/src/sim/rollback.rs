@@ -1,0 +1,105 @@
+//! Voters return from old copies of their disks, and form a majority with voters that missed a
+//! write. The write is then lost, which nothing can prevent. But every node that applied it must
+//! stop, and must not rejoin with different data.
+
+use std::time::Duration;
+
+use openraft_rt::AsyncRuntime as _;
+
+use super::{
+    clients::{self, Book},
+    invariants::Invariant,
+    nation::Nation,
+    runtime::{Simulated, now},
+};
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// Ends a run whose nodes have converged.
+///
+/// # Errors
+/// The rollback could not be staged.
+pub async fn stage(
+    nation: &Nation,
+    seed: u64,
+    known: &Book,
+    within: Duration,
+) -> Result<(), String> {
+    let (leader, registry) = nation.led(within).await.ok_or("nobody leads")?;
+    let status = registry.status();
+    drop(registry);
+    let members = Vec::from_iter(status.members.keys().filter_map(|id| nation.node(id.get())));
+    let mut followers = members.clone();
+    followers.retain(|it| status.members[&it.member.node].votes && it.id() != leader.id());
+    let voters = followers.len() + 1;
+    let majority = voters / 2 + 1;
+    followers.rotate_left(seed as usize % (voters - 1));
+    // These form the later majority. The first of them miss the write, and the others forget it.
+    let (missing, forgetting) = followers[..majority].split_at(voters - majority);
+
+    let mut copies = Vec::new();
+    for node in missing.iter().chain(forgetting) {
+        node.kill();
+    }
+    for node in forgetting {
+        copies.push(node.machine.copy());
+        node.start();
+    }
+    let ends = followers[..majority]
+        .iter()
+        .map(|it| it.machine.log(|log| log.last()));
+    let fork = ends.max().flatten().unwrap_or(0);
+    clients::writes(nation, seed ^ 0x0b_acc0, known, within).await?;
+    Simulated::sleep(Duration::from_secs(2)).await;
+
+    let later = Vec::from_iter(followers[..majority].iter().map(|it| it.id()));
+    let mut others = members;
+    others.retain(|it| !later.contains(&it.id()));
+    nation.cut(
+        &later,
+        &Vec::from_iter(others.iter().map(|it| it.id())),
+        true,
+    );
+    nation.observer().forks();
+    for (node, copy) in forgetting.iter().zip(copies) {
+        node.kill();
+        node.machine.roll_back(copy);
+        nation.observer().fault("voter rolled back", &[node.id()]);
+    }
+    for node in missing.iter().chain(forgetting) {
+        node.start();
+    }
+    let has_moved_on = || {
+        followers[..majority]
+            .iter()
+            .all(|it| it.machine.state().index() > fork)
+    };
+    if !wait(within, has_moved_on).await {
+        return Err("the rolled-back majority elected no leader".into());
+    }
+
+    others.retain(|it| it.machine.state().index() > fork);
+    others.iter().for_each(|it| it.excuse(true));
+    nation.net().heal_all();
+    if wait(within, || others.iter().all(|it| !it.is_up())).await {
+        nation.observer().sometimes("a diverged node stopped");
+    }
+    for node in others.iter().filter(|it| it.is_up()) {
+        let what = format!(
+            "node {} runs with entries after {fork} that the cluster has lost",
+            node.id()
+        );
+        nation
+            .observer()
+            .violated(Invariant::DivergedNodesStop, what);
+    }
+    Ok(())
+}
+
+async fn wait(within: Duration, holds: impl Fn() -> bool) -> bool {
+    let until = now() + within;
+    while !holds() && now() < until {
+        Simulated::sleep(POLL).await;
+    }
+    holds()
+}
