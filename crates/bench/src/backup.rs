@@ -1,5 +1,7 @@
 //! `banyan-bench backup`: backup and restore beside `pg_basebackup`, for the same persons.
 
+mod aged;
+
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -31,6 +33,9 @@ pub(crate) struct Backup {
     /// Skip PostgreSQL.
     #[arg(long)]
     alone: bool,
+    /// Also time a restore from a repository with this many days of 68 nodes' access records.
+    #[arg(long, default_value_t = 0)]
+    access_days: u64,
     /// Directory for the data and for backup.json.
     #[arg(long, default_value = "target/bench")]
     out: PathBuf,
@@ -45,7 +50,7 @@ async fn measure(arguments: &Backup) -> Result<()> {
     let (out, data) = folder::of_run(&arguments.out, false)?;
     let (persons, count) = (Persons::new()?, arguments.persons);
     let mut report = json!({ "machine": Machine::look(data.path())?, "persons": count });
-    report["banyan"] = Box::pin(banyan(&data.path().join("banyan"), &persons, count)).await?;
+    report["banyan"] = Box::pin(banyan(&data.path().join("banyan"), &persons, arguments)).await?;
     println!("Banyan: {:#}", report["banyan"]);
     if !arguments.alone {
         report["postgres"] =
@@ -55,7 +60,8 @@ async fn measure(arguments: &Backup) -> Result<()> {
     write_json(&out.join("backup.json"), &report)
 }
 
-async fn banyan(root: &Path, persons: &Persons, count: u64) -> Result<Value> {
+async fn banyan(root: &Path, persons: &Persons, arguments: &Backup) -> Result<Value> {
+    let count = arguments.persons;
     let forms = |path: &Path| persons.write_forms(path, count);
     let mut cluster = Box::pin(beginning::with(root, count, forms))
         .await?
@@ -97,7 +103,9 @@ async fn banyan(root: &Path, persons: &Persons, count: u64) -> Result<Value> {
     let output = tokio::process::Command::new("/usr/bin/time")
         .args(["-f", "%M"])
         .arg(find_banyand(None)?.with_file_name("banyan"))
-        .args(["backup", "restore", "--json", "--from", &url, "--dir"])
+        .args([
+            "backup", "restore", "--json", "--force", "--from", &url, "--dir",
+        ])
         .arg(&cluster.layout().directory)
         .output()
         .await
@@ -112,7 +120,7 @@ async fn banyan(root: &Path, persons: &Persons, count: u64) -> Result<Value> {
         .iter()
         .try_for_each(|voter| cluster.start_node(voter))?;
     cluster.wait_caught_up(&voters, TIMEOUT).await?;
-    Ok(json!({
+    let mut report = json!({
         "backup_bytes": created.backup.uploaded_bytes,
         "backup_seconds": backup.as_secs_f64(),
         "backup_node_idle_bytes": idle,
@@ -120,7 +128,13 @@ async fn banyan(root: &Path, persons: &Persons, count: u64) -> Result<Value> {
         "restore_seconds": restore.as_secs_f64(),
         "restore_three_voters_seconds": started.elapsed().as_secs_f64(),
         "restore_peak_bytes": String::from_utf8(output.stderr)?.trim().parse::<u64>()? << 10,
-    }))
+    });
+    if arguments.access_days > 0 {
+        cluster.kill(&voters).await?;
+        let compared = aged::compare(&mut cluster, &url, arguments.access_days);
+        report["aged_repository"] = Box::pin(compared).await?;
+    }
+    Ok(report)
 }
 
 async fn postgres(root: &Path, persons: &Persons, count: u64) -> Result<Value> {
