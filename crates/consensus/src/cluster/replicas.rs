@@ -13,6 +13,7 @@ use futures::future::BoxFuture;
 use tonic::{Code, Request, Status, transport::Channel};
 
 use super::rollback::Loss;
+use crate::network::probes::{ask, quorum_window};
 use crate::network::replicas::{Replica, entry_at};
 use crate::restore::hash_of;
 use crate::{Consensus, Member, Status as NodeStatus};
@@ -103,6 +104,31 @@ impl Consensus {
                 peers.network().rollbacks().set_own(Loss::Diverged);
             }
             Ok(true)
+        })
+    }
+
+    /// Marks this node as [diverged](Consensus::diverged) if its term has a second leader, and that
+    /// one has a quorum while this node's does not.
+    pub fn check_rival(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let Some(network) = self.peers().map(|it| it.network()) else {
+                return;
+            };
+            let Some((term, rival)) = *network.rollbacks().rival.borrow() else {
+                return;
+            };
+            let is_cut_off = || {
+                let recent = quorum_window(network.timing());
+                self.status().term == term && self.staleness().is_none_or(|age| age >= recent)
+            };
+            let member = self.status().members.remove(&NodeId(rival));
+            if let Some(member) = member.filter(|_| is_cut_off())
+                && let [probed] = &ask(network.connections(), vec![member.member]).await[..]
+                && probed.reply.as_ref().is_some_and(|it| it.has_quorum)
+                && is_cut_off()
+            {
+                network.rollbacks().set_own(Loss::Diverged);
+            }
         })
     }
 

@@ -50,6 +50,8 @@ impl Loss {
 pub(crate) struct Rollbacks {
     own: watch::Sender<Option<Loss>>,
     members: watch::Sender<BTreeMap<u64, Loss>>,
+    /// The term and id of the latest [rival](is_rival) that sent an append.
+    pub(crate) rival: watch::Sender<Option<(u64, u64)>>,
 }
 
 impl Rollbacks {
@@ -81,6 +83,25 @@ impl Rollbacks {
     }
 }
 
+/// Whether the sender is a second leader of this node's term, elected by a voter that forgot its
+/// vote. Raft ignores it. Its append does not show which of the two has the majority now.
+pub(crate) fn is_rival<R, SM>(
+    raft: &Raft<TypeConfig<R>, SM>,
+    request: &AppendEntriesRequest<TypeConfig<R>>,
+) -> bool
+where
+    R: AsyncRuntime,
+    SM: RaftStateMachine<TypeConfig<R>>,
+{
+    let (own, theirs) = (
+        raft.server_metrics().borrow_watched().vote,
+        request.vote.leader_id,
+    );
+    own.committed
+        && own.leader_id.term == theirs.term
+        && own.leader_id.voted_for != theirs.voted_for
+}
+
 /// Whether a current leader's append shows that its log lacks this node's committed entry.
 pub(crate) fn contradicts<R, SM>(
     raft: &Raft<TypeConfig<R>, SM>,
@@ -104,6 +125,7 @@ where
         .chain(&request.prev_log_id)
         .chain(&request.leader_commit);
     named.any(|theirs| !in_one_log(position(&committed), position(theirs)))
+        && !is_rival(raft, request)
         && !planted(SeededBug::DivergenceIgnored)
 }
 

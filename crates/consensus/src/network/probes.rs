@@ -13,7 +13,7 @@ use tonic::{Code, Request, Response, Status};
 
 use super::connections::{Connections, Purpose};
 use super::{Admission, PeerTls, replicas::Replica};
-use crate::{Consensus, Member, types::TypeConfig};
+use crate::{Consensus, Member, Timing, types::TypeConfig};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -49,7 +49,12 @@ impl Consensus {
     }
 }
 
-async fn ask(connections: &Connections, nodes: Vec<Member>) -> Vec<Probed> {
+/// A node has a quorum if a leader confirmed its state within this time, which spans an election.
+pub(crate) fn quorum_window(timing: Timing) -> Duration {
+    timing.election_max * 4
+}
+
+pub(crate) async fn ask(connections: &Connections, nodes: Vec<Member>) -> Vec<Probed> {
     let one = |node: Member| async move {
         let channel = connections.channel(node.node.get(), &node.peer_endpoint, Purpose::Forward);
         let mut client = ProbesClient::new(channel.ok()?);
@@ -81,8 +86,7 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> probes_server::Probes
 {
     async fn probe(&self, _: Request<ProbeRequest>) -> Result<Response<ProbeReply>, Status> {
         let peers = self.peers()?;
-        // Long enough to span an election.
-        let recent = peers.network().timing().election_max * 4;
+        let recent = quorum_window(peers.network().timing());
         let fence = peers.admission().fence.as_ref();
         let seen = peers.stores.repository_seen();
         let seen = R::spawn_blocking(move || seen.read()).await;

@@ -32,7 +32,7 @@ use tower::util::MapResponseLayer;
 use crate::{
     clock::Clock,
     cluster::disk_space::DiskSpace,
-    cluster::rollback::{Loss, contradicts},
+    cluster::rollback::{Loss, contradicts, is_rival},
     network::{
         CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, HTTP2_FRAME_BYTES, PENDING_RESETS_MAX,
         Reloadable, STREAM_WINDOW_BYTES, STREAMS_MAX,
@@ -246,6 +246,12 @@ where
     fn check_history(&self, request: &AppendEntriesRequest<TypeConfig<R>>) -> Result<(), Status> {
         if contradicts(&self.raft, request) {
             self.network.rollbacks().set_own(Loss::Diverged);
+        } else if is_rival(&self.raft, request) {
+            let leader = request.vote.leader_id;
+            self.network
+                .rollbacks()
+                .rival
+                .send_replace(Some((leader.term, leader.voted_for)));
         }
         self.network.rollbacks().admit()
     }

@@ -34,6 +34,7 @@ pub(crate) fn log_check(service: &Service) -> Job {
 }
 
 async fn check_log(service: &Service, witness: &mut Option<Witness>) -> Result<Outcome, String> {
+    service.consensus.check_rival().await;
     let next = service.consensus.witness();
     if let Some(witness) = *witness
         && !service.consensus.check_witness(witness).await?
