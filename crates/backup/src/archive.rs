@@ -33,6 +33,8 @@ pub(crate) struct Claim {
     pub(crate) conflict: Option<String>,
     /// Whether the log does not continue the archive, so that nothing may be written.
     pub(crate) is_forked: bool,
+    /// The archived history that a restore would choose, if this cluster's is not archived.
+    pub(crate) passed_over_for: Option<History>,
 }
 
 impl Claim {
@@ -106,7 +108,12 @@ impl Replica {
         } else {
             repository.rival(&all, history).await?
         };
+        let is_kept_out = is_forked || conflict.is_some() && head.is_none();
         Ok(Claim {
+            passed_over_for: all
+                .last()
+                .copied()
+                .filter(|it| is_kept_out && *it <= history),
             history,
             head,
             conflict: conflict.map(|cause: String| format!("{cause}; {TAKE_OVER}")),
@@ -115,11 +122,16 @@ impl Replica {
     }
 
     /// Records that this cluster runs without being archived, so that a restore says so.
-    pub(crate) async fn note_fork(&self, repository: &Repository, history: History) -> Result<()> {
-        let time_ms = SystemClock.now().get();
-        repository
-            .put_json(CONFLICT, &Fork { history, time_ms })
-            .await
+    pub(crate) async fn note_fork(&self, repository: &Repository, claim: &Claim) -> Result<()> {
+        let Some(history) = claim.passed_over_for else {
+            return Ok(());
+        };
+        let fork = Fork {
+            history,
+            time_ms: SystemClock.now().get(),
+            was_restored: !claim.is_forked,
+        };
+        repository.put_json(CONFLICT, &fork).await
     }
 
     /// Whether this node's history includes the end of the archive. True if it cannot tell yet.

@@ -8,6 +8,8 @@ use crate::Repository;
 use crate::error::{Result, or_damage};
 
 pub(crate) const CONFLICT: &str = "conflict";
+/// A live archive advances within this many intervals: a follower takes over after three.
+pub(crate) const QUIET_INTERVALS: u64 = 4;
 
 /// One linear log. Later histories sort last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -50,6 +52,8 @@ impl History {
 pub(crate) struct Fork {
     pub(crate) history: History,
     pub(crate) time_ms: i64,
+    /// Whether it was restored while the original still ran, rather than reverted.
+    pub(crate) was_restored: bool,
 }
 
 impl Repository {
@@ -91,11 +95,17 @@ impl Repository {
             return Ok(None);
         };
         let head = or_damage(self.head(&history.stream()).await)?;
-        let until = head.ok().flatten().map_or(0, |head| head.complete_ms);
-        Ok((fork.history == history && fork.time_ms > until).then(|| {
+        let head = head.ok().flatten().unwrap_or_default();
+        // The original may still be archiving, and then always lags a little.
+        let (how, lag) = match fork.was_restored {
+            true => ("restored", (QUIET_INTERVALS * head.interval_ms) as i64),
+            false => ("reverted to older data", 0),
+        };
+        let until = head.complete_ms;
+        Ok((fork.history == history && fork.time_ms > until + lag).then(|| {
             let [seen, until] = [fork.time_ms, until].map(text);
             format!(
-                "the archive ends at {until}, but a cluster that was reverted to older data ran until {seen} without being archived"
+                "the archive ends at {until}, but a cluster that was {how} ran until {seen} without being archived"
             )
         }))
     }

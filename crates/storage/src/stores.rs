@@ -102,7 +102,7 @@ pub enum OpenError {
         what: String,
     },
     /// The node was taken out of its cluster for good.
-    #[error("data directory {} belongs to a node that was permanently removed from its cluster", path.display())]
+    #[error("data directory {} belongs to a node that was permanently removed from its cluster, or predates a restore of it; after a restore, run `banyan backup restore` for this node too", path.display())]
     TakenOut {
         /// The data directory.
         path: PathBuf,

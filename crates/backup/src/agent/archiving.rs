@@ -79,9 +79,7 @@ impl Agent {
         }
         let claim = Box::pin(replica.claim(repository, own)).await?;
         let journal = Box::pin(replica.archive_journal(repository, claim.may_write())).await;
-        if claim.is_forked {
-            replica.note_fork(repository, claim.history).await?;
-        }
+        replica.note_fork(repository, &claim).await?;
         if !claim.may_write() {
             return Err(BackupError::Invalid(claim.conflict.unwrap_or_default()));
         }

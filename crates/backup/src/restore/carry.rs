@@ -200,12 +200,7 @@ impl Restrictions {
             if let Change::PutSubscription(it) = &mut change {
                 it.paused |= current.paused;
             }
-            let update = FeedUpdate {
-                revision: view.feed_revision().map_err(local)?,
-                change: Some(change),
-                progress: Vec::new(),
-            };
-            apply(state, EntryKind::Feed(update)).await?;
+            change_feed(state, change).await?;
             report
                 .carried_forward
                 .push(format!("subscription {name}: {effect}"));
@@ -277,6 +272,41 @@ fn subscription_change(
         )),
         _ => None,
     }
+}
+
+/// Makes webhooks continue at the event `first`, which their subscribers were told to undo.
+pub(super) async fn deliver_again(state: &StateStore, first: u64) -> Result<()> {
+    let all = state
+        .view()
+        .map_err(local)?
+        .subscriptions()
+        .map_err(local)?;
+    for old in all
+        .into_iter()
+        .filter(|it| it.topic().is_none() && it.delivered >= first)
+    {
+        // An existing subscription would keep its progress.
+        change_feed(state, Change::RemoveSubscription(old.name().clone())).await?;
+        let rewound = StoredSubscription {
+            delivered: first - 1,
+            ..old
+        };
+        change_feed(state, Change::PutSubscription(Box::new(rewound))).await?;
+    }
+    Ok(())
+}
+
+async fn change_feed(state: &StateStore, change: Change) -> Result<()> {
+    let update = FeedUpdate {
+        revision: state
+            .view()
+            .map_err(local)?
+            .feed_revision()
+            .map_err(local)?,
+        change: Some(change),
+        progress: Vec::new(),
+    };
+    apply(state, EntryKind::Feed(update)).await.map(drop)
 }
 
 /// Drops the approvals of searches, because each may be used once and may have been used since.

@@ -12,10 +12,8 @@ use tokio::time::{Instant, sleep};
 use super::{Destination, Surroundings};
 use crate::Repository;
 use crate::error::{BackupError, Result, or_damage};
-use crate::history::{CONFLICT, Fork};
+use crate::history::{CONFLICT, Fork, QUIET_INTERVALS};
 
-/// A follower takes over archiving after three intervals, at the end of a fourth.
-const QUIET_INTERVALS: u64 = 4;
 /// Release 0.2 did not record its interval. This was its default.
 const DEFAULT_INTERVAL_MS: u64 = 5_000;
 const WAIT_MAX_MS: u64 = 60_000;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banyan_consensus::{Clock as _, SystemClock};
-use banyan_domain::{Decision, FeatureLevel, NodeId, Timestamp, View as _};
+use banyan_domain::{Decision, FeatureLevel, NodeId, Timestamp, View as _, ViewFault};
 use banyan_storage::{EntryKind, ReadView, Series, StateStore, Stores, UpgradeStep};
 use banyan_wire::backup::{RestoredState, Until};
 
@@ -36,6 +36,8 @@ struct Later {
     restrictions: Vec<Restrictions>,
     /// Commands up to this time are counted. Histories share their beginnings.
     counted: Option<Timestamp>,
+    /// The first event that an earlier restore discarded and this one brings back.
+    revived: Option<u64>,
 }
 
 impl Restore<'_> {
@@ -71,6 +73,7 @@ impl Restore<'_> {
                 if !is_abandoned {
                     let is_same = newest.history.timeline == base.history.timeline;
                     let own = state.view().map_err(local)?;
+                    later.note_revived(&own, &view).map_err(local)?;
                     later.count(&own, &view, newest.history == base.history, restored)?;
                     later
                         .restrictions
@@ -96,6 +99,12 @@ impl Restore<'_> {
                 records: MIGRATION_STEP_RECORDS,
             };
             carry::apply(state, EntryKind::Upgrade(step)).await?;
+        }
+        if let Some(first) = later.revived {
+            state
+                .mark_revived(first, SystemClock.now())
+                .map_err(local)?;
+            carry::deliver_again(state, first).await?;
         }
         for (series, name, margin) in SERIES {
             let first = state
@@ -152,6 +161,25 @@ impl Restore<'_> {
 }
 
 impl Later {
+    fn note_revived(
+        &mut self,
+        own: &ReadView,
+        later: &ReadView,
+    ) -> std::result::Result<(), ViewFault> {
+        let (ours, theirs) = (
+            own.reserved(Series::Events)?,
+            later.reserved(Series::Events)?,
+        );
+        let (end, mut from) = (own.next_in(Series::Events)?, 0);
+        while let Some((range, _)) = theirs.next_range(from).filter(|it| it.0.start < end) {
+            if ours.at_or_after(range.start) == range.start {
+                self.revived = Some(self.revived.map_or(range.start, |it| it.min(range.start)));
+            }
+            from = range.end;
+        }
+        Ok(())
+    }
+
     /// Counts the accepted commands that `later` has and `own` lacks.
     fn count(
         &mut self,

@@ -13,7 +13,7 @@ use crate::desk::{self, Desk};
 const WITHIN: Duration = Duration::from_secs(60);
 const REPLACE: &str = "restore --from repo --confirm banyan-typed";
 
-fn shell(desk: &Desk, line: &str) -> String {
+pub(crate) fn shell(desk: &Desk, line: &str) -> String {
     desk.types(line).ends_with(0).out.trim().to_owned()
 }
 
@@ -23,24 +23,24 @@ fn backup(desk: &Desk, line: &str) -> Value {
     said.ends_with(0).answer(&format!("backup {verb}"))
 }
 
-fn refused(desk: &Desk, line: &str, exit: i32, cause: &str) {
+pub(crate) fn refused(desk: &Desk, line: &str, exit: i32, cause: &str) {
     let said = desk.types(&format!("banyan --json backup {line}"));
     let failure = said.ends_with(exit).failure().to_string();
     assert!(failure.contains(cause), "{line}: {failure}");
 }
 
-fn now(desk: &Desk) -> String {
+pub(crate) fn now(desk: &Desk) -> String {
     shell(desk, "date -u +%FT%T.%3NZ")
 }
 
-fn look_up(desk: &Desk, pin: &str, exit: i32) {
+pub(crate) fn look_up(desk: &Desk, pin: &str, exit: i32) {
     desk.types(&format!(
         "banyan --as centre@central person get {pin} --consistency linearizable"
     ))
     .ends_with(exit);
 }
 
-async fn archived(desk: &Desk) {
+pub(crate) async fn archived(desk: &Desk) {
     let now = now(desk);
     let reached = async || {
         let list = backup(desk, "list --from repo");
@@ -53,7 +53,7 @@ async fn archived(desk: &Desk) {
 }
 
 /// Starts the cluster, except for the nodes named.
-async fn start(desk: &Desk, except: &[&str]) -> LocalCluster {
+pub(crate) async fn start(desk: &Desk, except: &[&str]) -> LocalCluster {
     let mut options = Options::new("", desk.folder.join("cluster"));
     options
         .simulated

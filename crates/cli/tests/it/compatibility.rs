@@ -115,22 +115,15 @@ async fn released_backups_restore_to_a_point_in_the_log_archive() {
         // The release undid the later restrictions of organisations, which now stay in force.
         let check = || {
             for recorded in release.documents("point.jsonl") {
-                let output = rerun(&fixture.desk, &recorded);
+                let mut output = rerun(&fixture.desk, &recorded);
                 let mut expected = recorded["output"].clone();
-                let entries = expected[0].get_mut("entries").and_then(Value::as_array_mut);
-                for (at, old) in entries.into_iter().flatten().enumerate() {
-                    match old["entry"]["id"].as_str() {
-                        Some("finance") => {
-                            old["entry"]["organisation"]["purposes"] = ["tax1"].into()
-                        }
-                        Some("other2") => old["entry"]["suspended"] = true.into(),
-                        _ => continue,
-                    }
-                    assert_eq!(
-                        output[0]["entries"][at]["provenance"]["principal"],
-                        "restore"
-                    );
-                    *old = serde_json::json!({ "entry": old["entry"] });
+                if let Some(entries) = output[0].get_mut("entries").and_then(Value::as_array_mut) {
+                    let added = entries.iter().position(|it| it["entry"]["id"] == "other2");
+                    assert_eq!(entries.remove(added.unwrap())["entry"]["suspended"], true);
+                    assert_eq!(entries[0]["provenance"]["principal"], "restore");
+                    let finance = &mut expected[0]["entries"][0];
+                    finance["entry"]["organisation"]["purposes"] = ["tax1"].into();
+                    *finance = serde_json::json!({ "entry": finance["entry"] });
                 }
                 assert_same_values(&expected, &output, &format!("{}: ", recorded["command"]));
             }

@@ -378,6 +378,8 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
     let backup = it.run("operator@central", "backup create --to repo")["id"].clone();
     it.birth(2, INSIDE);
     let sent = it.receiver.wait("a", 2).await;
+    it.status("0/delivered", "2").await;
+    crate::backup::archived(&it.desk).await;
     let [kept, lost] = [0, 1].map(|at| &sent[at].headers["webhook-id"]);
     it.cluster.kill_all().await.unwrap();
     drop(it.cluster);
@@ -401,5 +403,22 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
         (&json!("RegistryRestored"), &json!(kept))
     );
     assert_eq!(sent[3].json(), events[0]);
+
+    // A second restore brings the discarded birth back.
+    it.run("operator@central", "backup create");
+    it.cluster.kill_all().await.unwrap();
+    drop(it.cluster);
+    it.desk.types(&format!("rm -r cluster/nodes/*/data && banyan backup restore --from repo --backup {backup} --replay --dir cluster")).ends_with(0);
+    it.cluster = LocalCluster::start(Options::new("", it.desk.folder.join("cluster")))
+        .await
+        .unwrap();
+    let resume = format!(
+        "events watch --purpose tax --once --from {}",
+        sent[3].headers["webhook-id"]
+    );
+    it.refused(&resume, &format!("the last surviving cursor is {kept}"));
+    let sent = it.receiver.wait("a", 6).await;
+    assert_eq!(&sent[4].headers["webhook-id"], lost);
+    assert_eq!(sent[5].json()["kind"], "RegistryRestored");
     it.finish();
 }

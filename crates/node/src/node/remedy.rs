@@ -53,7 +53,11 @@ impl Remedy {
         if cause.contains("a drill filled it") {
             return self.drill_is_running();
         }
-        self.can_repair() || Self::is_lack_of_space(cause)
+        // The next start finds out whether the state lacks the file.
+        let lacks_file = cause.contains("state store") && cause.contains("No such file");
+        self.can_repair()
+            || Self::is_lack_of_space(cause)
+            || lacks_file && !self.donors().is_empty()
     }
 
     pub(crate) fn is_lack_of_space(cause: &str) -> bool {

@@ -84,7 +84,11 @@ fn surroundings(configs: &[NodeConfig], url: &str, key_file: &Path) -> Surroundi
     let mut surroundings = Surroundings::default();
     let mut settings = configs.iter().map(|config| config.backup.as_ref());
     surroundings.reads_repository = settings.all(|it| {
-        it.is_some_and(|it| it.key_file == key_file && ["", url].contains(&it.target.url.as_str()))
+        it.is_some_and(|it| {
+            let has_key = it.key_file.canonicalize().ok() == key_file.canonicalize().ok();
+            has_key
+                && ["", url.trim_end_matches('/')].contains(&it.target.url.trim_end_matches('/'))
+        })
     });
     // Without certificates, only the archive shows whether the cluster is alive.
     let with_tls = |config| {

@@ -104,7 +104,7 @@ pub(super) async fn report_health(
 }
 
 /// What a node says that was away when the cluster took it out.
-const TAKEN_OUT: &str = "a voter reports that this node was permanently removed from the cluster: it cannot be restarted";
+const TAKEN_OUT: &str = "a voter reports that this node was permanently removed from the cluster, or that the cluster was restored without it. After a restore, run `banyan backup restore` for this node too";
 
 /// Resolves with the first fault of consensus or of a store, or when this node turns out to be no member any more.
 pub(super) async fn fault(consensus: NodeConsensus, stores: Stores) -> Ended {

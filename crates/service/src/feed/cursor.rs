@@ -41,8 +41,14 @@ impl Cursor {
             (None, Self::After { sequence, .. }) => sequence,
             (None, _) => 0,
         };
-        let text = if view.reserved(Series::Events)?.at_or_before(sequence) < sequence {
-            let last = at(view, sequence)?;
+        let surviving = view.reserved(Series::Events)?.at_or_before(sequence);
+        let text = if surviving < sequence {
+            // The reader may have undone the revived events after an earlier restore.
+            let last = at(
+                view,
+                view.reserved(Series::RevivedEvents)?
+                    .at_or_before(surviving),
+            )?;
             format!("a restore discarded the cursor's event; the last surviving cursor is {last}")
         } else {
             "the cursor's event is not in this registry; it may have been lost in a restore".into()

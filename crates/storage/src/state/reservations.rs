@@ -40,10 +40,12 @@ pub enum Series {
     Events = 4,
     /// Card file numbers.
     CardFiles = 5,
+    /// Event sequences that one restore discarded and a later one brought back. They are in use.
+    RevivedEvents = 6,
 }
 
 impl Series {
-    /// Every series.
+    /// Every series whose reserved numbers are skipped.
     pub const ALL: &[Self] = &[
         Self::Persons,
         Self::Households,
@@ -133,7 +135,7 @@ impl<S: Records> StateView<S> {
             Series::Persons => counters.next_person,
             Series::Households => counters.next_household,
             Series::Stays => counters.next_stay,
-            Series::Events => counters.next_event,
+            Series::Events | Series::RevivedEvents => counters.next_event,
             Series::CardFiles => self.card_number(&CardKey::Total)? + 1,
         })
     }
@@ -210,9 +212,7 @@ impl StateStore {
         if next <= start {
             return Ok(());
         }
-        let key = [&[RESERVED_RANGE, series as u8][..], &start.to_be_bytes()].concat();
-        let value = [next.to_be_bytes(), time.get().to_be_bytes()].concat();
-        changes.put(Family::Indexes, &key, &value);
+        put_range(&mut changes, series, start..next, time);
         let mut stage = |mutation| super::decide::stage(&mut changes, &mutation, None);
         match series {
             Series::Persons => {
@@ -221,13 +221,25 @@ impl StateStore {
             }
             Series::Households => counters.next_household = next,
             Series::Stays => counters.next_stay = next,
-            Series::Events => counters.next_event = next,
+            Series::Events | Series::RevivedEvents => counters.next_event = next,
             Series::CardFiles => {
                 let total = Some(CardValue::Number(next - 1));
                 stage(Mutation::SetCardEntry(CardKey::Total, total));
             }
         }
         stage(Mutation::PutCounters(counters));
+        Ok(write(&view, changes)?)
+    }
+
+    /// Records that the events from `first` on are [revived](Series::RevivedEvents). Blocks, and
+    /// bypasses the log.
+    ///
+    /// # Errors
+    /// The state cannot be read or written.
+    pub fn mark_revived(&self, first: u64, time: Timestamp) -> Result<(), Fault> {
+        let (view, mut changes) = (self.view()?, Changes::default());
+        let range = first..view.next_in(Series::Events)?;
+        put_range(&mut changes, Series::RevivedEvents, range, time);
         Ok(write(&view, changes)?)
     }
 
@@ -242,6 +254,16 @@ impl StateStore {
         super::decide::stage(&mut changes, &mutation, None);
         Ok(write(&self.view()?, changes)?)
     }
+}
+
+fn put_range(changes: &mut Changes, series: Series, range: Range<u64>, time: Timestamp) {
+    let key = [
+        &[RESERVED_RANGE, series as u8][..],
+        &range.start.to_be_bytes(),
+    ]
+    .concat();
+    let value = [range.end.to_be_bytes(), time.get().to_be_bytes()].concat();
+    changes.put(Family::Indexes, &key, &value);
 }
 
 fn write(view: &ReadView, changes: Changes) -> Result<(), ViewFault> {

@@ -46,6 +46,13 @@ pub(crate) struct Restore {
 }
 
 pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Failure> {
+    let next_step = if arguments.test {
+        "Start the nodes. This is a test copy: it takes no backups and sends no webhooks."
+    } else if arguments.force {
+        "Restore any other nodes, then start them all. If the old cluster was still running, resume archiving with `banyan backup create --take-over`."
+    } else {
+        "Restore any other nodes, then start them all. Archiving resumes by itself."
+    };
     let options = RestoreOptions {
         backup: arguments.backup,
         until: arguments.until.map_or(Until::End, Until::Time),
@@ -70,7 +77,7 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
     };
     global
         .output()
-        .answer(&restored, || describe(&restored, arguments.test));
+        .answer(&restored, || describe(&restored, next_step));
     Ok(if restored.skipped.is_empty() {
         Exit::Done
     } else {
@@ -78,7 +85,7 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
     })
 }
 
-fn describe(restored: &Restored, is_test: bool) -> String {
+fn describe(restored: &Restored, next_step: &str) -> String {
     let verb = if restored.dry_run {
         "Would restore"
     } else {
@@ -131,15 +138,7 @@ fn describe(restored: &Restored, is_test: bool) -> String {
             .map(|path| format!("Previous data: {}", path.display())),
     );
     if !restored.dry_run {
-        lines.push(match is_test {
-            true => {
-                "Start the nodes. This is a test copy: it takes no backups and sends no webhooks."
-                    .into()
-            }
-            false => {
-                "Restore any other nodes, then start them all. Archiving resumes by itself.".into()
-            }
-        });
+        lines.push(next_step.into());
     }
     lines.join("\n")
 }

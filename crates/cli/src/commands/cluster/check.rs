@@ -94,8 +94,10 @@ fn assess(nodes: &[&StatusResponse]) -> Vec<Check> {
             Err(detail)
         }
     });
-    let backups =
-        backup_line(nodes).unwrap_or_else(|| "not checked: no repository is configured".into());
+    let backups = match backup_line(nodes) {
+        Some(line) if nodes.iter().all(|it| it.last_backup_ms == 0) => Err(line),
+        line => Ok(line.unwrap_or_else(|| "not checked: no repository is configured".into())),
+    };
     vec![
         check("leader", leader.map(|it| it.node.clone())),
         check("writes", writes),
@@ -104,7 +106,7 @@ fn assess(nodes: &[&StatusResponse]) -> Vec<Check> {
             "replicas",
             none_of(REPLICAS, "no difference is known".into()),
         ),
-        check("backups", none_of(BACKUPS, backups)),
+        check("backups", none_of(BACKUPS, String::new()).and(backups)),
     ]
 }
 

@@ -211,7 +211,7 @@ async fn writes_being_served_count_for_the_room_until_they_end() {
 
     let handled = gate
         .clone()
-        .layer(tower::service_fn(async |request: Request<Body>| {
+        .layer(tower::service_fn(|request: Request<Body>| async move {
             // As every service begins.
             let _context = context_of(request.extensions()).unwrap();
             Ok::<_, Infallible>(never().await)
