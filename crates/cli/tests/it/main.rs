@@ -23,6 +23,7 @@ mod operations;
 mod pki;
 mod qcvn;
 mod quality;
+mod recovery;
 mod sharing;
 mod sign_in;
 mod statistics;

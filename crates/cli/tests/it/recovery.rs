@@ -1,0 +1,38 @@
+//! Recovery as an operator meets it: damage, rollbacks, rival clusters and restores.
+
+mod replicas;
+mod repository;
+mod restores;
+
+use std::fs;
+use std::time::Duration;
+
+use banyan_drill::cluster::{LocalCluster, wait_for};
+use serde_json::Value;
+
+use crate::desk::Desk;
+
+const WITHIN: Duration = Duration::from_secs(90);
+
+fn json(desk: &Desk, line: &str, exit: i32) -> Value {
+    let said = desk.types(&format!("banyan --json {line}"));
+    said.ends_with(exit).out.parse().unwrap()
+}
+
+/// Waits until the output of a shell line contains `text`.
+async fn shows(desk: &Desk, line: &str, text: &str) {
+    let shown = async || {
+        let out = desk.types(&format!("({line}) 2>&1")).out;
+        out.contains(text).then_some(()).ok_or(out)
+    };
+    wait_for::condition(text, WITHIN, shown).await.unwrap();
+}
+
+async fn healthy(desk: &Desk) {
+    shows(desk, "banyan cluster check && echo healthy", "healthy").await;
+}
+
+fn finish(cluster: LocalCluster, desk: Desk) {
+    drop(cluster);
+    fs::remove_dir_all(desk.folder).unwrap();
+}

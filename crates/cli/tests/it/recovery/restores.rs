@@ -1,0 +1,135 @@
+//! What a restore to an earlier point keeps of the history that it discards.
+
+use banyan_drill::load::cards::CardOffice;
+
+use super::{WITHIN, finish, healthy, json};
+use crate::backup::{archived, look_up, now, shell, start};
+use crate::cards::{CENTRE, register};
+use crate::desk;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
+    let (mut cluster, desk) = desk::cluster().await;
+    let decide = |line: &str| {
+        json(
+            &desk,
+            &format!("--as centre@central {line} --office C06 --document 1"),
+            0,
+        )
+    };
+    let record = |pin: &str| {
+        let read = json(
+            &desk,
+            &format!("--as centre@central person get {pin} --consistency linearizable"),
+            0,
+        );
+        read["person"]["person_id"].as_u64().unwrap()
+    };
+    decide("purpose add tax --example tax");
+    decide("org add finance --title Finance --purposes tax");
+    decide("org officer add agency@central --org finance --role agency");
+    let (office, holders) = (
+        CardOffice::of(&cluster).unwrap(),
+        [1, 2, 3, 4].map(|it| register(&desk, it)),
+    );
+    for pin in &holders {
+        assert!(office.enrol(pin).await.unwrap());
+    }
+    shell(
+        &desk,
+        &format!(
+            "{CENTRE} new-signer ds --dir keys && {CENTRE} produce --signer keys/ds.pem --out out"
+        ),
+    );
+    assert_eq!(office.deliver().await.unwrap().len(), 4);
+    json(&desk, "backup create --to repo", 0);
+
+    let point = now(&desk);
+    let discarded = register(&desk, 5);
+    let discarded_record = record(&discarded);
+    assert!(office.enrol(&discarded).await.unwrap());
+    decide("org officer suspend agency@central");
+    decide("purpose suspend tax");
+    decide("org add police --title Police");
+    decide("org officer add registrar@nghe-an --org police --role registrar --area 40");
+    decide("org suspend police");
+    for (step, pin) in ["report-lost", "hold --document 1", "revoke --document 1"]
+        .iter()
+        .zip(&holders)
+    {
+        shell(&desk, &format!("{CENTRE} {step} --reason test {pin}"));
+    }
+    archived(&desk).await;
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+
+    let restore = "backup restore --from repo --confirm banyan-typed";
+    let state = json(&desk, &format!("{restore} --until {point}"), 0)["state"].clone();
+    let carried = [
+        "purpose tax: suspended",
+        "officer agency@central: suspended",
+        "organisation police: suspended",
+        "officer registrar@nghe-an: suspended",
+        "card file 2: held",
+        "card file 1: lost",
+        "card file 3: revoked",
+    ];
+    assert_eq!(state["carried_forward"], serde_json::json!(carried));
+    assert_eq!(state["discarded"]["RegisterBirth"], 1);
+    assert_eq!(
+        state["reserved_numbers"]["card_files"],
+        serde_json::json!([5, 100_005])
+    );
+    let report = shell(
+        &desk,
+        "cat cluster/nodes/central-1/data/restore-report.json",
+    );
+    assert!(report.contains(carried[0]) && !report.contains(&discarded));
+
+    let check = |discarded: &str| {
+        look_up(&desk, discarded, 4);
+        for (serial, validity) in [
+            (101, "lost"),
+            (201, "held"),
+            (301, "revoked"),
+            (401, "valid"),
+        ] {
+            let status = desk.types(&format!(
+                "{CENTRE} status --serial {serial} --consistency linearizable"
+            ));
+            assert_eq!(status.answer("card status")["validity"], validity);
+        }
+        json(
+            &desk,
+            &format!("--as registrar@nghe-an person get {}", holders[0]),
+            7,
+        );
+    };
+    let mut cluster = start(&desk, &[]).await;
+    check(&discarded);
+    let newcomer = register(&desk, 6);
+    assert!(record(&newcomer) > discarded_record);
+    assert!(
+        CardOffice::of(&cluster)
+            .unwrap()
+            .enrol(&newcomer)
+            .await
+            .unwrap()
+    );
+    assert_eq!(desk.persons(), 5);
+    shell(
+        &desk,
+        "banyan verify --node nghe-an-1 && banyan --as centre@central person scan && banyan --as centre@central stats",
+    );
+
+    // Nobody takes a backup by hand.
+    healthy(&desk).await;
+    archived(&desk).await;
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    json(&desk, restore, 0);
+    let cluster = start(&desk, &[]).await;
+    check(&discarded);
+    look_up(&desk, &newcomer, 0);
+    finish(cluster, desk);
+}
