@@ -13,14 +13,15 @@ use banyan_wire::internal_v1::{
     self as wire, replicas_client::ReplicasClient, snapshot_frame::Kind,
 };
 use futures::future::BoxFuture;
+use openraft_rt::AsyncRuntime as _;
 use prost::Message as _;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
-use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
 use crate::Member;
+use crate::TokioRuntime;
 use crate::log::{LogDisk, waiter};
 use crate::network::admission::TAKEN_OUT;
 use crate::network::connections::{Connections, Purpose};
@@ -93,7 +94,7 @@ async fn fetch(
     let (requests, waiting) = mpsc::channel(2);
     let send = |want| requests.try_send(wire::FetchFrame { covers, want });
     send(None).map_err(failed)?;
-    let call = timeout(
+    let call = TokioRuntime::timeout(
         OFFER_TIMEOUT,
         client.fetch_state(ReceiverStream::new(waiting)),
     );
@@ -163,7 +164,7 @@ fn committed(stores: &Stores) -> Result<u64, prost::DecodeError> {
 }
 
 async fn next(frames: &mut Streaming<wire::SnapshotFrame>) -> Result<Kind, RefillError> {
-    let frame = timeout(SNAPSHOT_IDLE_MAX, frames.message()).await;
+    let frame = TokioRuntime::timeout(SNAPSHOT_IDLE_MAX, frames.message()).await;
     let kind = frame.map_err(failed)??.and_then(|frame| frame.kind);
     kind.ok_or_else(|| failed("the transfer was interrupted"))
 }

@@ -13,7 +13,7 @@ use tonic::{Code, Request, Response, Status};
 
 use super::connections::{Connections, Purpose};
 use super::{Admission, PeerTls, replicas::Replica};
-use crate::{Consensus, Member, Timing, types::TypeConfig};
+use crate::{Consensus, Member, Timing, TokioRuntime, types::TypeConfig};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -58,7 +58,7 @@ pub(crate) async fn ask(connections: &Connections, nodes: Vec<Member>) -> Vec<Pr
     let one = |node: Member| async move {
         let channel = connections.channel(node.node.get(), &node.peer_endpoint, Purpose::Forward);
         let mut client = ProbesClient::new(channel.ok()?);
-        let reply = tokio::time::timeout(TIMEOUT, client.probe(ProbeRequest {}));
+        let reply = TokioRuntime::timeout(TIMEOUT, client.probe(ProbeRequest {}));
         let reply = match reply.await.ok()? {
             Ok(reply) => Some(reply.into_inner()),
             Err(status) if status.code() == Code::Unimplemented => None,

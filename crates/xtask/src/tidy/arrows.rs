@@ -47,7 +47,7 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "bench",
-        "client domain drill import matching node pki synth topology wire",
+        "client domain drill import matching node objects pki synth topology wire",
     ),
     (
         "chaos-tests",
