@@ -1,4 +1,4 @@
-//! A bit of a stored file is flipped while its node is stopped: the node refuses to start, or stops with a fault, or serves what is right.
+//! A bit of a stored file is flipped while its node is stopped: the node refuses to start, stops with a fault, sets its state aside, or serves what is right.
 //!
 //! Meanwhile the node is cut off from all others, so that it promises them nothing, and may then be put back to the copy that was made before: a
 //! voter that came back with less than it had promised would be a fault of this test. Clients reach it all the time.
@@ -99,8 +99,9 @@ async fn watch(
     rng: &mut ChaCha8Rng,
 ) -> Result<String> {
     let one = [node.to_owned()];
-    match storm.arena.cluster.wait_answering(&one, SEEN_WITHIN).await {
-        Ok(()) => {}
+    match wait_for_outcome(storm, node).await {
+        Ok(true) => {}
+        Ok(false) => return Ok("it set its state aside and waits for a peer".to_owned()),
         Err(ClusterError::Ended { how, tail, .. }) => return Ok(ended(storm, node, &how, &tail)),
         Err(ClusterError::Elapsed(elapsed)) => {
             // Neither ended nor of use: nobody would be told what is wrong with it.
@@ -135,6 +136,24 @@ async fn watch(
         return Ok(ended(storm, node, &how, &tail));
     }
     Ok(format!("it runs, {read} histories read were right"))
+}
+
+/// Returns true once the node answers, or false once it waits for a refill.
+async fn wait_for_outcome(storm: &mut Storm, node: &str) -> Result<bool, ClusterError> {
+    let (one, began) = ([node.to_owned()], Instant::now());
+    let refilling = storm.arena.disks.data_of(node).join("refilling.txt");
+    loop {
+        match storm
+            .arena
+            .cluster
+            .wait_answering(&one, Duration::from_secs(2))
+            .await
+        {
+            Err(ClusterError::Elapsed(_)) if refilling.exists() => return Ok(false),
+            Err(ClusterError::Elapsed(_)) if began.elapsed() < SEEN_WITHIN => {}
+            result => return result.map(|()| true),
+        }
+    }
 }
 
 fn ended(storm: &mut Storm, node: &str, how: &str, tail: &str) -> String {

@@ -1,6 +1,6 @@
 //! Doing faults to a running cluster, and undoing them.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -42,8 +42,8 @@ pub(super) struct Storm {
     pub(super) counts: Counts,
     pub(super) findings: Findings,
     pub(super) weather: Weather,
-    /// Nodes whose disk is full: they end by themselves.
-    pub(super) full: BTreeSet<String>,
+    /// Nodes whose disk is full: they pause. Each has its number of restarts before that.
+    pub(super) full: BTreeMap<String, usize>,
     /// The voter that is being made a learner.
     pub(super) demotion: Option<Demotion>,
     /// The highest id that any node has had: none is used twice.
@@ -58,7 +58,7 @@ impl Storm {
             counts: Counts::new(),
             findings: Findings::default(),
             weather: Weather::default(),
-            full: BTreeSet::new(),
+            full: BTreeMap::new(),
             demotion: None,
             highest_id: 0,
         }
@@ -113,8 +113,8 @@ impl Storm {
     /// # Errors
     /// As [`Storm::round`].
     pub(super) async fn heal(&mut self) -> Result<()> {
-        for node in std::mem::take(&mut self.full) {
-            self.expect_end_of_full(&node).await?;
+        for (node, restarts) in std::mem::take(&mut self.full) {
+            self.expect_pause(&node, restarts).await;
         }
         self.weather = Weather::default();
         self.arena.network.set(&self.weather)?;
@@ -197,7 +197,8 @@ impl Storm {
                 let felt = self.that_run(&[node]);
                 for node in &felt {
                     self.arena.disks.set_full(node, true);
-                    self.full.insert(node.clone());
+                    let restarts = self.restarts(node);
+                    self.full.entry(node.clone()).or_insert(restarts);
                 }
                 Ok(named(&felt))
             }

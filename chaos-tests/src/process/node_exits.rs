@@ -13,7 +13,7 @@ use crate::harness;
 /// A node that is asked to stop has ended after this time. It grants itself some 36 s, before a flush: two hand-overs, the drain of its edges, its
 /// runtimes, and stores that close (`Node::stop`).
 const STOPPED_WITHIN: Duration = Duration::from_secs(45);
-/// A full disk is noticed within this time, under load; and a node that noticed it ends within it.
+/// A full disk is noticed within this time, under load; and a node that noticed it pauses within it.
 const FULL_SEEN_WITHIN: Duration = Duration::from_secs(20);
 /// The code with which a node ends when a store has failed.
 pub(super) const ENDED_BY_FAULT: &str = "exit status: 10";
@@ -56,7 +56,7 @@ impl Storm {
     /// Adds a finding for each of the nodes that has ended and was not expected to, and tells which.
     pub(super) fn find_ended(&mut self, nodes: &[String]) -> BTreeSet<String> {
         let mut ended = BTreeSet::new();
-        for node in nodes.iter().filter(|node| !self.full.contains(*node)) {
+        for node in nodes {
             if let Some(how) = self.arena.cluster.ended_with(node) {
                 self.findings
                     .add("node_ended", &format!("{node} ended by itself: {how}"));
@@ -66,45 +66,49 @@ impl Storm {
         ended
     }
 
-    /// A node whose disk is full, and that was refused something, must end and say that a store failed.
-    ///
-    /// # Errors
-    /// As [`Storm::round`].
-    pub(super) async fn expect_end_of_full(&mut self, node: &str) -> Result<()> {
-        let mut ended = self.end_of_full(node).await;
+    /// How often a node has restarted itself to recover from a storage fault.
+    pub(super) fn restarts(&self, node: &str) -> usize {
+        let log = std::fs::read(self.arena.cluster.layout().node_log(node)).unwrap_or_default();
+        String::from_utf8_lossy(&log)
+            .matches("restarting to recover")
+            .count()
+    }
+
+    /// A node whose full disk has refused a write must restart itself, and must not exit.
+    pub(super) async fn expect_pause(&mut self, node: &str, restarts: usize) {
+        let mut has_paused = self.pauses(node, restarts).await;
         let refused = self.arena.disks.refused(node);
-        if ended.is_none() && !refused.is_empty() {
+        if !has_paused && !refused.is_empty() {
             // It may have been refused only just now.
-            ended = self.end_of_full(node).await;
+            has_paused = self.pauses(node, restarts).await;
         }
-        match (ended, refused.is_empty()) {
-            (Some(how), _) if how == ENDED_BY_FAULT => {}
-            (Some(how), _) => {
-                self.findings
-                    .add("full_disk", &format!("{node} ended with {how}"));
+        match self.arena.cluster.ended_with(node) {
+            Some(how) => self
+                .findings
+                .add("full_disk", &format!("{node} ended with {how}")),
+            None if has_paused => {}
+            // A log file that is used again does not grow.
+            None if refused.is_empty() => {
+                harness::say(&format!("          {node} has not noticed its full disk"))
             }
-            (None, false) => {
-                self.findings.add(
-                    "full_disk",
-                    &format!("{node} runs on although its disk refused what it wrote: {refused:?}"),
-                );
-            }
-            // Nothing was written to it, or in the place of what was there already: a log file that is used again does not grow.
-            (None, true) => {
-                harness::say(&format!("          {node} has not noticed its full disk"));
+            None => {
+                let what =
+                    format!("{node} runs on although its disk refused what it wrote: {refused:?}");
+                self.findings.add("full_disk", &what);
             }
         }
         self.arena.disks.set_full(node, false);
-        let one = [node.to_owned()];
-        self.end(&one).await
     }
 
-    async fn end_of_full(&mut self, node: &str) -> Option<String> {
-        let cluster = &mut self.arena.cluster;
-        let ended = wait_for::condition("the end", FULL_SEEN_WITHIN, async || {
-            cluster.ended_with(node).ok_or_else(|| "it runs".to_owned())
-        });
-        ended.await.ok()
+    async fn pauses(&self, node: &str, restarts: usize) -> bool {
+        let has_restarted = async || {
+            (self.restarts(node) > restarts)
+                .then_some(())
+                .ok_or_else(|| "it runs".to_owned())
+        };
+        wait_for::condition("the pause", FULL_SEEN_WITHIN, has_restarted)
+            .await
+            .is_ok()
     }
 }
 
