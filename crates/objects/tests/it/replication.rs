@@ -27,11 +27,16 @@ async fn interop_s3_stores_objects() {
     fixture.set_secret("wrong-secret");
     let objects = fixture.open_pair();
     let refused = Error::Unavailable {
-        causes: "centre: HTTP 403 Forbidden; north: HTTP 403 Forbidden".into(),
+        causes: "centre: HTTP 403 Forbidden, SignatureDoesNotMatch; north: HTTP 403 Forbidden, SignatureDoesNotMatch".into(),
     };
     assert_eq!(objects.put("x", DATA).await.unwrap_err(), refused);
     assert_eq!(objects.get("x").await.unwrap_err(), refused);
-    assert_eq!(objects.is_durable("x").await.unwrap_err(), refused);
+    // The response to a HEAD request has no body with a code.
+    let causes = "centre: HTTP 403 Forbidden; north: HTTP 403 Forbidden".into();
+    assert_eq!(
+        objects.is_durable("x").await,
+        Err(Error::Unavailable { causes })
+    );
     assert_eq!(objects.list("x").await.unwrap_err(), refused);
     assert_eq!(objects.delete("x").await.unwrap_err(), refused);
 
@@ -170,6 +175,12 @@ async fn a_store_stays_below_its_prefix(fixture: &Fixture) {
     store.put("log/head", DATA).await.unwrap();
     assert_eq!(store.get("log/head").await.unwrap(), DATA);
     assert_eq!(store.list("log").await.unwrap(), ["log/head"]);
+    store.put("log/0.1/1-2", DATA).await.unwrap();
+    assert_eq!(store.directories("log").await.unwrap(), ["log/0.1"]);
+    let sizes = store.sizes("log/0.1").await.unwrap();
+    assert!(
+        matches!(&sizes[..], [(name, size)] if name == "log/0.1/1-2" && *size > DATA.len() as u64)
+    );
     store.delete("log/head").await.unwrap();
     assert_eq!(store.contains("log/head").await, Ok(false));
 }
