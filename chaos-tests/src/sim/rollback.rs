@@ -2,7 +2,7 @@
 //! write. The write is then lost, which nothing can prevent. But every node that applied it must
 //! stop, and must not rejoin with different data.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use openraft_rt::AsyncRuntime as _;
 
@@ -10,6 +10,7 @@ use super::{
     clients::{self, Book},
     invariants::Invariant,
     nation::Nation,
+    node::Node,
     runtime::{Simulated, now},
 };
 
@@ -69,13 +70,27 @@ pub async fn stage(
     for node in missing.iter().chain(forgetting) {
         node.start();
     }
+    // If both sides elected a leader in one term, either could win. The new majority must be later.
+    let old_term = others
+        .iter()
+        .filter_map(|it| it.status())
+        .map(|it| it.term)
+        .max();
+    let term_of = |node: &Arc<Node>| node.machine.state().applied().map(|it| it.position.term);
     let has_moved_on = || {
         followers[..majority]
             .iter()
-            .all(|it| it.machine.state().index() > fork)
+            .all(|it| term_of(it) > old_term)
     };
-    if !wait(within, has_moved_on).await {
-        return Err("the rolled-back majority elected no leader".into());
+    let until = now() + within;
+    while !wait(Duration::from_secs(5), has_moved_on).await {
+        if now() > until {
+            return Err("the rolled-back majority elected no leader".into());
+        }
+        let follower = followers[..majority].iter().find(|it| !it.leads());
+        if let Some(registry) = follower.and_then(|it| it.registry()) {
+            let _stopped = registry.raft().trigger().elect(false).await;
+        }
     }
 
     others.retain(|it| it.machine.state().index() > fork);

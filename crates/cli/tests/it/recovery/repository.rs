@@ -145,6 +145,13 @@ async fn a_damaged_backup_is_reported_worked_around_and_replaced() {
     .await;
     healthy(&desk).await;
 
+    // A prune that is stopped while it holds its lock.
+    let stopped = r#"banyan backup prune --from repo & p=$!
+        until [ -n "$(ls repo/locks/prune)" ] || grep -q ' Z ' /proc/$p/stat || [ ! -d /proc/$p ]; do :; done
+        kill $(cat /proc/$p/task/*/children); wait"#;
+    desk.types(stopped);
+    json(&desk, "backup create", 0);
+
     // An empty mount point.
     shell(&desk, "mv repo unmounted");
     shows(&desk, "banyan cluster check", "vanished").await;
@@ -280,5 +287,19 @@ async fn a_reverted_cluster_cannot_splice_into_the_archive() {
     let cluster = start(&desk, &[]).await;
     later.iter().for_each(|pin| look_up(&desk, pin, 0));
     look_up(&desk, &undone, 4);
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root"]
+async fn as_root_a_restore_is_refused_in_another_users_directory() {
+    let (mut cluster, desk) = desk::cluster().await;
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    shell(
+        &desk,
+        "rm -r cluster/nodes/*/data && chown nobody cluster/nodes/central-1",
+    );
+    refused(&desk, REPLACE, 2, "run the command as that user");
     finish(cluster, desk);
 }
