@@ -110,10 +110,10 @@ impl Replica {
         let _ = self.archive_shipped(repository).await;
         let mut budget = sample.map_or(u64::MAX, |_| SAMPLE_RECORDS);
         for head in rotated(Vec::from_iter(heads.0.values()), sample) {
-            let mended = self
-                .mend(repository, head.id(), head.next, &mut budget)
+            let repaired = self
+                .repair_chain(repository, head.id(), head.next, &mut budget)
                 .await;
-            if let Err(error @ BackupError::Unavailable(_)) = mended {
+            if let Err(error @ BackupError::Unavailable(_)) = repaired {
                 return Err(error);
             }
         }
@@ -124,7 +124,7 @@ impl Replica {
             .collect())
     }
 
-    async fn mend(
+    async fn repair_chain(
         &self,
         repository: &Repository,
         id: ChainId,

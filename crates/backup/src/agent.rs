@@ -70,11 +70,13 @@ struct Known {
     /// The repository in which this node last took a lock.
     locked: Option<Repository>,
     survey: survey::Survey,
+    /// What a learner last read from the repository, and when.
+    listed: Option<(Instant, survey::Listed)>,
     /// Why the latest survey and the latest round of archiving failed.
     survey_failure: Option<String>,
     archive_failure: Option<String>,
     /// When a backup was last taken because of damage.
-    mended: Option<Instant>,
+    repaired: Option<Instant>,
 }
 
 impl Agent {

@@ -101,7 +101,7 @@ impl Repository {
     }
 
     /// Checks the repository for a writer, and replaces a marker that is missing or damaged.
-    pub(crate) async fn mend_marker(&self, cluster: &str) -> Result<()> {
+    pub(crate) async fn repair_marker(&self, cluster: &str) -> Result<()> {
         self.with_spares().check(Some(cluster)).await?;
         for name in [MARKER, SPARE_MARKER] {
             if or_damage(self.get(name).await)?.is_err() {

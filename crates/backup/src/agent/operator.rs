@@ -105,7 +105,7 @@ impl Agent {
             }
             exists => {
                 exists?;
-                repository.mend_marker(&replica.cluster).await?;
+                repository.repair_marker(&replica.cluster).await?;
             }
         }
         self.known().locked = Some(repository.clone());

@@ -15,8 +15,8 @@ use crate::error::{BackupError, Result, or_damage};
 use crate::prune::Retention;
 use crate::verify::{VERIFIED, Verified};
 
-/// Damage that a new backup does not mend must not cause backups without pause.
-const MEND_PAUSE: Duration = Duration::from_secs(3_600);
+/// Damage that a new backup does not repair must not cause backups without pause.
+const REPAIR_PAUSE: Duration = Duration::from_secs(3_600);
 
 impl Agent {
     /// Takes a backup if the newest is old, damaged or of another history, or if the log after it
@@ -35,7 +35,7 @@ impl Agent {
             };
             Box::pin(self.back_up(&repository, options)).await?;
             if options.thorough {
-                self.known().mended = Some(Instant::now());
+                self.known().repaired = Some(Instant::now());
             }
             self.survey(true).await.map(|_| true)
         })
@@ -47,14 +47,14 @@ impl Agent {
             // Without a schedule, a backup is taken only so that archiving can resume.
             return survey.exists || !every.is_zero();
         };
-        let may_mend = self
+        let may_repair = self
             .known()
-            .mended
-            .is_none_or(|at| at.elapsed() > MEND_PAUSE);
+            .repaired
+            .is_none_or(|at| at.elapsed() > REPAIR_PAUSE);
         !every.is_zero()
             && (!newest.checked
                 || age(newest.started_ms) >= every
-                || survey.damage.is_some() && may_mend)
+                || survey.damage.is_some() && may_repair)
     }
 
     /// Verifies the newest backup, and records the result in the repository.

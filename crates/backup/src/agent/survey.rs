@@ -22,6 +22,13 @@ use crate::verify::{VERIFIED, Verified};
 /// The newest backup's objects are listed after this many intervals, and for at most 1% of the time.
 const LISTING_INTERVALS: u32 = 12;
 const STALLED_MIN: Duration = Duration::from_secs(60);
+const LISTED_CACHE_TIME: Duration = Duration::from_secs(10);
+/// A slow repository must not hold up a status request.
+const LISTED_WAIT_MAX: Duration = Duration::from_millis(500);
+const WAITING: &str = "waiting for the repository";
+
+/// When the newest backup began, or why that is unknown.
+pub(super) type Listed = std::result::Result<Option<i64>, String>;
 
 /// What a voter knows of its repository. Each problem has its description.
 #[derive(Debug, Clone, Default)]
@@ -123,7 +130,7 @@ impl Agent {
     /// When the newest restorable backup began, or why that is unknown.
     pub async fn last_backup_ms(self: &Arc<Self>) -> std::result::Result<Option<i64>, String> {
         if !self.replica.voter {
-            return Err("only voters watch the repository".into());
+            return self.newest_listed_ms().await;
         }
         let status = self.status();
         let failure = self.known().survey_failure.clone();
@@ -132,6 +139,34 @@ impl Agent {
             .or(status.damage)
             .or(failure)
             .map_or(Ok(status.newest_ms), Err)
+    }
+
+    /// A learner runs no survey, so it reads the newest manifest. Status pages poll for this.
+    async fn newest_listed_ms(self: &Arc<Self>) -> Listed {
+        let cached = self.known().listed.clone();
+        if cached
+            .as_ref()
+            .is_none_or(|it| it.0.elapsed() > LISTED_CACHE_TIME)
+        {
+            let last = cached.map_or_else(|| Err(WAITING.into()), |it| it.1);
+            self.known().listed = Some((Instant::now(), last));
+            let agent = Arc::clone(self);
+            let lookup = self.runtime.spawn(async move {
+                let found = agent.read_newest_ms().await.map_err(|it| it.to_string());
+                agent.known().listed = Some((Instant::now(), found));
+            });
+            let _pending = tokio::time::timeout(LISTED_WAIT_MAX, lookup).await;
+        }
+        let listed = self.known().listed.clone();
+        listed.map_or_else(|| Err(WAITING.into()), |it| it.1)
+    }
+
+    async fn read_newest_ms(&self) -> Result<Option<i64>> {
+        let Some(repository) = self.repository()? else {
+            return Ok(None);
+        };
+        let backups = repository.backups().await?;
+        Ok(backups.manifests.last().map(|it| it.started_ms))
     }
 
     /// Updates the status.
