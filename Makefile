@@ -1,4 +1,4 @@
-# Set-up, demo, tests and gates. `make help` lists the targets; docs/development.md says what they need.
+# Set-up, demo, tests and gates. `make help` lists the targets; docs/internals/development.md says what they need.
 #
 # Every target that compiles goes through `build_env`: one target directory, and one RocksDB for all profiles, compiled before cargo is called.
 # Without these variables cargo compiles one of its own, which takes four times as long.
@@ -93,7 +93,7 @@ deps: ## Check disk, memory and tools; install what is missing
 # Once for all profiles: crates/storage/rocksdb.sh says how, and why cargo does not do it.
 rocksdb: deps
 	@if $(ROCKSDB_BUILT); then exit 0; fi
-	echo "First build: compiling RocksDB, then the Rust crates. docs/development.md says how long this takes."
+	echo "First build: compiling RocksDB, then the Rust crates. docs/internals/development.md says how long this takes."
 	crates/storage/rocksdb.sh "$(ROCKSDB)"
 
 # --workspace selects the same dependency features as the tests, so nothing is compiled twice.
@@ -140,24 +140,24 @@ drills: programs prometheus ## Every drill on a cluster of its own; writes targe
 bench-tools:
 	@WITHOUT_ETCD="$(WITHOUT_ETCD)" $(SCRIPTS)/bench-tools.sh "$(TOOLS)"
 
-bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/performance.md. QUICK=1 runs a smoke test
+bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/internals/performance.md. QUICK=1 runs a smoke test
 	@$(build_env)
 	cargo build --locked --release --workspace --bin banyand --bin banyan-bench --bin banyan-bench-node
 	"$(SHIPPED)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick)
 	if [ -n "$(QUICK)" ]; then
 	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
-	  echo "bench: a smoke run; docs/performance.md is not touched."
+	  echo "bench: a smoke run; docs/internals/performance.md is not touched."
 	else
-	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to docs
+	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to docs/internals
 	fi
 
 # Other sizes are a trial, and write no document.
 bench-scale: WITHOUT_ETCD := 1
-bench-scale: rocksdb bench-tools ## Measure 300,000 and 3 M persons; updates docs/capacity.md. PERSONS=n,... tries other sizes
+bench-scale: rocksdb bench-tools ## Measure 300,000 and 3 M persons; updates docs/operate/capacity.md. PERSONS=n,... tries other sizes
 	@$(build_env)
 	cargo build --locked --release --workspace --bin banyand --bin banyan-bench
 	"$(SHIPPED)/banyan-bench" scale --persons $(PERSONS)
-	"$(SHIPPED)/banyan-bench" capacity --to $(if $(filter file,$(origin PERSONS)),docs,target/bench)
+	"$(SHIPPED)/banyan-bench" capacity --to $(if $(filter file,$(origin PERSONS)),docs/operate,target/bench)
 
 bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS), with a site failure; writes target/bench/registry.json
 	@$(build_env)
@@ -179,7 +179,7 @@ bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes ta
 
 .PHONY: bench-biometrics
 bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_DATA; writes target/bench/biometrics.json
-	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/biometric-accuracy.md." >&2; exit 1; }
+	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/internals/biometric-accuracy.md." >&2; exit 1; }
 	$(build_env)
 	cargo build --locked --workspace --example banyan-bench-biometrics
 	"$(BIN)/examples/banyan-bench-biometrics"
@@ -219,7 +219,7 @@ test-browser: abis ## Drive the console in Chromium; JOURNEYS=birth selects, SCR
 
 .PHONY: test-osia
 test-osia: abis test-tools ## Check the OSIA services against the files in OSIA_DIR; writes target/osia.json
-	@test -f "$${OSIA_DIR:-}/pr.yaml" || { echo "Set OSIA_DIR to the OSIA v7.1 files; see docs/osia.md." >&2; exit 1; }
+	@test -f "$${OSIA_DIR:-}/pr.yaml" || { echo "Set OSIA_DIR to the OSIA v7.1 files; see docs/integrate/osia.md." >&2; exit 1; }
 	$(build_env)
 	rm -rf "$(TARGET)/tmp/osia" target/osia.json
 	cargo test --locked --workspace --tests --quiet -- --include-ignored osia::
@@ -241,7 +241,7 @@ test: rocksdb ## Run the tests that need only the build tools, and a small demo
 	fi
 
 test-datasets: rocksdb ## Run the tests on the real fingerprints and faces in BANYAN_TEST_DATA
-	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/biometric-accuracy.md." >&2; exit 1; }
+	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/internals/biometric-accuracy.md." >&2; exit 1; }
 	$(build_env)
 	BANYAN_TEST_DATA=$$(realpath "$$BANYAN_TEST_DATA")
 	$(call run_tests,--ignored $(DATASET))

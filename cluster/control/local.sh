@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Controls a node as a process of the current user, to rehearse docs/deployment.md on one machine.
+# Controls a node as a process of the current user, to rehearse docs/operate/deployment.md on one machine.
 set -euo pipefail
 usage='usage: control push|init|start|stop|kill|runs NODE'
 : "${2:?$usage}"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Controls a packaged node over SSH, for docs/deployment.md and drills. Needs passwordless sudo.
+# Controls a packaged node over SSH, for docs/operate/deployment.md and drills. Needs passwordless sudo.
 set -euo pipefail
 usage='usage: control push|init|start|stop|kill|runs NODE ADDRESS'
 : "${3:?$usage}"

@@ -203,7 +203,7 @@ tests:
         alertname: BanyanJobFailing
         exp_alerts:
           - exp_labels: { severity: warning, node: central-1, name: digest }
-            exp_annotations: { summary: the job digest keeps failing on central-1, runbook: docs/jobs.md }
+            exp_annotations: { summary: the job digest keeps failing on central-1, runbook: docs/operate/jobs.md }
       - eval_time: 5m
         alertname: BanyanReplicasDiffer
         exp_alerts:

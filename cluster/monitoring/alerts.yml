@@ -68,7 +68,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the job {{ $labels.name }} keeps failing on {{ $labels.node }}"
-          runbook: docs/jobs.md
+          runbook: docs/operate/jobs.md
 
       - alert: BanyanDegraded
         expr: banyan_health_condition{blocks="nothing",condition!="certificate_expiring"} == 1
@@ -92,7 +92,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}"
-          runbook: docs/certificates.md
+          runbook: docs/operate/certificates.md
 
       - alert: BanyanCertificateExpired
         expr: banyan_certificate_expiry_timestamp_seconds < time()
@@ -100,7 +100,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} has expired"
-          runbook: docs/certificates.md
+          runbook: docs/operate/certificates.md
 
       # The leader on the lost side of a partition, or the only one of a cluster without a majority: what is written there is not acknowledged.
       - alert: BanyanLeaderAlone
@@ -174,7 +174,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "card files are waiting because the biometric matcher fails"
-          runbook: docs/biometrics.md
+          runbook: docs/guides/biometrics.md
 
       - alert: BanyanMatchingSuspended
         expr: banyan_biometric_suspended > 0
@@ -182,7 +182,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "cards are being issued without biometric checks"
-          runbook: docs/biometrics.md
+          runbook: docs/guides/biometrics.md
 
       - alert: BanyanCapturesSkipped
         expr: banyan_biometric_skipped_captures > 0
@@ -190,7 +190,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} captures are missing from duplicate searches"
-          runbook: docs/biometrics.md
+          runbook: docs/guides/biometrics.md
 
       - alert: BanyanWebhookBacklog
         expr: banyan_webhook_backlog_seconds > 900
@@ -198,7 +198,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "a webhook subscriber is {{ $value | humanizeDuration }} behind"
-          runbook: docs/change-feed.md
+          runbook: docs/integrate/change-feed.md
 
       - alert: BanyanAccessLogBacklog
         expr: banyan_access_backlog_seconds > 300
@@ -206,7 +206,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "access records of {{ $labels.node }} have not reached two sites for {{ $value | humanizeDuration }}"
-          runbook: docs/access-log.md
+          runbook: docs/operate/access-log.md
 
       - alert: BanyanJournalNearBudget
         expr: |

@@ -13,7 +13,7 @@ use serde::Deserialize;
 
 use crate::StartError;
 
-/// The settings of one service, as `docs/abis.md` describes them.
+/// The settings of one service, as `docs/operate/abis.md` describes them.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {

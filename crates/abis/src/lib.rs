@@ -2,7 +2,7 @@
 //!
 //! Start with [`Server`]. A request passes through `listener` (connections), `http` (access and
 //! limits) and `api` (OSIA) to `database`, which keeps the files of `store` and the in-memory
-//! `index` in step. See `docs/abis.md`.
+//! `index` in step. See `docs/operate/abis.md`.
 
 mod api;
 mod config;

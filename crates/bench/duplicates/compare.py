@@ -1,4 +1,4 @@
-"""Compares Banyan's duplicate detection with Splink's. See docs/duplicates.md."""
+"""Compares Banyan's duplicate detection with Splink's. See docs/guides/duplicates.md."""
 
 import argparse
 import io

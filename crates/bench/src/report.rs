@@ -1,4 +1,4 @@
-//! `banyan-bench report`: updates the tables in `docs/performance.md` from `peers.json`.
+//! `banyan-bench report`: updates the tables in `docs/internals/performance.md` from `peers.json`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -19,7 +19,7 @@ pub(crate) struct Report {
     #[arg(long, value_name = "FILE")]
     from: PathBuf,
     /// The page whose tables are replaced
-    #[arg(long, value_name = "FILE", default_value = "docs/performance.md")]
+    #[arg(long, value_name = "FILE", default_value = "docs/internals/performance.md")]
     page: PathBuf,
     /// Directory for the updated page
     #[arg(long, value_name = "FOLDER")]
@@ -211,7 +211,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut arguments = Report {
             from: folder.path().join("peers.json"),
-            page: concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/performance.md").into(),
+            page: concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/internals/performance.md").into(),
             to: folder.path().to_owned(),
             draft: false,
         };

@@ -1,4 +1,4 @@
-//! The workloads and systems that a results file names. `docs/performance.md` describes them.
+//! The workloads and systems that a results file names. `docs/internals/performance.md` describes them.
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};

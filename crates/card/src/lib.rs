@@ -1,7 +1,7 @@
 //! ID card production: the signed print and chip data of one physical card.
 //!
 //! [`produce`] builds a [`Package`] and [`verify`] checks one on disk. All calls block. This crate
-//! does not know a card's status in the registry. `docs/card-format.md` describes the files.
+//! does not know a card's status in the registry. `docs/reference/card-format.md` describes the files.
 
 pub mod authority;
 pub mod confirmation;

@@ -1,4 +1,4 @@
-//! The QCVN 109 endpoint: SOAP over `QueryPerson`. See `docs/qcvn.md`.
+//! The QCVN 109 endpoint: SOAP over `QueryPerson`. See `docs/integrate/qcvn.md`.
 
 use std::sync::Arc;
 

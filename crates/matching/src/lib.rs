@@ -4,7 +4,7 @@
 //! Vietnamese person records. The crate does no I/O, and equal input gives equal output. It uses
 //! floating point, so it must not run in the replicated state machine.
 //!
-//! `docs/duplicates.md` explains the method.
+//! `docs/guides/duplicates.md` explains the method.
 #![deny(missing_docs)]
 
 mod blocking;

@@ -22,7 +22,7 @@ impl Realm {
     }
 }
 
-/// One `[oidc.*]` section of a node's configuration; see `docs/sign-in.md`.
+/// One `[oidc.*]` section of a node's configuration; see `docs/operate/sign-in.md`.
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub realm: Realm,

@@ -1,4 +1,4 @@
-//! Credential Services over the card life cycle. See `docs/osia-enrollment.md`.
+//! Credential Services over the card life cycle. See `docs/integrate/osia-enrollment.md`.
 
 pub(crate) mod biometrics;
 mod credentials;

@@ -1,4 +1,4 @@
-//! The OSIA v7.1 services under `/osia`: an adapter over the service layer. See `docs/osia.md`.
+//! The OSIA v7.1 services under `/osia`: an adapter over the service layer. See `docs/integrate/osia.md`.
 //!
 //! Implements the Open Standards Identity API, Copyright © Secure Identity Alliance (2022).
 

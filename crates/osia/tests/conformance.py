@@ -137,7 +137,7 @@ def main(files: Path, verified: Path, manual: Path, report: Path) -> int:
             for response in json.loads(kept.read_bytes()) if kept.exists() else []:
                 run.replay(response)
             if kept.exists() == (name in reasons):
-                run.failures.add("needs either a test or a reason in docs/osia.md")
+                run.failures.add("needs either a test or a reason in docs/integrate/osia.md")
             for mode in GenerationMode:
                 run.fuzz("agency" if service in ("3rdparty", "notification") else "centre", mode)
             print(name, dict(run.statuses), *sorted(run.failures), flush=True)

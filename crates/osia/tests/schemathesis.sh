@@ -19,4 +19,4 @@ centre org add finance --title Finance --purposes tax
 centre org officer add agency@central --org finance --role agency
 
 NO_PROXY='*' "$venv/bin/python" -B "$here/conformance.py" \
-  "$files" "$verified" "$here/../../../docs/osia.md" "$report"
+  "$files" "$verified" "$here/../../../docs/integrate/osia.md" "$report"

@@ -1,4 +1,4 @@
-//! XML and SOAP messages modelled on QCVN 109:2017/BTTTT. See `docs/qcvn.md`.
+//! XML and SOAP messages modelled on QCVN 109:2017/BTTTT. See `docs/integrate/qcvn.md`.
 
 mod citizen;
 pub mod soap;

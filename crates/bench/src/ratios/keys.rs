@@ -6,7 +6,7 @@ use super::{Goal, Key, Measure, Over, Side};
 use crate::rows::Row::{self, *};
 use crate::rows::System::{self, *};
 
-/// In the order of the tables in `docs/performance.md`.
+/// In the order of the tables in `docs/internals/performance.md`.
 #[rustfmt::skip]
 pub(crate) const KEYS: &[Key] = &[
     key("overload_goodput_to_capacity", "Unary goodput under overload / capacity",

@@ -1,4 +1,4 @@
-//! `banyan-bench capacity`: updates the tables in `docs/capacity.md` from `scale.json`.
+//! `banyan-bench capacity`: updates the tables in `docs/operate/capacity.md` from `scale.json`.
 
 use std::path::PathBuf;
 
@@ -56,10 +56,10 @@ pub(crate) struct Page {
     #[arg(long, value_name = "FILE", default_value = "target/bench/scale.json")]
     from: PathBuf,
     /// The page whose tables are replaced
-    #[arg(long, value_name = "FILE", default_value = "docs/capacity.md")]
+    #[arg(long, value_name = "FILE", default_value = "docs/operate/capacity.md")]
     page: PathBuf,
     /// Directory for the updated page
-    #[arg(long, value_name = "FOLDER", default_value = "docs")]
+    #[arg(long, value_name = "FOLDER", default_value = "docs/operate")]
     to: PathBuf,
 }
 
@@ -146,7 +146,7 @@ mod tests {
         let folder = tempfile::tempdir()?;
         let arguments = Page {
             from: folder.path().join("scale.json"),
-            page: concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/capacity.md").into(),
+            page: concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operate/capacity.md").into(),
             to: folder.path().to_owned(),
         };
         let report = json!({

@@ -1,4 +1,4 @@
-//! Measures accuracy and search speed on real data; see `docs/biometric-accuracy.md`.
+//! Measures accuracy and search speed on real data; see `docs/internals/biometric-accuracy.md`.
 //!
 //! Odd-numbered subjects choose the thresholds, and even-numbered ones are reported.
 

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::desk::{Desk, cluster};
 
-const GUIDE: &str = include_str!("../../../../docs/agencies.md");
+const GUIDE: &str = include_str!("../../../../docs/integrate/agencies.md");
 const PAPER: &str = "--office C06 --document 1";
 const FRESH: &str = "--consistency linearizable";
 const IDENTITY: &str = "--name 'Trần Thị Hoà' --birth-date 2020-01-02";

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::desk::{self, Desk};
 
-const GUIDE: &str = include_str!("../../../../docs/change-feed.md");
+const GUIDE: &str = include_str!("../../../../docs/integrate/change-feed.md");
 const AGENCY: &str = "agency@central";
 const WITHIN: Duration = Duration::from_secs(120);
 /// Wards of Nghệ An, which the guide's purpose covers, and of Hà Nội.

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::desk::{Desk, cluster};
 use crate::http::{client, send, with_json};
 
-const GUIDE: &str = include_str!("../../../../docs/http-api.md");
+const GUIDE: &str = include_str!("../../../../docs/integrate/http-api.md");
 const CENTRE: &str = "centre@central";
 
 struct Http<'a> {

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use crate::desk::{Desk, cluster, cluster_with};
 use crate::qcvn::{centre, provincial_api, python};
 
-const ONBOARDING: &str = include_str!("../../../../docs/onboarding.md");
-const SOAP: &str = include_str!("../../../../docs/qcvn.md");
+const ONBOARDING: &str = include_str!("../../../../docs/integrate/onboarding.md");
+const SOAP: &str = include_str!("../../../../docs/integrate/qcvn.md");
 
 fn blocks(page: &str, language: &str) -> String {
     page.split("```")

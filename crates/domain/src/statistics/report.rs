@@ -15,7 +15,7 @@ pub const CARD_AGE: u16 = 14;
 
 /// The figures of one unit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[expect(missing_docs, reason = "docs/statistics.md defines the figures")]
+#[expect(missing_docs, reason = "docs/guides/statistics.md defines the figures")]
 pub struct Figures {
     pub population: i64,
     pub male: i64,

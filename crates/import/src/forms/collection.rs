@@ -1,4 +1,4 @@
-//! Reads a QCVN 109 `CongdanCollection` as forms, one for each `CongDan`. See `docs/qcvn.md`.
+//! Reads a QCVN 109 `CongdanCollection` as forms, one for each `CongDan`. See `docs/integrate/qcvn.md`.
 
 use std::io::{self, BufRead};
 

@@ -1,7 +1,7 @@
 //! Collected forms (DC01) as flat rows: the one shape in which persons enter and leave as CSV or JSON Lines.
 //!
 //! [`Writer`] writes rows, [`Reader`] reads them back as commands. Column names are stable ([`Column`]); a file may
-//! hold them in any order and leave out those it does not need. See `docs/import.md`.
+//! hold them in any order and leave out those it does not need. See `docs/guides/import.md`.
 
 mod collection;
 mod column;

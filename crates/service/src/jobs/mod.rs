@@ -1,4 +1,4 @@
-//! Background jobs: one driver for all periodic work outside consensus. See `docs/jobs.md`.
+//! Background jobs: one driver for all periodic work outside consensus. See `docs/operate/jobs.md`.
 
 pub(crate) mod board;
 mod driver;

@@ -31,7 +31,7 @@ fn histories(view: &impl View) -> Vec<Vec<PersonVersion>> {
     records.filter(|it| !it.is_test()).map(history).collect()
 }
 
-/// Follows the definitions in docs/statistics.md, without the stored rows or their code.
+/// Follows the definitions in docs/guides/statistics.md, without the stored rows or their code.
 fn recount(
     histories: &[Vec<PersonVersion>],
     units: UnitsOn<'_>,

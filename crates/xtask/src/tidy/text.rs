@@ -32,7 +32,7 @@ const UNFINISHED_CODE: &[(&str, &str)] = &[
     (concat!("unimple", "mented!("), "unfinished code"),
     (
         concat!("#[ig", "nore]"),
-        "say what the test needs; docs/development.md says which target then runs it",
+        "say what the test needs; docs/internals/development.md says which target then runs it",
     ),
     (concat!("allow(dead", "_code)"), "delete what nothing uses"),
     (concat!("assert!(tr", "ue"), "proves nothing"),
