@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. `README.md` beside this file says how nodes are scraped, and which drill makes each rule fire.
+# Alert rules for Prometheus. See `README.md` beside this file, and docs/operate/drills.md.
 #
 # A rule speaks of what somebody has to know or do now. Each links to the page that says what.
 groups:
@@ -92,7 +92,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}"
-          runbook: docs/operate/certificates.md
+          runbook: docs/certificates.md
 
       - alert: BanyanCertificateExpired
         expr: banyan_certificate_expiry_timestamp_seconds < time()
@@ -100,7 +100,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} has expired"
-          runbook: docs/operate/certificates.md
+          runbook: docs/certificates.md
 
       # The leader on the lost side of a partition, or the only one of a cluster without a majority: what is written there is not acknowledged.
       - alert: BanyanLeaderAlone
