@@ -3,6 +3,9 @@
 use std::error::Error;
 use std::path::PathBuf;
 
+use heck::{ToSnakeCase as _, ToUpperCamelCase as _};
+use prost_types::DescriptorProto;
+
 /// Every file that this crate compiles, relative to the proto folder.
 const FILES: &[&str] = &[
     "banyan/v1/person.proto",
@@ -32,106 +35,30 @@ const FILES: &[&str] = &[
 
 const SERDE: &str = "#[derive(serde::Serialize, serde::Deserialize)] #[serde(default)]";
 
-/// Messages with fields about people, or with bytes that may hold such fields. Their `Debug`
-/// shows nothing, so that no log line can carry them by accident.
-const WITHOUT_DEBUG: &[&str] = &[
-    ".banyan.v1.PersonName",
-    ".banyan.v1.Date",
-    ".banyan.v1.Place",
-    ".banyan.v1.RelatedPerson",
-    ".banyan.v1.Household",
-    ".banyan.v1.TemporaryStay",
-    ".banyan.v1.Death",
-    ".banyan.v1.PersonData",
-    ".banyan.v1.PersonVersion",
-    ".banyan.v1.SourceDocument",
-    ".banyan.v1.RegisterPerson",
-    ".banyan.v1.RegisterBirth",
-    ".banyan.v1.CorrectPerson",
-    ".banyan.v1.RecordDeath",
-    ".banyan.v1.AnnulDeath",
-    ".banyan.v1.ReestablishPin",
-    ".banyan.v1.LinkPersons",
-    ".banyan.v1.EndLink",
-    ".banyan.v1.Duplicate",
-    ".banyan.v1.NameOfficer",
-    ".banyan.v1.Link",
-    ".banyan.v1.LinkEnd",
-    ".banyan.v1.Accepted",
-    ".banyan.v1.GetPersonRequest",
-    ".banyan.v1.FindPersonsRequest",
-    ".banyan.v1.GetHistoryRequest",
-    ".banyan.v1.GetPersonsRequest",
-    ".banyan.v1.ScanPersonsRequest",
-    ".banyan.v1.Residence",
-    ".banyan.v1.RegisterHousehold",
-    ".banyan.v1.NamedMember",
-    ".banyan.v1.JoinHousehold",
-    ".banyan.v1.EndResidence",
-    ".banyan.v1.RegisterStay",
-    ".banyan.v1.EndStay",
-    ".banyan.v1.NotifyStay",
-    ".banyan.v1.AmendStay",
-    ".banyan.v1.ShortStay",
-    ".banyan.v1.Contact",
-    ".banyan.v1.Task",
-    ".banyan.v1.GetResidenceRequest",
-    ".banyan.v1.PersonResidence",
-    ".banyan.v1.Stay",
-    ".banyan.v1.HouseholdNow",
-    ".banyan.v1.HouseholdMember",
-    ".banyan.v1.Card",
-    ".banyan.v1.CardCommand",
-    ".banyan.v1.CardCapture",
-    ".banyan.v1.CardEvent",
-    ".banyan.v1.CardImage",
-    ".banyan.v1.PrintedCard",
-    ".banyan.v1.BiometricFinding",
-    ".banyan.v1.ListBiometricReviewsRequest",
-    ".banyan.v1.VerifyCardHolderRequest",
-    ".banyan.v1.ResidenceStatement",
-    ".banyan.v1.StatedMember",
-    ".banyan.v1.IssueConfirmationRequest",
-    ".banyan.v1.IssueConfirmationResponse",
-    ".banyan.v1.VerifyConfirmationRequest",
-    ".banyan.v1.GetCardsRequest",
-    ".banyan.v1.GetCardStatusRequest",
-    ".banyan.v1.ListCardsRequest",
-    ".banyan.v1.ListCardsResponse",
-    ".banyan.v1.GetCardImagesRequest",
-    ".banyan.v1.ListAccessRequest",
-    ".banyan.v1.AccessEntry",
-    ".banyan.v1.ListAuditRequest",
-    ".banyan.v1.AuditEntry",
-    ".banyan.internal.v1.AccessSegment",
-    ".banyan.v1.Officer",
-    ".banyan.v1.RequestCorrection",
-    ".banyan.v1.ResolveCorrection",
-    ".banyan.v1.Correction",
-    ".banyan.v1.WhoAmIResponse",
-    ".banyan.v1.QueryPersonRequest",
-    ".banyan.v1.QueryPersonResponse",
-    ".banyan.v1.FeedEvent",
-    ".banyan.v1.Webhook",
-    ".banyan.v1.ChangeSubscriptionRequest",
-    ".banyan.v1.ChangeSubscriptionResponse",
-    ".banyan.v1.ChangeTopicRequest",
-    ".banyan.internal.v1.TopicMessage",
-    ".banyan.v1.ListCorrectionsRequest",
-    ".banyan.v1.Draft",
-    ".banyan.v1.ReservePin",
-    ".banyan.v1.VerifyBiometricsRequest",
-    ".banyan.v1.IdentifyRequest",
-    ".banyan.v1.IdentifiedPerson",
-    ".banyan.v1.ListDraftsRequest",
-    ".banyan.v1.ListDraftsResponse",
-    ".banyan.internal.v1.ArchivedRecord",
-    ".banyan.internal.v1.FileChunk",
-    ".banyan.internal.v1.LoggedRegistration",
-    ".banyan.internal.v1.StoredPerson",
-    ".banyan.internal.v1.StoredHousehold",
-    ".banyan.internal.v1.StoredShortStay",
-    ".banyan.internal.v1.StoredMember",
+/// The messages whose `Debug` shows their fields. All others show only their type, so that no log
+/// line can print personal data by accident. List a message only if none of its own strings, bytes
+/// or numbers can describe a person; the messages inside it decide for themselves.
+const WITH_DEBUG: &[&str] = &[
+    // Outcomes and errors
+    "v1.BatchAnswer",
+    "v1.CallAnswer",
+    "v1.ErrorDetail",
+    "v1.FieldFault",
+    "v1.Outcome",
+    "v1.Rejected",
+    "v1.SubmitResponse",
+    // The state of a cluster
+    "v1.AsOf",
+    "v1.ChangeMembersRequest",
+    "v1.ChangeVoters",
+    "v1.HealthCondition",
+    "v1.Job",
+    "v1.MemberStatus",
+    "v1.NewMember",
+    "v1.StatusResponse",
+    "v1.UpgradeProgress",
+    "internal.v1.Ballot",
+    "internal.v1.LogPosition",
 ];
 
 #[expect(
@@ -155,13 +82,20 @@ fn main() -> Result<(), Box<dyn Error>> {
         compiler.encode_file_descriptor_set(),
     )?;
 
-    let redacted = WITHOUT_DEBUG.iter().map(|name| {
-        let path = name
-            .replace(".banyan.", "")
-            .replace("internal.", "internal_");
-        format!("redacted!({});\n", path.replace('.', "::"))
-    });
-    std::fs::write(out.join("redacted.rs"), redacted.collect::<String>())?;
+    let (mut hidden, mut redacted) = (Vec::new(), String::new());
+    for file in compiler.file_descriptor_set().file {
+        let Some(package) = file.package().strip_prefix("banyan.") else {
+            continue;
+        };
+        for message in &file.message_type {
+            let name = format!("{package}.{}", message.name());
+            if !WITH_DEBUG.contains(&name.as_str()) {
+                redact(message, &package.replace('.', "_"), &mut redacted);
+                hidden.push(format!(".banyan.{name}"));
+            }
+        }
+    }
+    std::fs::write(out.join("redacted.rs"), redacted)?;
 
     // The codec of the services asks for the name of a message, to find its descriptor.
     let mut config = tonic_prost_build::Config::new();
@@ -190,12 +124,24 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".banyan.internal.v1.FeedUpdate.change.put_subscription")
         .type_attribute(".banyan.v1.BackupTarget", SERDE)
         .type_attribute(".banyan.v1.BackupSummary", SERDE)
-        .skip_debug(WITHOUT_DEBUG)
-        .skip_debug([
-            ".banyan.v1.GetPersonRequest.number",
-            ".banyan.internal.v1.LogEntry",
-        ])
+        .skip_debug(hidden)
         .emit_rerun_if_changed(false)
         .compile_fds_with_config(compiler.file_descriptor_set(), config)?;
     Ok(())
+}
+
+/// Writes a redacted `Debug` for a message in `module`, and for the types nested in it.
+fn redact(message: &DescriptorProto, module: &str, out: &mut String) {
+    let name = message.name();
+    *out += &format!("redacted!({module}::{});\n", name.to_upper_camel_case());
+    let module = format!("{module}::{}", name.to_snake_case());
+    // An `optional` field has a oneof in the descriptor, but no type of its own.
+    let oneofs = message.oneof_decl.iter().map(|oneof| oneof.name());
+    for oneof in oneofs.filter(|name| !name.starts_with('_')) {
+        *out += &format!("redacted!({module}::{});\n", oneof.to_upper_camel_case());
+    }
+    let is_map = |it: &DescriptorProto| it.options.as_ref().is_some_and(|it| it.map_entry());
+    for nested in message.nested_type.iter().filter(|it| !is_map(it)) {
+        redact(nested, &module, out);
+    }
 }

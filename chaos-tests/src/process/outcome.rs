@@ -87,9 +87,7 @@ impl Report {
             if let Some(folder) = path.parent() {
                 fs::create_dir_all(folder)?;
             }
-            let beside = path.with_extension("json.new");
-            fs::write(&beside, text + "\n")?;
-            fs::rename(&beside, path)
+            banyan_io::durable::replace(path, (text + "\n").as_bytes())
         };
         write().with_context(|| format!("cannot write {}", path.display()))
     }

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_io::https;
 use reqwest::Url;
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
+use rustls::ClientConfig;
 use rustls::client::WebPkiServerVerifier;
-use rustls::{ClientConfig, RootCertStore};
 
 use crate::{SetupError, pem};
 
@@ -52,11 +53,8 @@ impl Options {
         if let Some(path) = &self.token_file {
             headers.insert(AUTHORIZATION, bearer(path)?);
         }
-        reqwest::Client::builder()
-            .tls_backend_preconfigured(self.tls()?)
+        https::client(self.tls()?)
             .default_headers(headers)
-            .no_proxy()
-            .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(CONNECT_TIMEOUT)
             .pool_idle_timeout(IDLE_TIMEOUT)
             .timeout(self.timeout)
@@ -67,22 +65,15 @@ impl Options {
     fn tls(&self) -> Result<ClientConfig, SetupError> {
         let roots = match &self.ca_file {
             Some(path) => pem::roots(path)?,
-            None => {
-                let mut roots = RootCertStore::empty();
-                roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-                roots
-            }
+            None => https::system_roots(),
         };
         let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let verifier = WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone())
+        let verifier = WebPkiServerVerifier::builder_with_provider(roots.into(), provider)
             .with_crls(self.crl_file.as_deref().map_or(Ok(Vec::new()), pem::crls)?)
             .allow_unknown_revocation_status()
             .build()
             .map_err(SetupError::tls)?;
-        let builder = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(SetupError::tls)?
-            .with_webpki_verifier(verifier);
+        let builder = https::tls().with_webpki_verifier(verifier);
         let Some((certificate, key)) = &self.identity else {
             return Ok(builder.with_no_client_auth());
         };

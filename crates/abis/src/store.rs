@@ -9,11 +9,12 @@
 //! not write concurrently.
 
 use std::fs::{self, DirBuilder, File, TryLockError};
-use std::io::{self, ErrorKind, Read as _, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::io::{self, ErrorKind, Read as _};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use banyan_abis_client::{Ids, Sample, check_id};
+use banyan_io::durable;
 use banyan_objects::Keys;
 
 use crate::encounter::Encounter;
@@ -108,13 +109,11 @@ impl Store {
     }
 
     pub(crate) fn commit(&self, ids: &Ids) -> io::Result<()> {
-        fs::rename(self.root.join(STAGED), self.root.join(name(ids)))?;
-        File::open(self.root.join(ENCOUNTERS))?.sync_all()
+        durable::rename(&self.root.join(STAGED), &self.root.join(name(ids)))
     }
 
     pub(crate) fn delete(&self, ids: &Ids) -> io::Result<()> {
-        remove(&self.root.join(name(ids)))?;
-        File::open(self.root.join(ENCOUNTERS))?.sync_all()
+        durable::remove(&self.root.join(name(ids)))
     }
 
     /// Refuses another cluster's data, and a wrong key, which would make all files look damaged.
@@ -132,13 +131,12 @@ impl Store {
             }
             if self.keys.is_current(&sealed) {
                 // The last process may have died between a rename and its sync.
-                return File::open(self.root.join(ENCOUNTERS))?.sync_all();
+                return durable::sync(&self.root.join(ENCOUNTERS));
             }
         }
         self.write_staged(&[&self.keys.seal(FORMAT, expected.as_bytes())?])?;
-        fs::rename(self.root.join(STAGED), path)?;
-        self.lock.sync_all()?;
-        File::open(self.root.join(".."))?.sync_all()
+        durable::rename(&self.root.join(STAGED), &path)?;
+        durable::sync(&self.root.join(".."))
     }
 
     fn read_head(&self, ids: &Ids, file: &mut File) -> io::Result<(Encounter, bool)> {
@@ -152,16 +150,7 @@ impl Store {
     }
 
     fn write_staged(&self, parts: &[&[u8]]) -> io::Result<()> {
-        let path = self.root.join(STAGED);
-        // After a power loss, a leftover may be a second link to a committed file.
-        remove(&path)?;
-        let mut file = File::options()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(path)?;
-        parts.iter().try_for_each(|part| file.write_all(part))?;
-        file.sync_all()
+        durable::stage(&self.root.join(STAGED), 0o600, parts)
     }
 }
 
@@ -175,11 +164,4 @@ impl Drop for Store {
 /// The path of an encounter's file within the data directory.
 pub(crate) fn name(ids: &Ids) -> String {
     format!("{ENCOUNTERS}/{}+{}", ids.person_id, ids.encounter_id)
-}
-
-fn remove(path: &Path) -> io::Result<()> {
-    match fs::remove_file(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
 }

@@ -230,17 +230,11 @@ fn http_client(cluster: &LocalCluster) -> anyhow::Result<reqwest::Client> {
     let (pki, mut roots) = (cluster.layout().pki(), rustls::RootCertStore::empty());
     roots.add(CertificateDer::from_pem_file(pki.join("server-ca.pem"))?)?;
     let file = |ending| pki.join(format!("clients/{}.{ending}", cluster.centre_name()));
-    let tls = rustls::ClientConfig::builder_with_provider(Arc::new(
-        rustls::crypto::ring::default_provider(),
-    ))
-    .with_safe_default_protocol_versions()?
-    .with_root_certificates(roots)
-    .with_client_auth_cert(
-        vec![CertificateDer::from_pem_file(file("pem"))?],
-        PrivateKeyDer::from_pem_file(file("key"))?,
-    )?;
-    Ok(reqwest::Client::builder()
-        .tls_backend_preconfigured(tls)
-        .no_proxy()
-        .build()?)
+    let tls = banyan_io::https::tls()
+        .with_root_certificates(roots)
+        .with_client_auth_cert(
+            vec![CertificateDer::from_pem_file(file("pem"))?],
+            PrivateKeyDer::from_pem_file(file("key"))?,
+        )?;
+    Ok(banyan_io::https::client(tls).build()?)
 }

@@ -19,7 +19,11 @@ pub(crate) struct Report {
     #[arg(long, value_name = "FILE")]
     from: PathBuf,
     /// The page whose tables are replaced
-    #[arg(long, value_name = "FILE", default_value = "docs/internals/performance.md")]
+    #[arg(
+        long,
+        value_name = "FILE",
+        default_value = "docs/internals/performance.md"
+    )]
     page: PathBuf,
     /// Directory for the updated page
     #[arg(long, value_name = "FOLDER")]
@@ -211,7 +215,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut arguments = Report {
             from: folder.path().join("peers.json"),
-            page: concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/internals/performance.md").into(),
+            page: concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/../../docs/internals/performance.md"
+            )
+            .into(),
             to: folder.path().to_owned(),
             draft: false,
         };

@@ -21,15 +21,12 @@ pub(crate) struct Run {
     pub(crate) figures: Figures,
 }
 
-/// Writes a file beside and renames, so that a reader never sees half of it.
+/// Replaces the file, so that a reader never sees half of it.
 ///
 /// # Errors
 /// What the file system says.
 pub(crate) fn write_json(path: &Path, value: &impl Serialize) -> anyhow::Result<()> {
-    let beside = path.with_extension("json.new");
-    let text = serde_json::to_vec_pretty(value)?;
-    std::fs::write(&beside, text)
-        .and_then(|()| std::fs::rename(&beside, path))
+    banyan_io::durable::replace(path, &serde_json::to_vec_pretty(value)?)
         .with_context(|| format!("cannot write {}", path.display()))
 }
 

@@ -1,9 +1,10 @@
 //! A development country signing CA (CSCA). Cards signed under it are marked SPECIMEN.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use banyan_io::durable;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, PublicKeyData, SignatureAlgorithm,
@@ -12,7 +13,7 @@ use time::{Duration, OffsetDateTime};
 use x509_parser::prelude::{Pem, X509Name};
 
 use crate::signer::{check_validity, read_as, read_key, short_id};
-use crate::{Pkcs11, SignerError, package::create_directories};
+use crate::{Pkcs11, SignerError};
 
 /// The organisation name that identifies a development CSCA.
 const DEVELOPMENT: &str = "Banyan development";
@@ -151,12 +152,10 @@ fn save(
     }
     let [key_path, certificate_path] = &paths;
     let create = |path: &Path, text: &str| {
-        create_directories(dir)?;
+        durable::create_directory(dir, 0o700)?;
         let mut file = tempfile::NamedTempFile::new_in(dir)?;
         file.write_all(text.as_bytes())?;
-        file.as_file().sync_all()?;
-        file.persist_noclobber(path)?;
-        File::open(dir)?.sync_all()
+        durable::publish_new(file, path)
     };
     let failed = |source| AuthorityError::Write {
         path: dir.into(),

@@ -1,10 +1,12 @@
 //! The files of one card and their storage in a directory.
 
 use std::fmt;
-use std::fs::{self, DirBuilder, File, Permissions};
+use std::fs::{File, Permissions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+
+use banyan_io::durable;
 
 /// The largest file is EF.DG3 with two fingerprints of the maximum size.
 const FILE_BYTES_MAX: u64 = 2 * crate::image::BYTES_MAX as u64 + 4_096;
@@ -59,7 +61,7 @@ impl Package {
     fn stage_and_rename(&self, dir: &Path) -> io::Result<()> {
         let dir = std::path::absolute(dir)?;
         let parent = dir.parent().ok_or(io::ErrorKind::InvalidInput)?;
-        create_directories(parent)?;
+        durable::create_directory(parent, 0o700)?;
         let mut staging = tempfile::Builder::new()
             .prefix(".partial-")
             .permissions(Permissions::from_mode(0o700))
@@ -76,10 +78,10 @@ impl Package {
             written.push(file);
         }
         written.iter().try_for_each(File::sync_all)?;
-        File::open(staging.path())?.sync_all()?;
-        fs::rename(staging.path(), &dir)?;
+        durable::sync(staging.path())?;
+        durable::rename(staging.path(), &dir)?;
         staging.disable_cleanup(true);
-        File::open(parent)?.sync_all()
+        Ok(())
     }
 }
 
@@ -87,17 +89,6 @@ impl fmt::Debug for Package {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Package").finish_non_exhaustive()
     }
-}
-
-/// Durably creates `dir` and its missing ancestors, with owner-only permissions.
-pub(crate) fn create_directories(dir: &Path) -> io::Result<()> {
-    let dir = std::path::absolute(dir)?;
-    let missing = dir.ancestors().take_while(|path| !path.exists()).count();
-    DirBuilder::new().recursive(true).mode(0o700).create(&dir)?;
-    dir.ancestors()
-        .skip(1)
-        .take(missing)
-        .try_for_each(|parent| File::open(parent)?.sync_all())
 }
 
 pub(crate) fn read_bounded(path: &Path) -> io::Result<Vec<u8>> {

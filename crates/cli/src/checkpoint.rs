@@ -1,7 +1,7 @@
 //! How far an import came, in a small file beside its input, so that the next run goes on from there.
 
 use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::io::{self, Read, Seek, SeekFrom};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -158,11 +158,7 @@ impl Checkpoint {
         if !now && self.saved.is_some_and(|saved| saved.elapsed() < SAVE_EVERY) {
             return Ok(());
         }
-        let beside = self.path.with_extension("json.new");
-        let mut file = File::create(&beside)?;
-        file.write_all(serde_json::to_string_pretty(state)?.as_bytes())?;
-        drop(file);
-        std::fs::rename(&beside, &self.path)?;
+        banyan_io::durable::replace(&self.path, &serde_json::to_vec_pretty(state)?)?;
         self.saved = Some(Instant::now());
         Ok(())
     }

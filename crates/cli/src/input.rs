@@ -4,9 +4,7 @@ use std::io::{self, BufRead, Read as _};
 
 use banyan_domain::PersonRef;
 use banyan_domain::limits::GET_PERSONS_MAX;
-use banyan_import::values;
-pub(crate) use banyan_import::values::split_name;
-use banyan_wire::v1;
+use banyan_wire::{text, v1};
 
 use crate::failure::{Failure, Fault};
 
@@ -43,7 +41,7 @@ pub(crate) fn whose_from(
 fn check_whose(word: &str) -> Result<(), &'static str> {
     match PersonRef::parse(word) {
         Ok(_) => Ok(()),
-        Err(_) if word.len() == 9 && values::is_digits(word) => {
+        Err(_) if word.len() == 9 && text::is_digits(word) => {
             Err("must be 12 digits; for a CMND of 9 digits, use `banyan person get --cmnd`")
         }
         Err(_) => Err(
@@ -69,7 +67,7 @@ fn word_from(argument: &str, field: &str, input: impl BufRead) -> Result<String,
     if argument == "-" {
         first_line(field, input)
     } else {
-        Ok(values::compact(argument))
+        Ok(text::compact(argument))
     }
 }
 
@@ -85,7 +83,7 @@ fn pins_from(arguments: &[String], input: impl BufRead) -> Result<Vec<String>, F
         [only] if only == "-" => lines(input)?,
         _ => arguments.to_vec(),
     };
-    let words: Vec<String> = words.iter().map(|word| values::compact(word)).collect();
+    let words: Vec<String> = words.iter().map(|word| text::compact(word)).collect();
     if words.is_empty() || words.len() > GET_PERSONS_MAX {
         let count = words.len();
         let rule = format!("expected 1 to {GET_PERSONS_MAX} numbers, got {count}");
@@ -131,7 +129,7 @@ pub(crate) fn wrong_pin(field: &str, rule: &str) -> Failure {
 }
 
 fn is_pin(text: &str) -> bool {
-    text.len() == 12 && values::is_digits(text)
+    text.len() == 12 && text::is_digits(text)
 }
 
 fn first_line(field: &str, input: impl BufRead) -> Result<String, Failure> {
@@ -148,7 +146,7 @@ fn first_line(field: &str, input: impl BufRead) -> Result<String, Failure> {
             "standard input is empty: write the number to it, followed by a line feed",
         ));
     }
-    Ok(values::compact(&line))
+    Ok(text::compact(&line))
 }
 
 /// Collects faults while values are read, so that all of them are told at once.
@@ -175,48 +173,31 @@ impl Faults {
 
     /// A name: `family|middle|given` exactly, or words of which the first is the family name and the last the given.
     pub(crate) fn name(&mut self, field: &str, text: &str) -> Option<v1::PersonName> {
-        let name = split_name(text);
-        if name.is_none() {
-            self.add(field, "must be a name: `Family Middle Given`, or `family|middle|given` to separate the parts explicitly");
-        }
-        name
+        self.parsed(field, text::name(text))
     }
 
     /// A date or, where the law allows it, a year.
     pub(crate) fn date(&mut self, field: &str, text: &str) -> Option<v1::Date> {
-        values::date(text)
-            .map_err(|cause| self.add(field, cause))
-            .ok()
+        self.parsed(field, text::date(text))
     }
 
-    /// A code from `list`, by number or name. An empty value stays empty.
-    pub(crate) fn code(&mut self, field: &str, text: &str, list: &values::CodeList) -> String {
-        if text.is_empty() {
-            return String::new();
-        }
-        list.code(text)
-            .map_err(|cause| self.add(field, cause))
-            .unwrap_or_default()
-    }
-
-    /// A place, as [`split_place`] reads it.
+    /// A place, in the notation of [`text::place`].
     pub(crate) fn place(&mut self, field: &str, text: &str) -> Option<v1::Place> {
-        let place = split_place(text);
-        if place.is_none() {
-            self.add(
-                field,
-                "must be a place: a code of 2 (province), 3 (district) or 5 (ward) digits or all three as 40/412/16681, \
-                 then `:address` if wanted; abroad: a country as FR, then `:address`",
-            );
-        }
-        place
+        self.parsed(field, text::place(text))
+    }
+
+    /// Returns a parsed value, or notes why there is none.
+    pub(crate) fn parsed<T>(
+        &mut self,
+        field: &str,
+        result: Result<T, impl Into<String>>,
+    ) -> Option<T> {
+        result.map_err(|cause| self.add(field, cause)).ok()
     }
 
     /// One of a list of words with their numbers in the protocol.
     pub(crate) fn word(&mut self, field: &str, text: &str, words: &[(&str, i32)]) -> i32 {
-        values::word(text, words)
-            .map_err(|cause| self.add(field, cause))
-            .unwrap_or(0)
+        self.parsed(field, text::word(text, words)).unwrap_or(0)
     }
 
     /// One of the values of a list of the domain, by its label in small letters: `co-tenant` for CO_TENANT.
@@ -238,39 +219,6 @@ impl Faults {
             .collect();
         self.word(field, text, &words)
     }
-}
-
-/// Reads a place: `40`, `412`, `16681`, `40/412/16681`, each with an optional `:address`, or `FR` and `FR:Paris`.
-///
-/// Units above a known ward or district are filled in from the list of units; an unknown code is kept as written.
-pub(crate) fn split_place(text: &str) -> Option<v1::Place> {
-    let (codes, detail) = text.split_once(':').unwrap_or((text, ""));
-    let (codes, detail) = (codes.trim(), detail.trim().to_owned());
-    if codes.len() == 2 && codes.bytes().all(|byte| byte.is_ascii_uppercase()) {
-        let country = codes.to_owned();
-        return Some(v1::Place {
-            country,
-            detail,
-            ..v1::Place::default()
-        });
-    }
-    let mut place = v1::Place {
-        country: "VN".to_owned(),
-        detail,
-        ..v1::Place::default()
-    };
-    for code in codes.split('/').map(str::trim) {
-        if !values::is_digits(code) {
-            return None;
-        }
-        match code.len() {
-            2 => code.clone_into(&mut place.province),
-            3 => code.clone_into(&mut place.district),
-            5 => code.clone_into(&mut place.ward),
-            _ => return None,
-        }
-    }
-    Some(place)
 }
 
 #[cfg(test)]
@@ -357,7 +305,7 @@ mod tests {
 
     #[test]
     fn names_are_split_by_words_or_by_bars() {
-        let name = split_name("Nguyễn Thị Minh Khai").unwrap();
+        let name = text::split_name("Nguyễn Thị Minh Khai").unwrap();
         assert_eq!(
             (
                 name.family.as_str(),
@@ -366,7 +314,7 @@ mod tests {
             ),
             ("Nguyễn", "Thị Minh", "Khai")
         );
-        let name = split_name("Tôn Nữ|Thị|Huệ").unwrap();
+        let name = text::split_name("Tôn Nữ|Thị|Huệ").unwrap();
         assert_eq!(
             (
                 name.family.as_str(),
@@ -375,15 +323,15 @@ mod tests {
             ),
             ("Tôn Nữ", "Thị", "Huệ")
         );
-        let name = split_name("Y").unwrap();
+        let name = text::split_name("Y").unwrap();
         assert_eq!((name.family.as_str(), name.given.as_str()), ("", "Y"));
-        assert!(split_name("  ").is_none());
-        assert!(split_name("a|b").is_none());
+        assert!(text::split_name("  ").is_none());
+        assert!(text::split_name("a|b").is_none());
     }
 
     #[test]
     fn places_are_read_from_codes() {
-        let place = split_place("40/412/99999: Thôn 3").unwrap();
+        let place = text::place("40/412/99999: Thôn 3").unwrap();
         assert_eq!(
             (
                 place.province.as_str(),
@@ -393,13 +341,13 @@ mod tests {
             ("40", "412", "99999")
         );
         assert_eq!(place.detail, "Thôn 3");
-        let abroad = split_place("FR:Paris").unwrap();
+        let abroad = text::place("FR:Paris").unwrap();
         assert_eq!(
             (abroad.country.as_str(), abroad.detail.as_str()),
             ("FR", "Paris")
         );
         for wrong in ["", "4", "Nghệ An", "40//", "40/41x"] {
-            assert!(split_place(wrong).is_none(), "{wrong}");
+            assert!(text::place(wrong).is_err(), "{wrong}");
         }
     }
 }

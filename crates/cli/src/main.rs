@@ -8,6 +8,7 @@ mod checkpoint;
 mod commands;
 mod exit;
 mod failure;
+mod field_flags;
 mod freshness;
 mod global;
 mod help;
@@ -129,7 +130,7 @@ enum Noun {
     Quality(quality::Command),
     /// Show population statistics, from the country down to wards
     Stats(stats::Stats),
-    /// Import collection forms from a CSV or JSON Lines file
+    /// Import collection forms from a CSV, Excel, JSON Lines or XML file
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),

@@ -2,9 +2,8 @@
 
 pub(crate) mod residence;
 
-use banyan_domain::{CalendarDate, Timestamp};
-use banyan_import::values::{ETHNICITIES, RELIGIONS};
-use banyan_wire::person::date_to_wire;
+use banyan_domain::{CalendarDate, FIELDS, PersonField, Section, Timestamp};
+use banyan_wire::person::{Entry, Slot, date_to_wire, slot};
 use banyan_wire::v1;
 use serde::Serialize;
 
@@ -98,9 +97,7 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
     let mut rows = Rows::new(units);
     rows.row("number (PIN)", &called(person));
     if let Some(data) = &person.data {
-        person_rows(&mut rows, data);
-        place_rows(&mut rows, data);
-        relative_rows(&mut rows, data);
+        field_rows(&mut rows, data.clone());
     }
     rows.row(
         "life status",
@@ -164,63 +161,64 @@ fn written(source: &v1::Provenance) -> v1::Date {
 }
 
 fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = v1::Place> {
-    let data = person.data.clone().unwrap_or_default();
-    let stays = [data.temporary_residence, data.temporary_absence];
-    let stays = stays.into_iter().flatten().map(|stay| stay.place);
-    let places = [
-        data.birth_place,
-        data.birth_registration_place,
-        data.native_place,
-        data.permanent_residence,
-        data.current_residence,
-    ];
+    let mut data = person.data.clone().unwrap_or_default();
+    let places = FIELDS
+        .iter()
+        .map(move |info| match slot(&mut data, info.field) {
+            Slot::Place(place) => place.take(),
+            Slot::Stay(stay) => stay.take()?.place,
+            _ => None,
+        });
     let death = person.death.iter().map(|death| death.place.clone());
-    places.into_iter().chain(stays).chain(death).flatten()
+    places.chain(death).flatten()
 }
 
-fn person_rows(rows: &mut Rows<'_>, data: &v1::PersonData) {
-    rows.row(
-        "name",
-        &data.name.as_ref().map(full_name).unwrap_or_default(),
-    );
-    rows.row(
-        "born",
-        &data.birth_date.as_ref().map(date).unwrap_or_default(),
-    );
-    rows.row("sex", &word(data.sex().as_str_name(), "SEX_"));
-    rows.row("nationality", &data.nationalities.join(", "));
-    rows.row("ethnicity", &ETHNICITIES.describe(&data.ethnicity));
-    rows.row("religion", &RELIGIONS.describe(&data.religion));
-    rows.row(
-        "marital status",
-        &word(data.marital_status().as_str_name(), "MARITAL_STATUS_").replace('_', " "),
-    );
-    rows.row(
-        "blood group",
-        &word(data.blood_group().as_str_name(), "BLOOD_GROUP_").to_uppercase(),
-    );
-    rows.row("old card (CMND)", &data.cmnd);
-    rows.row("also called", &data.other_name);
-    if let Some(contact) = &data.contact {
-        rows.row("mobile", &contact.mobile);
-        rows.row("e-mail", &contact.email);
+fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData) {
+    use Section::{Family, Origin, Personal, Residence};
+    let sections = [Personal, Origin, Residence, Family];
+    for info in sections.into_iter().flat_map(Section::fields) {
+        let title = &label(info.name);
+        match slot(&mut data, info.field) {
+            choice @ Slot::Choice(..) => rows.row(title, &choice.text().replace('_', " ")),
+            Slot::Code(code, list) => rows.row(title, &list.describe(code)),
+            Slot::Place(place) => rows.place(title, place.as_ref()),
+            Slot::Stay(Some(stay)) => {
+                let is_away = info.field == PersonField::TemporaryAbsence;
+                let period = if is_away {
+                    "  away from, until"
+                } else {
+                    "  from, until"
+                };
+                rows.place(title, stay.place.as_ref());
+                rows.row(period, &term(stay));
+            }
+            Slot::Relative(relative) => rows.related(title, relative.as_ref()),
+            Slot::Household(Some(household)) => household_rows(rows, household),
+            Slot::Contact(_) => {
+                for entry in Entry::of(info) {
+                    rows.row(&label(entry.part), &entry.slot(&mut data).text());
+                }
+            }
+            other => rows.row(title, &other.text()),
+        }
     }
 }
 
-fn place_rows(rows: &mut Rows<'_>, data: &v1::PersonData) {
-    rows.place("born at", data.birth_place.as_ref());
-    rows.place("birth registered", data.birth_registration_place.as_ref());
-    rows.place("native place", data.native_place.as_ref());
-    rows.place("permanent residence", data.permanent_residence.as_ref());
-    if let Some(stay) = &data.temporary_residence {
-        rows.place("temporary residence", stay.place.as_ref());
-        rows.row("  from, until", &term(stay));
-    }
-    if let Some(stay) = &data.temporary_absence {
-        rows.place("temporarily absent, at", stay.place.as_ref());
-        rows.row("  away from, until", &term(stay));
-    }
-    rows.place("lives at", data.current_residence.as_ref());
+/// The label of a field. `person history --compare --json` prints these, so they do not change.
+fn label(name: &str) -> String {
+    let label = match name {
+        "birth_date" => "born",
+        "birth_place" => "born at",
+        "birth_registration_place" => "birth registered",
+        "cmnd" => "old card (CMND)",
+        "current_residence" => "lives at",
+        "email" => "e-mail",
+        "nationalities" => "nationality",
+        "other_name" => "also called",
+        "temporary_absence" => "temporarily absent, at",
+        name => name,
+    };
+    label.replace('_', " ")
 }
 
 /// From when until when somebody stays or is away, and why.
@@ -236,23 +234,17 @@ fn term(stay: &v1::TemporaryStay) -> String {
     format!("{from}, {until}{case}")
 }
 
-fn relative_rows(rows: &mut Rows<'_>, data: &v1::PersonData) {
-    rows.related("father", data.father.as_ref());
-    rows.related("mother", data.mother.as_ref());
-    rows.related("spouse", data.spouse.as_ref());
-    rows.related("legal representative", data.legal_representative.as_ref());
-    if let Some(household) = &data.household {
-        rows.row("household", &household.number);
-        let relation = word(household.relation().as_str_name(), "RELATION_").replace('_', " ");
-        let words = &household.relation_text;
-        rows.row(
-            "relation to head",
-            if words.is_empty() { &relation } else { words },
-        );
-        rows.related("head of household", household.head.as_ref());
-        for member in &household.members {
-            rows.related("member", Some(member));
-        }
+fn household_rows(rows: &mut Rows<'_>, household: &v1::Household) {
+    rows.row("household", &household.number);
+    let relation = word(household.relation().as_str_name(), "RELATION_").replace('_', " ");
+    let words = &household.relation_text;
+    rows.row(
+        "relation to head",
+        if words.is_empty() { &relation } else { words },
+    );
+    rows.related("head of household", household.head.as_ref());
+    for member in &household.members {
+        rows.related("member", Some(member));
     }
 }
 

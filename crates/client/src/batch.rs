@@ -10,7 +10,6 @@ use tonic::Status;
 use crate::classify::{Next, Trouble};
 use crate::client::{Client, is_about_the_key, reason_of_key, write_error};
 use crate::error::CallError;
-use crate::link::timed;
 use crate::options::{Stats, SubmitOptions};
 use crate::retry::End;
 
@@ -67,12 +66,12 @@ impl Client {
         let end = loop {
             let answer = journey
                 .run_earning_if(served, |link, time| {
-                    let mut request = timed(ledger.request(), time);
-                    request.get_mut().hint_leader = !link.forwarding;
-                    let wanted = request.get_ref().submissions.len();
+                    let mut request = ledger.request();
+                    request.hint_leader = !link.forwarding;
+                    let wanted = request.submissions.len();
                     async move {
-                        let response = link.registry().submit_batch(request).await?;
-                        complete(response.into_inner().answers, wanted)
+                        let response = link.unary(request, time).await?;
+                        complete(response.answers, wanted)
                     }
                 })
                 .await;

@@ -42,7 +42,7 @@ pub(crate) async fn calls(
         .into_inner())
 }
 
-async fn ready(channel: Channel) -> Result<Grpc<Channel>, Status> {
+pub(crate) async fn ready(channel: Channel) -> Result<Grpc<Channel>, Status> {
     let mut client = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
     client
         .ready()

@@ -99,7 +99,7 @@ impl Client {
         loop {
             let part = step(&mut journey, |link, time| {
                 let request = request.clone();
-                async move { link.get_persons(request, time).await }
+                async move { link.unary(request, time).await }
             })
             .await?;
             let answered = part.answers.len().min(request.pins.len());
@@ -154,12 +154,12 @@ impl Client {
     ) -> Result<Read<v1::FindPersonsResponse>, CallError> {
         read(journey, |link, time| {
             let request = request.clone();
-            async move { link.find_persons(request, time).await }
+            async move { link.call(request, time).await }
         })
         .await
     }
 
-    /// Where a person lives, since when and with whom, from this endpoint only, or from the home endpoints first.
+    /// Another name for [`Client::get_residence`].
     ///
     /// # Errors
     /// [`CallError`], never [`CallError::OutcomeUnknown`].
@@ -168,33 +168,10 @@ impl Client {
         endpoint: Option<&str>,
         request: v1::GetResidenceRequest,
     ) -> Result<Read<v1::GetResidenceResponse>, CallError> {
-        let journey = self.read_journey(endpoint)?;
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move { link.get_residence(request, time).await }
-        })
-        .await
+        self.get_residence(endpoint, request).await
     }
 
-    /// How many persons have their domicile in an administrative unit and in each of its parts, from this endpoint only, or from the home endpoints
-    /// first.
-    ///
-    /// # Errors
-    /// [`CallError`], never [`CallError::OutcomeUnknown`].
-    pub async fn count_residents(
-        &self,
-        endpoint: Option<&str>,
-        request: v1::CountResidentsRequest,
-    ) -> Result<Read<v1::CountResidentsResponse>, CallError> {
-        let journey = self.read_journey(endpoint)?;
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move { link.count_residents(request, time).await }
-        })
-        .await
-    }
-
-    /// What administrative units are called, what has become of them, and in which of them places lie, from this endpoint only, or from the home endpoints first.
+    /// Another name for [`Client::get_units`].
     ///
     /// # Errors
     /// [`CallError`], never [`CallError::OutcomeUnknown`].
@@ -203,15 +180,10 @@ impl Client {
         endpoint: Option<&str>,
         request: v1::GetUnitsRequest,
     ) -> Result<Read<v1::GetUnitsResponse>, CallError> {
-        let journey = self.read_journey(endpoint)?;
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move { link.get_units(request, time).await }
-        })
-        .await
+        self.get_units(endpoint, request).await
     }
 
-    /// A page of the decisions by which units have changed, from this endpoint only, or from the home endpoints first.
+    /// Another name for [`Client::list_reforms`].
     ///
     /// # Errors
     /// [`CallError`], never [`CallError::OutcomeUnknown`].
@@ -220,12 +192,7 @@ impl Client {
         endpoint: Option<&str>,
         request: v1::ListReformsRequest,
     ) -> Result<Read<v1::ListReformsResponse>, CallError> {
-        let journey = self.read_journey(endpoint)?;
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move { link.list_reforms(request, time).await }
-        })
-        .await
+        self.list_reforms(endpoint, request).await
     }
 
     /// All versions of a person's record, oldest first, from the home endpoints first. Asks for page after page, `limit` versions at
@@ -265,7 +232,7 @@ impl Client {
         loop {
             let mut page = step(&mut journey, |link, time| {
                 let request = request.clone();
-                async move { link.get_history(request, time).await }
+                async move { link.call(request, time).await }
             })
             .await?;
             versions.append(&mut page.versions);

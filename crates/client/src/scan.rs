@@ -74,7 +74,7 @@ impl Scan {
         };
         let answer = step(&mut journey, |link, time| {
             let request = request.clone();
-            async move { link.scan_persons(request, time).await }
+            async move { link.unary(request, time).await }
         })
         .await?;
         let stage = if answer.cursor.is_empty() {

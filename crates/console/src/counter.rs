@@ -6,6 +6,7 @@ pub(crate) mod duplicates;
 mod events;
 mod history;
 mod import;
+mod person_form;
 mod record;
 mod requests;
 mod residence;

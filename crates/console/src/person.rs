@@ -1,6 +1,8 @@
 //! A person's record as labelled text, for display and for comparison.
 
-use banyan_import::values::{CodeList, ETHNICITIES, RELIGIONS};
+use banyan_domain::{FieldInfo, Section};
+use banyan_wire::person::{Entry, Slot, slot};
+use banyan_wire::text::CodeList;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
@@ -91,107 +93,67 @@ pub(crate) fn rows(page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
 }
 
 pub(crate) fn personal(page: &Page, data: &v1::PersonData) -> Vec<Row> {
-    let contact = data.contact.clone().unwrap_or_default();
-    let countries = data
-        .nationalities
-        .iter()
-        .map(|code| page.label("country", code));
-    labelled(
-        page,
-        [
-            ("field.name", ui::name(data.name.as_ref())),
-            ("field.other_name", data.other_name.clone()),
-            ("field.birth_date", ui::date(data.birth_date.as_ref())),
-            ("field.sex", word(page, data.sex().as_str_name())),
-            ("field.cmnd", data.cmnd.clone()),
-            ("field.nationalities", ui::join(", ", countries)),
-            (
-                "field.ethnicity",
-                coded(page, &ETHNICITIES, &data.ethnicity),
-            ),
-            ("field.religion", coded(page, &RELIGIONS, &data.religion)),
-            (
-                "field.blood_group",
-                word(page, data.blood_group().as_str_name()),
-            ),
-            ("field.birth_place", page.place(data.birth_place.as_ref())),
-            (
-                "field.birth_registration_place",
-                page.place(data.birth_registration_place.as_ref()),
-            ),
-            ("field.native_place", page.place(data.native_place.as_ref())),
-            ("field.mobile", contact.mobile),
-            ("field.email", contact.email),
-        ],
-    )
+    let sections = [Section::Personal, Section::Origin];
+    sections.map(|it| section(page, data, it)).concat()
 }
 
 pub(crate) fn residence(page: &Page, data: &v1::PersonData) -> Vec<Row> {
-    let stay = |stay: &v1::TemporaryStay| {
-        let period = period(page, stay.from.as_ref(), stay.until.as_ref());
-        ui::join(
-            " · ",
-            [
-                page.place(stay.place.as_ref()),
-                period,
-                word(page, stay.absence().as_str_name()),
-            ],
-        )
-    };
-    let household = data.household.clone().unwrap_or_default();
-    labelled(
-        page,
-        [
-            (
-                "field.permanent_residence",
-                page.place(data.permanent_residence.as_ref()),
-            ),
-            (
-                "field.temporary_residence",
-                data.temporary_residence
-                    .as_ref()
-                    .map(stay)
-                    .unwrap_or_default(),
-            ),
-            (
-                "field.temporary_absence",
-                data.temporary_absence
-                    .as_ref()
-                    .map(stay)
-                    .unwrap_or_default(),
-            ),
-            (
-                "field.current_residence",
-                page.place(data.current_residence.as_ref()),
-            ),
-            ("field.household_number", household.number.clone()),
-            ("field.head", related(&household.head)),
-            (
-                "field.relation",
-                relation(page, household.relation(), &household.relation_text),
-            ),
-            ("field.members", related(&household.members)),
-        ],
-    )
+    section(page, data, Section::Residence)
 }
 
 pub(crate) fn family(page: &Page, data: &v1::PersonData) -> Vec<Row> {
-    labelled(
-        page,
-        [
-            (
-                "field.marital_status",
-                word(page, data.marital_status().as_str_name()),
-            ),
-            ("field.spouse", related(&data.spouse)),
-            ("field.father", related(&data.father)),
-            ("field.mother", related(&data.mother)),
-            (
-                "field.legal_representative",
-                related(&data.legal_representative),
-            ),
-        ],
-    )
+    section(page, data, Section::Family)
+}
+
+fn section(page: &Page, data: &v1::PersonData, section: Section) -> Vec<Row> {
+    let (mut data, mut rows) = (data.clone(), Vec::new());
+    let mut row = |name: &str, value| rows.push((page.t(&format!("field.{name}")), value));
+    for info in section.fields() {
+        match slot(&mut data, info.field) {
+            Slot::Household(household) => {
+                let it = household.take().unwrap_or_default();
+                row("household_number", it.number.clone());
+                row("head", related(&it.head));
+                row("relation", relation(page, it.relation(), &it.relation_text));
+                row("members", related(&it.members));
+            }
+            Slot::Contact(_) => {
+                for entry in Entry::of(info) {
+                    row(entry.part, entry.slot(&mut data).text());
+                }
+            }
+            single => row(info.name, value(page, info, single)),
+        }
+    }
+    rows
+}
+
+fn value(page: &Page, info: &FieldInfo, slot: Slot<'_>) -> String {
+    match slot {
+        Slot::Name(name) => ui::name(name.as_ref()),
+        Slot::Date(date) => ui::date(date.as_ref()),
+        Slot::Choice(..) => choice(page, info, &slot.text()),
+        Slot::Code(code, list) => coded(page, list, code),
+        Slot::Countries(codes) => ui::join(", ", codes.iter().map(|it| page.label("country", it))),
+        Slot::Place(place) => page.place(place.as_ref()),
+        Slot::Stay(Some(stay)) => {
+            let period = period(page, stay.from.as_ref(), stay.until.as_ref());
+            let case = word(page, stay.absence().as_str_name());
+            ui::join(" · ", [page.place(stay.place.as_ref()), period, case])
+        }
+        Slot::Relative(relative) => related(&*relative),
+        other => other.text(),
+    }
+}
+
+/// Translates one of a field's choices. Its key is the name of the protobuf enum value.
+pub(crate) fn choice(page: &Page, info: &FieldInfo, word: &str) -> String {
+    match word {
+        "" => String::new(),
+        _ => page
+            .t(&format!("{}_{word}", info.name).to_uppercase())
+            .to_owned(),
+    }
 }
 
 pub(crate) fn findings(page: &Page, findings: &[v1::Finding]) -> Markup {
@@ -268,10 +230,4 @@ fn related<'a>(persons: impl IntoIterator<Item = &'a v1::RelatedPerson>) -> Stri
         )
     };
     ui::join("\n", persons.into_iter().map(line))
-}
-
-fn labelled(page: &Page, rows: impl IntoIterator<Item = Row>) -> Vec<Row> {
-    rows.into_iter()
-        .map(|(key, value)| (page.t(key), value))
-        .collect()
 }

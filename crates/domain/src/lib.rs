@@ -44,6 +44,9 @@ pub use command::{
 };
 pub use compat::*;
 pub use persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
+pub use persons::fields::{
+    FIELDS, FieldInfo, FieldKind, FieldValue, PersonField, Section, differing,
+};
 pub use persons::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
 pub use persons::officer::NameOfficer;
 pub use persons::person_ref::PersonRef;
@@ -53,7 +56,7 @@ pub use persons::record::{
     Death, Ethnicity, Finding, Household, Nationalities, PersonData, RelatedPerson, Religion,
     TemporaryStay,
 };
-pub use persons::valid_time::{differing, true_on};
+pub use persons::valid_time::true_on;
 pub use persons::version::PersonVersion;
 pub use residence::domicile::{Domicile, HouseholdKey, Locality};
 pub use residence::household::{

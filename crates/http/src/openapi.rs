@@ -28,6 +28,7 @@ pub(crate) static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
         );
         let mut operation = json!({
             "operationId": (route.row)().name,
+            "summary": route.summary.trim(),
             "tags": [route.path.split('/').nth(1)],
             "requestBody": { "required": true, "content": { JSON: { "schema": request } } },
             "responses": {

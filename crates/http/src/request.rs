@@ -5,11 +5,11 @@
 
 use std::fmt::{self, Write as _};
 
-use banyan_domain::{BirthDate, FieldFault};
+use banyan_domain::FieldFault;
 use banyan_service::MESSAGE_BYTES_MAX;
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;
-use banyan_wire::person::birth_date_to_wire;
+use banyan_wire::text;
 use banyan_wire::v1::ErrorDetail;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -18,6 +18,9 @@ use prost::{Message, Name};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::messages::{Field, Kind, MESSAGES};
+
+/// No word, code or number is longer, so longer text is not normalised.
+const TYPED_BYTES_MAX: usize = 128;
 
 pub(crate) fn parse<M: Message + Name + Default>(json: &[u8]) -> Result<M, ErrorDetail> {
     let (mut state, mut encoded) = (State::default(), Vec::new());
@@ -58,6 +61,12 @@ struct State {
 }
 
 impl State {
+    /// The name of the field that is being read.
+    fn field(&self) -> &str {
+        let last = self.path.rsplit('.').next().unwrap_or_default();
+        last.split('[').next().unwrap_or_default()
+    }
+
     /// Records the first, and so the innermost, error.
     fn refuse<E: Error>(&mut self, rule: String) -> E {
         let path = self.path.strip_prefix('.').unwrap_or("body");
@@ -142,24 +151,26 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
+        let is_short = text.len() <= TYPED_BYTES_MAX;
         let content = match self.single() {
             Some(Kind::Word(words)) => {
-                let word = words.iter().find(|(word, _)| word == text);
-                return self.put_number(word.map(|(_, number)| number.unsigned_abs().into()));
+                let words: Vec<_> = words.iter().map(|(word, code)| (&**word, *code)).collect();
+                let code = is_short.then(|| text::word(text, &words).ok()).flatten();
+                return self.put_number(code.map(|code| code.unsigned_abs().into()));
             }
             Some(Kind::Ignored) => return Ok(()),
-            Some(Kind::Country) if text == "VN" => return Ok(()),
+            Some(Kind::Country) if is_short && text::country(text) == "VN" => return Ok(()),
+            // The service refuses a value that does not parse, along with any other faults.
+            Some(Kind::Text | Kind::Country) if is_short => {
+                let value = text::normalise(self.state.field(), text);
+                Some(value.map_or_else(|_| text.into(), String::into_bytes))
+            }
             Some(Kind::Text | Kind::Country) => Some(text.into()),
             Some(Kind::Base64) => URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok(),
             Some(Kind::Uuid) => uuid::Uuid::parse_str(text)
                 .ok()
                 .map(|id| id.as_bytes().into()),
-            Some(Kind::Date) => {
-                let date = BirthDate::parse(text)
-                    .ok()
-                    .filter(|date| date.to_string() == text);
-                date.map(|date| birth_date_to_wire(date).encode_to_vec())
-            }
+            Some(Kind::Date) => text::iso_date(text).map(|date| date.encode_to_vec()),
             _ => None,
         };
         bytes::encode(
@@ -237,6 +248,16 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
                 bytes::encode(outer, &encoded.split_off(start), &mut encoded);
             }
             self.state.path.truncate(length);
+        }
+        if self.state.path.contains(".register_birth") {
+            for field in fields
+                .iter()
+                .filter(|it| seen.iter().all(|seen| seen.name != it.name))
+            {
+                if let Some(default) = text::birth_default(&field.name) {
+                    bytes::encode(field.number, &Vec::from(default), &mut encoded);
+                }
+            }
         }
         // The service would take a missing level for one that only a later release knows.
         if name == "Consistency" && seen.iter().all(|field| field.oneof.is_none()) {

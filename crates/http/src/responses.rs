@@ -80,23 +80,24 @@ impl Sent {
     }
 }
 
-/// The JSON form of a response message.
-pub(crate) trait Shape: Sized {
-    type Message;
+/// A message that has a JSON form. Every response in the operation table needs one.
+pub(crate) trait Json {
+    type Shape;
 
-    fn new(message: Self::Message, sent: &Sent) -> Result<Self, ErrorDetail>;
+    fn json(self, sent: &Sent) -> Result<Self::Shape, ErrorDetail>;
+}
 
-    fn list(messages: Vec<Self::Message>, sent: &Sent) -> Result<Vec<Self>, ErrorDetail> {
-        messages.into_iter().map(|it| Self::new(it, sent)).collect()
-    }
+fn list<M: Json>(messages: Vec<M>, sent: &Sent) -> Result<Vec<M::Shape>, ErrorDetail> {
+    messages.into_iter().map(|it| it.json(sent)).collect()
 }
 
 macro_rules! shapes {
     ($it:ident, $sent:ident; $($message:ident as $shape:ty = $value:expr;)+) => {
-        $(impl Shape for $shape {
-            type Message = v1::$message;
+        $(impl Json for v1::$message {
+            type Shape = $shape;
 
-            fn new($it: v1::$message, $sent: &Sent) -> Result<Self, ErrorDetail> {
+            fn json(self, $sent: &Sent) -> Result<$shape, ErrorDetail> {
+                let $it = self;
                 let _ = (&$it, $sent);
                 $value
             }
@@ -108,33 +109,33 @@ macro_rules! shapes {
         $(#[derive(Serialize, JsonSchema)]
         pub(crate) struct $shape { $($field: $type),* })+
 
-        shapes! { $it, $sent; $($message as $shape = Ok(Self { $($field: $value),* });)+ }
+        shapes! { $it, $sent; $($message as $shape = Ok($shape { $($field: $value),* });)+ }
     };
 }
 
 shapes! {
     it, sent;
     SubmitResponse as Accepted = sent.accepted(0, &it.outcome.unwrap_or_default());
-    GetCardStatusResponse as cards::Status = Ok(Self::of(&it));
-    GetStatisticsResponse as Statistics = Ok(Self::of(&it));
+    GetCardStatusResponse as cards::Status = Ok(Self::Shape::of(&it));
+    GetStatisticsResponse as Statistics = Ok(Self::Shape::of(&it));
     ListAccessResponse as access::AccessPage = Ok(it.into());
     ListAuditResponse as access::AuditPage = Ok(it.into());
     VerifyAccessResponse as access::AccessVerification = Ok(it.into());
-    ListBiometricReviewsResponse as ReviewPage = Ok(Self::of(&it));
-    GetMatchingStatusResponse as MatchingStatus = Ok(Self::of(&it));
-    CountCardsResponse as cards::Stats = Ok(Self::of(&it));
-    ReadEventsResponse as banyan_wire::json::feed::FeedPage = Ok(Self::of(it));
+    ListBiometricReviewsResponse as ReviewPage = Ok(Self::Shape::of(&it));
+    GetMatchingStatusResponse as MatchingStatus = Ok(Self::Shape::of(&it));
+    CountCardsResponse as cards::Stats = Ok(Self::Shape::of(&it));
+    ReadEventsResponse as banyan_wire::json::feed::FeedPage = Ok(Self::Shape::of(it));
     ListSubscriptionsResponse as v1::ListSubscriptionsResponse = Ok(it);
     ChangeSubscriptionResponse as v1::ChangeSubscriptionResponse = Ok(it);
     ChangeTopicResponse as v1::ChangeTopicResponse = Ok(it);
-    WhoAmIResponse as directory::Caller = Ok(Self::of(it));
-    ListDirectoryResponse as directory::DirectoryPage = Ok(Self::of(it));
-    QueryPersonResponse as directory::Released = Ok(Self::of(it));
-    VerifyBiometricsResponse as identification::BiometricMatch = Ok(Self { matched: it.matched });
-    ApproveIdentificationResponse as identification::SearchApproved = Ok(Self::of(it));
-    IdentifyResponse as identification::Identification = Ok(Self::of(it));
-    ListDraftsResponse as drafts::DraftPage = Ok(Self::of(it));
-    ListCorrectionsResponse as directory::CorrectionPage = Ok(Self::of(it));
+    WhoAmIResponse as directory::Caller = Ok(Self::Shape::of(it));
+    ListDirectoryResponse as directory::DirectoryPage = Ok(Self::Shape::of(it));
+    QueryPersonResponse as directory::Released = Ok(Self::Shape::of(it));
+    VerifyBiometricsResponse as identification::BiometricMatch = Ok(Self::Shape { matched: it.matched });
+    ApproveIdentificationResponse as identification::SearchApproved = Ok(Self::Shape::of(it));
+    IdentifyResponse as identification::Identification = Ok(Self::Shape::of(it));
+    ListDraftsResponse as drafts::DraftPage = Ok(Self::Shape::of(it));
+    ListCorrectionsResponse as directory::CorrectionPage = Ok(Self::Shape::of(it));
 }
 
 shapes! {

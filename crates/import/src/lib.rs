@@ -1,7 +1,6 @@
 //! Bulk import: [`forms`] parses files into commands and [`pipeline`] submits them in batches.
 //!
-//! [`table`] reads the files behind [`forms`] and [`reforms`]. [`values`] parses their cells, and
-//! also the values of command-line flags.
+//! [`table`] reads the files behind [`forms`] and [`reforms`]. [`values`] parses their cells.
 
 pub mod forms;
 pub mod pipeline;

@@ -3,8 +3,6 @@
 //! Start-up: configuration → identity and data directory → stores → consensus → edges → ready. Raft and its peers
 //! run on a runtime of their own, which neither clients nor storage can block. [`node::Node`] puts the parts together;
 //! [`program`] adds signals and exit codes, and the binary `banyand` the command line.
-//!
-//! Deliberately absent: REST, subscriptions.
 
 pub mod certificates;
 mod compat;

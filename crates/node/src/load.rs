@@ -1,4 +1,4 @@
-//! `banyand load`: the end of `banyan import --offline` that writes. `docs/operations.md` tells how a nation begins that way.
+//! `banyand load`: the end of `banyan import --offline` that writes. `docs/operate/offline-import.md` describes the procedure.
 //!
 //! Both ends speak in frames, each behind its length in four bytes. This one says first what the load is known by; then it answers every
 //! `SubmitBatchRequest` with a `SubmitBatchResponse`, in order, once it is durable. An empty frame says that this was all, and is answered when the node may start.

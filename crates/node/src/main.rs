@@ -116,7 +116,7 @@ fn main() -> ExitCode {
     program::exit_code("banyand", ended)
 }
 
-/// What a check found in one file. The shape of `--json`, documented in `docs/operations.md`: it only grows.
+/// What a check found in one file. The shape of `--json`, documented in `docs/operate/configuration.md`: it only grows.
 #[derive(Serialize)]
 struct Checked {
     file: String,

@@ -28,7 +28,7 @@ pub(crate) struct Recover {
     json: bool,
 }
 
-/// The shape of `--json`, documented in `docs/operations.md`: it only grows.
+/// The shape of `--json`, documented in `docs/runbooks/quorum-lost.md`: it only grows.
 #[derive(Serialize)]
 struct Shape {
     cluster: String,

@@ -28,7 +28,7 @@ pub(crate) struct Verify {
     json: bool,
 }
 
-/// The shape of `--json`, documented in `docs/operations.md`: it only grows.
+/// The shape of `--json`, documented in `docs/operate/data-directory.md`: it only grows.
 #[derive(Serialize)]
 struct Shape {
     persons: u64,

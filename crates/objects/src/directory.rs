@@ -3,13 +3,14 @@
 //! Writes bypass `LocalFileSystem`. It would recreate a missing root, and even with fsync enabled
 //! it does not sync a parent directory that a concurrent write has just created.
 
-use std::fs::{self, File, Permissions};
+use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_io::durable;
 use bytes::Bytes;
 use object_store::local::LocalFileSystem;
 use tokio::sync::Semaphore;
@@ -100,7 +101,7 @@ fn create_directories(root: &Path, relative: &Path) -> io::Result<()> {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error),
         }
-        File::open(&parent)?.sync_all()?;
+        durable::sync(&parent)?;
         parent.push(segment);
     }
     Ok(())
@@ -128,10 +129,10 @@ fn write(root: &Path, name: &Path, object: &[u8]) -> io::Result<()> {
         .as_file()
         .set_permissions(shared_like(&parent, 0o660)?);
     staged.as_file_mut().write_all(object)?;
-    staged.as_file().sync_all()?;
-    staged.persist(root.join(name))?;
-    for directory in relative.ancestors().take(2) {
-        File::open(root.join(directory))?.sync_all()?;
+    durable::publish(staged, &root.join(name))?;
+    // A concurrent write may have created the parent without having synced its name yet.
+    if let Some(above) = relative.parent() {
+        durable::sync(&root.join(above))?;
     }
     Ok(())
 }

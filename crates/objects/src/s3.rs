@@ -3,8 +3,8 @@
 use std::fs;
 use std::net::IpAddr;
 use std::path::Path;
-use std::sync::Arc;
 
+use banyan_io::https;
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::{ClientOptions, RetryConfig};
@@ -84,20 +84,12 @@ fn value<'a>(text: &'a str, key: &str) -> Option<&'a str> {
 }
 
 fn client(endpoint: &Url) -> Result<reqwest::Client, String> {
-    let mut roots = rustls::RootCertStore::empty();
-    if endpoint.scheme() == "https" {
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    }
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let tls = rustls::ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?
-        .with_root_certificates(roots)
-        .with_no_client_auth();
-    reqwest::Client::builder()
-        .tls_backend_preconfigured(tls)
-        .no_proxy()
-        .redirect(reqwest::redirect::Policy::none())
+    let roots = match endpoint.scheme() {
+        "https" => https::system_roots(),
+        _ => rustls::RootCertStore::empty(),
+    };
+    let tls = https::tls().with_root_certificates(roots);
+    https::client(tls.with_no_client_auth())
         .build()
         .map_err(|error| error.to_string())
 }

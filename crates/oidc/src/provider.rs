@@ -4,7 +4,7 @@
 //! ids can neither flood the provider nor cancel a fetch.
 
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -233,12 +233,7 @@ impl Provider {
     }
 
     fn save(&self, published: &Published) -> io::Result<()> {
-        let partial = self.cache_file.with_extension("partial");
-        let mut file = fs::File::create(&partial)?;
-        file.write_all(&serde_json::to_vec(published)?)?;
-        file.sync_all()?;
-        fs::rename(partial, &self.cache_file)?;
-        fs::File::open(self.cache_file.with_file_name("."))?.sync_all()
+        banyan_io::durable::replace(&self.cache_file, &serde_json::to_vec(published)?)
     }
 
     fn now(&self) -> i64 {

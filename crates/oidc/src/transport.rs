@@ -2,9 +2,9 @@
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_io::https;
 use reqwest::{Client, RequestBuilder, StatusCode};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -59,20 +59,11 @@ pub fn http_client(ca_file: Option<&Path>, https: bool) -> Result<Client, Provid
             ));
         }
     } else if https {
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        roots = https::system_roots();
     }
-    let tls = rustls::ClientConfig::builder_with_provider(Arc::new(
-        rustls::crypto::ring::default_provider(),
-    ))
-    .with_safe_default_protocol_versions()
-    .map_err(unreachable)?
-    .with_root_certificates(roots)
-    .with_no_client_auth();
-    Client::builder()
-        .tls_backend_preconfigured(tls)
+    let tls = https::tls().with_root_certificates(roots);
+    https::client(tls.with_no_client_auth())
         .https_only(https)
-        .no_proxy()
-        .redirect(reqwest::redirect::Policy::none())
         .timeout(TIMEOUT)
         .build()
         .map_err(unreachable)

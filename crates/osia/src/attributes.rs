@@ -2,11 +2,10 @@
 
 use std::sync::LazyLock;
 
-use banyan_domain::directory::SharedField as Field;
-use banyan_domain::{BirthDate, PersonName, Text};
-use banyan_wire::json::{date, full_name};
-use banyan_wire::person::{birth_date_to_wire, name_to_wire};
-use banyan_wire::v1;
+use banyan_domain::directory::SharedField;
+use banyan_domain::{FIELDS, FieldKind, PersonField, PersonName, Text};
+use banyan_wire::person::{Entry, Slot, drop_empty, name_to_wire, slot};
+use banyan_wire::{text::iso_date, v1};
 use serde_json::{Map, Value};
 
 use crate::error::{Error, Result};
@@ -17,109 +16,101 @@ pub(crate) type Attributes = Map<String, Value>;
 type Words = &'static [&'static str];
 pub(crate) const LIFE_STATUSES: Words = &["", "ALIVE", "DEAD", "MISSING"];
 
-/// Where an attribute is stored.
-enum Slot<'a> {
-    Text(&'a mut String),
-    Name(&'a mut Option<v1::PersonName>),
-    Date(&'a mut Option<v1::Date>),
-    Word(&'a mut i32, Words),
-    List(&'a mut Vec<String>),
+const GENDERS: Words = &["", "M", "F", "U"];
+
+/// The attribute that holds a field, or the prefix of those that hold its parts.
+const fn name_of(field: PersonField) -> Option<&'static str> {
+    use PersonField as F;
+    Some(match field {
+        F::Name => "fullName",
+        F::BirthDate => "dateOfBirth",
+        F::Sex => "gender",
+        F::BirthRegistrationPlace => "birthRegistrationPlace",
+        F::NativePlace => "nativePlace",
+        F::Ethnicity => "ethnicity",
+        F::Religion => "religion",
+        F::Nationalities => "nationality",
+        F::MaritalStatus => "maritalStatus",
+        F::PermanentResidence => "permanentResidence",
+        F::CurrentResidence => "currentResidence",
+        F::BloodGroup => "bloodGroup",
+        F::Father => "father",
+        F::Mother => "mother",
+        F::Spouse => "spouse",
+        F::LegalRepresentative => "legalRepresentative",
+        F::Cmnd => "cmnd",
+        F::BirthPlace => "birthPlace",
+        F::TemporaryResidence | F::TemporaryAbsence | F::Household | F::OtherName | F::Contact => {
+            return None;
+        }
+    })
 }
 
-type Locate = for<'a> fn(&'a mut v1::PersonData) -> Slot<'a>;
-
-/// Each writable attribute, with the field by which purposes name it. `fullName` precedes its parts.
-static TABLE: LazyLock<Vec<(&str, Field, Locate)>> = LazyLock::new(|| {
-    let mut table: Vec<(&str, Field, Locate)> = vec![
-        ("fullName", Field::Name, |it| Slot::Name(&mut it.name)),
-        ("firstName", Field::Name, |it| {
-            Slot::Text(&mut it.name.get_or_insert_default().given)
-        }),
-        ("middleName", Field::Name, |it| {
-            Slot::Text(&mut it.name.get_or_insert_default().middle)
-        }),
-        ("lastName", Field::Name, |it| {
-            Slot::Text(&mut it.name.get_or_insert_default().family)
-        }),
-        ("dateOfBirth", Field::BirthDate, |it| {
-            Slot::Date(&mut it.birth_date)
-        }),
-        ("gender", Field::Sex, |it| {
-            Slot::Word(&mut it.sex, &["", "M", "F", "U"])
-        }),
-        ("nationality", Field::Nationalities, |it| {
-            Slot::List(&mut it.nationalities)
-        }),
-        ("ethnicity", Field::Ethnicity, |it| {
-            Slot::Text(&mut it.ethnicity)
-        }),
-        ("religion", Field::Religion, |it| {
-            Slot::Text(&mut it.religion)
-        }),
-        ("maritalStatus", Field::MaritalStatus, |it| {
-            Slot::Word(
-                &mut it.marital_status,
-                &["", "NEVER_MARRIED", "MARRIED", "DIVORCED_OR_WIDOWED"],
-            )
-        }),
-        ("bloodGroup", Field::BloodGroup, |it| {
-            Slot::Word(&mut it.blood_group, &["", "A", "B", "AB", "O"])
-        }),
-        ("cmnd", Field::Cmnd, |it| Slot::Text(&mut it.cmnd)),
-    ];
-    macro_rules! group {
-        (place $($rest:tt)+) => {
-            group!($($rest)+; "province" Text province, "district" Text district, "ward" Text ward,
-                "detail" Text detail, "country" Text country);
+/// Each writable attribute and where it is stored. `fullName` precedes its parts.
+static TABLE: LazyLock<Vec<(String, Entry)>> = LazyLock::new(|| {
+    let mut table = Vec::new();
+    for info in FIELDS {
+        let Some(name) = name_of(info.field) else {
+            continue;
         };
-        (relative $($rest:tt)+) => {
-            group!($($rest)+; "fullName" Name name, "uin" Text pin, "cmnd" Text cmnd);
-        };
-        ($name:literal $field:ident $member:ident; $($suffix:literal $slot:ident $part:ident),+) => {
-            $(table.push((concat!($name, ".", $suffix), Field::$field, |it| {
-                Slot::$slot(&mut it.$member.get_or_insert_default().$part)
-            }));)+
-        };
+        let field = info.field;
+        let mut add = |name: &str, part| table.push((name.to_owned(), Entry { field, part }));
+        match info.kind {
+            FieldKind::Name => {
+                add(name, "");
+                add("firstName", "given");
+                add("middleName", "middle");
+                add("lastName", "family");
+            }
+            FieldKind::Place => {
+                for part in ["province", "district", "ward", "detail", "country"] {
+                    add(&format!("{name}.{part}"), part);
+                }
+            }
+            FieldKind::Relative => {
+                add(&format!("{name}.fullName"), "name");
+                add(&format!("{name}.uin"), "pin");
+                add(&format!("{name}.cmnd"), "cmnd");
+                add(&format!("{name}.nationality"), "nationality");
+            }
+            _ => add(name, ""),
+        }
     }
-    group!(place "birthRegistrationPlace" BirthRegistrationPlace birth_registration_place);
-    group!(place "birthPlace" BirthPlace birth_place);
-    group!(place "nativePlace" NativePlace native_place);
-    group!(place "permanentResidence" PermanentResidence permanent_residence);
-    group!(place "currentResidence" CurrentResidence current_residence);
-    group!(relative "father" Father father);
-    group!(relative "mother" Mother mother);
-    group!(relative "spouse" Spouse spouse);
-    group!(relative "legalRepresentative" LegalRepresentative legal_representative);
     table
 });
 
-impl Slot<'_> {
-    fn get(&self) -> String {
-        match self {
-            Self::Text(text) => String::clone(text),
-            Self::Name(name) => name.as_ref().map(full_name).unwrap_or_default(),
-            Self::Date(day) => day.as_ref().map(date).unwrap_or_default(),
-            Self::Word(number, words) => word(**number, words),
-            Self::List(list) => list.join(","),
-        }
+fn get(data: &mut v1::PersonData, entry: Entry) -> String {
+    match entry.slot(data) {
+        Slot::Choice(number, _) if entry.field == PersonField::Sex => word(*number, GENDERS),
+        choice @ Slot::Choice(..) => choice.text().to_uppercase(),
+        Slot::Countries(codes) => codes.join(","),
+        other => other.text(),
     }
+}
 
-    /// An empty text clears the attribute.
-    fn set(self, text: &str) -> Result<(), String> {
-        match self {
-            Self::Text(slot) => text.clone_into(slot),
-            Self::Name(slot) if text.is_empty() => *slot = None,
-            Self::Name(slot) => {
-                *slot = Some(name_to_wire(
-                    &PersonName::parse(text).map_err(|_| "is not a name")?,
-                ))
-            }
-            Self::Date(slot) => *slot = Some(parse_date(text)?),
-            Self::Word(slot, words) => *slot = number(text, words)?,
-            Self::List(slot) => *slot = text.split(',').map(String::from).collect(),
+/// Stores a value in exactly the notation that [`get`] returns. An empty text clears it.
+fn set(data: &mut v1::PersonData, entry: Entry, text: &str) -> Result<(), String> {
+    match entry.slot(data) {
+        Slot::Name(name) if text.is_empty() => *name = None,
+        Slot::Name(name) => {
+            *name = Some(name_to_wire(
+                &PersonName::parse(text).map_err(|_| "is not a name")?,
+            ));
         }
-        Ok(())
+        Slot::Date(date) => *date = Some(parse_date(text)?),
+        Slot::Choice(code, _) if entry.field == PersonField::Sex => *code = number(text, GENDERS)?,
+        Slot::Choice(code, words) => {
+            let mut known = vec![String::new()];
+            known.extend(words.iter().map(|(word, _)| word.to_uppercase()));
+            *code = number(text, &Vec::from_iter(known.iter().map(String::as_str)))?;
+        }
+        Slot::Code(it, _) | Slot::Number(it) | Slot::Text(it) | Slot::Country(it) => {
+            text.clone_into(it);
+        }
+        Slot::Countries(codes) => *codes = text.split(',').map(String::from).collect(),
+        other => other.set(text)?,
     }
+    Ok(())
 }
 
 fn word(number: i32, words: Words) -> String {
@@ -130,7 +121,7 @@ fn word(number: i32, words: Words) -> String {
         .into()
 }
 
-pub(crate) fn number(text: &str, words: Words) -> Result<i32, String> {
+pub(crate) fn number(text: &str, words: &[&str]) -> Result<i32, String> {
     let found = (0..).zip(words).find(|(_, word)| **word == text);
     found
         .map(|it| it.0)
@@ -138,10 +129,7 @@ pub(crate) fn number(text: &str, words: Words) -> Result<i32, String> {
 }
 
 pub(crate) fn parse_date(text: &str) -> Result<v1::Date, &'static str> {
-    let parsed = BirthDate::parse(text).ok().map(birth_date_to_wire);
-    parsed
-        .filter(|it| date(it) == text)
-        .ok_or("must be a date as YYYY-MM-DD, or a year")
+    iso_date(text).ok_or("must be a date as YYYY-MM-DD, or a year")
 }
 
 /// What the equivalent spellings and encodings of a name have in common.
@@ -150,9 +138,10 @@ pub(crate) fn spelling(name: &str) -> String {
 }
 
 /// The field that holds an attribute. `uin` has none.
-pub(crate) fn field(name: &str) -> Option<Field> {
-    let found = TABLE.iter().find(|it| it.0 == name).map(|it| it.1);
-    found.or((name == "lifeStatus").then_some(Field::LifeStatus))
+pub(crate) fn field(name: &str) -> Option<SharedField> {
+    let found = TABLE.iter().find(|it| it.0 == name);
+    let found = found.and_then(|(_, entry)| entry.field.info().shared);
+    found.or((name == "lifeStatus").then_some(SharedField::LifeStatus))
 }
 
 pub(crate) fn is_known(name: &str) -> bool {
@@ -164,7 +153,7 @@ pub(crate) fn of(person: &v1::PersonVersion) -> Attributes {
     let mut data = person.data.clone().unwrap_or_default();
     let stored = TABLE
         .iter()
-        .map(|(name, _, locate)| (*name, locate(&mut data).get()));
+        .map(|(name, entry)| (name.as_str(), get(&mut data, *entry)));
     let all = stored.chain([
         ("uin", person.pin.clone()),
         ("lifeStatus", word(person.life_status, LIFE_STATUSES)),
@@ -210,29 +199,34 @@ pub(crate) fn apply(mut data: v1::PersonData, attributes: &Attributes) -> Result
             unknown(name)
         });
     }
-    for (name, _, locate) in TABLE.iter().filter(|it| attributes.contains_key(it.0)) {
-        let (slot, value) = (locate(&mut data), text(attributes, name));
+    for (name, entry) in TABLE.iter().filter(|it| attributes.contains_key(&it.0)) {
+        let value = text(attributes, name);
         // An unchanged name keeps its division into parts.
-        if slot.get() != value {
-            slot.set(value).map_err(|rule| Error::invalid(name, rule))?;
+        if get(&mut data, *entry) != value {
+            set(&mut data, *entry, value).map_err(|rule| Error::invalid(name, rule))?;
         }
     }
     let full = text(attributes, "fullName");
-    if !full.is_empty() && spelling(full) != spelling(&Slot::Name(&mut data.name).get()) {
+    if !full.is_empty() && spelling(full) != spelling(&Slot::Name(&mut data.name).text()) {
         return Err(Error::invalid(
             "fullName",
             "differs from lastName, middleName and firstName",
         ));
     }
-    for relative in [
-        &mut data.father,
-        &mut data.mother,
-        &mut data.spouse,
-        &mut data.legal_representative,
-    ] {
-        relative.take_if(|it| it.name.is_none() && it.pin.is_empty() && it.cmnd.is_empty());
+    for info in FIELDS {
+        // Clearing a relative's name and numbers removes the relative.
+        if let Slot::Relative(relative) = slot(&mut data, info.field) {
+            relative.take_if(|it| it.name.is_none() && it.pin.is_empty() && it.cmnd.is_empty());
+        }
     }
+    drop_empty(&mut data);
     Ok(data)
+}
+
+/// Whether the attribute for this entry is present, even if it is empty.
+pub(crate) fn states(attributes: &Attributes, entry: Entry) -> bool {
+    let mut names = TABLE.iter().filter(|it| it.1 == entry);
+    names.any(|(name, _)| attributes.contains_key(name))
 }
 
 #[cfg(test)]
@@ -249,13 +243,14 @@ mod tests {
             row in 0..TABLE.len(),
             value in "Lê (Thị )?An|[MFAO]|MARRIED|19[0-9]{2}(-[01][0-9]-[0-3][0-9])?|[0-9]\\PC{0,9}",
         ) {
-            let (name, expected, _) = TABLE[row];
+            let (name, expected) = (TABLE[row].0.as_str(), TABLE[row].1.field.info().shared);
             match apply(v1::PersonData::default(), &Attributes::from_iter([(name.into(), value.as_str().into())])) {
                 Err(error) => prop_assert!(error.detail.message.starts_with(name)),
+                Ok(data) if name.ends_with(".nationality") => prop_assert_eq!(data, v1::PersonData::default()),
                 Ok(data) => {
                     let read = of(&v1::PersonVersion { data: Some(data), ..Default::default() });
                     prop_assert_eq!(text(&read, name), value);
-                    prop_assert!(read.keys().all(|it| field(it) == Some(expected)));
+                    prop_assert!(read.keys().all(|it| field(it) == expected));
                 }
             }
         }

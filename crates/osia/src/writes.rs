@@ -3,6 +3,7 @@
 use banyan_domain::{IdempotencyKey, Timestamp};
 use banyan_service::commands::derived_keys::Progress;
 use banyan_wire::errors::Code;
+use banyan_wire::person::{Entry, take_birth};
 use banyan_wire::v1::{self, DocumentKind, ErrorDetail, LegalBasis, command::Kind, outcome};
 use bytes::Bytes;
 use serde_json::{Value, json};
@@ -62,7 +63,10 @@ impl Request {
     pub(crate) fn registration(&self, given: &Attributes, is_birth: bool) -> Result<v1::Command> {
         let mut data = attributes::apply(v1::PersonData::default(), given)?;
         let pin = attributes::text(given, "uin").to_owned();
-        attributes::require(given, &["dateOfBirth", "gender", "nationality"])?;
+        attributes::require(given, &["dateOfBirth", "gender"])?;
+        if !is_birth {
+            attributes::require(given, &["nationality"])?;
+        }
         if pin.is_empty() && data.birth_registration_place.is_none() {
             return Err(Error::invalid(
                 "birthRegistrationPlace.province",
@@ -83,13 +87,8 @@ impl Request {
             };
             return self.command(LegalBasis::Collection, Kind::RegisterPerson(Box::new(form)));
         }
-        macro_rules! take {
-            ($($field:ident)+) => { v1::RegisterBirth { $($field: std::mem::take(&mut data.$field)),+ } };
-        }
-        let birth = take! {
-            name birth_date sex birth_registration_place birth_place native_place ethnicity
-            nationalities father mother legal_representative
-        };
+        Entry::fill_birth_defaults(&mut data, |entry| attributes::states(given, entry));
+        let birth = take_birth(&mut data);
         if !pin.is_empty() || data != v1::PersonData::default() {
             let rule = "a birth has no uin, cmnd, residence, religion, blood group, marital status or spouse";
             return Err(Error::invalid("biographicData", rule));

@@ -7,6 +7,7 @@ use std::os::unix::fs::{
 };
 use std::path::Path;
 
+use banyan_io::durable;
 use rcgen::KeyPair;
 
 use crate::{DIRECTORY_MODE, PkiError};
@@ -102,22 +103,21 @@ pub(crate) fn list(directory: &Path) -> Result<Vec<String>, PkiError> {
 /// full disk cannot separate a certificate from its key.
 pub(crate) fn replace(directory: &Path, files: &[(&str, &str)]) -> Result<(), PkiError> {
     let staged = |name| directory.join(format!("{name}.new"));
-    for (name, text) in files {
-        let _ = fs::remove_file(staged(name));
-        let mode = if name.ends_with(".key") { 0o600 } else { 0o644 };
-        write_file(&staged(name), text.as_bytes(), mode)?;
-    }
     let commit = || {
         let owner = directory.metadata()?;
-        for (name, _) in files {
+        for (name, text) in files {
+            let mode = if name.ends_with(".key") { 0o600 } else { 0o644 };
+            durable::stage(&staged(name), mode, &[text.as_bytes()])?;
             // Only root can do this, and only root needs to: a node must read what it writes.
-            let _ = lchown(staged(name), Some(owner.uid()), Some(owner.gid()));
-            fs::File::open(staged(name))?.sync_all()?;
+            if lchown(staged(name), Some(owner.uid()), Some(owner.gid())).is_ok() {
+                durable::sync(&staged(name))?;
+            }
         }
+        // No sync comes between the renames, so that a node rarely sees half of a pair.
         for (name, _) in files {
             fs::rename(staged(name), directory.join(name))?;
         }
-        fs::File::open(directory)?.sync_all()
+        durable::sync(directory)
     };
     commit().map_err(|source| PkiError::Write {
         path: directory.to_owned(),

@@ -19,6 +19,33 @@ impl Layout {
     /// left out.
     #[must_use]
     pub fn citizen(self, pin: &str, data: &v1::PersonData) -> String {
+        // No `..`: a new field does not compile until it has an element or is left out here.
+        let v1::PersonData {
+            name,
+            birth_date,
+            sex: _,
+            birth_registration_place,
+            native_place,
+            ethnicity,
+            religion,
+            nationalities,
+            marital_status,
+            permanent_residence,
+            current_residence,
+            blood_group,
+            father,
+            mother,
+            spouse,
+            legal_representative,
+            household,
+            cmnd,
+            // The regulation has no elements for these.
+            temporary_residence: _,
+            temporary_absence: _,
+            other_name: _,
+            birth_place: _,
+            contact: _,
+        } = data;
         let sex = match data.sex() {
             v1::Sex::Unspecified => "",
             v1::Sex::Unknown => "0",
@@ -32,30 +59,30 @@ impl Layout {
         };
         let fields = [
             leaf("SoDinhDanh", pin),
-            leaf("SoCMND", &data.cmnd),
-            self.name(data.name.as_ref()),
+            leaf("SoCMND", cmnd),
+            self.name(name.as_ref()),
             leaf("GioiTinh", sex),
-            group("DanToc", &[leaf("MaDanToc", &data.ethnicity)]),
-            group("TonGiao", &[leaf("MaTonGiao", &data.religion)]),
-            leaf("TinhTrangHonNhan", &code(data.marital_status, 1)),
-            leaf("NhomMau", &code(data.blood_group, 2)),
+            group("DanToc", &[leaf("MaDanToc", ethnicity)]),
+            group("TonGiao", &[leaf("MaTonGiao", religion)]),
+            leaf("TinhTrangHonNhan", &code(*marital_status, 1)),
+            leaf("NhomMau", &code(*blood_group, 2)),
             group(
                 "NgayThangNamSinh",
-                data.birth_date.map(|it| self.date(it)).as_slice(),
+                birth_date.map(|it| self.date(it)).as_slice(),
             ),
-            self.place("NoiDangKyKhaiSinh", data.birth_registration_place.as_ref()),
-            self.place("QueQuan", data.native_place.as_ref()),
-            self.place("ThuongTru", data.permanent_residence.as_ref()),
-            self.place("NoiOHienTai", data.current_residence.as_ref()),
-            data.nationalities
+            self.place("NoiDangKyKhaiSinh", birth_registration_place.as_ref()),
+            self.place("QueQuan", native_place.as_ref()),
+            self.place("ThuongTru", permanent_residence.as_ref()),
+            self.place("NoiOHienTai", current_residence.as_ref()),
+            nationalities
                 .iter()
                 .map(|it| leaf("QuocTich", it))
                 .collect(),
-            self.relative("Cha", data.father.as_ref()),
-            self.relative("Me", data.mother.as_ref()),
-            self.relative("VoChong", data.spouse.as_ref()),
-            self.relative("NguoiDaiDien", data.legal_representative.as_ref()),
-            data.household.iter().map(|it| self.household(it)).collect(),
+            self.relative("Cha", father.as_ref()),
+            self.relative("Me", mother.as_ref()),
+            self.relative("VoChong", spouse.as_ref()),
+            self.relative("NguoiDaiDien", legal_representative.as_ref()),
+            household.iter().map(|it| self.household(it)).collect(),
         ];
         group("CongDan", &fields)
     }

@@ -1,7 +1,8 @@
-//! Dispatch of requests to their handlers, generated from the [table](crate::operation_table).
+//! Dispatch of requests to their handlers, generated from the [table](banyan_wire::operations!).
 
 pub mod access;
-mod table;
+#[doc(hidden)]
+pub mod compat;
 
 pub use access::{Access, Effect, Row};
 use banyan_wire::errors::Code;
@@ -81,6 +82,15 @@ macro_rules! route {
     };
 }
 
+macro_rules! subject {
+    (pin, $request:ident) => {
+        Some((&$request.pin, &$request.purpose))
+    };
+    (other, $request:ident) => {
+        None
+    };
+}
+
 macro_rules! release {
     (personal, $result:expr) => {
         $result.map(Logged::release)
@@ -121,8 +131,10 @@ macro_rules! row {
 macro_rules! implement {
     (
         routed { $($service:ident { $(
-            $name:ident($request:ident) -> $response:ident = $handler:ident in $($module:ident)::+:
-                $access:ident, $effect:ident, $route:ident, $data:ident;
+            #[$doc:meta] $name:ident($request:ident) -> $response:ident
+                = $handler:ident in $($module:ident)::+:
+                $access:ident, $effect:ident, $route:ident, $data:ident,
+                $path:literal, $client:ident, $subject:ident;
         )+ })+ }
         administration { $($admin:ident { $(
             $a_name:ident($a_request:ident) -> $a_response:ident
@@ -144,6 +156,13 @@ macro_rules! implement {
         pub(crate) fn route_of(method: &Method) -> Route {
             match method {
                 $($(Method::$name(_request) => route!($route, _request),)+)+
+            }
+        }
+
+        /// The PIN and purpose of a request whose row says `pin`.
+        pub(crate) fn subject_of(method: &Method) -> Option<(&str, &str)> {
+            match method {
+                $($(Method::$name(_request) => subject!($subject, _request),)+)+
             }
         }
 
@@ -229,7 +248,7 @@ macro_rules! implement {
     };
 }
 
-crate::operation_table!(implement);
+banyan_wire::operations!(implement);
 
 /// An async body is compiled in each crate that polls it. Returning a boxed future from a function
 /// that is neither generic nor inlined compiles the handlers once, here, instead of in each adapter.

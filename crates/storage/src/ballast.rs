@@ -4,9 +4,8 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banyan_io::durable;
 use nix::fcntl::{FallocateFlags, fallocate};
-
-use crate::files;
 
 pub(crate) const FILE: &str = "reserve";
 
@@ -39,6 +38,6 @@ impl Ballast {
     /// # Errors
     /// The file cannot be removed.
     pub fn release(&self) -> io::Result<()> {
-        files::remove_durably(&self.0)
+        durable::remove(&self.0)
     }
 }

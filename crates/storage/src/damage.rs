@@ -7,8 +7,9 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use banyan_io::durable;
+
 use crate::fault::Fault;
-use crate::files;
 
 const FILE: &str = "damaged.txt";
 
@@ -27,7 +28,7 @@ pub(crate) fn is_of_state(what: &str) -> bool {
 }
 
 pub(crate) fn clear(directory: &Path) -> io::Result<()> {
-    files::remove_durably(&directory.join(FILE))
+    durable::remove(&directory.join(FILE))
 }
 
 /// Marks the directory, durably. That this fails changes nothing for the running node, which stops on the fault in any case.
@@ -36,9 +37,7 @@ pub(crate) fn mark(directory: &Path, fault: &Fault) {
     if matches!(found(directory), Ok(Some(what)) if !is_of_state(&what)) {
         return;
     }
-    if let Err(error) =
-        files::write_atomically(&directory.join(FILE), format!("{fault}\n").as_bytes())
-    {
+    if let Err(error) = durable::replace(&directory.join(FILE), format!("{fault}\n").as_bytes()) {
         tracing::error!(%error, "the data directory could not be marked as damaged");
     }
 }

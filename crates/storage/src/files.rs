@@ -1,32 +1,14 @@
-//! Durable files and directories: what a rename needs around it to survive a power loss.
+//! File and directory helpers of the stores.
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::Path;
 
-/// Makes the names in `directory` durable.
-pub(crate) fn sync_directory(directory: &Path) -> io::Result<()> {
-    File::open(directory)?.sync_all()
-}
+use banyan_io::durable;
 
-/// Makes a directory with its parents, and the names of those that were not there durable.
+/// Durably creates a directory and its missing ancestors.
 pub(crate) fn create_directory(directory: &Path) -> io::Result<()> {
-    if directory.as_os_str().is_empty() || directory.is_dir() {
-        return Ok(());
-    }
-    let parent = directory.parent().unwrap_or(Path::new(""));
-    create_directory(parent)?;
-    fs::create_dir_all(directory)?;
-    if parent.as_os_str().is_empty() {
-        sync_directory(Path::new("."))
-    } else {
-        sync_directory(parent)
-    }
-}
-
-/// Makes the content of `file` durable.
-pub(crate) fn sync_file(file: &Path) -> io::Result<()> {
-    File::open(file)?.sync_all()
+    durable::create_directory(directory, 0o777)
 }
 
 /// Makes every plain file of `directory`, and its names, durable.
@@ -34,32 +16,10 @@ pub(crate) fn sync_all_in(directory: &Path) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         if entry.file_type()?.is_file() {
-            sync_file(&entry.path())?;
+            durable::sync(&entry.path())?;
         }
     }
-    sync_directory(directory)
-}
-
-/// Replaces `target` by `content`, so that after a crash either the old or the new content is there, whole.
-pub(crate) fn write_atomically(target: &Path, content: &[u8]) -> io::Result<()> {
-    let scratch = target.with_extension("new");
-    let mut file = File::create(&scratch)?;
-    file.write_all(content)?;
-    file.sync_all()?;
-    fs::rename(&scratch, target)?;
-    match target.parent() {
-        Some(parent) => sync_directory(parent),
-        None => Ok(()),
-    }
-}
-
-/// Removes a file, so that it does not come back after a crash; that it is not there is no error.
-pub(crate) fn remove_durably(file: &Path) -> io::Result<()> {
-    match fs::remove_file(file) {
-        Ok(()) => file.parent().map_or(Ok(()), sync_directory),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(error),
-    }
+    durable::sync(directory)
 }
 
 /// BLAKE3 of a whole file, read in pieces of 1 MiB.

@@ -5,9 +5,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banyan_domain::FeatureLevel;
+use banyan_io::durable;
 use serde::{Deserialize, Serialize};
-
-use crate::files;
 
 /// The newest format of data directories and checkpoints that this program reads. A directory has
 /// the format of its state's feature level, so the previous release can open it until the cluster
@@ -212,7 +211,7 @@ pub(crate) fn begin(
             removed.map_err(io_error)?;
         }
     } else {
-        files::write_atomically(&directory.join(FORMING), b"").map_err(io_error)?;
+        durable::replace(&directory.join(FORMING), b"").map_err(io_error)?;
     }
     tracing::warn!(
         directory = %directory.display(),
@@ -240,7 +239,7 @@ pub(crate) fn complete(directory: &Path, identity: &Identity) -> Result<(), Iden
             source,
         })?;
     content.push(b'\n');
-    files::write_atomically(&directory.join(FILE), &content).map_err(io_error)?;
+    durable::replace(&directory.join(FILE), &content).map_err(io_error)?;
     remove_forming(directory).map_err(io_error)
 }
 
@@ -251,7 +250,7 @@ pub(crate) fn raise_format(directory: &Path, format: u32) -> io::Result<()> {
     let mut stored: StoredIdentity = serde_json::from_slice(&fs::read(&file)?)?;
     if stored.format >= format {
         // A process that was killed after the rename may not have synced it.
-        return files::sync_directory(directory);
+        return durable::sync(directory);
     }
     tracing::info!(
         from = stored.format,
@@ -260,13 +259,13 @@ pub(crate) fn raise_format(directory: &Path, format: u32) -> io::Result<()> {
     );
     stored.format = format;
     let content = serde_json::to_string_pretty(&stored)? + "\n";
-    files::write_atomically(&file, content.as_bytes())
+    durable::replace(&file, content.as_bytes())
 }
 
 /// Removes the marker of an unfinished first start. It must not outlive the first start: should the identity be lost one day, the marker
 /// would say that nothing in the directory matters.
 fn remove_forming(directory: &Path) -> io::Result<()> {
-    files::remove_durably(&directory.join(FORMING))
+    durable::remove(&directory.join(FORMING))
 }
 
 fn check(directory: &Path, identity: &Identity, content: &[u8]) -> Result<(), IdentityError> {

@@ -6,7 +6,7 @@
 use std::path::Path;
 use std::{fs, io};
 
-use crate::files;
+use banyan_io::durable;
 
 const UNFINISHED: &str = "loading.txt";
 const FINISHED: &str = "loaded.txt";
@@ -33,11 +33,11 @@ fn read(file: &Path) -> io::Result<Option<String>> {
 pub(crate) fn begin(directory: &Path, what: &str) -> io::Result<()> {
     let why = "A population is loaded into this directory before its node runs.";
     let text = format!("{what}\n{why}\n");
-    files::write_atomically(&directory.join(UNFINISHED), text.as_bytes())
+    durable::replace(&directory.join(UNFINISHED), text.as_bytes())
 }
 
 /// Lets nodes start on the directory, durably.
 pub(crate) fn end(directory: &Path) -> io::Result<()> {
     fs::rename(directory.join(UNFINISHED), directory.join(FINISHED))?;
-    files::sync_directory(directory)
+    durable::sync(directory)
 }

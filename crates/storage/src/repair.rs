@@ -6,6 +6,8 @@
 use std::path::Path;
 use std::{fs, io};
 
+use banyan_io::durable;
+
 use crate::{Fault, FirstStart, Identity, OpenError, Setting, StoreOptions, Stores, damage, files};
 
 const SET_ASIDE: &str = "damaged-state";
@@ -63,7 +65,7 @@ impl Stores {
     /// # Errors
     /// A marker cannot be removed.
     pub fn end_repair(&self) -> io::Result<()> {
-        files::remove_durably(&self.directory.join(REFILLING))?;
+        durable::remove(&self.directory.join(REFILLING))?;
         damage::clear(&self.directory)
     }
 }
@@ -92,9 +94,9 @@ pub(crate) fn set_aside(directory: &Path, what: &str, now_ms: i64) -> Result<(),
             let aside = directory.join(SET_ASIDE);
             files::remove_directory(&aside).map_err(failed)?;
             fs::rename(&state, aside).map_err(failed)?;
-            files::sync_directory(directory).map_err(failed)?;
+            durable::sync(directory).map_err(failed)?;
         }
-        files::write_atomically(&refilling, what.as_bytes()).map_err(failed)?;
+        durable::replace(&refilling, what.as_bytes()).map_err(failed)?;
     }
     // Checkpoints link to the damaged tables.
     files::remove_directory(&directory.join("checkpoints")).map_err(failed)?;

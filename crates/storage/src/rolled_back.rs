@@ -6,7 +6,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::files;
+use banyan_io::durable;
 
 const FILE: &str = "rolled-back.txt";
 
@@ -16,5 +16,5 @@ pub(crate) fn is(directory: &Path) -> io::Result<bool> {
 
 pub(crate) fn mark(directory: &Path) -> io::Result<()> {
     let why = b"This directory lacks log entries that its node had acknowledged.\n";
-    files::write_atomically(&directory.join(FILE), why)
+    durable::replace(&directory.join(FILE), why)
 }

@@ -4,10 +4,11 @@ use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use banyan_io::durable;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::{Stores, files};
+use crate::Stores;
 
 /// One value. It has its default until it is written.
 #[derive(Debug)]
@@ -37,7 +38,7 @@ impl<T: Default + Serialize + DeserializeOwned> Setting<T> {
     /// # Errors
     /// The file cannot be written.
     pub fn write(&self, value: &T) -> io::Result<()> {
-        files::write_atomically(&self.0, &serde_json::to_vec(value)?)
+        durable::replace(&self.0, &serde_json::to_vec(value)?)
     }
 }
 

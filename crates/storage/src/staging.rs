@@ -6,6 +6,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use banyan_io::durable;
+
 use crate::lock::Hold;
 use crate::{OpenError, files};
 
@@ -77,12 +79,12 @@ impl Staging {
         for name in &old {
             files::create_directory(&replaced)?;
             fs::rename(self.directory.join(name), replaced.join(name))?;
-            files::sync_directory(&replaced)?;
-            files::sync_directory(&self.directory)?;
+            durable::sync(&replaced)?;
+            durable::sync(&self.directory)?;
         }
         for name in content(&self.path())?.iter().rev() {
             fs::rename(self.path().join(name), self.directory.join(name))?;
-            files::sync_directory(&self.directory)?;
+            durable::sync(&self.directory)?;
         }
         Ok((!old.is_empty()).then_some(replaced))
     }

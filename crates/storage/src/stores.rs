@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use banyan_io::durable;
 use banyan_seeded_bugs::{SeededBug, planted};
 use bytes::Bytes;
 
@@ -255,7 +256,7 @@ impl Stores {
         if forming {
             // A first synced group: an empty log can then be told from one that was emptied.
             first_group(&log).map_err(io_error(&directory.join("log")))?;
-            crate::files::sync_directory(directory).map_err(io_error(directory))?;
+            durable::sync(directory).map_err(io_error(directory))?;
             identity::complete(directory, identity)?;
         }
         Ok(Self {

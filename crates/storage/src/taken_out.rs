@@ -6,7 +6,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::files;
+use banyan_io::durable;
 
 const FILE: &str = "taken-out.txt";
 
@@ -17,7 +17,7 @@ pub(crate) fn is(directory: &Path) -> io::Result<bool> {
 /// Marks the directory, durably. That this fails changes nothing for the running node, which stops in any case, and will be told again.
 pub(crate) fn mark(directory: &Path) {
     let why = b"A voter of the cluster said that this node was removed, or that its data predates a restore.\n";
-    if let Err(error) = files::write_atomically(&directory.join(FILE), why) {
+    if let Err(error) = durable::replace(&directory.join(FILE), why) {
         tracing::error!(%error, "cannot record the node's removal in its data directory");
     }
 }

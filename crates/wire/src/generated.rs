@@ -1,4 +1,4 @@
-//! The code that the build script makes from the proto files, and `Debug` for the messages about people.
+//! The code that the build script makes from the proto files, and the redacted `Debug` of messages.
 #![allow(
     missing_docs,
     unreachable_pub,
@@ -42,4 +42,3 @@ macro_rules! redacted {
 use banyan::{internal::v1 as internal_v1, v1};
 
 include!(concat!(env!("OUT_DIR"), "/redacted.rs"));
-redacted!(v1::get_person_request::Number, internal_v1::LogEntry,);

@@ -1,7 +1,9 @@
 //! Generated protobuf, conversions to and from the domain, public error codes, certificate identities.
 //!
 //! - [`v1`] and [`internal_v1`] are generated from `proto/`; [`FILE_DESCRIPTOR_SET`] describes them for reflection.
-//!   `Debug` of messages about people shows nothing of them.
+//!   `Debug` hides a message's contents unless the build script lists the message as safe.
+//! - [`operations`] is the table of operations that servers and clients are generated from.
+//! - [`text`] parses values as people type them.
 //! - [`person`], [`command`] and [`outcome`] convert between messages and the domain's types; reading gathers every fault
 //!   with its dotted path.
 //! - [`record`] encodes what the store and the journal hold.
@@ -27,9 +29,11 @@ mod gather;
 mod generated;
 pub mod identity;
 pub mod json;
+pub mod operations;
 pub mod outcome;
 pub mod person;
 pub mod record;
+pub mod text;
 pub mod token;
 pub mod unsent;
 

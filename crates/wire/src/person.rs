@@ -3,21 +3,26 @@
 //! Reading gathers every fault, each with the dotted path of its field; messages say the rule and never the value. An
 //! absent place means an empty one, an empty text a value that is not given.
 
+mod data;
+mod slot;
 mod write;
 
 use banyan_domain::limits::NATIONALITIES_MAX;
 use banyan_domain::{
-    AbsenceCase, BirthDate, BloodGroup, CalendarDate, Cmnd, Contact, CountryCode, Death, DeathKind,
-    DistrictCode, DocumentKind, DocumentNumber, EmailAddress, Ethnicity, FieldFault, Household,
-    MaritalStatus, MobileNumber, Nationalities, PersonData, PersonName, Pin, Place, ProvinceCode,
-    RelatedPerson, Relation, Religion, Sex, SourceDocument, TemporaryStay, Text, WardCode,
+    AbsenceCase, BirthDate, CalendarDate, Cmnd, CountryCode, Death, DeathKind, DistrictCode,
+    DocumentKind, DocumentNumber, FieldFault, Household, Nationalities, PersonData, PersonName,
+    Pin, Place, ProvinceCode, RelatedPerson, Relation, SourceDocument, TemporaryStay, Text,
+    WardCode,
 };
 
+pub(crate) use data::read_person_data;
+pub use data::{person_data_to_wire, places_mut, slot, take_birth};
+pub use slot::{Entry, Slot, drop_empty, select};
 pub use write::{
     birth_date_to_wire, date_to_wire, death_to_wire, document_to_wire, finding_to_wire,
-    household_to_wire, link_to_wire, name_to_wire, person_data_to_wire, person_version_to_wire,
-    pin_to_wire, place_to_wire, provenance_to_wire, related_to_wire, residence_to_wire,
-    role_to_wire, stay_to_wire,
+    household_to_wire, link_to_wire, name_to_wire, person_version_to_wire, pin_to_wire,
+    place_to_wire, provenance_to_wire, related_to_wire, residence_to_wire, role_to_wire,
+    stay_to_wire,
 };
 pub(crate) use write::{nationalities_to_wire, officer_to_wire};
 
@@ -73,98 +78,6 @@ pub fn place_from_wire(place: &v1::Place, path: &str) -> Result<Place, Faults> {
 /// Every fault, each with its dotted path.
 pub fn death_from_wire(death: &v1::Death, path: &str) -> Result<Death, Faults> {
     at_path(path, read_death(death))
-}
-
-pub(crate) fn read_person_data(data: &v1::PersonData) -> Result<PersonData, Faults> {
-    let mut gather = Gather::default();
-    let name = gather.required("name", data.name.as_ref(), read_name);
-    let birth_date = gather.required("birth_date", data.birth_date.as_ref(), read_birth_date);
-    let sex = gather.code("sex", data.sex, Sex::from_code);
-    let birth_registration_place = read_place_or_none(
-        &mut gather,
-        "birth_registration_place",
-        data.birth_registration_place.as_ref(),
-    );
-    let native_place = read_place_or_none(&mut gather, "native_place", data.native_place.as_ref());
-    let ethnicity = gather.optional("ethnicity", &data.ethnicity, Ethnicity::new);
-    let religion = gather.optional("religion", &data.religion, Religion::new);
-    let nationalities = read_nationalities(&mut gather, &data.nationalities);
-    let marital_status = gather.maybe_code(
-        "marital_status",
-        data.marital_status,
-        MaritalStatus::from_code,
-    );
-    let permanent_residence = read_place_or_none(
-        &mut gather,
-        "permanent_residence",
-        data.permanent_residence.as_ref(),
-    );
-    let temporary_residence = gather.maybe(
-        "temporary_residence",
-        data.temporary_residence.as_ref(),
-        read_stay,
-    );
-    let temporary_absence = gather.maybe(
-        "temporary_absence",
-        data.temporary_absence.as_ref(),
-        read_stay,
-    );
-    let current_residence = read_place_or_none(
-        &mut gather,
-        "current_residence",
-        data.current_residence.as_ref(),
-    );
-    let blood_group = gather.maybe_code("blood_group", data.blood_group, BloodGroup::from_code);
-    let father = gather.maybe("father", data.father.as_ref(), read_related);
-    let mother = gather.maybe("mother", data.mother.as_ref(), read_related);
-    let spouse = gather.maybe("spouse", data.spouse.as_ref(), read_related);
-    let legal_representative = gather.maybe(
-        "legal_representative",
-        data.legal_representative.as_ref(),
-        read_related,
-    );
-    let household = gather.maybe("household", data.household.as_ref(), read_household);
-    let cmnd = gather.optional("cmnd", &data.cmnd, Cmnd::parse);
-    let other_name = gather
-        .value("other_name", Text::optional(&data.other_name))
-        .flatten();
-    let birth_place = read_place_or_none(&mut gather, "birth_place", data.birth_place.as_ref());
-    let contact = gather.maybe("contact", data.contact.as_ref(), read_contact);
-    let whole = move || {
-        Some(PersonData {
-            name: name?,
-            birth_date: birth_date?,
-            sex: sex?,
-            birth_registration_place,
-            native_place,
-            ethnicity,
-            religion,
-            nationalities: nationalities?,
-            marital_status,
-            permanent_residence,
-            temporary_residence,
-            temporary_absence,
-            current_residence,
-            blood_group,
-            father,
-            mother,
-            spouse,
-            legal_representative,
-            household,
-            cmnd,
-            other_name,
-            birth_place,
-            contact: contact.unwrap_or_default(),
-        })
-    };
-    gather.finish(whole())
-}
-
-fn read_contact(contact: &v1::Contact) -> Result<Contact, Faults> {
-    let mut gather = Gather::default();
-    let mobile = gather.optional("mobile", &contact.mobile, MobileNumber::parse);
-    let email = gather.optional("email", &contact.email, EmailAddress::parse);
-    gather.finish(Some(Contact { mobile, email }))
 }
 
 pub(crate) fn read_name(name: &v1::PersonName) -> Result<PersonName, Faults> {

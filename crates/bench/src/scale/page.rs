@@ -146,7 +146,11 @@ mod tests {
         let folder = tempfile::tempdir()?;
         let arguments = Page {
             from: folder.path().join("scale.json"),
-            page: concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operate/capacity.md").into(),
+            page: concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/../../docs/operate/capacity.md"
+            )
+            .into(),
             to: folder.path().to_owned(),
         };
         let report = json!({

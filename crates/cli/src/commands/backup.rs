@@ -5,8 +5,8 @@ mod restore;
 
 use std::path::{Path, PathBuf};
 
-use banyan_drill::backup::execute;
-use banyan_drill::cluster::LocalCluster;
+use banyan_operator::backup::execute;
+use banyan_operator::cluster::LocalCluster;
 use banyan_wire::backup::{Action, BackupError, Catalogue, Pruned, Rekeyed, Source, absolute};
 use banyan_wire::v1::BackupTarget;
 use clap::{Args, Subcommand};

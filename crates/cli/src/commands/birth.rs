@@ -1,16 +1,20 @@
-//! `banyan birth register`: the eight items of Decree 137/2015 Art. 14, from arguments or from a file.
+//! `banyan birth register`: registers a birth from flags or from a JSON file.
 
+use std::collections::BTreeSet;
 use std::io::{BufRead, Read};
 use std::path::PathBuf;
 
-use banyan_import::values::{self, ETHNICITIES, SEXES};
+use banyan_domain::FieldKind;
+use banyan_wire::cards::given;
+use banyan_wire::person::{Entry, take_birth};
 use banyan_wire::v1;
-use clap::{Args, Subcommand};
-use serde::Deserialize;
+use clap::{ArgGroup, Args, Subcommand};
+use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 
 use super::write::{self, Write};
 use crate::exit::Exit;
 use crate::failure::{Failure, Fault};
+use crate::field_flags::{FieldFlags, GROUP, flag};
 use crate::global::Global;
 use crate::input::{Faults, pin_from};
 
@@ -34,7 +38,7 @@ A name is `Family Middle Given`, or `family|middle|given` to separate the parts 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
     /// Read the fields from a JSON file instead; `-` is standard input
-    #[arg(long, value_name = "FILE", conflicts_with = "items")]
+    #[arg(long, value_name = "FILE", conflicts_with = GROUP)]
     file: Option<PathBuf>,
     #[command(flatten)]
     items: Items,
@@ -42,71 +46,21 @@ pub(crate) struct Register {
     write: Write,
 }
 
-/// The eight items, the office and the certificate, as text. The file has the same members, with `_` for `-`.
-#[derive(Debug, Default, Args, Deserialize)]
-#[group(id = "items", multiple = true)]
-#[serde(deny_unknown_fields, default)]
+/// The child's fields, the office and the certificate, as text.
+#[derive(Debug, Default, Args)]
+#[group(skip)]
+#[command(group = ArgGroup::new(GROUP).multiple(true))]
 pub(crate) struct Items {
-    /// Child's name
-    #[arg(long, value_name = "NAME")]
-    name: Option<String>,
-    /// Date of birth: dd/mm/yyyy or yyyy-mm-dd
-    #[arg(long, value_name = "DATE")]
-    birth_date: Option<String>,
-    /// male or female
-    #[arg(long, value_name = "SEX")]
-    sex: Option<String>,
-    /// Place of birth registration
-    #[arg(long, value_name = "PLACE")]
-    birth_registration_place: Option<String>,
-    /// Place of birth
-    #[arg(long, value_name = "PLACE")]
-    birth_place: Option<String>,
-    /// Native place (quê quán)
-    #[arg(long, value_name = "PLACE")]
-    native_place: Option<String>,
-    /// Ethnic group: two digits or a name
-    #[arg(long, value_name = "CODE")]
-    ethnicity: Option<String>,
-    /// Nationality, may be repeated [default: VN]
-    #[arg(long = "nationality", value_name = "COUNTRY")]
-    #[serde(rename = "nationalities")]
-    nationalities: Vec<String>,
-    /// Father's name
-    #[arg(long, value_name = "NAME")]
-    father: Option<String>,
-    /// Father's PIN; `-` reads it from standard input
-    #[arg(long, value_name = "PIN")]
-    father_pin: Option<String>,
-    /// Father's nationality [default: VN]
-    #[arg(long, value_name = "COUNTRY")]
-    father_nationality: Option<String>,
-    /// Mother's name
-    #[arg(long, value_name = "NAME")]
-    mother: Option<String>,
-    /// Mother's PIN; `-` reads it from standard input
-    #[arg(long, value_name = "PIN")]
-    mother_pin: Option<String>,
-    /// Mother's nationality [default: VN]
-    #[arg(long, value_name = "COUNTRY")]
-    mother_nationality: Option<String>,
-    /// Legal representative's name
-    #[arg(long, value_name = "NAME")]
-    legal_representative: Option<String>,
-    /// Legal representative's PIN; `-` reads it from standard input
-    #[arg(long, value_name = "PIN")]
-    legal_representative_pin: Option<String>,
-    /// Legal representative's nationality [default: VN]
-    #[arg(long, value_name = "COUNTRY")]
-    legal_representative_nationality: Option<String>,
+    #[command(flatten)]
+    fields: FieldFlags<true>,
     /// Code of the registering office
-    #[arg(long, value_name = "CODE")]
+    #[arg(long, value_name = "CODE", group = GROUP)]
     office: Option<String>,
     /// Number of the birth certificate
-    #[arg(long, value_name = "NUMBER")]
+    #[arg(long, value_name = "NUMBER", group = GROUP)]
     certificate: Option<String>,
     /// Issue date of the certificate
-    #[arg(long, value_name = "DATE")]
+    #[arg(long, value_name = "DATE", group = GROUP)]
     issued: Option<String>,
 }
 
@@ -123,18 +77,52 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
 }
 
 impl Items {
-    /// Reads the numbers that are given as `-`: each has a line of the input, in the order father, mother, legal representative.
+    /// Reads each PIN given as `-` from a line of the input: father, mother, legal representative.
     fn with_numbers_of(mut self, mut input: impl BufRead) -> Result<Self, Failure> {
-        for (argument, number) in [
-            ("--father-pin", &mut self.father_pin),
-            ("--mother-pin", &mut self.mother_pin),
-            (
-                "--legal-representative-pin",
-                &mut self.legal_representative_pin,
-            ),
-        ] {
-            if number.as_deref() == Some("-") {
-                *number = Some(pin_from("-", argument, &mut input)?);
+        for (entry, text) in &mut self.fields.0 {
+            if entry.part == "pin" && text == "-" {
+                *text = pin_from("-", &format!("--{}", flag(*entry)), &mut input)?;
+            }
+        }
+        Ok(self)
+    }
+}
+
+/// Reads `--file`: an object whose members are the flags with `_` for `-`, except that the list of
+/// `--nationality` is `nationalities`.
+impl<'de> Visitor<'de> for Items {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Self, A::Error> {
+        let entries = FieldFlags::<true>::entries();
+        let name = |entry: &Entry| entry.path().replace(".name", "").replace('.', "_");
+        let mut seen = BTreeSet::new();
+        while let Some(key) = members.next_key::<String>()? {
+            let entry = entries.iter().find(|entry| name(entry) == key);
+            match (key.as_str(), entry) {
+                _ if !seen.insert(key.clone()) => return Err(A::Error::custom("duplicate field")),
+                ("office", _) => self.office = members.next_value()?,
+                ("certificate", _) => self.certificate = members.next_value()?,
+                ("issued", _) => self.issued = members.next_value()?,
+                (_, Some(&entry)) => {
+                    let text = match entry.field.info().kind {
+                        FieldKind::Countries => {
+                            given(members.next_value::<Vec<String>>()?.join(","))
+                        }
+                        _ => members.next_value()?,
+                    };
+                    self.fields.0.extend(text.map(|text| (entry, text)));
+                }
+                (_, None) => {
+                    let known = Vec::from_iter(entries.iter().map(name)).join(", ");
+                    return Err(A::Error::custom(format!(
+                        "unknown field `{key}`, expected one of {known}, office, certificate, issued"
+                    )));
+                }
             }
         }
         Ok(self)
@@ -162,93 +150,52 @@ fn read_items(path: &PathBuf) -> Result<Items, Failure> {
             format!("cannot read {}: {error}", path.display()),
         ));
     }
-    serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
-        // The library may quote a value, which is personal data; the place is enough for syntax.
-        let place = format!(
-            "{} line {} character {}",
-            path.display(),
-            error.line(),
-            error.column()
-        );
-        let message = match error.classify() {
-            serde_json::error::Category::Data if error.to_string().starts_with("unknown field") => {
-                error.to_string()
-            }
-            serde_json::error::Category::Data => "a field has a value of the wrong type".to_owned(),
-            _ => "JSON syntax error".to_owned(),
-        };
-        let fault = Fault {
-            field: place,
-            message,
-        };
-        Failure::invalid("the form cannot be read", vec![fault])
-    })
+    let mut reader = serde_json::Deserializer::from_str(text.trim_start_matches('\u{feff}'));
+    let items = reader.deserialize_map(Items::default());
+    items
+        .and_then(|items| reader.end().map(|()| items))
+        .map_err(|error| {
+            // The library may quote a value, which is personal data; the place is enough for syntax.
+            let place = format!(
+                "{} line {} character {}",
+                path.display(),
+                error.line(),
+                error.column()
+            );
+            let message = match error.classify() {
+                serde_json::error::Category::Data if error.to_string().starts_with("duplicate") => {
+                    "a field is given twice".to_owned()
+                }
+                serde_json::error::Category::Data
+                    if error.to_string().starts_with("unknown field") =>
+                {
+                    error.to_string()
+                }
+                serde_json::error::Category::Data => {
+                    "a field has a value of the wrong type".to_owned()
+                }
+                _ => "JSON syntax error".to_owned(),
+            };
+            let fault = Fault {
+                field: place,
+                message,
+            };
+            Failure::invalid("the form cannot be read", vec![fault])
+        })
 }
 
-/// The command that the items ask for. Required items that are missing are found by the check of the whole command.
+/// Builds the command. Missing fields are found later, by the check of the whole command.
 fn command_of(items: &Items, faults: &mut Faults) -> v1::Command {
-    let nationalities = if items.nationalities.is_empty() {
-        vec!["VN".to_owned()]
-    } else {
-        items
-            .nationalities
-            .iter()
-            .map(|text| values::country(text))
-            .collect()
-    };
-    let registration = v1::RegisterBirth {
-        name: items
-            .name
-            .as_deref()
-            .and_then(|name| faults.name("--name", name)),
-        birth_date: items
-            .birth_date
-            .as_deref()
-            .and_then(|date| faults.date("--birth-date", date)),
-        sex: items
-            .sex
-            .as_deref()
-            .map_or(0, |sex| faults.word("--sex", sex, &SEXES[..2])),
-        birth_registration_place: items
-            .birth_registration_place
-            .as_deref()
-            .and_then(|place| faults.place("--birth-registration-place", place)),
-        birth_place: items
-            .birth_place
-            .as_deref()
-            .and_then(|place| faults.place("--birth-place", place)),
-        native_place: items
-            .native_place
-            .as_deref()
-            .and_then(|place| faults.place("--native-place", place)),
-        ethnicity: faults.code(
-            "--ethnicity",
-            items.ethnicity.as_deref().unwrap_or_default(),
-            &ETHNICITIES,
-        ),
-        nationalities,
-        father: related(
-            faults,
-            "--father",
-            &items.father,
-            &items.father_pin,
-            &items.father_nationality,
-        ),
-        mother: related(
-            faults,
-            "--mother",
-            &items.mother,
-            &items.mother_pin,
-            &items.mother_nationality,
-        ),
-        legal_representative: related(
-            faults,
-            "--legal-representative",
-            &items.legal_representative,
-            &items.legal_representative_pin,
-            &items.legal_representative_nationality,
-        ),
-    };
+    let (fields, mut data) = (&items.fields, v1::PersonData::default());
+    fields.apply(&mut data, faults);
+    Entry::fill_birth_defaults(&mut data, |entry| fields.has(|given| given == entry));
+    for name in Entry::all().filter(|entry| entry.part == "name") {
+        if fields.has(|it| it.field == name.field) && !fields.has(|it| it == name) {
+            let rule = "is needed where the person's number or nationality is given";
+            faults.add(&format!("--{}", flag(name)), rule);
+        }
+    }
+    let registration = take_birth(&mut data);
     v1::Command {
         office: items.office.clone().unwrap_or_default(),
         legal_basis: v1::LegalBasis::BirthRegistration.into(),
@@ -264,87 +211,46 @@ fn command_of(items: &Items, faults: &mut Faults) -> v1::Command {
     }
 }
 
-fn related(
-    faults: &mut Faults,
-    argument: &str,
-    name: &Option<String>,
-    pin: &Option<String>,
-    nationality: &Option<String>,
-) -> Option<v1::RelatedPerson> {
-    if name.is_none() && (pin.is_some() || nationality.is_some()) {
-        faults.add(
-            argument,
-            "is needed where the person's number or nationality is given",
-        );
-    }
-    let name = faults.name(argument, name.as_deref()?);
-    Some(v1::RelatedPerson {
-        name,
-        pin: values::compact(pin.as_deref().unwrap_or_default()),
-        cmnd: String::new(),
-        nationality: values::country(nationality.as_deref().unwrap_or("VN")),
-    })
-}
-
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
 
-    fn whole() -> Items {
-        Items {
-            name: Some("Nguyễn Minh Anh".into()),
-            birth_date: Some("2026-11-01".into()),
-            sex: Some("female".into()),
-            birth_registration_place: Some("00001".into()),
-            native_place: Some("00001".into()),
-            ethnicity: Some("01".into()),
-            mother: Some("Trần Thị Lan".into()),
-            office: Some("HT.01.001.00001".into()),
-            certificate: Some("KS-1".into()),
-            issued: Some("2026-11-02".into()),
-            ..Items::default()
-        }
+    /// A valid birth, with these members replaced.
+    fn items(changes: Value) -> Items {
+        let mut form = json!({
+            "name": "Nguyễn Minh Anh", "birth_date": "2026-11-01", "sex": "female",
+            "birth_registration_place": "00001", "native_place": "00001", "ethnicity": "01",
+            "mother": "Trần Thị Lan", "office": "HT.01.001.00001", "certificate": "KS-1",
+            "issued": "2026-11-02",
+        });
+        let changes = changes.as_object().unwrap().clone();
+        form.as_object_mut().unwrap().extend(changes);
+        form.deserialize_map(Items::default()).unwrap()
     }
 
     #[test]
-    fn vietnamese_values_give_the_same_command() {
-        let items = Items {
-            birth_date: Some("01/11/2026".into()),
-            issued: Some("02112026".into()),
-            sex: Some("Nữ".into()),
-            ethnicity: Some("Kinh".into()),
-            nationalities: vec!["Việt Nam".into()],
-            ..whole()
-        };
+    fn vietnamese_values_give_the_same_valid_command() {
+        let vietnamese = items(json!({
+            "birth_date": "01/11/2026", "issued": "02112026", "sex": "Nữ", "ethnicity": "Kinh",
+            "nationalities": ["Việt Nam"], "mother_nationality": "vn", "father": null,
+        }));
         let mut faults = Faults::default();
-        assert_eq!(
-            command_of(&items, &mut faults),
-            command_of(&whole(), &mut faults)
-        );
-        assert!(faults.check().is_ok());
-    }
-
-    #[test]
-    fn eight_items_make_a_command_without_faults() {
-        let mut faults = Faults::default();
-        let command = command_of(&whole(), &mut faults);
+        let command = command_of(&items(json!({})), &mut faults);
+        assert_eq!(command_of(&vietnamese, &mut faults), command);
         assert!(write::check(&command, faults.0).is_ok());
     }
 
     #[test]
     fn numbers_of_parents_come_line_by_line() {
-        let dashes = || Items {
-            father: Some("Nguyễn Văn Bình".into()),
-            father_pin: Some("-".into()),
-            mother_pin: Some("-".into()),
-            ..whole()
-        };
+        let dashes = || items(json!({"father": "Lê Bình", "father_pin": "-", "mother_pin": "-"}));
         let input = &b"001085000001\n001187000002\n"[..];
-        let items = dashes().with_numbers_of(input).unwrap();
-        assert_eq!(items.father_pin.as_deref(), Some("001085000001"));
-        assert_eq!(items.mother_pin.as_deref(), Some("001187000002"));
-        assert_eq!(items.legal_representative_pin, None);
-        // A parent without a number must not come of a line that is missing or empty.
+        let read = dashes().with_numbers_of(input).unwrap().fields.0;
+        let pins = read.iter().filter(|(entry, _)| entry.part == "pin");
+        let pins: Vec<_> = pins.map(|it| format!("{} {}", it.0.path(), it.1)).collect();
+        assert_eq!(pins, ["father.pin 001085000001", "mother.pin 001187000002"]);
+        // A missing or empty line must not silently drop a parent's PIN.
         for input in ["001085000001\n", "001085000001\n\n"] {
             let failure = dashes().with_numbers_of(input.as_bytes()).unwrap_err();
             assert_eq!(failure.faults[0].field, "--mother-pin");
@@ -352,19 +258,23 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_told_at_once_and_none_twice() {
-        let items = Items {
-            birth_date: Some("2026-02-30".into()),
-            sex: Some("năm".into()),
-            native_place: Some("Nghệ An".into()),
-            certificate: None,
-            ..whole()
-        };
+    fn every_fault_is_reported_once() {
+        let items = items(json!({
+            "birth_date": "2026-02-30", "sex": "năm", "native_place": "Nghệ An",
+            "certificate": null, "ethnicity": "Kinhh", "father_pin": "001085000001",
+        }));
         let mut faults = Faults::default();
         let command = command_of(&items, &mut faults);
         let failure = write::check(&command, faults.0).unwrap_err();
         assert_eq!(failure.exit, Exit::Usage);
-        for wanted in ["birth_date", "sex", "native", "document"] {
+        for wanted in [
+            "birth_date",
+            "sex",
+            "native",
+            "document",
+            "ethnicity",
+            "father",
+        ] {
             let count = failure
                 .faults
                 .iter()

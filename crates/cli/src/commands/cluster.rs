@@ -8,7 +8,7 @@ mod status;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banyan_drill::cluster::{ClusterError, Lifetime, LocalCluster, Options, default_topology};
+use banyan_operator::cluster::{ClusterError, Lifetime, LocalCluster, Options, default_topology};
 use banyan_pki::ABIS;
 use clap::{Args, Subcommand};
 use serde::Serialize;

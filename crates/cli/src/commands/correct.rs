@@ -1,19 +1,21 @@
-//! `banyan person correct`: some items of a record anew, as the paper has them; the others stay.
+//! `banyan person correct`: replaces the given fields of a record and keeps the others.
 
-use banyan_import::values::{self, BLOOD_GROUPS, ETHNICITIES, MARITAL_STATUSES, RELIGIONS, SEXES};
+use banyan_wire::person::places_mut;
 use banyan_wire::v1::{self, command::Kind, consistency::Level};
-use clap::Args;
+use clap::{ArgGroup, Args};
 
 use super::paper::{BY_COURT, Paper, civil};
 use super::write::{self, Write};
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::field_flags::{FieldFlags, GROUP};
 use crate::global::Global;
 use crate::input::{Faults, whose};
 use crate::session::{Session, Usual};
 use crate::units;
 
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new(GROUP).required(true).multiple(true))]
 pub(crate) struct Correct {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
@@ -35,87 +37,23 @@ pub(crate) struct Correct {
     #[arg(long)]
     by_court: bool,
     #[command(flatten)]
-    items: Items,
+    items: FieldFlags<false>,
+    /// Change nothing, but record that the home office has reviewed a death recorded elsewhere
+    #[arg(long, group = GROUP)]
+    reviewed: bool,
     #[command(flatten)]
     paper: Paper,
     #[command(flatten)]
     write: Write,
 }
 
-/// What is to read otherwise. An item that may be unknown goes with an empty value.
-#[derive(Debug, Default, Args)]
-#[group(id = "items", required = true, multiple = true)]
-struct Items {
-    /// Name
-    #[arg(long, value_name = "NAME")]
-    name: Option<String>,
-    /// Date of birth, or only the year
-    #[arg(long, value_name = "DATE")]
-    birth_date: Option<String>,
-    /// male, female or unknown
-    #[arg(long, value_name = "SEX")]
-    sex: Option<String>,
-    /// Place of birth registration
-    #[arg(long, value_name = "PLACE")]
-    birth_registration_place: Option<String>,
-    /// Native place (quê quán)
-    #[arg(long, value_name = "PLACE")]
-    native_place: Option<String>,
-    /// Permanent residence
-    #[arg(long, value_name = "PLACE")]
-    permanent_residence: Option<String>,
-    /// Current residence
-    #[arg(long, value_name = "PLACE")]
-    current_residence: Option<String>,
-    /// Ethnic group: two digits or a name
-    #[arg(long, value_name = "CODE")]
-    ethnicity: Option<String>,
-    /// Religion: two digits or a name
-    #[arg(long, value_name = "CODE")]
-    religion: Option<String>,
-    /// Nationality, may be repeated; replaces all recorded nationalities
-    #[arg(long = "nationality", value_name = "COUNTRY")]
-    nationalities: Vec<String>,
-    /// never-married, married or divorced-or-widowed; a recorded marriage determines this value
-    #[arg(long, value_name = "STATUS")]
-    marital_status: Option<String>,
-    /// a, b, ab or o
-    #[arg(long, value_name = "GROUP")]
-    blood_group: Option<String>,
-    /// Alternative name; this and the next three options are not accepted from forms issued before
-    /// July 2024
-    #[arg(long, value_name = "NAME")]
-    other_name: Option<String>,
-    /// Place of birth
-    #[arg(long, value_name = "PLACE")]
-    birth_place: Option<String>,
-    /// Mobile number: 0912345678, or with + and the country code
-    #[arg(long, value_name = "NUMBER")]
-    mobile: Option<String>,
-    /// E-mail address
-    #[arg(long, value_name = "ADDRESS")]
-    email: Option<String>,
-    /// Father's name; his PIN stays as recorded
-    #[arg(long, value_name = "NAME")]
-    father: Option<String>,
-    /// Mother's name; her PIN stays as recorded
-    #[arg(long, value_name = "NAME")]
-    mother: Option<String>,
-    /// Number of the old identity card (CMND)
-    #[arg(long, value_name = "NUMBER")]
-    cmnd: Option<String>,
-    /// Change nothing, but record that the home office has reviewed a death recorded elsewhere
-    #[arg(long)]
-    reviewed: bool,
-}
-
 pub(crate) async fn run(global: &Global, correct: Correct) -> Result<Exit, Failure> {
     let number = whose(&correct.pin)?;
-    // Faults of the arguments are told before anybody's record is read.
+    // Invalid arguments are reported before the record is read.
     let mut faults = Faults::default();
     correct
         .items
-        .lay_over(&mut v1::PersonData::default(), &mut faults);
+        .apply(&mut v1::PersonData::default(), &mut faults);
     faults.check()?;
     let session = Session::open(global, Usual::Nobody)?;
     let data = read(&session, &number, &correct).await?;
@@ -126,7 +64,7 @@ pub(crate) async fn run(global: &Global, correct: Correct) -> Result<Exit, Failu
     if let Some(Kind::CorrectPerson(record)) = &mut command.kind
         && let Some(data) = &mut record.data
     {
-        units::fill_in(&session, on, correct.items.places(data)).await?;
+        units::fill_in(&session, on, correct.places(data)).await?;
     }
     write::submit(global, &correct.write, command).await
 }
@@ -179,13 +117,13 @@ fn command_of(
     mut data: v1::PersonData,
     faults: &mut Faults,
 ) -> v1::Command {
-    correct.items.lay_over(&mut data, faults);
+    correct.items.apply(&mut data, faults);
     let since = correct.since.as_deref();
     let since = since.and_then(|date| faults.date("--since", date));
     let paper = match since {
         _ if correct.by_court => BY_COURT,
         // What is declared stands on the same form; nobody decides on it.
-        Some(_) if correct.items.is_declared() => {
+        Some(_) if correct.is_declared() => {
             (v1::LegalBasis::Correction, v1::DocumentKind::UpdateForm)
         }
         Some(_) => civil(v1::DocumentKind::CivilStatusExtract),
@@ -201,121 +139,17 @@ fn command_of(
     correct.paper.carries(paper, record, faults)
 }
 
-impl Items {
+impl Correct {
     /// Whether nothing changes that an office or a court has to decide on.
     fn is_declared(&self) -> bool {
-        let decided = [&self.name, &self.sex, &self.ethnicity];
-        self.nationalities.is_empty() && decided.iter().all(|item| item.is_none())
+        !self.items.has(|entry| entry.field.info().decided)
     }
 
-    /// The places of a record that were typed.
+    /// The places in `data` that were typed.
     fn places<'a>(&self, data: &'a mut v1::PersonData) -> Vec<&'a mut v1::Place> {
-        let places = [
-            (
-                &self.birth_registration_place,
-                &mut data.birth_registration_place,
-            ),
-            (&self.native_place, &mut data.native_place),
-            (&self.birth_place, &mut data.birth_place),
-            (&self.permanent_residence, &mut data.permanent_residence),
-            (&self.current_residence, &mut data.current_residence),
-        ];
-        let typed = places.into_iter().filter(|(given, _)| given.is_some());
+        let places = places_mut(data).into_iter();
+        let typed = places.filter(|(field, _)| self.items.has(|entry| entry.field == *field));
         typed.filter_map(|(_, place)| place.as_mut()).collect()
-    }
-
-    fn lay_over(&self, data: &mut v1::PersonData, faults: &mut Faults) {
-        if let Some(name) = &self.name {
-            data.name = faults.name("--name", name);
-        }
-        if let Some(date) = &self.birth_date {
-            data.birth_date = faults.date("--birth-date", date);
-        }
-        for (argument, given, item) in [
-            (
-                "--birth-registration-place",
-                &self.birth_registration_place,
-                &mut data.birth_registration_place,
-            ),
-            ("--native-place", &self.native_place, &mut data.native_place),
-            ("--birth-place", &self.birth_place, &mut data.birth_place),
-            (
-                "--permanent-residence",
-                &self.permanent_residence,
-                &mut data.permanent_residence,
-            ),
-            (
-                "--current-residence",
-                &self.current_residence,
-                &mut data.current_residence,
-            ),
-        ] {
-            match given.as_deref() {
-                None => {}
-                Some("") => *item = None,
-                Some(place) => *item = faults.place(argument, place),
-            }
-        }
-        for (argument, given, words, item) in [
-            ("--sex", &self.sex, &SEXES[..], &mut data.sex),
-            (
-                "--marital-status",
-                &self.marital_status,
-                &MARITAL_STATUSES,
-                &mut data.marital_status,
-            ),
-            (
-                "--blood-group",
-                &self.blood_group,
-                &BLOOD_GROUPS,
-                &mut data.blood_group,
-            ),
-        ] {
-            match given.as_deref() {
-                None => {}
-                Some("") => *item = 0,
-                Some(word) => *item = faults.word(argument, word, words),
-            }
-        }
-        let mut contact = data.contact.take().unwrap_or_default();
-        for (given, item) in [
-            (&self.other_name, &mut data.other_name),
-            (&self.mobile, &mut contact.mobile),
-            (&self.email, &mut contact.email),
-        ] {
-            if let Some(code) = given {
-                item.clone_from(code);
-            }
-        }
-        data.contact = (contact != v1::Contact::default()).then_some(contact);
-        self.lay_over_codes(data, faults);
-        for (argument, given, parent) in [
-            ("--father", &self.father, &mut data.father),
-            ("--mother", &self.mother, &mut data.mother),
-        ] {
-            if let Some(name) = given {
-                parent.get_or_insert_default().name = faults.name(argument, name);
-            }
-        }
-    }
-
-    fn lay_over_codes(&self, data: &mut v1::PersonData, faults: &mut Faults) {
-        if let Some(text) = &self.ethnicity {
-            data.ethnicity = faults.code("--ethnicity", text, &ETHNICITIES);
-        }
-        if let Some(text) = &self.religion {
-            data.religion = faults.code("--religion", text, &RELIGIONS);
-        }
-        if let Some(text) = &self.cmnd {
-            data.cmnd = values::compact(text);
-        }
-        if !self.nationalities.is_empty() {
-            data.nationalities = self
-                .nationalities
-                .iter()
-                .map(|text| values::country(text))
-                .collect();
-        }
     }
 }
 
@@ -339,14 +173,14 @@ mod tests {
 
     fn record() -> v1::PersonData {
         v1::PersonData {
-            name: crate::input::split_name("Nguyễn Văn An"),
+            name: banyan_wire::text::split_name("Nguyễn Văn An"),
             birth_date: Some(v1::Date {
                 year: 1985,
                 month: 5,
                 day: 1,
             }),
             sex: v1::Sex::Male.into(),
-            birth_registration_place: crate::input::split_place("01"),
+            birth_registration_place: banyan_wire::text::place("01").ok(),
             nationalities: vec!["VN".into()],
             religion: "01".into(),
             blood_group: v1::BloodGroup::A.into(),
@@ -367,7 +201,7 @@ mod tests {
         .unwrap();
         let mut data = record();
         data.father.get_or_insert_default().pin = "001060000001".into();
-        correct.items.lay_over(&mut data, &mut Faults::default());
+        correct.items.apply(&mut data, &mut Faults::default());
         let father = data.father.unwrap();
         assert_eq!(father.pin, "001060000001");
         assert_eq!(father.name.unwrap().given, "Sơn");
@@ -385,7 +219,7 @@ mod tests {
             panic!("another command");
         };
         let expected = v1::PersonData {
-            name: crate::input::split_name("Nguyễn Văn Ân"),
+            name: banyan_wire::text::split_name("Nguyễn Văn Ân"),
             blood_group: 0,
             ..record()
         };
@@ -412,7 +246,7 @@ mod tests {
             ..v1::PersonData::default()
         };
         let correct = typed(&["--name", "Siu", "--current-residence", "16663"]).unwrap();
-        let places = correct.items.places(&mut data);
+        let places = correct.places(&mut data);
         let wards: Vec<&str> = places.iter().map(|place| place.ward.as_str()).collect();
         assert_eq!(wards, ["16663"], "the others stay as they are on record");
     }

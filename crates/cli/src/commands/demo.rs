@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banyan_client::CallError;
-use banyan_drill::cluster::{LocalCluster, default_topology};
 use banyan_drill::demo::{self, DemoError, Finished};
 use banyan_import::pipeline::ImportError;
+use banyan_operator::cluster::{LocalCluster, default_topology};
 use clap::Args;
 use serde::Serialize;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use banyan_drill::checks::digest::{self, NodeDigest};
-use banyan_drill::cluster::access;
+use banyan_operator::cluster::access;
+use banyan_operator::digest::{self, NodeDigest};
 use clap::Args;
 use serde::Serialize;
 

@@ -9,10 +9,10 @@ mod run;
 
 use std::path::{Path, PathBuf};
 
-use banyan_drill::cluster::LocalCluster;
 use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal::plan::PlanError;
 use banyan_drill::rehearsal::scenario::{Kind, Scenario};
+use banyan_operator::cluster::LocalCluster;
 use clap::{Args, Subcommand};
 use serde::Serialize;
 

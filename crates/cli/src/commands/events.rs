@@ -145,9 +145,5 @@ fn load(path: &Path) -> io::Result<Option<String>> {
 }
 
 fn save(path: &Path, cursor: &str) -> io::Result<()> {
-    let temporary = path.with_added_extension("tmp");
-    let mut file = std::fs::File::create(&temporary)?;
-    writeln!(file, "{cursor}")?;
-    file.sync_all()?;
-    std::fs::rename(temporary, path)
+    banyan_io::durable::replace(path, format!("{cursor}\n").as_bytes())
 }

@@ -107,8 +107,5 @@ fn finish(mut out: BufWriter<NamedTempFile>, header: &str, path: &Path) -> io::R
     writeln!(out, "</CongdanCollection>")?;
     out.rewind()?;
     out.write_all(header.as_bytes())?;
-    let file = out.into_inner()?;
-    file.as_file().sync_all()?;
-    file.persist_noclobber(path)?;
-    Ok(())
+    banyan_io::durable::publish_new(out.into_inner()?, path)
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_drill::cluster::access::reason;
-use banyan_drill::jobs;
+use banyan_operator::cluster::access::reason;
+use banyan_operator::jobs;
 use banyan_wire::json::timestamp;
 use banyan_wire::v1;
 use clap::Subcommand;
@@ -89,7 +89,16 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
                 Failure::new(Exit::NotFound, "no node has this job").with_next("banyan job list")
             );
         }
-        shape.jobs.retain(|it| it.name == name && it.active);
+        // A new leader takes a moment to start its jobs.
+        let is_active = |it: &Job| it.name == name && it.active;
+        for _ in 0..8 {
+            if shape.jobs.iter().any(is_active) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(250)).await;
+            shape = list(&session).await?;
+        }
+        shape.jobs.retain(is_active);
         if shape.jobs.is_empty() {
             let cause = format!("{name} is active on none of the nodes that answered");
             return Err(Failure::new(Exit::Unavailable, cause).with_next("banyan job list"));

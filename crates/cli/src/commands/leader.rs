@@ -99,7 +99,7 @@ pub(super) async fn first_status(session: &Session) -> Result<v1::StatusResponse
         return Ok(session.client.status(node).await?.answer);
     }
     let answers =
-        banyan_drill::cluster::access::status_of_all(&session.client, &session.nodes).await;
+        banyan_operator::cluster::access::status_of_all(&session.client, &session.nodes).await;
     let mut reasons = Vec::new();
     let mut answered = Vec::new();
     for (name, answer) in answers {

@@ -4,7 +4,7 @@ mod lifecycle;
 
 use std::path::{Path, PathBuf};
 
-use banyan_drill::cluster::{default_topology, topology_text};
+use banyan_operator::cluster::{default_topology, topology_text};
 use banyan_pki::{self as pki, PkiError};
 use banyan_topology::{Node, Topology};
 use clap::{Args, Subcommand};

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::access;
-use banyan_drill::reports::evidence;
+use banyan_operator::cluster::LocalCluster;
+use banyan_operator::cluster::access;
+use banyan_operator::evidence;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
 use clap::Args;

@@ -6,6 +6,7 @@ mod agencies;
 #[path = "../../../../chaos-tests/compatibility/api-0.2/mod.rs"]
 mod api_0_2;
 mod backup;
+mod births;
 mod cards;
 mod compatibility;
 mod counter;

@@ -1,14 +1,13 @@
 //! A node that answers as the test says and remembers what it was asked.
 
-mod admin;
-
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banyan_wire::errors::{Code, from_status, to_status};
+use banyan_wire::operations::Rpc;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
-use banyan_wire::v1::cluster_admin_server::ClusterAdminServer;
+use banyan_wire::v1::cluster_admin_server::{ClusterAdmin, ClusterAdminServer};
 use banyan_wire::v1::consistency::Level;
 use banyan_wire::v1::registry_server::{Registry, RegistryServer};
 use banyan_wire::v1::{self, ErrorDetail, batch_answer};
@@ -266,145 +265,121 @@ fn rejected(code: Code) -> v1::Outcome {
     }
 }
 
-#[tonic::async_trait]
-impl Registry for Service {
-    async fn submit(
-        &self,
-        request: Request<v1::SubmitRequest>,
-    ) -> Result<Response<v1::SubmitResponse>, Status> {
-        let call = self.note(&request, vec![request.get_ref().idempotency_key.to_vec()]);
-        let outcome = match (self.script)(call, 0) {
-            Reply::Accept => Some(accepted(call, Vec::new())),
-            Reply::AcceptWith(findings) => Some(accepted(call, findings)),
-            Reply::Reject(code) => Some(rejected(code)),
-            Reply::Nothing => None,
-            other => return Err(without_answer(other).await),
+/// Implements the `Registry` and `ClusterAdmin` services from the operation table.
+macro_rules! mock {
+    (
+        routed { Registry { $(
+            #[$doc:meta] $name:ident($request:ident) -> $response:ident
+                = $method:ident in $($module:ident)::+: $($column:tt),+;
+        )+ } $($other:ident $other_rows:tt)* }
+        administration { ClusterAdmin { $(
+            $a_name:ident($a_request:ident) -> $a_response:ident
+                = $a_method:ident in $($a_module:ident)::+: $($a_column:tt),+;
+        )+ } $($a_other:ident $a_other_rows:tt)* }
+    ) => {
+        #[tonic::async_trait]
+        impl Registry for Service {
+            $(async fn $method(
+                &self,
+                request: Request<v1::$request>,
+            ) -> Result<Response<v1::$response>, Status> {
+                let answer = self.reply(request.map(Rpc::into_method)).await?;
+                Ok(Response::new(v1::$request::response(answer).unwrap()))
+            })+
+
+            type CallsStream = ReceiverStream<Result<v1::CallAnswer, Status>>;
+
+            async fn calls(
+                &self,
+                request: Request<Streaming<v1::Call>>,
+            ) -> Result<Response<Self::CallsStream>, Status> {
+                Ok(Response::new(self.stream(request.into_inner())))
+            }
+        }
+
+        #[tonic::async_trait]
+        impl ClusterAdmin for Service {
+            $(async fn $a_method(
+                &self,
+                request: Request<v1::$a_request>,
+            ) -> Result<Response<v1::$a_response>, Status> {
+                self.plain(request).await
+            })+
+        }
+
+        fn empty_answer(method: &Method) -> Answer {
+            match method {
+                $(Method::$name(_) => Answer::$name(Default::default()),)+
+                _ => panic!("not a registry method"),
+            }
+        }
+    };
+}
+
+banyan_wire::operations!(mock);
+
+/// The outcome of one command, or the reply if it has none.
+fn outcome(call: usize, reply: Reply) -> Result<v1::Outcome, Reply> {
+    match reply {
+        Reply::Accept => Ok(accepted(call, Vec::new())),
+        Reply::AcceptWith(findings) => Ok(accepted(call, findings)),
+        Reply::Reject(code) => Ok(rejected(code)),
+        other => Err(other),
+    }
+}
+
+impl Service {
+    async fn reply(&self, request: Request<Method>) -> Result<Answer, Status> {
+        let submissions = match request.get_ref() {
+            Method::Submit(one) => std::slice::from_ref(one),
+            Method::SubmitBatch(batch) => &batch.submissions,
+            _ => &[],
         };
-        Ok(Response::new(v1::SubmitResponse {
-            outcome,
-            ..Default::default()
-        }))
+        let keys = submissions.iter().map(|one| one.idempotency_key.to_vec());
+        let (call, method) = (self.note(&request, keys.collect()), request.get_ref());
+        if let Method::SubmitBatch(_) = method {
+            return self.batch(call, submissions.len()).await;
+        }
+        Ok(match (method, outcome(call, (self.script)(call, 0))) {
+            (Method::Submit(_), Ok(outcome)) => Answer::Submit(v1::SubmitResponse {
+                outcome: Some(outcome),
+                ..Default::default()
+            }),
+            (Method::GetPersons(it), Err(Reply::Persons(count))) => {
+                Answer::GetPersons(persons(count, call, it))
+            }
+            (Method::GetHistory(it), Err(Reply::Versions(count))) => {
+                Answer::GetHistory(page(count, call, it))
+            }
+            (Method::ScanPersons(it), Err(Reply::Pages(count))) => {
+                Answer::ScanPersons(scanned(count, it))
+            }
+            (_, Ok(_) | Err(Reply::Nothing)) => empty_answer(method),
+            (_, Err(other)) => return Err(without_answer(other).await),
+        })
     }
 
-    async fn submit_batch(
-        &self,
-        request: Request<v1::SubmitBatchRequest>,
-    ) -> Result<Response<v1::SubmitBatchResponse>, Status> {
-        let submissions = &request.get_ref().submissions;
-        let keys: Vec<Vec<u8>> = submissions
-            .iter()
-            .map(|one| one.idempotency_key.to_vec())
-            .collect();
-        let count = keys.len();
-        let call = self.note(&request, keys);
-        let mut answers = Vec::new();
+    async fn batch(&self, call: usize, count: usize) -> Result<Answer, Status> {
+        let mut response = v1::SubmitBatchResponse::default();
         for place in 0..count {
-            let answer = match (self.script)(call, place) {
-                Reply::Accept => Some(batch_answer::Answer::Outcome(accepted(call, Vec::new()))),
-                Reply::Reject(code) => Some(batch_answer::Answer::Outcome(rejected(code))),
-                Reply::AcceptWith(findings) => {
-                    Some(batch_answer::Answer::Outcome(accepted(call, findings)))
-                }
-                Reply::Fail(detail) => Some(batch_answer::Answer::Error(*detail)),
-                Reply::Nothing => None,
-                other => return Err(without_answer(other).await),
+            let answer = match outcome(call, (self.script)(call, place)) {
+                Ok(outcome) => Some(batch_answer::Answer::Outcome(outcome)),
+                Err(Reply::Fail(detail)) => Some(batch_answer::Answer::Error(*detail)),
+                Err(Reply::Nothing) => None,
+                Err(other) => return Err(without_answer(other).await),
             };
-            answers.push(v1::BatchAnswer { answer });
+            response.answers.push(v1::BatchAnswer { answer });
         }
-        Ok(Response::new(v1::SubmitBatchResponse {
-            answers,
-            ..Default::default()
-        }))
+        Ok(Answer::SubmitBatch(response))
     }
 
-    async fn get_person(
+    /// Answers each call as soon as it can. A status without our details ends the stream.
+    fn stream(
         &self,
-        request: Request<v1::GetPersonRequest>,
-    ) -> Result<Response<v1::GetPersonResponse>, Status> {
-        self.plain(request).await
-    }
-
-    async fn get_persons(
-        &self,
-        request: Request<v1::GetPersonsRequest>,
-    ) -> Result<Response<v1::GetPersonsResponse>, Status> {
-        let call = self.note(&request, Vec::new());
-        match (self.script)(call, 0) {
-            Reply::Persons(count) => Ok(Response::new(persons(count, call, request.get_ref()))),
-            Reply::Accept => Ok(Response::new(Default::default())),
-            other => Err(without_answer(other).await),
-        }
-    }
-
-    async fn find_persons(
-        &self,
-        request: Request<v1::FindPersonsRequest>,
-    ) -> Result<Response<v1::FindPersonsResponse>, Status> {
-        self.plain(request).await
-    }
-
-    async fn get_residence(
-        &self,
-        request: Request<v1::GetResidenceRequest>,
-    ) -> Result<Response<v1::GetResidenceResponse>, Status> {
-        self.plain(request).await
-    }
-
-    async fn count_residents(
-        &self,
-        request: Request<v1::CountResidentsRequest>,
-    ) -> Result<Response<v1::CountResidentsResponse>, Status> {
-        self.plain(request).await
-    }
-
-    async fn get_units(
-        &self,
-        request: Request<v1::GetUnitsRequest>,
-    ) -> Result<Response<v1::GetUnitsResponse>, Status> {
-        self.plain(request).await
-    }
-
-    async fn list_reforms(
-        &self,
-        request: Request<v1::ListReformsRequest>,
-    ) -> Result<Response<v1::ListReformsResponse>, Status> {
-        self.plain(request).await
-    }
-
-    async fn get_history(
-        &self,
-        request: Request<v1::GetHistoryRequest>,
-    ) -> Result<Response<v1::GetHistoryResponse>, Status> {
-        let call = self.note(&request, Vec::new());
-        let request = request.into_inner();
-        match (self.script)(call, 0) {
-            Reply::Versions(count) => Ok(Response::new(page(count, call, &request))),
-            Reply::Accept => Ok(Response::new(Default::default())),
-            other => Err(without_answer(other).await),
-        }
-    }
-
-    async fn scan_persons(
-        &self,
-        request: Request<v1::ScanPersonsRequest>,
-    ) -> Result<Response<v1::ScanPersonsResponse>, Status> {
-        let call = self.note(&request, Vec::new());
-        match (self.script)(call, 0) {
-            Reply::Pages(count) => Ok(Response::new(scanned(count, request.get_ref()))),
-            Reply::Accept => Ok(Response::new(Default::default())),
-            other => Err(without_answer(other).await),
-        }
-    }
-
-    type CallsStream = ReceiverStream<Result<v1::CallAnswer, Status>>;
-
-    /// Each call is answered as its unary method would, as soon as it can be. A status without our details ends the stream.
-    async fn calls(
-        &self,
-        request: Request<Streaming<v1::Call>>,
-    ) -> Result<Response<Self::CallsStream>, Status> {
+        mut calls: Streaming<v1::Call>,
+    ) -> ReceiverStream<Result<v1::CallAnswer, Status>> {
         let (answers, answered) = mpsc::channel(16);
-        let (service, mut calls) = (self.clone(), request.into_inner());
+        let service = self.clone();
         let serving = async move {
             let mut running = JoinSet::new();
             while let Ok(Some(call)) = calls.message().await {
@@ -414,60 +389,12 @@ impl Registry for Service {
             running.join_all().await;
         };
         self.streams.lock().unwrap().spawn(serving);
-        Ok(Response::new(ReceiverStream::new(answered)))
+        ReceiverStream::new(answered)
     }
-}
 
-impl Service {
     async fn answer(&self, call: v1::Call) -> Result<v1::CallAnswer, Status> {
         let time = Duration::from_millis(call.timeout_ms.into());
-        let answer = match call.method.unwrap() {
-            Method::Submit(request) => {
-                let answer = self.submit(timed(request, time)).await;
-                answer.map(|answer| Answer::Submit(answer.into_inner()))
-            }
-            Method::SubmitBatch(request) => {
-                let answer = self.submit_batch(timed(request, time)).await;
-                answer.map(|answer| Answer::SubmitBatch(answer.into_inner()))
-            }
-            Method::GetPerson(request) => {
-                let answer = self.get_person(timed(request, time)).await;
-                answer.map(|answer| Answer::GetPerson(answer.into_inner()))
-            }
-            Method::GetPersons(request) => {
-                let answer = self.get_persons(timed(request, time)).await;
-                answer.map(|answer| Answer::GetPersons(answer.into_inner()))
-            }
-            Method::ScanPersons(request) => {
-                let answer = self.scan_persons(timed(request, time)).await;
-                answer.map(|answer| Answer::ScanPersons(answer.into_inner()))
-            }
-            Method::FindPersons(request) => {
-                let answer = self.find_persons(timed(request, time)).await;
-                answer.map(|answer| Answer::FindPersons(answer.into_inner()))
-            }
-            Method::GetResidence(request) => {
-                let answer = self.get_residence(timed(request, time)).await;
-                answer.map(|answer| Answer::GetResidence(answer.into_inner()))
-            }
-            Method::CountResidents(request) => {
-                let answer = self.count_residents(timed(request, time)).await;
-                answer.map(|answer| Answer::CountResidents(answer.into_inner()))
-            }
-            Method::GetUnits(request) => {
-                let answer = self.get_units(timed(request, time)).await;
-                answer.map(|answer| Answer::GetUnits(answer.into_inner()))
-            }
-            Method::ListReforms(request) => {
-                let answer = self.list_reforms(timed(request, time)).await;
-                answer.map(|answer| Answer::ListReforms(answer.into_inner()))
-            }
-            Method::GetHistory(request) => {
-                let answer = self.get_history(timed(request, time)).await;
-                answer.map(|answer| Answer::GetHistory(answer.into_inner()))
-            }
-            _ => Err(Status::unimplemented("not a registry method")),
-        };
+        let answer = self.reply(timed(call.method.unwrap(), time)).await;
         let answer =
             answer.or_else(|status| from_status(&status).map(Answer::Error).ok_or(status))?;
         Ok(v1::CallAnswer {

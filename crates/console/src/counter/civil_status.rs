@@ -1,46 +1,46 @@
 //! Forms for births, deaths and marriages.
 
-use std::ops::RangeInclusive;
-
-use banyan_import::values::{self, CodeList, ETHNICITIES};
+use banyan_domain::{PersonField, Section};
+use banyan_wire::person::{Entry, take_birth};
+use banyan_wire::text::birth_default;
 use banyan_wire::v1::{self, command::Kind};
 
 use super::events::Draft;
+use super::person_form;
 use crate::form::{Field, choices, own_place};
-use crate::{Input, Page, person, ui};
+use crate::{Input, Page, ui};
 
 pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {
-    input.suggest("nationalities", "VN");
+    let entries = || Entry::all().filter(|entry| entry.is_at_birth());
+    let mut data = v1::PersonData::default();
+    person_form::apply_edits(&mut data, input, entries());
+    Entry::fill_birth_defaults(&mut data, |entry| !input.get(&entry.path()).is_empty());
+    // Shows each default that applies, so that the officer reviews what will be saved.
+    let filled = person_form::filled(data.clone());
+    for entry in entries().filter(|entry| birth_default(entry.name()).is_some()) {
+        input.set(&entry.path(), filled.get(&entry.path()));
+    }
     if input.is_new() {
         input.set_place("birth_registration_place", own_place(page).as_ref());
     }
-    let mut fields = vec![Field::heading("counter.child")];
-    fields.extend(identity_fields(page));
-    fields.extend([
-        Field::place("birth_registration_place", "field.birth_registration_place"),
-        Field::place("birth_place", "field.birth_place").optional(),
-        Field::place("native_place", "field.native_place").optional(),
-        Field::heading("counter.parents"),
-    ]);
-    fields.extend(
-        ["mother", "father", "legal_representative"]
-            .into_iter()
-            .flat_map(relative_fields),
-    );
-    let birth = v1::RegisterBirth {
-        name: input.name("name"),
-        birth_date: input.date("birth_date"),
-        sex: input.number("sex"),
-        birth_registration_place: input.place("birth_registration_place"),
-        birth_place: input.place("birth_place"),
-        native_place: input.place("native_place"),
-        ethnicity: input.get("ethnicity").to_owned(),
-        nationalities: nationalities(input),
-        father: relative(input, "father"),
-        mother: relative(input, "mother"),
-        legal_representative: relative(input, "legal_representative"),
+    let control = |entry: Entry| {
+        let control = person_form::control(page, entry);
+        match (entry.field, entry.part) {
+            (PersonField::BirthRegistrationPlace, _) => control.required(),
+            (_, "nationality") => control.hint("counter.default_country_hint"),
+            _ => control,
+        }
     };
-    (fields, Kind::RegisterBirth(birth.into()))
+    let mut fields = Vec::new();
+    for (heading, sections) in [
+        ("counter.child", &[Section::Personal, Section::Origin][..]),
+        ("counter.parents", &[Section::Family]),
+    ] {
+        let entries = person_form::entries(sections).filter(|entry| entry.is_at_birth());
+        fields.push(Field::heading(heading));
+        fields.extend(entries.map(control));
+    }
+    (fields, Kind::RegisterBirth(take_birth(&mut data).into()))
 }
 
 pub(super) fn death(page: &Page, input: &mut Input) -> Draft {
@@ -112,50 +112,4 @@ pub(super) fn divorce(page: &Page, input: &mut Input) -> Draft {
         date: input.date("date"),
     };
     (fields, Kind::EndMarriage(end.into()))
-}
-
-pub(super) fn identity_fields(page: &Page) -> [Field; 5] {
-    [
-        Field::name("name", "field.name"),
-        Field::date("birth_date", "field.birth_date"),
-        Field::radios("sex", "field.sex", choices(page, 1.., v1::Sex::as_str_name)),
-        code_field(page, "ethnicity", &ETHNICITIES, 1..=55),
-        Field::text("nationalities", "field.nationalities").hint("counter.nationalities_hint"),
-    ]
-}
-
-pub(super) fn code_field(
-    page: &Page,
-    name: &str,
-    list: &CodeList,
-    codes: RangeInclusive<u8>,
-) -> Field {
-    let choices = codes
-        .map(|code| format!("{code:02}"))
-        .map(|code| (code.clone(), person::coded(page, list, &code)));
-    Field::select(name, &format!("field.{name}"), choices.collect()).optional()
-}
-
-pub(super) fn nationalities(input: &Input) -> Vec<String> {
-    input
-        .get("nationalities")
-        .split_terminator([',', ';'])
-        .map(values::country)
-        .collect()
-}
-
-pub(super) fn relative_fields(who: &str) -> [Field; 2] {
-    [
-        Field::name(&format!("{who}.name"), &format!("field.{who}.name")).optional(),
-        Field::digits(&format!("{who}.pin"), &format!("field.{who}.pin")).optional(),
-    ]
-}
-
-pub(super) fn relative(input: &Input, who: &str) -> Option<v1::RelatedPerson> {
-    input.under(who).next().map(|_| v1::RelatedPerson {
-        name: input.name(&format!("{who}.name")),
-        pin: input.digits(&format!("{who}.pin")),
-        cmnd: input.digits(&format!("{who}.cmnd")),
-        nationality: values::country(input.part(who, "nationality")),
-    })
 }

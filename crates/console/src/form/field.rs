@@ -87,6 +87,13 @@ impl Field {
         }
     }
 
+    pub(crate) fn required(self) -> Self {
+        Self {
+            optional: false,
+            ..self
+        }
+    }
+
     pub(crate) fn hint(self, key: &str) -> Self {
         Self {
             hint: Some(key.to_owned()),

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use banyan_domain::law::Rule;
-use banyan_domain::{CommandFamily, CommandName, FindingCode};
+use banyan_domain::{CommandFamily, CommandName, FindingCode, PersonField};
+use banyan_wire::person::{Entry, Slot};
 
 use super::*;
 
@@ -87,6 +88,23 @@ fn findings_record_commands_and_legal_rules_are_translated() {
         .chain(rules.filter(|text| text.is_ascii()))
         .collect();
     assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn every_field_and_choice_has_a_label() {
+    let (mut keys, mut data) = (Vec::new(), Default::default());
+    for entry in Entry::all() {
+        keys.push(match entry.field {
+            PersonField::Contact => format!("field.{}", entry.part),
+            _ => format!("field.{}", entry.path()),
+        });
+        if let Slot::Choice(_, words) = entry.slot(&mut data) {
+            let key = |word| format!("{}_{word}", entry.name()).to_uppercase();
+            keys.extend(words.iter().map(|it| key(it.0)));
+        }
+    }
+    keys.retain(|key| Language::English.find(key).is_none());
+    assert!(keys.is_empty(), "{keys:?}");
 }
 
 #[test]

@@ -10,9 +10,7 @@ use crate::persons::record::PersonData;
 use crate::policy::Resource;
 use crate::state::event::EventKind;
 use crate::state::view::View;
-use crate::values::contact::Contact;
 use crate::values::date::BirthDate;
-use crate::values::places::Place;
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterBirth) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::BirthPlace(&command.birth_registration_place)) {
@@ -30,31 +28,21 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterBirth) -> De
     Ok(Ok(change))
 }
 
-/// The record that the eight items make, with the place of birth that the law has added. What they do not say stays unsaid: residence is registered by its own procedure.
+/// The record of a newborn. Residence stays empty, because it has its own procedure.
 pub(super) fn record(command: &RegisterBirth) -> PersonData {
     PersonData {
-        name: command.name.clone(),
-        birth_date: BirthDate::Full(command.birth_date),
-        sex: command.sex,
         birth_registration_place: command.birth_registration_place.clone(),
         native_place: command.native_place.clone(),
         ethnicity: command.ethnicity,
-        religion: None,
-        nationalities: command.nationalities.clone(),
-        marital_status: None,
-        permanent_residence: Place::default(),
-        temporary_residence: None,
-        temporary_absence: None,
-        current_residence: Place::default(),
-        blood_group: None,
         father: command.father.clone(),
         mother: command.mother.clone(),
-        spouse: None,
         legal_representative: command.legal_representative.clone(),
-        household: None,
-        cmnd: None,
-        other_name: None,
         birth_place: command.birth_place.clone(),
-        contact: Contact::default(),
+        ..PersonData::new(
+            command.name.clone(),
+            BirthDate::Full(command.birth_date),
+            command.sex,
+            command.nationalities.clone(),
+        )
     }
 }

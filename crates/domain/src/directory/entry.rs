@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+pub use crate::persons::fields::SharedField;
 use crate::values::codes::coded;
-use crate::{AsciiCode, Principal, Provenance, Role, Text, ValueFault, VersionNumber};
+use crate::{AsciiCode, Principal, Provenance, Role, Text, VersionNumber};
 
 /// The name of an entry, unique within its kind. An officer's is the principal.
 pub type EntryId = Principal;
@@ -21,66 +22,6 @@ coded! {
         Officer = 2 "officer",
         /// See [`Purpose`].
         Purpose = 3 "purpose",
-    }
-}
-
-coded! {
-    /// A field that a purpose can cover. Labels are stored.
-    SharedField {
-        /// The name.
-        Name = 1 "name",
-        /// The birth date.
-        BirthDate = 2 "birth_date",
-        /// The sex.
-        Sex = 3 "sex",
-        /// The place of birth registration.
-        BirthRegistrationPlace = 4 "birth_registration_place",
-        /// The place of birth.
-        BirthPlace = 5 "birth_place",
-        /// The native place.
-        NativePlace = 6 "native_place",
-        /// The ethnicity.
-        Ethnicity = 7 "ethnicity",
-        /// The religion.
-        Religion = 8 "religion",
-        /// The nationalities.
-        Nationalities = 9 "nationalities",
-        /// The marital status.
-        MaritalStatus = 10 "marital_status",
-        /// The permanent residence.
-        PermanentResidence = 11 "permanent_residence",
-        /// The temporary residence.
-        TemporaryResidence = 12 "temporary_residence",
-        /// The current residence.
-        CurrentResidence = 13 "current_residence",
-        /// The blood group.
-        BloodGroup = 14 "blood_group",
-        /// The father.
-        Father = 15 "father",
-        /// The mother.
-        Mother = 16 "mother",
-        /// The spouse.
-        Spouse = 17 "spouse",
-        /// The legal representative.
-        LegalRepresentative = 18 "legal_representative",
-        /// The 9-digit card number.
-        Cmnd = 19 "cmnd",
-        /// Whether the person is alive.
-        LifeStatus = 20 "life_status",
-    }
-}
-
-impl SharedField {
-    /// The field with this label.
-    ///
-    /// # Errors
-    /// There is none.
-    pub fn parse(label: &str) -> Result<Self, ValueFault> {
-        let found = Self::ALL.iter().find(|field| field.label() == label);
-        found.copied().ok_or_else(|| {
-            let labels: Vec<_> = Self::ALL.iter().map(|field| field.label()).collect();
-            ValueFault::new(format!("must be one of {}", labels.join(", ")))
-        })
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! The day of the paper selects the law. Nobody was asked for an e-mail address in 2021, so that a form of that year has none.
 
+use crate::persons::fields::{FIELDS, FieldInfo};
 use crate::persons::record::PersonData;
 use crate::values::codes::coded;
 use crate::values::date::CalendarDate;
@@ -120,31 +121,19 @@ impl ItemList {
         }
     }
 
-    /// The items that a record says otherwise than the one before, or says for the first time, and that this law does not list.
+    /// The items to which `after` gives a new value although this law does not list them.
     ///
-    /// Only those are looked for that came with the newest law. What a form has always had beside the items, such as the number of the old card, stays.
+    /// The CMND number is exempt, because forms asked for it before the law listed it.
     #[must_use]
     pub fn unlisted(&self, before: Option<&PersonData>, after: &PersonData) -> Vec<Item> {
-        let said = [
-            (
-                Item::OtherName,
-                after.other_name.is_some()
-                    && before.is_none_or(|before| before.other_name != after.other_name),
-            ),
-            (
-                Item::BirthPlace,
-                !after.birth_place.is_empty()
-                    && before.is_none_or(|before| before.birth_place != after.birth_place),
-            ),
-            (
-                Item::Contact,
-                !after.contact.is_empty()
-                    && before.is_none_or(|before| before.contact != after.contact),
-            ),
-        ];
-        let said = said.into_iter().filter(|(_, said)| *said);
-        let unlisted = said.filter(|(item, _)| !self.items.contains(item));
-        unlisted.map(|(item, _)| item).collect()
+        let is_new = |info: &&FieldInfo| {
+            let value = after.value(info.field);
+            !value.is_empty() && before.is_none_or(|before| before.value(info.field) != value)
+        };
+        let items = FIELDS.iter().filter(is_new).map(|info| info.item);
+        items
+            .filter(|item| *item != Item::Cmnd && !self.items.contains(item))
+            .collect()
     }
 }
 

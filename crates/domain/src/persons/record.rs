@@ -411,6 +411,41 @@ pub struct PersonData {
 }
 
 impl PersonData {
+    /// A record with only the required fields.
+    #[must_use]
+    pub fn new(
+        name: PersonName,
+        birth_date: BirthDate,
+        sex: Sex,
+        nationalities: Nationalities,
+    ) -> Self {
+        Self {
+            name,
+            birth_date,
+            sex,
+            birth_registration_place: Place::default(),
+            native_place: Place::default(),
+            ethnicity: None,
+            religion: None,
+            nationalities,
+            marital_status: None,
+            permanent_residence: Place::default(),
+            temporary_residence: None,
+            temporary_absence: None,
+            current_residence: Place::default(),
+            blood_group: None,
+            father: None,
+            mother: None,
+            spouse: None,
+            legal_representative: None,
+            household: None,
+            cmnd: None,
+            other_name: None,
+            birth_place: Place::default(),
+            contact: Contact::default(),
+        }
+    }
+
     /// Every place field, in a fixed order.
     pub(crate) fn places(&self) -> [Option<&Place>; 7] {
         [

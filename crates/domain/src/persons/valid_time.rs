@@ -7,38 +7,12 @@ mod kin;
 
 use std::sync::Arc;
 
+use crate::persons::fields::FIELDS;
 use crate::persons::link::Link;
-use crate::persons::record::{PersonData, TemporaryStay};
+use crate::persons::record::TemporaryStay;
 use crate::persons::version::PersonVersion;
 use crate::values::date::{CalendarDate, DeathDate};
 use crate::values::ids::VersionNumber;
-
-/// Calls a macro with the names of all items of [`PersonData`]. One that is added and not named here does not compile.
-macro_rules! items {
-    ($each:ident!($($arguments:tt)*)) => {
-        $each!($($arguments)* [
-            name, birth_date, sex, birth_registration_place, native_place, ethnicity, religion, nationalities, marital_status, permanent_residence,
-            temporary_residence, temporary_absence, current_residence, blood_group, father, mother, spouse, legal_representative, household, cmnd,
-            other_name, birth_place, contact
-        ])
-    };
-}
-
-/// The names of the items in which two records differ, in the order of the law.
-pub fn differing<'a>(
-    one: &'a PersonData,
-    other: &'a PersonData,
-) -> impl Iterator<Item = &'static str> + use<'a> {
-    macro_rules! compared {
-        ([$($item:ident),*]) => {{
-            let PersonData { $($item: _),* } = one;
-            [$((stringify!($item), one.$item != other.$item)),*]
-        }};
-    }
-    let items = items!(compared!());
-    let different = items.into_iter().filter(|(_, different)| *different);
-    different.map(|(item, _)| item)
-}
 
 /// What was true on a day, as far as these versions of one person tell, from the first one on. The number, the version and where it comes from are those of the last:
 /// they say who it is and up to where it was looked. None: nobody had been born.
@@ -81,7 +55,7 @@ pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVe
     })
 }
 
-/// Takes what a version changes into the truth of a day.
+/// Applies a version's changes to what was true on `day`.
 fn follow(
     truth: &mut PersonVersion,
     before: &PersonVersion,
@@ -92,28 +66,38 @@ fn follow(
         return;
     }
     let happened = after.since.is_some();
-    macro_rules! followed {
-        ($truth:expr, $before:expr, $after:expr, [$($item:ident),*]) => {
-            $(follow_item(&mut $truth.$item, &$before.$item, &$after.$item, happened);)*
-        };
-    }
-    followed!(
-        truth,
-        before,
-        after,
-        [death, death_recorded, residence, officer]
+    follow_value(&mut truth.death, &before.death, &after.death, happened);
+    let recorded = (&before.death_recorded, &after.death_recorded);
+    follow_value(&mut truth.death_recorded, recorded.0, recorded.1, happened);
+    follow_value(
+        &mut truth.residence,
+        &before.residence,
+        &after.residence,
+        happened,
     );
-    if before.data != after.data {
-        let data = Arc::make_mut(&mut truth.data);
-        items!(followed!(data, before.data, after.data,));
+    follow_value(
+        &mut truth.officer,
+        &before.officer,
+        &after.officer,
+        happened,
+    );
+    for info in FIELDS {
+        let [known, old, new] = [&*truth, before, after].map(|it| it.data.value(info.field));
+        if applies(&known, &old, &new, happened) {
+            Arc::make_mut(&mut truth.data).copy_field(info.field, &after.data);
+        }
     }
 }
 
-/// An event says how it is from then on. A correction puts right what was wrong, and not what had been otherwise before that.
-fn follow_item<T: Clone + PartialEq>(truth: &mut T, before: &T, after: &T, happened: bool) {
-    if before != after && (happened || truth == before) {
+fn follow_value<T: Clone + PartialEq>(truth: &mut T, before: &T, after: &T, happened: bool) {
+    if applies(truth, before, after, happened) {
         truth.clone_from(after);
     }
+}
+
+/// An event always applies. A correction replaces only the value that it found wrong.
+fn applies<T: PartialEq>(truth: &T, before: &T, after: &T, happened: bool) -> bool {
+    before != after && (happened || truth == before)
 }
 
 fn was_on(stay: &TemporaryStay, day: CalendarDate) -> bool {

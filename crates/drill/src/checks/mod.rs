@@ -2,5 +2,6 @@
 
 pub mod alerts;
 pub mod checker;
-pub mod digest;
 pub mod post_run;
+
+pub use banyan_operator::digest;

@@ -209,7 +209,7 @@ async fn rot(
         flushed.map_err(|source| DrillError::Call { what, source })?;
         cluster.flip_bit(node)?;
         observer.note(&format!("one bit flipped in the state of {node}"));
-        let scrub = crate::jobs::run(&operator, node, "scrub").await;
+        let scrub = banyan_operator::jobs::run(&operator, node, "scrub").await;
         if !scrub.is_ok_and(|it| !it.failing) || cluster.repairs(node) != repairs {
             break;
         }

@@ -2,8 +2,9 @@
 
 pub mod demo_report;
 pub mod drill_report;
-pub mod evidence;
 pub(crate) mod picture;
 pub mod restore_report;
 pub mod summary;
 pub mod timeline;
+
+pub use banyan_operator::evidence;

@@ -6,19 +6,19 @@ use banyan_wire::v1::{self, ErrorDetail};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Sent, Shape};
+use super::{Json, Sent, list};
 
 shapes! {
     it, sent;
     IssueConfirmationResponse => Issued {
-        statement: Statement = Shape::new(it.statement.unwrap_or_default(), sent)?,
+        statement: Statement = it.statement.unwrap_or_default().json(sent)?,
         code: String = it.code,
         pdf: String = token(&it.pdf).unwrap_or_default(),
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     VerifyConfirmationResponse => Verified {
         validity: String = word(it.validity().as_str_name(), "CONFIRMATION_VALIDITY_"),
-        statement: Option<Statement> = it.statement.map(|one| Shape::new(one, sent)).transpose()?,
+        statement: Option<Statement> = it.statement.map(|one| one.json(sent)).transpose()?,
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     ResidenceStatement => Statement {
@@ -27,7 +27,7 @@ shapes! {
         birth_date: Option<String> = it.birth_date.as_ref().map(date),
         permanent_residence: Option<String> = given(it.permanent_residence),
         temporary_residence: Option<String> = given(it.temporary_residence),
-        members: Vec<StatedMember> = Shape::list(it.members, sent)?,
+        members: Vec<StatedMember> = list(it.members, sent)?,
         issued: Option<String> = it.issued.as_ref().map(date),
         expires: Option<String> = it.expires.as_ref().map(date),
     }

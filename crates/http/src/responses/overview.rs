@@ -6,18 +6,18 @@ use banyan_wire::v1::{self, ErrorDetail};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Sent, Shape};
+use super::{Json, Sent, list};
 
 shapes! {
     it, sent;
     GetOverviewResponse => Overview {
-        status: NodeStatus = Shape::new(it.status.unwrap_or_default(), sent)?,
-        certificates: Vec<CertificateExpiry> = Shape::list(it.certificates, sent)?,
+        status: NodeStatus = it.status.unwrap_or_default().json(sent)?,
+        certificates: Vec<CertificateExpiry> = list(it.certificates, sent)?,
         last_backup: Option<String> = timestamp(it.last_backup_ms),
         backup_failure: Option<String> = given(it.backup_failure),
-        drills: Vec<DrillSummary> = Shape::list(it.drills, sent)?,
+        drills: Vec<DrillSummary> = list(it.drills, sent)?,
         drills_failure: Option<String> = given(it.drills_failure),
-        jobs: Vec<Job> = Shape::list(it.jobs, sent)?,
+        jobs: Vec<Job> = list(it.jobs, sent)?,
     }
     Job => Job {
         name: String = it.name,
@@ -37,7 +37,7 @@ shapes! {
         survival_goal: String = it.survival_goal,
         survival_now: String = it.survival_now,
         conditions: Vec<String> = it.conditions.into_iter().map(|one| one.name).collect(),
-        members: Vec<MemberStatus> = Shape::list(it.members, sent)?,
+        members: Vec<MemberStatus> = list(it.members, sent)?,
     }
     MemberStatus => MemberStatus {
         node_id: u64 = it.node_id,

@@ -1,10 +1,14 @@
 //! From a form to the `RegisterPerson` command that it asks for, and from a command's field back to the column.
 
+use std::sync::LazyLock;
+
+use banyan_domain::FIELDS;
+use banyan_wire::person::{Slot, slot};
 use banyan_wire::v1;
 use v1::command::Kind;
 
 use super::{COLUMNS, Column, Form, FormFault};
-use crate::values::{self, BLOOD_GROUPS, DEATH_KINDS, MARITAL_STATUSES, RELATIONS, SEXES};
+use crate::values::{self, DEATH_KINDS, RELATIONS};
 
 /// The command that a form asks for: registration from a collected form (DC01).
 ///
@@ -86,32 +90,32 @@ fn assemble(form: &mut Form, faults: &mut Vec<FormFault>) -> v1::Command {
     }
 }
 
+/// The first column of each row of [`FIELDS`].
+static FIRST_COLUMNS: LazyLock<Vec<Column>> = LazyLock::new(|| {
+    let first = |name| column_of(&format!("data.{name}")).expect("every field has a column");
+    FIELDS.iter().map(|info| first(info.name)).collect()
+});
+
+/// Takes text as written. [`super::repair`] normalises it if that gives an invalid command.
 fn data(form: &mut Form, faults: &mut Vec<FormFault>) -> v1::PersonData {
-    v1::PersonData {
-        name: name(form, Column::FamilyName),
-        birth_date: date(form, Column::BirthDate, faults),
-        sex: word(form, Column::Sex, &SEXES, faults),
-        birth_registration_place: place(form, Column::BirthRegistrationProvince),
-        native_place: place(form, Column::NativeProvince),
-        ethnicity: form.take(Column::Ethnicity),
-        religion: form.take(Column::Religion),
-        nationalities: nationalities(form),
-        marital_status: word(form, Column::MaritalStatus, &MARITAL_STATUSES, faults),
-        permanent_residence: place(form, Column::PermanentProvince),
-        temporary_residence: stay(form, Column::TemporaryProvince, faults),
-        temporary_absence: stay(form, Column::AbsenceProvince, faults),
-        current_residence: place(form, Column::CurrentProvince),
-        blood_group: word(form, Column::BloodGroup, &BLOOD_GROUPS, faults),
-        father: related(form, Column::FatherFamilyName),
-        mother: related(form, Column::MotherFamilyName),
-        spouse: related(form, Column::SpouseFamilyName),
-        legal_representative: related(form, Column::RepresentativeFamilyName),
-        household: household(form, faults),
-        cmnd: form.take(Column::Cmnd),
-        other_name: form.take(Column::OtherName),
-        birth_place: place(form, Column::BirthProvince),
-        contact: contact(form),
+    let mut data = v1::PersonData::default();
+    for (info, &first) in FIELDS.iter().zip(&*FIRST_COLUMNS) {
+        match slot(&mut data, info.field) {
+            Slot::Name(it) => *it = name(form, first),
+            Slot::Date(it) => *it = date(form, first, faults),
+            Slot::Choice(it, words) => *it = word(form, first, words, faults),
+            Slot::Code(it, _) | Slot::Number(it) | Slot::Text(it) | Slot::Country(it) => {
+                *it = form.take(first);
+            }
+            Slot::Countries(it) => *it = countries(form, first),
+            Slot::Place(it) => *it = place(form, first),
+            Slot::Stay(it) => *it = stay(form, first, faults),
+            Slot::Relative(it) => *it = related(form, first),
+            Slot::Household(it) => *it = household(form, faults),
+            Slot::Contact(it) => *it = contact(form),
+        }
     }
+    data
 }
 
 fn contact(form: &mut Form) -> Option<v1::Contact> {
@@ -209,8 +213,8 @@ fn related(form: &mut Form, family: Column) -> Option<v1::RelatedPerson> {
 }
 
 /// Country codes separated by semicolons.
-fn nationalities(form: &Form) -> Vec<String> {
-    form.get(Column::Nationalities)
+fn countries(form: &Form, column: Column) -> Vec<String> {
+    form.get(column)
         .split(';')
         .map(str::trim)
         .filter(|code| !code.is_empty())

@@ -1,10 +1,10 @@
 //! The second reading of a form that is invalid as written: spaces, names for codes, lost zeros.
 
 use banyan_domain::AreaCode;
-use banyan_wire::v1;
+use banyan_wire::{text, v1};
 
 use super::{COLUMNS, Column, Form, FormFault, command};
-use crate::values::{self, ETHNICITIES, RELIGIONS};
+use crate::values;
 
 /// Normalises every cell and builds the command.
 pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<FormFault>> {
@@ -57,21 +57,15 @@ fn normalise(form: &Form, column: Column) -> Result<String, String> {
             values::date(form.get(Column::Issued)).ok(),
         )
     };
-    Ok(match column.name().rsplit('_').next().unwrap_or_default() {
+    let name = column.path().rsplit('.').next().unwrap_or_default();
+    Ok(match name {
         "pin" => values::personal_number(text, 12)?,
         "cmnd" => values::personal_number(text, 9)?,
         "mobile" => values::personal_number(text, 10)?,
-        "ethnicity" => ETHNICITIES.code(text)?,
-        "religion" => RELIGIONS.code(text)?,
         "province" => unit(2, 0)?,
         "district" => unit(3, 1)?,
         "ward" => unit(5, 2)?,
-        "country" | "nationality" => values::country(text),
-        "nationalities" => text
-            .split([';', ','])
-            .map(values::country)
-            .collect::<Vec<_>>()
-            .join(";"),
-        _ => text.to_owned(),
+        "nationalities" => text::countries(text).join(";"),
+        _ => text::normalise(name, text)?,
     })
 }

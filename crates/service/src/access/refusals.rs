@@ -15,7 +15,7 @@ use banyan_wire::v1::{ErrorDetail, IdentifyRequest};
 use prost::Message as _;
 
 use crate::identification::search::CaseNumber;
-use crate::operation::Operation as _;
+use crate::operation::{Operation as _, subject_of};
 use crate::pipeline::access_log::Access;
 use crate::{CallContext, Service, ServiceParts};
 
@@ -197,18 +197,9 @@ fn subject(method: &Method) -> (&str, &str) {
             Some(Number::Pin(pin)) => (pin, &it.purpose),
             _ => ("", &it.purpose),
         },
-        Method::FindPersons(it) => (&it.pin, &it.purpose),
-        Method::GetHistory(it) => (&it.pin, &it.purpose),
-        Method::GetResidence(it) => (&it.pin, &it.purpose),
-        Method::GetCards(it) => (&it.pin, &it.purpose),
-        Method::GetCardStatus(it) => (&it.pin, &it.purpose),
-        Method::ListBiometricReviews(it) => (&it.pin, &it.purpose),
         Method::VerifyCardHolder(it) => (&it.pin, ""),
         Method::ReadEvents(it) => ("", &it.purpose),
-        Method::QueryPerson(it) => (&it.pin, &it.purpose),
-        Method::ListAccess(it) => (&it.pin, &it.purpose),
-        Method::VerifyBiometrics(it) => (&it.pin, &it.purpose),
-        _ => ("", search(method).map_or("", |it| &it.purpose)),
+        _ => subject_of(method).unwrap_or(("", search(method).map_or("", |it| &it.purpose))),
     }
 }
 

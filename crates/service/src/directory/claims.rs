@@ -2,17 +2,19 @@
 
 use banyan_domain::directory::SharedField as Field;
 use banyan_domain::{
-    AreaCode, Cmnd, FieldFault, PersonData, PersonVersion, Pin, Place, RelatedPerson, UnitsOn, fold,
+    AreaCode, Cmnd, CountryCode, FIELDS, FieldFault, FieldInfo, FieldKind, FieldValue,
+    PersonVersion, Pin, Place, UnitsOn, fold,
 };
 use banyan_wire::cards::given;
 use banyan_wire::person::{
-    birth_date_from_wire, name_from_wire, person_data_to_wire, place_from_wire,
+    Slot, birth_date_from_wire, name_from_wire, person_data_to_wire, place_from_wire, select, slot,
 };
 use banyan_wire::v1;
 
 use crate::pipeline::validation::Faults;
 
 type Check = Box<dyn Fn(&PersonVersion, UnitsOn<'_>) -> bool + Send + Sync>;
+type ValueCheck = Box<dyn Fn(FieldValue<'_>, UnitsOn<'_>) -> bool + Send + Sync>;
 
 /// The claimed fields. They are parsed before the look-up, so no error depends on the record.
 #[derive(Default)]
@@ -20,145 +22,114 @@ pub(super) struct Claims(pub(super) Vec<(Field, Check)>);
 
 impl Claims {
     pub(super) fn parse(request: &v1::QueryPersonRequest, faults: &mut Faults) -> Self {
-        let mut claims = Self::default();
-        let mut data = *request.claimed.clone().unwrap_or_default();
-        let name = data
-            .name
-            .take()
-            .map(|it| name_from_wire(&it, "claimed.name"));
-        if let Some(name) = name.and_then(|it| faults.take_all(it)) {
-            claims.add(Field::Name, move |it, _| it.data.name.is_spelling_of(&name));
-        }
-        let born = data
-            .birth_date
-            .take()
-            .map(|it| birth_date_from_wire(&it, "claimed.birth_date"));
-        if let Some(born) = born.and_then(|it| faults.take_all(it)) {
-            claims.add(Field::BirthDate, move |it, _| it.data.birth_date == born);
+        let claimed = request.claimed.as_deref().cloned().unwrap_or_default();
+        let mut checks = Vec::new();
+        for info in FIELDS {
+            if let Some(code) = info.shared
+                && let Some(check) = check(info, &claimed, faults)
+            {
+                checks.push((rank(info.kind), code, check));
+            }
         }
         if let Some(status) = given(request.claimed_life_status) {
-            claims.add(Field::LifeStatus, move |it, _| {
-                it.life_status().code() == status
-            });
+            let check: Check = Box::new(move |it, _| it.life_status().code() == status);
+            checks.push((rank(FieldKind::Date), Field::LifeStatus, check));
         }
-        if let Some(countries) = given(std::mem::take(&mut data.nationalities)) {
-            claims.add(Field::Nationalities, move |it, _| {
-                let held = it.data.nationalities.codes();
-                countries
-                    .iter()
-                    .all(|one| held.iter().any(|it| it.as_str() == one))
-            });
-        }
-        claims.equal(Field::Sex, &mut data, |it| &mut it.sex);
-        claims.equal(Field::Ethnicity, &mut data, |it| &mut it.ethnicity);
-        claims.equal(Field::Religion, &mut data, |it| &mut it.religion);
-        claims.equal(Field::MaritalStatus, &mut data, |it| &mut it.marital_status);
-        claims.equal(Field::BloodGroup, &mut data, |it| &mut it.blood_group);
-        claims.equal(Field::Cmnd, &mut data, |it| &mut it.cmnd);
-        macro_rules! take {
-            ($parser:ident: $($field:ident $name:ident),+) => {
-                $(claims.$parser(faults, Field::$field, data.$name.take(), |it| &it.$name);)+
-            };
-        }
-        take! {
-            place: BirthRegistrationPlace birth_registration_place, BirthPlace birth_place,
-            NativePlace native_place, PermanentResidence permanent_residence,
-            CurrentResidence current_residence
-        }
-        take! {
-            relative: Father father, Mother mother, Spouse spouse,
-            LegalRepresentative legal_representative
-        }
-        if let Some(stay) = data.temporary_residence.take()
-            && let Some(claimed) = place(
-                faults,
-                Field::TemporaryResidence,
-                &stay.place.unwrap_or_default(),
-            )
-        {
-            claims.add(Field::TemporaryResidence, move |it, units| {
-                let stay = it.data.temporary_residence.as_ref();
-                stay.is_some_and(|stay| is_at(stay.place(), &claimed, units))
-            });
-        }
-        if data != v1::PersonData::default() {
-            let rule = "household, temporary_absence, other_name and contact cannot be verified";
+        if select(claimed, |info| info.shared.is_none()) != v1::PersonData::default() {
+            let names = FIELDS.iter().filter(|info| info.shared.is_none());
+            let names: Vec<_> = names.map(|info| info.name).collect();
+            let rule = format!("{} cannot be verified", names.join(", "));
             faults.0.push(FieldFault::new("claimed", rule));
         }
-        claims
-    }
-
-    fn add(
-        &mut self,
-        field: Field,
-        check: impl Fn(&PersonVersion, UnitsOn<'_>) -> bool + Send + Sync + 'static,
-    ) {
-        self.0.push((field, Box::new(check)));
-    }
-
-    fn equal<T: Default + PartialEq + Send + Sync + 'static>(
-        &mut self,
-        field: Field,
-        data: &mut v1::PersonData,
-        get: fn(&mut v1::PersonData) -> &mut T,
-    ) {
-        if let Some(claimed) = given(std::mem::take(get(data))) {
-            self.add(field, move |it, _| {
-                *get(&mut person_data_to_wire(&it.data)) == claimed
-            });
-        }
-    }
-
-    fn place(
-        &mut self,
-        faults: &mut Faults,
-        field: Field,
-        claimed: Option<v1::Place>,
-        get: fn(&PersonData) -> &Place,
-    ) {
-        if let Some(claimed) = claimed.and_then(|it| place(faults, field, &it)) {
-            self.add(field, move |it, units| {
-                is_at(get(&it.data), &claimed, units)
-            });
-        }
-    }
-
-    fn relative(
-        &mut self,
-        faults: &mut Faults,
-        field: Field,
-        claimed: Option<v1::RelatedPerson>,
-        get: fn(&PersonData) -> &Option<RelatedPerson>,
-    ) {
-        let Some(claimed) = claimed else { return };
-        let path = |part| format!("claimed.{}.{part}", field.label());
-        let name = faults.take_all(name_from_wire(
-            &claimed.name.unwrap_or_default(),
-            &path("name"),
-        ));
-        let pin = given(claimed.pin).and_then(|it| faults.take(&path("pin"), Pin::parse(&it)));
-        let cmnd = given(claimed.cmnd).and_then(|it| faults.take(&path("cmnd"), Cmnd::parse(&it)));
-        let Some(name) = name else { return };
-        self.add(field, move |it, _| {
-            get(&it.data).as_ref().is_some_and(|it| {
-                it.name.is_spelling_of(&name)
-                    && (pin.is_none() || pin == it.pin)
-                    && (cmnd.is_none() || cmnd == it.cmnd)
-            })
-        });
+        checks.sort_by_key(|(rank, code, _)| (*rank, *code));
+        Self(
+            checks
+                .into_iter()
+                .map(|(_, code, check)| (code, check))
+                .collect(),
+        )
     }
 }
 
-fn place(faults: &mut Faults, field: Field, claimed: &v1::Place) -> Option<Place> {
-    let path = format!("claimed.{}", field.label());
-    let place = faults.take_all(place_from_wire(claimed, &path))?;
+/// Responses list the checked fields in this order of kinds, then by sharing code.
+const fn rank(kind: FieldKind) -> u8 {
+    match kind {
+        FieldKind::Name | FieldKind::Date => 0,
+        FieldKind::Countries => 1,
+        FieldKind::Place => 3,
+        FieldKind::Relative => 4,
+        FieldKind::Stay => 5,
+        _ => 2,
+    }
+}
+
+/// Returns the check of one field, unless the field is not claimed or the claim is invalid.
+fn check(info: &FieldInfo, claimed: &v1::PersonData, faults: &mut Faults) -> Option<Check> {
+    let (field, path) = (info.field, format!("claimed.{}", info.name));
+    let only = move |data| select(data, |info| info.field == field);
+    let mut claimed = given(only(claimed.clone()))?;
+    let agrees: ValueCheck = match slot(&mut claimed, field) {
+        Slot::Name(name) => {
+            let name = faults.take_all(name_from_wire(name.as_ref()?, &path))?;
+            Box::new(
+                move |held, _| matches!(held, FieldValue::Name(held) if held.is_spelling_of(&name)),
+            )
+        }
+        Slot::Date(date) => {
+            let date = faults.take_all(birth_date_from_wire(date.as_ref()?, &path))?;
+            Box::new(move |held, _| held == FieldValue::Date(date))
+        }
+        Slot::Countries(codes) => {
+            let codes = std::mem::take(codes);
+            Box::new(move |held, _| {
+                matches!(held, FieldValue::Countries(held) if codes
+                        .iter()
+                        .all(|code| held.codes().iter().any(|it| it.as_str() == code)))
+            })
+        }
+        Slot::Place(claimed) => place(faults, &path, claimed.as_ref()?)?,
+        Slot::Stay(stay) => place(faults, &path, &stay.take()?.place.unwrap_or_default())?,
+        Slot::Relative(claimed) => relative(faults, &path, claimed.take()?)?,
+        _ => {
+            let is_equal = move |it: &PersonVersion| only(person_data_to_wire(&it.data)) == claimed;
+            return Some(Box::new(move |it, _| is_equal(it)));
+        }
+    };
+    Some(Box::new(move |it, units| {
+        agrees(it.data.value(field), units)
+    }))
+}
+
+fn relative(faults: &mut Faults, path: &str, claimed: v1::RelatedPerson) -> Option<ValueCheck> {
+    let path = |part| format!("{path}.{part}");
+    let name = name_from_wire(&claimed.name.unwrap_or_default(), &path("name"));
+    let name = faults.take_all(name);
+    let pin = given(claimed.pin).and_then(|it| faults.take(&path("pin"), Pin::parse(&it)));
+    let cmnd = given(claimed.cmnd).and_then(|it| faults.take(&path("cmnd"), Cmnd::parse(&it)));
+    let country = given(claimed.nationality);
+    let country = country.and_then(|it| faults.take(&path("nationality"), CountryCode::new(&it)));
+    let name = name?;
+    Some(Box::new(move |held, _| {
+        matches!(held, FieldValue::Relative(Some(it)) if it.name.is_spelling_of(&name)
+            && (pin.is_none() || pin == it.pin)
+            && (cmnd.is_none() || cmnd == it.cmnd)
+            && country.zip(it.nationality).is_none_or(|(one, other)| one == other))
+    }))
+}
+
+fn place(faults: &mut Faults, path: &str, claimed: &v1::Place) -> Option<ValueCheck> {
+    let place = faults.take_all(place_from_wire(claimed, path))?;
     if areas(&place).next().is_none() && !place.is_abroad() {
         faults.0.push(FieldFault::new(
             path,
             "must name a unit or a foreign country",
         ));
     }
-    Some(place)
+    Some(Box::new(move |held, units| match held {
+        FieldValue::Place(held) => is_at(held, &place, units),
+        FieldValue::Stay(Some(stay)) => is_at(stay.place(), &place, units),
+        _ => false,
+    }))
 }
 
 fn areas(place: &Place) -> impl Iterator<Item = AreaCode> {

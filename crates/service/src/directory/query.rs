@@ -7,8 +7,8 @@ use banyan_domain::directory::SharedField;
 use banyan_domain::{CalendarDate, PersonVersion, Timestamp};
 use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
-use banyan_wire::person::person_data_to_wire;
-use banyan_wire::v1::{self, ErrorDetail, QueryPersonRequest, QueryPersonResponse};
+use banyan_wire::person::{person_data_to_wire, select};
+use banyan_wire::v1::{ErrorDetail, QueryPersonRequest, QueryPersonResponse};
 
 use super::accounts::granted;
 use super::claims::Claims;
@@ -101,29 +101,14 @@ pub(crate) fn release(
     person: &PersonVersion,
     fields: &BTreeSet<SharedField>,
 ) -> QueryPersonResponse {
-    let mut whole = person_data_to_wire(&person.data);
-    let (mut data, mut life_status) = (v1::PersonData::default(), 0);
-    macro_rules! copy {
-        ($($field:ident $name:ident),+) => {
-            for field in fields {
-                match field {
-                    $(SharedField::$field => data.$name = std::mem::take(&mut whole.$name),)+
-                    SharedField::LifeStatus => life_status = person.life_status().code(),
-                }
-            }
-        };
-    }
-    copy! {
-        Name name, BirthDate birth_date, Sex sex, BirthRegistrationPlace birth_registration_place,
-        BirthPlace birth_place, NativePlace native_place, Ethnicity ethnicity, Religion religion,
-        Nationalities nationalities, MaritalStatus marital_status, BloodGroup blood_group,
-        PermanentResidence permanent_residence, TemporaryResidence temporary_residence,
-        CurrentResidence current_residence, Father father, Mother mother, Spouse spouse,
-        LegalRepresentative legal_representative, Cmnd cmnd
-    }
+    let is_released = |code| fields.contains(&code);
+    let data = select(person_data_to_wire(&person.data), |info| {
+        info.shared.is_some_and(is_released)
+    });
+    let life_status = is_released(SharedField::LifeStatus).then(|| person.life_status().code());
     QueryPersonResponse {
         data: Some(data),
-        life_status,
+        life_status: life_status.unwrap_or_default(),
         ..Default::default()
     }
 }

@@ -83,13 +83,9 @@ pub(crate) fn with_fields(version: &PersonVersion, fields: Fields) -> v1::Person
 
 /// The identity fields, and the names of all others. Made of what may be seen, so that a field added later is withheld.
 fn identity_only(whole: v1::PersonVersion, fields: Fields) -> v1::PersonVersion {
-    let data = whole.data.map(|data| v1::PersonData {
-        name: data.name,
-        birth_date: data.birth_date,
-        sex: data.sex,
-        nationalities: data.nationalities,
-        ..v1::PersonData::default()
-    });
+    let data = whole
+        .data
+        .map(|data| person::select(data, |info| fields.shows(info)));
     v1::PersonVersion {
         person_id: whole.person_id,
         version: whole.version,

@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use banyan_domain::{FeatureLevel, Position, Timestamp, View as _, ViewFault};
+use banyan_io::durable;
 use bytes::Bytes;
 use nix::fcntl::{PosixFadviseAdvice, posix_fadvise};
 use rocksdb::DB;
@@ -367,7 +368,7 @@ pub(super) fn take(
     let directory = core.paths.checkpoints.join(position.index.to_string());
     files::remove_directory(&directory).map_err(io_fault)?;
     fs::rename(&scratch, &directory).map_err(io_fault)?;
-    files::sync_directory(&core.paths.checkpoints).map_err(io_fault)?;
+    durable::sync(&core.paths.checkpoints).map_err(io_fault)?;
     let apart = Apart::of(&core.options, &core.shared);
     Ok(Checkpoint::new(
         directory,

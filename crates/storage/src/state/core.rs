@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
+use banyan_io::durable;
 use bytes::Bytes;
 use rocksdb::{ColumnFamily, DB};
 use tokio::sync::watch;
@@ -345,7 +346,7 @@ pub(super) fn open_current(
     let generation =
         Generation::open(&paths.state, number, options, shared).map_err(database_error)?;
     if forming {
-        files::sync_directory(&paths.state).map_err(io_error)?;
+        durable::sync(&paths.state).map_err(io_error)?;
         generation::write_pointer(&paths.state, number).map_err(io_error)?;
     }
     Ok(Arc::new(generation))

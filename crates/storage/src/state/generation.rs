@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use banyan_io::durable;
 use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, ReadOptions, Snapshot};
 use self_cell::self_cell;
 
@@ -100,7 +101,7 @@ pub(super) fn read_pointer(root: &Path) -> Result<Option<u64>, OpenError> {
 
 /// Makes `number` the generation in use, durably. A crash leaves the old or the new one, never neither.
 pub(super) fn write_pointer(root: &Path, number: u64) -> io::Result<()> {
-    files::write_atomically(&root.join(POINTER), format!("{number}\n").as_bytes())
+    durable::replace(&root.join(POINTER), format!("{number}\n").as_bytes())
 }
 
 /// Removes every generation but `number`: what an interrupted installation, or one that finished just before a crash, has left.

@@ -16,6 +16,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use banyan_io::durable;
+
 use super::checkpoint::{Checkpoint, CheckpointFile, CheckpointManifest};
 use crate::files;
 
@@ -90,7 +92,7 @@ impl Inbox {
         let path = manifest_path(&self.root, name);
         // Before the first file: a restart takes a directory without it for litter.
         if !path.exists() {
-            files::write_atomically(&path, &manifest.encode())?;
+            durable::replace(&path, &manifest.encode())?;
         }
         fs::create_dir_all(&directory)?;
         let mut others = received(&self.root)?;

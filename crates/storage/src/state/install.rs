@@ -15,6 +15,8 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use banyan_io::durable;
+
 use super::checkpoint::{CheckpointManifest, ManifestError};
 use super::core::Core;
 use super::generation::{Generation, generation_directory, write_pointer};
@@ -346,8 +348,8 @@ pub(super) fn install(core: &Core, verified: VerifiedCheckpoint) -> Result<Appli
     let target = generation_directory(root, number);
     files::remove_directory(&target).map_err(io_fault)?;
     fs::rename(&verified.directory, &target).map_err(io_fault)?;
-    files::sync_directory(&core.paths.incoming).map_err(io_fault)?;
-    files::sync_directory(root).map_err(io_fault)?;
+    durable::sync(&core.paths.incoming).map_err(io_fault)?;
+    durable::sync(root).map_err(io_fault)?;
     reached(InstallStep::Moved);
 
     let (generation, applied, membership) = match open(core, number, manifest) {
@@ -360,7 +362,7 @@ pub(super) fn install(core: &Core, verified: VerifiedCheckpoint) -> Result<Appli
     reached(InstallStep::Opened);
 
     // RocksDB syncs what it writes while opening; the names of those files are synced here.
-    files::sync_directory(&target).map_err(io_fault)?;
+    durable::sync(&target).map_err(io_fault)?;
     identity::raise_format(&core.paths.data, manifest.format).map_err(io_fault)?;
     write_pointer(root, number).map_err(io_fault)?;
     reached(InstallStep::Switched);

@@ -1,62 +1,106 @@
-//! The items of a person's record, as JSON.
+//! A person's fields as JSON.
 
-use crate::v1;
-use schemars::JsonSchema;
-use serde::Serialize;
+use std::borrow::Cow;
+
+use banyan_domain::{FIELDS, FieldKind};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Serialize, Serializer};
 
 use super::{date, full_name, word};
+use crate::person::{Entry, Slot, slot};
+use crate::v1;
 
-/// The items of the law; empty ones are left out.
-#[derive(Debug, Default, Serialize, JsonSchema)]
-pub(super) struct Data {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    name: Option<Name>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    birth_date: Option<String>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    sex: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    birth_registration_place: Option<Place>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    native_place: Option<Place>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    ethnicity: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    religion: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    nationalities: Vec<String>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    marital_status: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    permanent_residence: Option<Place>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    temporary_residence: Option<Stay>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    temporary_absence: Option<Stay>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    current_residence: Option<Place>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    blood_group: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    father: Option<Related>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    mother: Option<Related>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    spouse: Option<Related>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    legal_representative: Option<Related>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    household: Option<Household>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    cmnd: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    other_name: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    birth_place: Option<Place>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    mobile: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    email: String,
+/// An object with a member for each field that has a value. Contact details are flattened.
+#[derive(Default)]
+pub(super) struct Data(Vec<(&'static str, Member)>);
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Member {
+    Text(String),
+    List(Vec<String>),
+    Name(Name),
+    Place(Place),
+    Stay(Stay),
+    Related(Related),
+    Household(Box<Household>),
+}
+
+impl Data {
+    pub(super) fn of(data: &v1::PersonData) -> Self {
+        let (mut data, mut members) = (data.clone(), Vec::new());
+        let text = |slot: Slot<'_>| {
+            Some(slot.text())
+                .filter(|it| !it.is_empty())
+                .map(Member::Text)
+        };
+        for info in FIELDS {
+            let member = match slot(&mut data, info.field) {
+                Slot::Name(it) => it.as_ref().map(Name::of).map(Member::Name),
+                Slot::Countries(it) => (!it.is_empty()).then(|| Member::List(it.clone())),
+                Slot::Place(it) => it.as_ref().map(Place::of).map(Member::Place),
+                Slot::Stay(it) => it.as_ref().map(Stay::of).map(Member::Stay),
+                Slot::Relative(it) => it.as_ref().map(Related::of).map(Member::Related),
+                Slot::Household(it) => {
+                    let household = it.as_ref().map(Household::of);
+                    household.map(|it| Member::Household(Box::new(it)))
+                }
+                Slot::Contact(_) => {
+                    let parts = Entry::of(info);
+                    members
+                        .extend(parts.filter_map(|it| Some((it.part, text(it.slot(&mut data))?))));
+                    None
+                }
+                single => text(single),
+            };
+            members.extend(member.map(|member| (info.name, member)));
+        }
+        Self(members)
+    }
+}
+
+impl std::fmt::Debug for Data {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Data(redacted)")
+    }
+}
+
+impl Serialize for Data {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|(name, member)| (name, member)))
+    }
+}
+
+impl JsonSchema for Data {
+    fn schema_name() -> Cow<'static, str> {
+        "Data".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut properties = std::collections::BTreeMap::new();
+        for info in FIELDS {
+            let schema = match info.kind {
+                FieldKind::Name => generator.subschema_for::<Option<Name>>(),
+                FieldKind::Date => generator.subschema_for::<Option<String>>(),
+                FieldKind::Countries => generator.subschema_for::<Vec<String>>(),
+                FieldKind::Place => generator.subschema_for::<Option<Place>>(),
+                FieldKind::Stay => generator.subschema_for::<Option<Stay>>(),
+                FieldKind::Relative => generator.subschema_for::<Option<Related>>(),
+                FieldKind::Household => generator.subschema_for::<Option<Household>>(),
+                _ => generator.subschema_for::<String>(),
+            };
+            if info.kind == FieldKind::Contact {
+                properties.extend(Entry::of(info).map(|entry| (entry.part, schema.clone())));
+            } else {
+                properties.insert(info.name, schema);
+            }
+        }
+        json_schema!({
+            "description": "The items of the law; empty ones are left out.",
+            "type": "object",
+            "properties": properties,
+        })
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -116,38 +160,6 @@ pub(super) struct Household {
     #[serde(skip_serializing_if = "Option::is_none")]
     head: Option<Related>,
     members: Vec<Related>,
-}
-
-impl Data {
-    pub(super) fn of(data: &v1::PersonData) -> Self {
-        let contact = data.contact.clone().unwrap_or_default();
-        Self {
-            name: data.name.as_ref().map(Name::of),
-            birth_date: data.birth_date.as_ref().map(date),
-            sex: word(data.sex().as_str_name(), "SEX_"),
-            birth_registration_place: data.birth_registration_place.as_ref().map(Place::of),
-            native_place: data.native_place.as_ref().map(Place::of),
-            ethnicity: data.ethnicity.clone(),
-            religion: data.religion.clone(),
-            nationalities: data.nationalities.clone(),
-            marital_status: word(data.marital_status().as_str_name(), "MARITAL_STATUS_"),
-            permanent_residence: data.permanent_residence.as_ref().map(Place::of),
-            temporary_residence: data.temporary_residence.as_ref().map(Stay::of),
-            temporary_absence: data.temporary_absence.as_ref().map(Stay::of),
-            current_residence: data.current_residence.as_ref().map(Place::of),
-            blood_group: word(data.blood_group().as_str_name(), "BLOOD_GROUP_").to_uppercase(),
-            father: data.father.as_ref().map(Related::of),
-            mother: data.mother.as_ref().map(Related::of),
-            spouse: data.spouse.as_ref().map(Related::of),
-            legal_representative: data.legal_representative.as_ref().map(Related::of),
-            household: data.household.as_ref().map(Household::of),
-            cmnd: data.cmnd.clone(),
-            other_name: data.other_name.clone(),
-            birth_place: data.birth_place.as_ref().map(Place::of),
-            mobile: contact.mobile,
-            email: contact.email,
-        }
-    }
 }
 
 impl Name {

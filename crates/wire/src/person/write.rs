@@ -1,64 +1,13 @@
 //! The person's record from the domain to the wire.
 
 use banyan_domain::{
-    AbsenceCase, BirthDate, BloodGroup, CalendarDate, Contact, CountryCode, Death, DistrictCode,
-    EmailAddress, Ethnicity, Finding, Household, Link, MaritalStatus, MobileNumber, Nationalities,
-    PersonData, PersonName, PersonVersion, Pin, Place, Provenance, ProvinceCode, RelatedPerson,
-    Religion, Residence, Role, SourceDocument, TemporaryStay, Text, VersionNumber, WardCode,
+    AbsenceCase, BirthDate, CalendarDate, CountryCode, Death, DistrictCode, Finding, Household,
+    Link, Nationalities, PersonName, PersonVersion, Pin, Place, Provenance, ProvinceCode,
+    RelatedPerson, Residence, Role, SourceDocument, TemporaryStay, Text, VersionNumber, WardCode,
 };
 
+use super::person_data_to_wire;
 use crate::v1;
-
-/// The items of a record for the wire.
-#[must_use]
-pub fn person_data_to_wire(data: &PersonData) -> v1::PersonData {
-    v1::PersonData {
-        name: Some(name_to_wire(&data.name)),
-        birth_date: Some(birth_date_to_wire(data.birth_date)),
-        sex: data.sex.code(),
-        birth_registration_place: place_to_wire(&data.birth_registration_place),
-        native_place: place_to_wire(&data.native_place),
-        ethnicity: data.ethnicity.map(Ethnicity::text).unwrap_or_default(),
-        religion: data.religion.map(Religion::text).unwrap_or_default(),
-        nationalities: nationalities_to_wire(&data.nationalities),
-        marital_status: data.marital_status.map_or(0, MaritalStatus::code),
-        permanent_residence: place_to_wire(&data.permanent_residence),
-        temporary_residence: data.temporary_residence.as_ref().map(stay_to_wire),
-        temporary_absence: data.temporary_absence.as_ref().map(stay_to_wire),
-        current_residence: place_to_wire(&data.current_residence),
-        blood_group: data.blood_group.map_or(0, BloodGroup::code),
-        father: data.father.as_ref().map(related_to_wire),
-        mother: data.mother.as_ref().map(related_to_wire),
-        spouse: data.spouse.as_ref().map(related_to_wire),
-        legal_representative: data.legal_representative.as_ref().map(related_to_wire),
-        household: data.household.as_ref().map(household_to_wire),
-        cmnd: data
-            .cmnd
-            .as_ref()
-            .map(|cmnd| cmnd.as_str().to_owned())
-            .unwrap_or_default(),
-        other_name: data
-            .other_name
-            .as_ref()
-            .map(|name| name.as_str().to_owned())
-            .unwrap_or_default(),
-        birth_place: place_to_wire(&data.birth_place),
-        contact: contact_to_wire(&data.contact),
-    }
-}
-
-/// How to reach a person, absent where nothing is said.
-fn contact_to_wire(contact: &Contact) -> Option<v1::Contact> {
-    if contact.is_empty() {
-        return None;
-    }
-    let mobile = contact.mobile.as_ref().map(MobileNumber::as_str);
-    let email = contact.email.as_ref().map(EmailAddress::as_str);
-    Some(v1::Contact {
-        mobile: mobile.unwrap_or_default().to_owned(),
-        email: email.unwrap_or_default().to_owned(),
-    })
-}
 
 /// A number for the wire; empty if there is none.
 #[must_use]

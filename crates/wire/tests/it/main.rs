@@ -12,6 +12,7 @@ mod directory;
 mod error_pages;
 mod errors;
 mod faults;
+mod fields;
 mod generators;
 mod records;
 mod redaction;

@@ -83,72 +83,15 @@ fn messages_about_people_show_nothing_of_them() {
         command: Some(command.clone()),
         ..Default::default()
     });
-    hides(&v1::CorrectPerson {
-        pin: text(),
-        data: Some(data),
-        ..Default::default()
-    });
-    hides(&v1::RecordDeath {
-        pin: text(),
-        death: Some(death),
-    });
-    hides(&v1::AnnulDeath {
-        pin: text(),
+    hides(&v1::Provenance {
         reason: text(),
         ..Default::default()
     });
-    hides(&v1::ReestablishPin {
-        pin: text(),
-        reason: text(),
+    hides(&v1::Finding {
+        field: text(),
         ..Default::default()
     });
-    hides(&v1::LinkPersons {
-        pin: text(),
-        other_pin: text(),
-        ..Default::default()
-    });
-    hides(&v1::EndLink {
-        pin: text(),
-        other_pin: text(),
-        ..Default::default()
-    });
-    hides(&v1::NameOfficer {
-        pin: text(),
-        reason: text(),
-        ..Default::default()
-    });
-    hides(&v1::Duplicate {
-        pin: text(),
-        other_pin: text(),
-        reason: text(),
-        ..Default::default()
-    });
-    hides(&v1::Link {
-        pin: text(),
-        ..Default::default()
-    });
-    hides(&v1::LinkEnd::default());
-    hides(&v1::Contact {
-        mobile: text(),
-        email: text(),
-    });
-    hides(&v1::NotifyStay {
-        pin: text(),
-        reason: text(),
-        ..Default::default()
-    });
-    hides(&v1::AmendStay {
-        pin: text(),
-        reason: text(),
-        ..Default::default()
-    });
-    hides(&v1::ShortStay {
-        place: Some(v1::Place {
-            detail: text(),
-            ..Default::default()
-        }),
-        ..Default::default()
-    });
+    hides(&v1::get_person_request::Number::Pin(text()));
     hides(&v1::GetPersonResponse {
         replaced: false,
         person: Some(person.clone()),
@@ -172,27 +115,6 @@ fn messages_about_people_show_nothing_of_them() {
     let encoded = banyan_wire::record::registered(entry(&command).into()).unwrap();
     assert!(matches!(&encoded[..], [Some(_)]));
     hides(&encoded);
-    hides(&v1::GetPersonRequest {
-        number: Some(v1::get_person_request::Number::Pin(text())),
-        ..Default::default()
-    });
-    hides(&v1::FindPersonsRequest {
-        name: Some(name),
-        pin: text(),
-        ..Default::default()
-    });
-    hides(&v1::GetPersonsRequest {
-        pins: vec![text()],
-        ..Default::default()
-    });
-    hides(&v1::ScanPersonsRequest {
-        household: text(),
-        ..Default::default()
-    });
-    hides(&v1::GetHistoryRequest {
-        pin: text(),
-        ..Default::default()
-    });
     let accepted = v1::Accepted {
         pin: text(),
         ..Default::default()
@@ -201,4 +123,13 @@ fn messages_about_people_show_nothing_of_them() {
         result: Some(v1::outcome::Result::Accepted(accepted)),
         ..Default::default()
     });
+}
+
+#[test]
+fn errors_stay_readable() {
+    let error = v1::ErrorDetail {
+        code: text(),
+        ..Default::default()
+    };
+    assert!(format!("{error:?}").contains(MARK));
 }

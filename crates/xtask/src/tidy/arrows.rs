@@ -1,4 +1,4 @@
-//! Which crate may use which: the arrows of `docs/ARCHITECTURE.md`, read from each manifest.
+//! Which crate may use which, checked against each manifest.
 
 use super::manifests::{self, Manifest};
 use super::{Fault, Tree};
@@ -8,19 +8,21 @@ const ARROWS: &[(&str, &str)] = &[
     ("seeded-bugs", ""),
     ("domain", "seeded-bugs"),
     ("topology", ""),
+    ("io", ""),
     ("fingerprint", ""),
-    ("card", "fingerprint"),
+    ("card", "fingerprint io"),
     ("biometrics", "card fingerprint"),
-    ("abis-client", ""),
-    ("abis", "abis-client biometrics card objects wire"),
+    ("abis-client", "io"),
+    ("abis", "abis-client biometrics card io objects wire"),
     ("matching", ""),
-    ("objects", ""),
+    ("objects", "io"),
     ("wire", "domain"),
-    ("pki", "topology wire"),
+    ("pki", "io topology wire"),
+    ("operator", "client io pki topology wire"),
     ("client", "domain wire"),
     ("import", "client domain qcvn wire"),
     ("issuance", "card client wire"),
-    ("storage", "domain seeded-bugs wire"),
+    ("storage", "domain io seeded-bugs wire"),
     ("consensus", "domain seeded-bugs storage wire"),
     ("backup", "consensus domain objects storage wire"),
     (
@@ -33,25 +35,25 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     ("qcvn", "domain wire"),
     ("http", "domain qcvn service wire"),
-    ("oidc", "domain service wire"),
+    ("oidc", "domain io service wire"),
     ("osia", "domain oidc service wire"),
     ("console", "card domain import oidc service topology wire"),
     ("synth", "domain import wire"),
     (
         "drill",
-        "card client domain import issuance pki synth topology wire",
+        "card client domain import issuance operator pki synth topology wire",
     ),
     (
         "cli",
-        "card client domain drill import issuance matching pki qcvn synth topology wire",
+        "card client domain drill import io issuance matching operator pki qcvn synth topology wire",
     ),
     (
         "bench",
-        "client domain drill import matching node objects pki synth topology wire",
+        "client domain drill import io matching node objects pki synth topology wire",
     ),
     (
         "chaos-tests",
-        "client consensus domain drill import issuance node pki seeded-bugs storage synth topology wire",
+        "client consensus domain drill import io issuance node pki seeded-bugs storage synth topology wire",
     ),
     ("xtask", ""),
 ];

@@ -1,4 +1,4 @@
-//! Documents: the index of decisions is complete, and links inside the repository lead somewhere.
+//! Documents: every decision that is cited is in the index, and links and anchors resolve.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,15 @@ pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
 fn check_decisions(tree: &Tree) -> Vec<Fault> {
     let mut faults = Vec::new();
     let index = tree.text(ADR_INDEX).unwrap_or_default();
-    let mut expected = 1;
+    let is_indexed = |number: &str| index.contains(&format!("| {number} |"));
+    for (path, text) in tree.texts() {
+        let cited = text.split("ADR ").skip(1).filter_map(|rest| rest.get(..4));
+        let numbers = cited.filter(|it| it.bytes().all(|byte| byte.is_ascii_digit()));
+        for number in numbers.filter(|number| !is_indexed(number)) {
+            let rule = format!("cites decision {number}, which {ADR_INDEX} does not list");
+            faults.push(Fault::of_file(path, rule));
+        }
+    }
     for (path, text) in tree.texts_ending(".md") {
         let Some(name) = path
             .strip_prefix(ADR_FOLDER)
@@ -29,12 +37,6 @@ fn check_decisions(tree: &Tree) -> Vec<Fault> {
         else {
             continue;
         };
-        let number = name.get(..4).and_then(|digits| digits.parse::<u32>().ok());
-        if number != Some(expected) {
-            let rule = format!("decisions are numbered without a gap; {expected:04} comes here");
-            faults.push(Fault::of_file(path, rule));
-        }
-        expected = number.unwrap_or(expected) + 1;
         if !index.contains(&format!("({name})")) {
             faults.push(Fault::of_file(ADR_INDEX, format!("does not link {name}")));
         }
@@ -78,9 +80,18 @@ fn check_links(tree: &Tree, path: &str, text: &str) -> Vec<Fault> {
             continue;
         }
         for target in links(line) {
-            let resolved = resolve(path, target);
-            let exists = tree.files().contains_key(&resolved)
-                || folders.contains(resolved.trim_end_matches('/'));
+            let (file, anchor) = target.split_once('#').unwrap_or((target, ""));
+            let resolved = match file {
+                "" => path.to_owned(),
+                _ => resolve(path, file),
+            };
+            let exists = match tree.text(&resolved) {
+                Some(page) if !anchor.is_empty() => anchors(page).any(|it| it == anchor),
+                _ => {
+                    tree.files().contains_key(&resolved)
+                        || folders.contains(resolved.trim_end_matches('/'))
+                }
+            };
             if !exists {
                 faults.push(Fault::at(
                     path,
@@ -93,10 +104,22 @@ fn check_links(tree: &Tree, path: &str, text: &str) -> Vec<Fault> {
     faults
 }
 
-/// The relative targets of a line's Markdown links, without their anchors.
+/// The anchors that a Markdown renderer gives to a page's headings.
+fn anchors(page: &str) -> impl Iterator<Item = String> {
+    let headings = page.lines().filter(|line| line.starts_with('#'));
+    headings.map(|line| {
+        let title = line.trim_start_matches('#').trim().to_lowercase();
+        let kept = title
+            .chars()
+            .filter(|it| it.is_alphanumeric() || " -_".contains(*it));
+        kept.collect::<String>().replace(' ', "-")
+    })
+}
+
+/// The relative targets of a line's Markdown links.
 fn links(line: &str) -> impl Iterator<Item = &str> {
     line.split("](").skip(1).filter_map(|rest| {
-        let target = rest.split(')').next()?.split('#').next()?;
+        let target = rest.split(')').next()?;
         let elsewhere = target.is_empty() || target.contains(':') || target.starts_with('/');
         (!elsewhere).then_some(target)
     })
@@ -144,9 +167,10 @@ mod tests {
     }
 
     #[test]
-    fn gaps_missing_rows_and_missing_sections_are_told() {
+    fn unlisted_decisions_and_missing_sections_are_reported() {
         let found = faults(&[
-            ("docs/adr/README.md", "[One](0001-one.md)\n"),
+            ("docs/adr/README.md", "| 0001 | [One](0001-one.md) |\n"),
+            ("a.rs", concat!("// ADR 0001, ADR", " 0002")),
             (
                 "docs/adr/0001-one.md",
                 &DECISION.replace("## Decision\n", ""),
@@ -159,8 +183,8 @@ mod tests {
         assert_eq!(
             found,
             [
+                "a.rs: cites decision 0002, which docs/adr/README.md does not list",
                 "docs/adr/0001-one.md: lacks `## Decision`, or it is out of order",
-                "docs/adr/0003-three.md: decisions are numbered without a gap; 0002 comes here",
                 "docs/adr/README.md: does not link 0003-three.md",
                 "docs/adr/0003-three.md: has no line `Status: ...`",
             ]
@@ -170,12 +194,18 @@ mod tests {
     #[test]
     fn links_lead_somewhere() {
         let text = "[a](../README.md) [b](adr/) [c](gone.md#x) [d](https://e.org) [e](#here)\n\
-                    ```\n[f](code.md)\n```\n";
+                    ```\n[f](code.md)\n```\n## `Here`\n[g](../README.md#gone)";
         let found = faults(&[
             ("docs/a.md", text),
             ("README.md", ""),
             ("docs/adr/README.md", ""),
         ]);
-        assert_eq!(found, ["docs/a.md:1: links gone.md, which is not there"]);
+        assert_eq!(
+            found,
+            [
+                "docs/a.md:1: links gone.md#x, which is not there",
+                "docs/a.md:6: links ../README.md#gone, which is not there"
+            ]
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! `banyan backup create`.
 
-use banyan_drill::backup::Participants;
+use banyan_operator::backup::Participants;
 use banyan_wire::v1::RunBackupRequest;
 use clap::Args;
 use indicatif::HumanBytes;

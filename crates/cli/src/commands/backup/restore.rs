@@ -1,6 +1,6 @@
 //! `banyan backup restore`.
 
-use banyan_drill::backup::execute;
+use banyan_operator::backup::execute;
 use banyan_wire::backup::{Action, RestoreOptions, Restored, RestoredState, Until};
 use clap::Args;
 

@@ -1,6 +1,6 @@
 //! `banyan cluster check`: an exit code that tells scripts whether the cluster is healthy.
 
-use banyan_drill::cluster::access;
+use banyan_operator::cluster::access;
 use banyan_wire::v1::StatusResponse;
 use serde::Serialize;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_drill::cluster::access;
+use banyan_operator::cluster::access;
 use banyan_wire::v1;
 use serde::Serialize;
 

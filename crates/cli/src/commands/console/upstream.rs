@@ -204,10 +204,7 @@ fn relayed_headers(received: &HeaderMap) -> HeaderMap {
 }
 
 fn http_client(context: &Context, identify: bool) -> Result<reqwest::Client> {
-    let builder = reqwest::Client::builder()
-        .tls_backend_preconfigured(context.tls_config(identify)?)
-        .no_proxy()
-        .redirect(reqwest::redirect::Policy::none())
+    let builder = banyan_io::https::client(context.tls_config(identify)?)
         // Nodes close idle connections after 30 seconds.
         .pool_idle_timeout(Duration::from_secs(20))
         .connect_timeout(Duration::from_secs(5))

@@ -5,8 +5,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use banyan_drill::cluster::LocalCluster;
 use banyan_drill::rehearsal::lock::{self, RESTORED};
+use banyan_operator::cluster::LocalCluster;
 use clap::Args;
 
 use super::run::RESTORED_WITHIN;

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use banyan_drill::cluster::LocalCluster;
 use banyan_drill::demo::days_ago;
 use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal;
@@ -10,6 +9,7 @@ use banyan_drill::rehearsal::lock::{Custody, CustodyError};
 use banyan_drill::rehearsal::plan::{Plan, Strike};
 use banyan_drill::rehearsal::scenario::Scenario;
 use banyan_drill::reports::drill_report::DrillReport;
+use banyan_operator::cluster::LocalCluster;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 

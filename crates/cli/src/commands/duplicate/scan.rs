@@ -24,7 +24,7 @@ pub(crate) struct Scan {
     /// Compare only persons whose PIN has this two-digit province of birth registration
     #[arg(long, value_name = "CODE")]
     province: Option<String>,
-    /// Compare only the living residents of this province, district or ward
+    /// Compare only the residents of this province, district or ward
     #[arg(long, value_name = "CODE", conflicts_with = "province")]
     unit: Option<String>,
     /// Compare only persons born in or after this year

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use banyan_drill::cluster::find_banyand;
 use banyan_import::pipeline::{ImportError, LoaderError, Loading, Options, Taker};
+use banyan_operator::cluster::find_banyand;
 
 use super::{Import, PATIENCE};
 use crate::exit::Exit;

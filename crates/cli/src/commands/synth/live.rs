@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use banyan_drill::cluster::{self, LocalCluster, PortPolicy, default_topology};
 use banyan_drill::demo::{clear, days_ago};
 use banyan_drill::live::{self, LiveError, Report};
+use banyan_operator::cluster::{self, LocalCluster, PortPolicy, default_topology};
 use clap::Args;
 use serde::Serialize;
 

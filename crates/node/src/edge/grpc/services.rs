@@ -97,8 +97,8 @@ macro_rules! adapt {
         }
     };
     ($service:ident for $adapter:ident { $(
-        $name:ident($request:ident) -> $response:ident
-            = $method:ident in $($module:ident)::+: $($column:ident),+;
+        $(#[$doc:meta])? $name:ident($request:ident) -> $response:ident
+            = $method:ident in $($module:ident)::+: $($column:tt),+;
     )+ } $($streaming:tt)*) => {
         #[tonic::async_trait]
         impl $service for $adapter {
@@ -113,4 +113,4 @@ macro_rules! adapt {
     };
 }
 
-banyan_service::operation_table!(adapt);
+banyan_wire::operations!(adapt);

@@ -11,10 +11,10 @@ use std::path::Path;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use banyan_domain::PersonId;
+use banyan_io::durable;
 use serde::{Deserialize, Serialize};
 
 use super::{IntegrityReport, Invariant, PART, Tally, Violation};
-use crate::files;
 use crate::identity::FORMAT_VERSION;
 use crate::state::view::Applied;
 
@@ -151,7 +151,7 @@ impl<'a> Notes<'a> {
         let written = written
             .map(|text| [blake3::hash(&text).as_bytes(), &text[..]].concat())
             .map_err(io::Error::from);
-        if let Err(error) = written.and_then(|text| files::write_atomically(self.file, &text)) {
+        if let Err(error) = written.and_then(|text| durable::replace(self.file, &text)) {
             tracing::warn!(%error, "an interrupted verification could not be resumed");
         }
         self.written = Some(Instant::now());
@@ -159,7 +159,7 @@ impl<'a> Notes<'a> {
 
     /// Everything was looked at.
     pub(super) fn remove(&self) {
-        if let Err(error) = files::remove_durably(self.file) {
+        if let Err(error) = durable::remove(self.file) {
             tracing::warn!(%error, "cannot remove the progress files of a finished verification");
         }
     }

@@ -176,16 +176,11 @@ impl Layout {
             })
     }
 
-    /// Written beside and renamed, so that a reader never sees half of it.
     pub(super) fn write_state(&self, state: &StateFile) -> Result<(), ClusterError> {
         let path = self.state();
         let written = serde_json::to_vec_pretty(state)
             .map_err(io::Error::other)
-            .and_then(|bytes| {
-                let beside = path.with_extension("json.new");
-                fs::write(&beside, bytes)?;
-                fs::rename(&beside, &path)
-            });
+            .and_then(|bytes| banyan_io::durable::replace(&path, &bytes));
         written.map_err(|source| ClusterError::File { path, source })
     }
 

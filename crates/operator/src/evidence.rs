@@ -165,7 +165,7 @@ mod tests {
     impl Filed {
         fn new() -> Filed {
             let folder = tempfile::tempdir().unwrap();
-            let topology = Topology::parse(include_str!("../../../../cluster/local.toml"));
+            let topology = Topology::parse(include_str!("../../../cluster/local.toml"));
             pki::create(&pki::Options {
                 directory: &folder.path().join("pki"),
                 topology: &topology.unwrap().topology,

@@ -2,10 +2,13 @@
 
 use std::ops::RangeInclusive;
 
-use banyan_wire::v1;
+use banyan_domain::BirthDate;
+
+use crate::person::birth_date_to_wire;
+use crate::v1;
 
 /// Years that the registry accepts.
-pub(crate) const YEARS: RangeInclusive<u32> = 1800..=2399;
+pub const YEARS: RangeInclusive<u32> = 1800..=2399;
 
 const SEPARATORS: [char; 3] = ['-', '/', '.'];
 const NOTATION: &str = "must be a date written dd/mm/yyyy, yyyy-mm-dd, yyyymmdd or yyyy";
@@ -61,28 +64,11 @@ pub fn date(text: &str) -> Result<v1::Date, &'static str> {
     Ok(v1::Date { year, month, day })
 }
 
-/// Whether a text has dates that can only be month first, and no more that can only be day first.
-pub(crate) fn suggests_month_first(text: &str) -> bool {
-    let (mut day_first, mut month_first) = (0, 0);
-    for word in text.split(|sign: char| !sign.is_alphanumeric() && !SEPARATORS.contains(&sign)) {
-        match before_year(word) {
-            Some((13..=31, 1..=12)) => day_first += 1,
-            Some((1..=12, 13..=31)) => month_first += 1,
-            _ => {}
-        }
-    }
-    month_first >= day_first.max(1)
-}
-
-/// Whether reading the month first would give another valid date.
-pub(crate) fn depends_on_order(text: &str) -> bool {
-    matches!(before_year(text), Some((one @ 1..=12, other @ 1..=12)) if one != other)
-}
-
-fn before_year(text: &str) -> Option<(u8, u8)> {
-    let mut parts = text.split(SEPARATORS).map(str::trim);
-    let numbers = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
-    YEARS
-        .contains(&parts.next()?.get(..4)?.parse().ok()?)
-        .then_some(numbers)
+/// Parses exactly `yyyy-mm-dd` or `yyyy`, and checks the calendar. APIs take no other notation,
+/// because a program that sends `03/04/2020` may mean either order.
+#[must_use]
+pub fn iso_date(text: &str) -> Option<v1::Date> {
+    let date = BirthDate::parse(text).ok();
+    date.filter(|date| date.to_string() == text)
+        .map(birth_date_to_wire)
 }

@@ -1,8 +1,7 @@
 //! Values from fixed lists, in English or Vietnamese.
 
-use banyan_wire::v1;
-
 use super::{is_digits, same_words};
+use crate::v1;
 
 /// Sexes and their protocol numbers.
 pub const SEXES: [(&str, i32); 3] = [

@@ -16,7 +16,7 @@ const CURRENT: &str = "data.current";
 
 impl LocalCluster {
     /// Flips one bit in the largest table of a node's state.
-    pub(crate) fn flip_bit(&self, node: &str) -> Result<(), ClusterError> {
+    pub fn flip_bit(&self, node: &str) -> Result<(), ClusterError> {
         self.in_directory(node, |directory| {
             let mut tables = Vec::new();
             for generation in fs::read_dir(directory.join("data/state"))? {
@@ -35,12 +35,12 @@ impl LocalCluster {
     }
 
     /// The node's record of its repairs, which changes with each.
-    pub(crate) fn repairs(&self, node: &str) -> Option<Vec<u8>> {
+    pub fn repairs(&self, node: &str) -> Option<Vec<u8>> {
         fs::read(self.layout.node(node).join("data/repairs.json")).ok()
     }
 
     /// Stops a node, keeps a copy of its data, and starts it again.
-    pub(crate) async fn keep_old_data(&mut self, node: &str) -> Result<(), ClusterError> {
+    pub async fn keep_old_data(&mut self, node: &str) -> Result<(), ClusterError> {
         self.while_stopped(node, |directory| {
             remove(&directory.join(OLD))?;
             copy_all(&directory.join("data"), &directory.join(OLD))
@@ -49,7 +49,7 @@ impl LocalCluster {
     }
 
     /// Stops a node, and starts it on the kept copy.
-    pub(crate) async fn roll_back(&mut self, node: &str) -> Result<(), ClusterError> {
+    pub async fn roll_back(&mut self, node: &str) -> Result<(), ClusterError> {
         self.while_stopped(node, |directory| {
             fs::rename(directory.join("data"), directory.join(CURRENT))?;
             fs::rename(directory.join(OLD), directory.join("data"))
@@ -59,7 +59,7 @@ impl LocalCluster {
 
     /// Waits for a rolled-back node to stop, and puts its current data back. Returns false if it
     /// did not notice. It then keeps the copy, because it may have acknowledged entries since.
-    pub(crate) async fn end_rollback(&mut self, node: &str) -> Result<bool, ClusterError> {
+    pub async fn end_rollback(&mut self, node: &str) -> Result<bool, ClusterError> {
         let directory = self.layout.node(node);
         if !directory.join(CURRENT).exists() {
             return self.in_directory(node, |it| remove(&it.join(OLD)).map(|()| true));
@@ -106,7 +106,7 @@ impl LocalCluster {
     }
 
     /// Whether this machine has the node's data.
-    pub(crate) fn has_data_of(&self, node: &str) -> bool {
+    pub fn has_data_of(&self, node: &str) -> bool {
         self.layout.node(node).join("data/identity.json").exists()
     }
 }

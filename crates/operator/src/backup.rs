@@ -96,7 +96,10 @@ impl Participants {
 }
 
 /// Runs a job on one node to its end.
-pub(crate) async fn run_job(
+///
+/// # Errors
+/// The node is unreachable, or the job failed.
+pub async fn run_job(
     operator: &Client,
     node: &str,
     mut request: RunBackupRequest,
@@ -141,6 +144,7 @@ pub async fn execute<T: DeserializeOwned>(
     })
 }
 
-pub(crate) fn local(error: impl Error) -> BackupError {
+/// Wraps an error of this machine.
+pub fn local(error: impl Error) -> BackupError {
     BackupError::Local(access::reason(&error))
 }

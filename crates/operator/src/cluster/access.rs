@@ -161,7 +161,7 @@ pub fn outcome_unknown(error: &CallError) -> bool {
 }
 
 /// Makes a call until it has a definite answer, for so long: nodes may be away meanwhile, or lag.
-pub(crate) async fn until_answered<T>(
+pub async fn until_answered<T>(
     within: Duration,
     mut call: impl AsyncFnMut() -> Result<T, CallError>,
 ) -> Result<T, CallError> {

@@ -4,7 +4,7 @@
 //! <directory>/cluster.json    what runs: written at every start and end of a node
 //!             topology.toml   as it runs, ports included
 //!             contexts.toml   for `banyan --contexts`
-//!             pki/            see crate::pki
+//!             pki/            see banyan_pki
 //!             nodes/<name>/   node.toml  data/  banyand.log
 //!             abis/           abis.toml  data/  abis.log, if biometric matching was added
 //! ```

@@ -1,0 +1,80 @@
+//! The client's methods, generated from the [operation table](banyan_wire::operations!).
+
+use banyan_wire::operations::Rpc;
+use banyan_wire::v1;
+use futures::future::{BoxFuture, FutureExt as _};
+
+use crate::reads::read;
+use crate::{CallError, Client, Read, SubmitOptions};
+
+/// The table's `client` column.
+#[derive(Clone, Copy, PartialEq)]
+enum Sending {
+    Stream,
+    Unary,
+    Slow,
+}
+
+macro_rules! methods {
+    (routed { $($service:ident { $(
+        #[$doc:meta] $name:ident($request:ident) -> $response:ident
+            = $method:ident in $($module:ident)::+:
+            $access:ident, $effect:ident, $route:ident, $data:ident,
+            $path:literal, $client:ident, $subject:ident;
+    )+ })+ } administration $administration:tt) => {
+        impl Client {
+            $($(methods! { $client #[$doc] $method($request) -> $response, $route })+)+
+        }
+    };
+    (custom $($row:tt)+) => {};
+    (stream $($row:tt)+) => { methods! { @Stream $($row)+ } };
+    (unary $($row:tt)+) => { methods! { @Unary $($row)+ } };
+    (slow $($row:tt)+) => { methods! { @Slow $($row)+ } };
+    (@$sending:ident #[$doc:meta] $method:ident($request:ident) -> $response:ident, $route:ident) => {
+        #[$doc]
+        ///
+        /// With an `endpoint`, only that node is called.
+        ///
+        /// # Errors
+        /// [`CallError`], never [`CallError::OutcomeUnknown`]: repeating the call does not repeat
+        /// its effect.
+        pub fn $method<'a>(
+            &'a self,
+            endpoint: Option<&'a str>,
+            request: v1::$request,
+        ) -> BoxFuture<'a, Result<Read<v1::$response>, CallError>> {
+            let at_leader = stringify!($route).starts_with("leader");
+            self.call(endpoint, request, at_leader, Sending::$sending).boxed()
+        }
+    };
+}
+
+banyan_wire::operations!(methods);
+
+impl Client {
+    async fn call<R: Rpc>(
+        &self,
+        endpoint: Option<&str>,
+        request: R,
+        at_leader: bool,
+        sending: Sending,
+    ) -> Result<Read<R::Response>, CallError> {
+        let mut journey = match endpoint {
+            None if at_leader => self.write_journey(&SubmitOptions::default())?,
+            _ => self.read_journey(endpoint)?,
+        };
+        if sending == Sending::Slow {
+            journey = journey.without_try_timeout();
+        }
+        read(journey, |link, time| {
+            let request = request.clone();
+            async move {
+                match sending {
+                    Sending::Stream => link.call(request, time).await,
+                    Sending::Unary | Sending::Slow => link.unary(request, time).await,
+                }
+            }
+        })
+        .await
+    }
+}

@@ -1,0 +1,30 @@
+//! The client for outgoing HTTPS: identity providers, webhooks, S3, matchers and consoles.
+
+use std::sync::Arc;
+
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
+
+/// Starts a client that contacts only the host it is given: it ignores proxy variables and follows
+/// no redirect, either of which could send credentials or personal data elsewhere.
+pub fn client(tls: ClientConfig) -> reqwest::ClientBuilder {
+    reqwest::Client::builder()
+        .tls_backend_preconfigured(tls)
+        .no_proxy()
+        .redirect(reqwest::redirect::Policy::none())
+}
+
+/// Starts a TLS configuration with the `ring` provider and the default protocol versions.
+#[must_use]
+pub fn tls() -> ConfigBuilder<ClientConfig, WantsVerifier> {
+    ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("ring supports the default protocol versions")
+}
+
+/// Reads the system's trust store, skipping certificates that cannot be parsed.
+#[must_use]
+pub fn system_roots() -> RootCertStore {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    roots
+}

@@ -1,0 +1,6 @@
+//! File and network code that several crates need and that is easy to get subtly wrong.
+#![deny(missing_docs)]
+
+pub mod durable;
+#[cfg(feature = "https")]
+pub mod https;

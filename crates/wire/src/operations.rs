@@ -1,0 +1,299 @@
+//! The operation table. Dispatch, authorisation, the gRPC services, the HTTP routes, the OpenAPI
+//! document and the client's methods are generated from it.
+
+use crate::v1;
+use crate::v1::call::Method;
+use crate::v1::call_answer::Answer;
+
+/// Passes the operation table to the macro `$then`, after any further arguments. A row reads:
+///
+/// ```text
+/// /// Summary.
+/// Name(Request) -> Response
+///     = handler in module: ACCESS, Effect, route, data,
+///     "/http/path", client, subject;
+/// ```
+///
+/// | Column | Values |
+/// |---|---|
+/// | `handler`, `module` | The function in `banyan-service`. It also names the client's method. |
+/// | `ACCESS` | The role check, from `banyan_service::operation::access` |
+/// | `Effect` | `Reads` is safe to repeat after a timeout; `Writes` leaves the outcome unknown. |
+/// | `route` | `read`: locally, or at the leader if this node is stale and the caller allows it. `local`. `leader`. `chosen`, `leader_or_local`, `submit` and `batch` follow a flag of the request. |
+/// | `data` | `personal`: the handler must log the access. `audited`: apply writes an audit record. `own`: the caller's identity. `public`. |
+/// | `client` | `stream`: on the shared stream. `unary`: alone, for large messages. `slow`: alone, without a time limit per attempt. `custom`: the method is written by hand. |
+/// | `subject` | `pin`: a refusal is logged under the request's `pin` and `purpose`. `other`. |
+///
+/// Administration is local and public, has no HTTP path, and has hand-written client methods.
+#[macro_export]
+macro_rules! operations {
+    ($then:path $(, $argument:tt)*) => { $then! {
+        $($argument)*
+        routed {
+            Registry {
+                /// Submits one command.
+                Submit(SubmitRequest) -> SubmitResponse
+                    = submit in commands::submit: SUBMIT, Writes, submit, audited,
+                    "/commands", custom, other;
+                /// Submits up to 1,000 commands, each with its own outcome.
+                SubmitBatch(SubmitBatchRequest) -> SubmitBatchResponse
+                    = submit_batch in commands::submit: OFFICES, Writes, batch, audited,
+                    "/commands/batch", custom, other;
+                /// Returns one person by number.
+                GetPerson(GetPersonRequest) -> GetPersonResponse
+                    = get_person in persons::lookup: READ_RECORD, Reads, read, personal,
+                    "/persons/get", custom, other;
+                /// Returns up to 1,000 persons by PIN.
+                GetPersons(GetPersonsRequest) -> GetPersonsResponse
+                    = get_persons in persons::batch_get: READ_PERSON, Reads, read, personal,
+                    "/persons/batch-get", custom, other;
+                /// Finds persons by number, name and birth date.
+                FindPersons(FindPersonsRequest) -> FindPersonsResponse
+                    = find_persons in persons::find: FIND_PERSONS, Reads, read, personal,
+                    "/persons/find", custom, pin;
+                /// Returns the versions of a person's record, oldest first.
+                GetHistory(GetHistoryRequest) -> GetHistoryResponse
+                    = get_history in persons::lookup: READ_HISTORY, Reads, read, personal,
+                    "/persons/history", custom, pin;
+                /// Lists the persons of an area or a household, paginated.
+                ScanPersons(ScanPersonsRequest) -> ScanPersonsResponse
+                    = scan_persons in persons::scan: SCAN_PERSONS, Reads, local, personal,
+                    "/persons/scan", custom, other;
+                /// Returns where a person lives, since when and with whom.
+                GetResidence(GetResidenceRequest) -> GetResidenceResponse
+                    = get_residence in residence::lookup: READ_RECORD, Reads, read, personal,
+                    "/residence/get", stream, pin;
+                /// Counts the residents of a unit and of each of its parts.
+                CountResidents(CountResidentsRequest) -> CountResidentsResponse
+                    = count_residents in residence::counts: COUNT_RESIDENTS, Reads, read, public,
+                    "/units/count", stream, other;
+                /// Describes administrative units, and resolves places to them.
+                GetUnits(GetUnitsRequest) -> GetUnitsResponse
+                    = get_units in units: READ_UNITS, Reads, read, public,
+                    "/units/get", unary, other;
+                /// Lists the decisions that changed administrative units, paginated.
+                ListReforms(ListReformsRequest) -> ListReformsResponse
+                    = list_reforms in units: READ_UNITS, Reads, read, public,
+                    "/units/reforms", unary, other;
+            }
+            Confirmations {
+                /// Issues a signed residence confirmation.
+                IssueConfirmation(IssueConfirmationRequest) -> IssueConfirmationResponse
+                    = issue_confirmation in confirmation::issue: READ_RECORD, Reads, read, personal,
+                    "/confirmations/issue", unary, other;
+                /// Checks the code of a residence confirmation.
+                VerifyConfirmation(VerifyConfirmationRequest) -> VerifyConfirmationResponse
+                    = verify_confirmation in confirmation::verify: FIND_PERSONS, Reads, read, personal,
+                    "/confirmations/verify", unary, other;
+            }
+            ClusterOverview {
+                /// Returns a node's status, certificates, backups, drills and jobs.
+                GetOverview(GetOverviewRequest) -> GetOverviewResponse
+                    = get_overview in cluster::overview: ADMINISTER, Reads, chosen, public,
+                    "/cluster/overview", unary, other;
+            }
+            AccessLog {
+                /// Lists access records, newest first.
+                ListAccess(ListAccessRequest) -> ListAccessResponse
+                    = list_access in access::list: READ_ACCESS_LOG, Reads, leader, personal,
+                    "/access/list", unary, pin;
+                /// Lists decided commands, newest first.
+                ListAudit(ListAuditRequest) -> ListAuditResponse
+                    = list_audit in access::audit: AUDIT, Reads, leader, personal,
+                    "/audit/list", unary, other;
+                /// Checks one page of the access log against its hashes and anchors.
+                VerifyAccess(VerifyAccessRequest) -> VerifyAccessResponse
+                    = verify_access in access::verify: AUDIT, Reads, leader_or_local, public,
+                    "/access/verify", unary, other;
+            }
+            Cards {
+                /// Returns a person's card files, newest first, or one file by number.
+                GetCards(GetCardsRequest) -> GetCardsResponse
+                    = get_cards in cards::lookup: READ_RECORD, Reads, read, personal,
+                    "/cards/get", stream, pin;
+                /// Reports whether a card is valid. Open to every registrar.
+                GetCardStatus(GetCardStatusRequest) -> GetCardStatusResponse
+                    = get_card_status in cards::lookup: READ_PERSON, Reads, read, personal,
+                    "/cards/status", stream, pin;
+                /// Lists a work queue, paginated, by deadline or expiry.
+                ListCards(ListCardsRequest) -> ListCardsResponse
+                    = list_cards in cards::queues: SCAN_PERSONS, Reads, read, personal,
+                    "/cards/list", unary, other;
+                /// Counts files by province and state, with campaign targets and holidays.
+                CountCards(CountCardsRequest) -> CountCardsResponse
+                    = count_cards in cards::queues: COUNT_RESIDENTS, Reads, read, public,
+                    "/cards/stats", stream, other;
+                /// Validates images and stores them, encrypted, at two sites. Safe to repeat.
+                PutCardImages(PutCardImagesRequest) -> PutCardImagesResponse
+                    = put_card_images in cards::images: OFFICES, Reads, leader, public,
+                    "/cards/images/put", unary, other;
+                /// Returns captured images.
+                GetCardImages(GetCardImagesRequest) -> GetCardImagesResponse
+                    = get_card_images in cards::images: READ_PERSON, Reads, leader, personal,
+                    "/cards/images/get", unary, other;
+                /// Deletes orphaned images and restores missing copies, 100 files per call. Centre only.
+                CollectCardImages(CollectCardImagesRequest) -> CollectCardImagesResponse
+                    = collect_card_images in cards::collect: OFFICES, Reads, leader, public,
+                    "/cards/images/collect", unary, other;
+                /// Lists the files with open biometric findings, or one person's findings. Centre only.
+                ListBiometricReviews(ListBiometricReviewsRequest) -> ListBiometricReviewsResponse
+                    = list_biometric_reviews in biometrics::reviews: OFFICES, Reads, read, personal,
+                    "/biometrics/reviews", unary, pin;
+                /// Compares live fingers with a produced card's capture and records the result.
+                VerifyCardHolder(VerifyCardHolderRequest) -> VerifyCardHolderResponse
+                    = verify_card_holder in biometrics::holder: OFFICES, Writes, leader, audited,
+                    "/cards/verify-holder", unary, other;
+                /// Reports the state of the matcher and the number of files that wait.
+                GetMatchingStatus(GetMatchingStatusRequest) -> GetMatchingStatusResponse
+                    = get_matching_status in biometrics::status: MATCHING_STATUS, Reads, leader, public,
+                    "/biometrics/status", unary, other;
+            }
+            Directory {
+                /// Returns the caller as the node sees it.
+                WhoAmI(WhoAmIRequest) -> WhoAmIResponse
+                    = who_am_i in directory::lookup: READ_UNITS, Reads, local, own,
+                    "/whoami", stream, other;
+                /// Lists directory entries of one kind, or the versions of one entry.
+                ListDirectory(ListDirectoryRequest) -> ListDirectoryResponse
+                    = list_directory in directory::lookup: AUDIT, Reads, read, public,
+                    "/directory/list", stream, other;
+                /// Returns or verifies the fields that a purpose allows.
+                QueryPerson(QueryPersonRequest) -> QueryPersonResponse
+                    = query_person in directory::query: QUERY_PERSON, Reads, read, personal,
+                    "/persons/query", stream, pin;
+                /// Reports whether fingerprints are a person's.
+                VerifyBiometrics(VerifyBiometricsRequest) -> VerifyBiometricsResponse
+                    = verify_biometrics in identification::verify: QUERY_PERSON, Reads, leader, personal,
+                    "/biometrics/verify", unary, pin;
+                /// Approves one search. If no response arrives, repeat the call with the same key.
+                ApproveIdentification(ApproveIdentificationRequest) -> ApproveIdentificationResponse
+                    = approve_identification in identification::search: QUERY_PERSON, Writes, leader, personal,
+                    "/biometrics/approve", unary, other;
+                /// Runs an approved search. If the response is lost, the search needs a new approval.
+                Identify(IdentifyRequest) -> IdentifyResponse
+                    = identify in identification::search: QUERY_PERSON, Reads, leader, personal,
+                    "/biometrics/identify", slow, other;
+                /// Lists a person's correction requests, or the open ones in the caller's area.
+                ListCorrections(ListCorrectionsRequest) -> ListCorrectionsResponse
+                    = list_corrections in directory::corrections: READ_RECORD, Reads, read, personal,
+                    "/corrections/list", stream, other;
+            }
+            Drafts {
+                /// Lists the drafts that other systems keep in the registry.
+                ListDrafts(ListDraftsRequest) -> ListDraftsResponse
+                    = list_drafts in drafts: OFFICES, Reads, read, personal,
+                    "/drafts/list", unary, other;
+            }
+            Feed {
+                /// Returns the events after a cursor that a purpose allows.
+                ReadEvents(ReadEventsRequest) -> ReadEventsResponse
+                    = read_events in feed::events: QUERY_PERSON, Reads, read, personal,
+                    "/events/read", unary, other;
+                /// Lists subscriptions with their backlog.
+                ListSubscriptions(ListSubscriptionsRequest) -> ListSubscriptionsResponse
+                    = list_subscriptions in feed::status: SUBSCRIPTIONS, Reads, leader, public,
+                    "/subscriptions/list", unary, other;
+                /// Changes a subscription. If no response arrives, repeat the call.
+                ChangeSubscription(ChangeSubscriptionRequest) -> ChangeSubscriptionResponse
+                    = change_subscription in feed::subscriptions: SUBSCRIPTIONS, Writes, leader, public,
+                    "/subscriptions/change", unary, other;
+                /// Changes a topic. If no response arrives, repeat the call.
+                ChangeTopic(ChangeTopicRequest) -> ChangeTopicResponse
+                    = change_topic in feed::topics: QUERY_PERSON, Writes, leader, public,
+                    "/topics/change", unary, other;
+            }
+            Statistics {
+                /// Returns the population figures of the country or of a unit, and of each direct subunit.
+                GetStatistics(GetStatisticsRequest) -> GetStatisticsResponse
+                    = get_statistics in statistics: READ_STATISTICS, Reads, read, public,
+                    "/statistics", unary, other;
+            }
+        }
+        administration {
+            ClusterAdmin {
+                Bootstrap(BootstrapRequest) -> BootstrapResponse
+                    = bootstrap in cluster::admin: ADMINISTER, Writes;
+                Status(StatusRequest) -> StatusResponse
+                    = status in cluster::admin: ADMINISTER, Reads;
+                TransferLeader(TransferLeaderRequest) -> TransferLeaderResponse
+                    = transfer_leader in cluster::admin: ADMINISTER, Writes;
+                StartDigest(StartDigestRequest) -> StartDigestResponse
+                    = start_digest in cluster::admin: ADMINISTER, Writes;
+                GetDigest(GetDigestRequest) -> GetDigestResponse
+                    = get_digest in cluster::admin: ADMINISTER, Reads;
+                StartVerification(StartVerificationRequest) -> VerificationStatus
+                    = start_verification in cluster::verification: ADMINISTER, Reads;
+                GetVerification(GetVerificationRequest) -> VerificationStatus
+                    = get_verification in cluster::verification: ADMINISTER, Reads;
+                TakeSnapshot(TakeSnapshotRequest) -> TakeSnapshotResponse
+                    = take_snapshot in cluster::admin: ADMINISTER, Reads;
+                ChangeMembers(ChangeMembersRequest) -> ChangeMembersResponse
+                    = change_members in cluster::members: ADMINISTER, Writes;
+                CutLinks(CutLinksRequest) -> CutLinksResponse
+                    = cut_links in cluster::drills: ADMINISTER, Reads;
+                DisturbDisk(DisturbDiskRequest) -> DisturbDiskResponse
+                    = disturb_disk in cluster::drills: ADMINISTER, Reads;
+            }
+            ClusterTime {
+                SetTime(SetTimeRequest) -> SetTimeResponse
+                    = set_time in cluster::time: ADMINISTER, Writes;
+            }
+            ClusterBackup {
+                RunBackup(RunBackupRequest) -> RunBackupResponse
+                    = run_backup in backup: ADMINISTER, Reads;
+            }
+            ClusterJobs {
+                ListJobs(ListJobsRequest) -> ListJobsResponse
+                    = list_jobs in jobs::board: ADMINISTER, Reads;
+                RunJob(RunJobRequest) -> RunJobResponse
+                    = run_job in jobs::board: ADMINISTER, Reads;
+            }
+            ClusterUpgrade {
+                UpgradeStatus(UpgradeStatusRequest) -> UpgradeStatusResponse
+                    = upgrade_status in cluster::upgrade: ADMINISTER, Reads;
+                FinalizeUpgrade(FinalizeUpgradeRequest) -> UpgradeProgress
+                    = finalize_upgrade in cluster::upgrade: ADMINISTER, Writes;
+            }
+        }
+    } };
+}
+
+/// The request of an operation that any node can serve or forward.
+pub trait Rpc: prost::Message + prost::Name + Default + Clone + 'static {
+    /// The response.
+    type Response: prost::Message + prost::Name + Default + 'static;
+    /// The gRPC path: `/package.Service/Method`.
+    const PATH: &'static str;
+
+    /// Wraps the request for a stream of calls.
+    fn into_method(self) -> Method;
+
+    /// Unwraps the response. Returns `None` for an error, or for another operation's response.
+    fn response(answer: Answer) -> Option<Self::Response>;
+}
+
+macro_rules! implement {
+    (routed { $($service:ident { $(
+        #[$doc:meta] $name:ident($request:ident) -> $response:ident
+            = $handler:ident in $($module:ident)::+: $($column:tt),+;
+    )+ })+ } administration $administration:tt) => {$($(
+        impl Rpc for v1::$request {
+            type Response = v1::$response;
+            const PATH: &'static str =
+                concat!("/banyan.v1.", stringify!($service), "/", stringify!($name));
+
+            fn into_method(self) -> Method {
+                Method::$name(self)
+            }
+
+            fn response(answer: Answer) -> Option<v1::$response> {
+                match answer {
+                    Answer::$name(response) => Some(response),
+                    _ => None,
+                }
+            }
+        }
+    )+)+};
+}
+
+operations!(implement);
