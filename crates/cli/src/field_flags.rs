@@ -47,8 +47,17 @@ impl<const BIRTH: bool> FieldFlags<BIRTH> {
     /// Parses the given values into `data`, and leaves its other fields alone.
     pub(crate) fn apply(&self, data: &mut v1::PersonData, faults: &mut Faults) {
         for (entry, typed) in &self.0 {
-            let slot = Self::narrowed(*entry, entry.slot(data));
-            faults.parsed(&format!("--{}", flag(*entry)), slot.set(typed));
+            let argument = &format!("--{}", flag(*entry));
+            // In a correction, an empty value clears the field.
+            let clears = !BIRTH && typed.is_empty();
+            match Self::narrowed(*entry, entry.slot(data)) {
+                Slot::Choice(code, _) if clears => *code = 0,
+                Slot::Place(place) if clears => *place = None,
+                Slot::Countries(_) if typed.split(',').any(|it| it.trim().is_empty()) => {
+                    faults.add(argument, "must be a country code");
+                }
+                slot => drop(faults.parsed(argument, slot.set(typed))),
+            }
         }
         drop_empty(data);
     }
@@ -64,7 +73,12 @@ impl<const BIRTH: bool> FieldFlags<BIRTH> {
     }
 
     fn help(entry: Entry) -> String {
-        let title = title(entry);
+        let is_child = BIRTH && entry.field == PersonField::Name;
+        let title = if is_child {
+            "Child's name".into()
+        } else {
+            title(entry)
+        };
         let default = text::birth_default(entry.name()).filter(|_| BIRTH);
         let default = default.map_or(String::new(), |it| format!(" [default: {it}]"));
         let detail = match Self::narrowed(entry, entry.slot(&mut v1::PersonData::default())) {

@@ -199,6 +199,7 @@ pub(crate) fn apply(mut data: v1::PersonData, attributes: &Attributes) -> Result
             unknown(name)
         });
     }
+    let mut before = data.clone();
     for (name, entry) in TABLE.iter().filter(|it| attributes.contains_key(&it.0)) {
         let value = text(attributes, name);
         // An unchanged name keeps its division into parts.
@@ -214,8 +215,10 @@ pub(crate) fn apply(mut data: v1::PersonData, attributes: &Attributes) -> Result
         ));
     }
     for info in FIELDS {
-        // Clearing a relative's name and numbers removes the relative.
-        if let Slot::Relative(relative) = slot(&mut data, info.field) {
+        // Clearing a recorded relative's name and numbers removes the relative.
+        if let Slot::Relative(Some(_)) = slot(&mut before, info.field)
+            && let Slot::Relative(relative) = slot(&mut data, info.field)
+        {
             relative.take_if(|it| it.name.is_none() && it.pin.is_empty() && it.cmnd.is_empty());
         }
     }
@@ -246,7 +249,6 @@ mod tests {
             let (name, expected) = (TABLE[row].0.as_str(), TABLE[row].1.field.info().shared);
             match apply(v1::PersonData::default(), &Attributes::from_iter([(name.into(), value.as_str().into())])) {
                 Err(error) => prop_assert!(error.detail.message.starts_with(name)),
-                Ok(data) if name.ends_with(".nationality") => prop_assert_eq!(data, v1::PersonData::default()),
                 Ok(data) => {
                     let read = of(&v1::PersonVersion { data: Some(data), ..Default::default() });
                     prop_assert_eq!(text(&read, name), value);

@@ -64,7 +64,7 @@ impl Request {
         let mut data = attributes::apply(v1::PersonData::default(), given)?;
         let pin = attributes::text(given, "uin").to_owned();
         attributes::require(given, &["dateOfBirth", "gender"])?;
-        if !is_birth {
+        if !is_birth || given.contains_key("nationality") {
             attributes::require(given, &["nationality"])?;
         }
         if pin.is_empty() && data.birth_registration_place.is_none() {

@@ -183,8 +183,11 @@ pub(crate) fn begin(
     for entry in fs::read_dir(directory).map_err(io_error)? {
         names.push(entry.map_err(io_error)?.file_name());
     }
-    // A new ext4 volume has a `lost+found`.
-    names.retain(|name| name != "lock" && name != "identity.new" && name != "lost+found");
+    // A new ext4 volume has a `lost+found`. A crash may have left one of the files staged.
+    let is_staged = |name: &str| name.starts_with("identity.") && name.ends_with(".new");
+    names.retain(|name| {
+        name != "lock" && name != "lost+found" && !is_staged(&name.to_string_lossy())
+    });
     let unfinished = names.iter().any(|name| name == FORMING);
     if !names.is_empty() && !unfinished {
         return Err(IdentityError::Missing {

@@ -48,6 +48,7 @@ pub fn place(text: &str) -> Result<v1::Place, &'static str> {
         then `:address`";
     let (codes, detail) = text.split_once(':').unwrap_or((text, ""));
     let mut place = v1::Place {
+        country: "VN".to_owned(),
         detail: detail.trim().to_owned(),
         ..v1::Place::default()
     };

@@ -111,7 +111,7 @@ impl<'de> Visitor<'de> for Items {
                 (_, Some(&entry)) => {
                     let text = match entry.field.info().kind {
                         FieldKind::Countries => {
-                            given(members.next_value::<Vec<String>>()?.join(","))
+                            given(members.next_value::<Vec<String>>()?).map(|it| it.join(","))
                         }
                         _ => members.next_value()?,
                     };
@@ -240,6 +240,19 @@ mod tests {
         let command = command_of(&items(json!({})), &mut faults);
         assert_eq!(command_of(&vietnamese, &mut faults), command);
         assert!(write::check(&command, faults.0).is_ok());
+    }
+
+    #[test]
+    fn an_empty_value_is_not_taken_for_an_omitted_one() {
+        for change in [
+            json!({"native_place": ""}),
+            json!({"sex": ""}),
+            json!({"nationalities": [""]}),
+        ] {
+            let mut faults = Faults::default();
+            command_of(&items(change.clone()), &mut faults);
+            assert_eq!(faults.0.len(), 1, "{change}");
+        }
     }
 
     #[test]

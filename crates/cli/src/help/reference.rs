@@ -1,6 +1,6 @@
 //! Generates `docs/reference/commands.md` from the command definitions.
 
-use clap::{Arg, Command, CommandFactory as _};
+use clap::{Arg, ArgAction, Command, CommandFactory as _};
 
 use super::GROUPS;
 use crate::Cli;
@@ -18,7 +18,7 @@ Each row shows a command's required arguments and the names of its other options
 their values, defaults and examples. [Command line](../cli.md) covers roles, notations, global
 options, exit codes and JSON output.
 
-Three sets of options are abbreviated:
+Three sets of options are abbreviated. Of *source*, `--office` and `--document` are required.
 ";
 
 /// Options that many commands share.
@@ -83,6 +83,8 @@ fn row(command: &Command, path: &str) -> String {
     let (mut usage, mut optional) = (path.to_owned(), Vec::new());
     for argument in arguments {
         let values = argument.get_value_names().unwrap_or_default().join(" ");
+        let repeats = matches!(argument.get_action(), ArgAction::Append);
+        let values = values + if repeats { "..." } else { "" };
         match (argument.get_long(), argument.is_required_set()) {
             (None, true) => usage += &format!(" {values}"),
             (None, false) => usage += &format!(" [{values}]"),

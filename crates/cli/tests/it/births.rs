@@ -1,6 +1,7 @@
 //! Every front end turns the same birth into the same record.
 
 use banyan_client::{Client, Contexts, new_key};
+use banyan_wire::json::Person;
 use banyan_wire::v1;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -11,7 +12,9 @@ use crate::http::{client, send, with_json};
 const CENTRE: &str = "centre@central";
 
 fn key() -> String {
-    uuid::Uuid::from_bytes(*new_key().as_bytes()).to_string()
+    uuid::Uuid::from_bytes(*new_key().as_bytes())
+        .simple()
+        .to_string()
 }
 
 /// Neither the child's nor the mother's nationality is given. The father's is.
@@ -35,12 +38,11 @@ async fn a_birth_is_the_same_record_through_every_front_end() {
         ..Default::default()
     };
     let page = centre.scan_persons(request).next().await.unwrap().unwrap();
-    let persons = page.answer.persons;
-    assert_eq!(persons.len(), 4);
-    for person in &persons {
-        let shown = json!(banyan_wire::json::Person::of(person));
-        assert!(person.data == persons[0].data, "{shown}");
-        let data = &shown["data"];
+    let records = page.answer.persons.iter().map(|it| json!(Person::of(it)));
+    let records = Vec::from_iter(records.map(|it| it["data"].clone()));
+    assert_eq!(records.len(), 4);
+    for data in &records {
+        assert_eq!(data, &records[0]);
         assert_eq!(data["nationalities"], json!(["VN"]));
         assert_eq!(data["ethnicity"], "02");
         assert_eq!(data["mother"]["nationality"], "VN");
@@ -114,7 +116,8 @@ fn by_console(desk: &Desk, origin: &str) {
          &birth_registration_place.province=40&birth_registration_place.ward=412.16681\
          &native_place.province=abroad&native_place.country=la&native_place.detail=Pakse\
          &mother.name=Vi+Thị+Na&mother.pin=040+190+000+001&mother.nationality=\
-         &father.name=Lò+Văn+Sơn&father.nationality=la&legal_representative.name=\
+         &father.name=Lò+Văn+Sơn&father.nationality=la\
+         &legal_representative.name=&legal_representative.nationality=VN\
          &office=HT.40&legal_basis=2&document.kind=3&document.number=4",
         key()
     );

@@ -1,7 +1,7 @@
 //! Forms for births, deaths and marriages.
 
 use banyan_domain::{PersonField, Section};
-use banyan_wire::person::{Entry, take_birth};
+use banyan_wire::person::{Entry, Slot, slot, take_birth};
 use banyan_wire::text::birth_default;
 use banyan_wire::v1::{self, command::Kind};
 
@@ -14,6 +14,15 @@ pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {
     let entries = || Entry::all().filter(|entry| entry.is_at_birth());
     let mut data = v1::PersonData::default();
     person_form::apply_edits(&mut data, input, entries());
+    for entry in entries() {
+        // The default that this form filled in does not keep a relative who was then removed.
+        if let Slot::Relative(relative) = slot(&mut data, entry.field) {
+            let default = birth_default("nationality");
+            relative.take_if(|it| {
+                it.name.is_none() && it.pin.is_empty() && Some(&*it.nationality) == default
+            });
+        }
+    }
     Entry::fill_birth_defaults(&mut data, |entry| !input.get(&entry.path()).is_empty());
     // Shows each default that applies, so that the officer reviews what will be saved.
     let filled = person_form::filled(data.clone());

@@ -113,7 +113,7 @@ fn relative(faults: &mut Faults, path: &str, claimed: v1::RelatedPerson) -> Opti
         matches!(held, FieldValue::Relative(Some(it)) if it.name.is_spelling_of(&name)
             && (pin.is_none() || pin == it.pin)
             && (cmnd.is_none() || cmnd == it.cmnd)
-            && country.zip(it.nationality).is_none_or(|(one, other)| one == other))
+            && (country.is_none() || country == it.nationality))
     }))
 }
 

@@ -47,7 +47,7 @@ impl Slot<'_> {
         }
     }
 
-    /// Parses typed text into the slot. An empty text clears anything but a name or a date.
+    /// Parses typed text into the slot. An empty text clears a field that is stored as text.
     ///
     /// # Errors
     /// The cause, without the text. A code is stored as typed, so that validation refuses it too.
@@ -55,7 +55,6 @@ impl Slot<'_> {
         match self {
             Self::Name(name) => *name = Some(text::name(typed)?),
             Self::Date(day) => *day = Some(text::date(typed)?),
-            Self::Choice(number, _) if typed.is_empty() => *number = 0,
             Self::Choice(number, words) => *number = text::word(typed, words)?,
             Self::Code(code, list) => {
                 typed.clone_into(code);
@@ -67,7 +66,6 @@ impl Slot<'_> {
             Self::Text(text) => typed.clone_into(text),
             Self::Country(code) => *code = text::country(typed),
             Self::Countries(codes) => *codes = text::countries(typed),
-            Self::Place(place) if typed.is_empty() => *place = None,
             Self::Place(place) => *place = Some(text::place(typed)?),
             Self::Stay(_) | Self::Relative(_) | Self::Household(_) | Self::Contact(_) => {
                 return Err("cannot be given as one value".to_owned());
