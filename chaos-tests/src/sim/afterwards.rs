@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use banyan_domain::cards::{CardStep, CardView as _};
 use banyan_domain::{
     Accepted, CalendarDate, Command, Envelope, FormKey, IdempotencyKey, Link, NodeId,
-    PersonVersion, Position, Residence, TemporaryStay, Units, View as _, ViewFault,
+    PersonVersion, Position, Residence, TemporaryStay, Units, View as _, ViewFault, VoidStep,
 };
 use banyan_storage::{Invariant as Stored, Violation};
 use openraft_rt::AsyncRuntime as _;
@@ -338,7 +338,22 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         }
         Command::ReestablishPin(command) => same("number", version.pin != Some(command.pin)),
         Command::AllotPin(_) => same("number", version.pin.is_some()),
-        Command::RegisterPerson(register) => same("record", *data == register.data),
+        Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
+            same("record", *data == register.data)
+        }
+        Command::VoidRecord(record) => same(
+            "life status",
+            version.is_voided() == (record.step == VoidStep::Confirm),
+        ),
+        Command::NameForeigner(it) => {
+            let named = [&data.spouse, &data.father, &data.mother];
+            same(
+                "foreigner",
+                named.into_iter().flatten().any(|one| *one == it.foreigner),
+            )
+        }
+        Command::EndNamedMarriage(_) => same("spouse", data.spouse.is_none()),
+        Command::RecordUnidentifiedDeath(_) => same("death", version.death.is_some()),
         Command::RegisterHousehold(command) => {
             let place = command.place.as_ref();
             let there = place.is_none_or(|place| data.permanent_residence == *place);

@@ -63,6 +63,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::ApprovalRequired => "banyan biometric approve --help",
         Code::NotComparable => "banyan explain BNY-0355",
         Code::CorrectionPending | Code::CorrectionNotOpen => "banyan correction list",
+        Code::VoidRefused => "banyan person void --help",
         Code::DraftRefused => "banyan explain BNY-0350",
         Code::CountryNumberTaken => "banyan unit reforms",
         Code::IdempotencyKeyInvalid | Code::IdempotencyKeyReused => {

@@ -1,5 +1,6 @@
 //! A person's record as people read it on a terminal.
 
+pub(crate) mod effects;
 pub(crate) mod residence;
 
 use banyan_domain::{CalendarDate, FIELDS, PersonField, Section, Timestamp};
@@ -122,10 +123,11 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
             rows.row("registered nowhere", &format!("since {since} ({how})"));
         } else {
             let household = residence.household_id;
-            rows.row(
-                "registered",
-                &format!("since {since} in household {household}"),
-            );
+            let text = match person.data.iter().any(|data| data.household.is_some()) {
+                true => format!("in household {household}, according to forms"),
+                false => format!("since {since} in household {household}"),
+            };
+            rows.row("registered", &text);
         }
     }
     rows.row("acts as", &person.officer);
@@ -342,10 +344,14 @@ fn linked(link: &v1::Link) -> (String, String) {
     let is_closed = link.tie() == v1::Tie::ClosedRecord;
     let whose = match link.pin.as_str() {
         pin if is_closed && !pin.is_empty() => format!("R{}, PIN {pin}", link.person_id),
+        "" if link.person_id == 0 => "the new record".to_owned(),
         "" => format!("R{}", link.person_id),
         pin => format!("PIN {pin}"),
     };
-    let mut text = format!("{whose}, since {since}");
+    let mut text = match link.from_forms {
+        true => format!("{whose}, according to forms"),
+        false => format!("{whose}, since {since}"),
+    };
     if let Some(end) = &link.ended {
         let how = word(end.how().as_str_name(), "LINK_ENDING_");
         let until = end.date.as_ref().map(date).unwrap_or_default();

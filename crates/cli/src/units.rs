@@ -78,6 +78,8 @@ fn typed(kind: &mut Kind) -> Vec<&mut v1::Place> {
         | Kind::RecogniseParent(link)
         | Kind::RegisterAdoption(link)
         | Kind::AppointGuardian(link) => vec![link.place.as_mut()],
+        Kind::MarryForeigner(it) | Kind::RecogniseForeignParent(it) => vec![it.place.as_mut()],
+        Kind::RecordUnidentifiedDeath(it) => vec![it.place.as_mut()],
         Kind::RegisterHousehold(register) => vec![register.place.as_mut()],
         Kind::RegisterStay(register) => vec![register.place.as_mut()],
         Kind::NotifyStay(notify) => vec![notify.place.as_mut()],

@@ -1,7 +1,7 @@
 //! Many writes in one call, each with its own key and its own outcome.
 
-use banyan_domain::IdempotencyKey;
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
+use banyan_domain::{IdempotencyKey, ImportId};
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1;
 use banyan_wire::v1::{BatchAnswer, ErrorDetail, batch_answer};
@@ -32,6 +32,15 @@ pub struct BatchSubmitted {
 }
 
 impl Client {
+    /// A clone whose batches mark their registrations as part of an import.
+    #[must_use]
+    pub fn for_import(&self, import: ImportId) -> Self {
+        Self {
+            import: Some(import),
+            ..self.clone()
+        }
+    }
+
     /// Sends up to 1000 commands until each has an outcome or was refused. Where the answer to all of them is larger than
     /// a message may be, they are sent again in smaller batches under the same keys.
     ///
@@ -68,6 +77,7 @@ impl Client {
                 .run_earning_if(served, |link, time| {
                     let mut request = ledger.request();
                     request.hint_leader = !link.forwarding;
+                    request.import_id = self.import.map(|it| it.to_string()).unwrap_or_default();
                     let wanted = request.submissions.len();
                     async move {
                         let response = link.unary(request, time).await?;
@@ -215,6 +225,7 @@ impl Ledger {
         v1::SubmitBatchRequest {
             submissions,
             hint_leader: true,
+            ..Default::default()
         }
     }
 

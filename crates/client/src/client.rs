@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_domain::IdempotencyKey;
+use banyan_domain::ImportId;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
 use rand::SeedableRng as _;
@@ -59,6 +60,8 @@ impl Submitted {
 #[derive(Clone)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
+    /// The import that this clone's batches belong to.
+    pub(crate) import: Option<ImportId>,
 }
 
 impl fmt::Debug for Client {
@@ -168,6 +171,7 @@ impl Client {
             source,
         })?;
         Ok(Self {
+            import: None,
             shared: Arc::new(Shared {
                 context,
                 options,

@@ -33,12 +33,13 @@ pub(crate) fn number(person: &v1::PersonVersion) -> String {
     }
 }
 
-/// Whether the record was merged into another.
+/// Whether the record was merged into another, or voided.
 pub(crate) fn is_closed(person: &v1::PersonVersion) -> bool {
-    person
-        .links
-        .iter()
-        .any(|link| link.tie() == v1::Tie::KeptRecord && link.ended.is_none())
+    person.life_status() == v1::LifeStatus::Voided
+        || person
+            .links
+            .iter()
+            .any(|link| link.tie() == v1::Tie::KeptRecord && link.ended.is_none())
 }
 
 pub(crate) fn identity(person: &v1::PersonVersion) -> String {

@@ -7,6 +7,7 @@ mod places;
 pub(crate) mod provenance;
 pub(crate) mod rejection;
 mod residence;
+mod unregistered;
 
 use std::fmt;
 use std::sync::Arc;
@@ -23,6 +24,7 @@ use crate::persons::officer::NameOfficer;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::{Death, Ethnicity, Nationalities, PersonData, RelatedPerson};
+use crate::persons::void::{ImportId, VoidRecord, VoidStep};
 use crate::residence::household::ResidenceEnding;
 use crate::state::features::FeatureLevel;
 use crate::units::Reform;
@@ -36,6 +38,7 @@ pub use residence::{
     AmendStay, EndResidence, EndStay, JoinHousehold, NewMember, NotifyStay, RegisterHousehold,
     RegisterStay,
 };
+pub use unregistered::{EndNamedMarriage, NameForeigner, RecordUnidentifiedDeath};
 
 /// Version of the encoding of commands in the log. It is frozen: new commands and changed rules
 /// are enabled by a [`FeatureLevel`], so every logged command stays readable.
@@ -264,6 +267,16 @@ pub enum Command {
     ReservePin(Box<ReservePin>),
     /// See [`ApprovalCommand`].
     Approval(Box<ApprovalCommand>),
+    /// A [`RegisterPerson`] that is part of an import. Below feature level 3 the id is ignored.
+    ImportPerson(Box<RegisterPerson>, ImportId),
+    /// See [`VoidRecord`].
+    VoidRecord(Box<VoidRecord>),
+    /// See [`NameForeigner`].
+    NameForeigner(Box<NameForeigner>),
+    /// See [`EndNamedMarriage`].
+    EndNamedMarriage(Box<EndNamedMarriage>),
+    /// See [`RecordUnidentifiedDeath`].
+    RecordUnidentifiedDeath(Box<RecordUnidentifiedDeath>),
 }
 
 impl Command {
@@ -271,7 +284,18 @@ impl Command {
     #[must_use]
     pub const fn name(&self) -> CommandName {
         match self {
-            Self::RegisterPerson(_) => CommandName::RegisterPerson,
+            Self::RegisterPerson(_) | Self::ImportPerson(..) => CommandName::RegisterPerson,
+            Self::VoidRecord(command) => match command.step {
+                VoidStep::Request => CommandName::RequestVoid,
+                VoidStep::Confirm => CommandName::VoidRecord,
+                VoidStep::Withdraw => CommandName::WithdrawVoid,
+            },
+            Self::NameForeigner(command) => match command.parent {
+                None => CommandName::RegisterMarriage,
+                Some(_) => CommandName::RecogniseParent,
+            },
+            Self::EndNamedMarriage(_) => CommandName::EndMarriage,
+            Self::RecordUnidentifiedDeath(_) => CommandName::RecordUnidentifiedDeath,
             Self::RegisterBirth(_) => CommandName::RegisterBirth,
             Self::CorrectPerson(command) => match command.since {
                 None => CommandName::CorrectPerson,
@@ -342,6 +366,9 @@ impl Command {
     pub fn since(&self, today: CalendarDate) -> Option<CalendarDate> {
         match self {
             Self::RegisterPerson(_)
+            | Self::ImportPerson(..)
+            | Self::RecordUnidentifiedDeath(_)
+            | Self::VoidRecord(_)
             | Self::AnnulDeath(_)
             | Self::SaveDraft(_)
             | Self::Approval(_)
@@ -362,6 +389,10 @@ impl Command {
             | Self::EndStay(_)
             | Self::NameOfficer(_) => Some(today),
             Self::LinkPersons(command) => Some(command.date),
+            Self::NameForeigner(command) => Some(command.date),
+            Self::EndNamedMarriage(command) => {
+                (command.how != LinkEnding::Annulment).then_some(command.date)
+            }
             Self::EndLink(command) => {
                 (command.how != LinkEnding::Annulment).then_some(command.date)
             }
@@ -379,6 +410,8 @@ impl Command {
     pub const fn subject(&self) -> Option<PersonRef> {
         let pin = match self {
             Self::RegisterPerson(_)
+            | Self::ImportPerson(..)
+            | Self::RecordUnidentifiedDeath(_)
             | Self::RegisterBirth(_)
             | Self::Approval(_)
             | Self::ReservePin(_)
@@ -389,6 +422,9 @@ impl Command {
             Self::RecordDeath(command) => return Some(command.whose),
             Self::AnnulDeath(command) => return Some(command.whose),
             Self::AllotPin(command) => return Some(PersonRef::Record(command.person)),
+            Self::VoidRecord(command) => return Some(command.whose),
+            Self::NameForeigner(command) => command.pin,
+            Self::EndNamedMarriage(command) => command.pin,
             Self::LinkPersons(command) => command.pin,
             Self::EndLink(command) => command.pin,
             Self::ReestablishPin(command) => command.pin,
@@ -450,7 +486,31 @@ impl Command {
     /// or a new field of an old one, needs the level of the release that adds it.
     #[must_use]
     pub const fn feature_level(&self) -> FeatureLevel {
-        self.name().metadata().level
+        match self {
+            Self::NameForeigner(_) | Self::EndNamedMarriage(_) => FeatureLevel::RELEASE_0_3,
+            Self::Duplicate(two) if !two.take.is_empty() || !two.keep.is_empty() => {
+                FeatureLevel::RELEASE_0_3
+            }
+            _ => self.name().metadata().level,
+        }
+    }
+
+    /// The registration from a form that this is, whether imported or not.
+    #[must_use]
+    pub const fn registration(&self) -> Option<&RegisterPerson> {
+        match self {
+            Self::RegisterPerson(command) | Self::ImportPerson(command, _) => Some(command),
+            _ => None,
+        }
+    }
+
+    /// Makes a registration part of an import. Other commands are returned unchanged.
+    #[must_use]
+    pub fn imported_by(self, import: Option<ImportId>) -> Self {
+        match (self, import) {
+            (Self::RegisterPerson(command), Some(import)) => Self::ImportPerson(command, import),
+            (command, _) => command,
+        }
     }
 
     /// Why, where it says so.
@@ -462,6 +522,8 @@ impl Command {
             Self::ReestablishPin(command) => Some(&command.reason),
             Self::Duplicate(command) => Some(&command.reason),
             Self::NameOfficer(command) => Some(&command.reason),
+            Self::VoidRecord(command) => Some(&command.reason),
+            Self::RecordUnidentifiedDeath(command) => Some(&command.description),
             Self::Card(command) => command.reason.as_ref(),
             Self::NotifyStay(command) => Some(&command.reason),
             Self::AmendStay(command) => Some(&command.reason),

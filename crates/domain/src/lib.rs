@@ -26,7 +26,7 @@ pub mod statistics;
 mod units;
 mod values;
 
-pub use apply::{ApplyContext, LookUp, apply, expire, migrate, prefetch_keys};
+pub use apply::{ApplyContext, LookUp, apply, expire, migrate, migrate_families, prefetch_keys};
 pub use command::idempotency::{IdempotencyKey, KeyValidity};
 pub use command::metadata::{CommandFamily, CommandMetadata, CommandName, Submitters};
 pub use command::outcome::{
@@ -39,8 +39,9 @@ pub use command::provenance::{
 pub use command::rejection::{PlaceProblem, Rejection};
 pub use command::{
     AllotPin, AmendStay, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson, EndLink,
-    EndResidence, EndStay, Envelope, JoinHousehold, LinkPersons, NewMember, NotifyStay, Numbering,
-    RecordDeath, ReestablishPin, RegisterBirth, RegisterHousehold, RegisterPerson, RegisterStay,
+    EndNamedMarriage, EndResidence, EndStay, Envelope, JoinHousehold, LinkPersons, NameForeigner,
+    NewMember, NotifyStay, Numbering, RecordDeath, RecordUnidentifiedDeath, ReestablishPin,
+    RegisterBirth, RegisterHousehold, RegisterPerson, RegisterStay,
 };
 pub use compat::*;
 pub use persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
@@ -58,6 +59,7 @@ pub use persons::record::{
 };
 pub use persons::valid_time::true_on;
 pub use persons::version::PersonVersion;
+pub use persons::void::{ImportId, VoidRecord, VoidRule, VoidStep};
 pub use residence::domicile::{Domicile, HouseholdKey, Locality};
 pub use residence::household::{
     AbsenceCase, HouseholdVersion, Member, RelationToHead, Residence, ResidenceEnding, Task,

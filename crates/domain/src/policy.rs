@@ -11,6 +11,9 @@
 //! | link two persons, or part them | home of one of them in the area; of a foreigner or from abroad: not if the area is a ward | yes | no |
 //! | report that two records may be of one person | as for links | yes | no |
 //! | merge two records, part them again, dismiss a report | no | yes, but not whoever reported or merged them | no |
+//! | ask to void a record, or withdraw that | record in the area | yes | no |
+//! | void a record | no | yes, but not whoever asked | no |
+//! | record an unidentified person's death | death in the area | yes | no |
 //! | allot a number to whoever is registered without | record in the area; born since 2016: birth registration in the area | yes | no |
 //! | re-establish a number | no | yes, but not whoever made the change that calls for it | no |
 //! | say under which name a person acts in the registry | no | yes | no |
@@ -179,7 +182,7 @@ pub enum Resource<'a> {
         /// The day in Viet Nam.
         day: CalendarDate,
     },
-    /// The place where a birth is to be registered.
+    /// The place where a birth, or the death of an unidentified person, is to be registered.
     BirthPlace(&'a Place),
     /// A record that was not read yet: only the role is judged, and the decision must be repeated with the record. Until
     /// then a registrar's read shows identity fields only.
@@ -400,14 +403,19 @@ fn may_submit(
             inside
         }
         (CommandName::SaveDraft, Resource::Residents(unit)) => units.is_within(*unit, area),
-        (CommandName::RegisterBirth | CommandName::ReservePin, Resource::BirthPlace(place)) => {
-            units.lies_in(place, area)
-        }
+        (
+            CommandName::RegisterBirth
+            | CommandName::ReservePin
+            | CommandName::RecordUnidentifiedDeath,
+            Resource::BirthPlace(place),
+        ) => units.lies_in(place, area),
         (
             CommandName::CorrectPerson
             | CommandName::ChangePerson
             | CommandName::RequestCorrection
             | CommandName::ResolveCorrection
+            | CommandName::RequestVoid
+            | CommandName::WithdrawVoid
             | CommandName::SaveDraft,
             Resource::Record { data, day },
         ) => record_lies_in(units, data, area, Some(*day)),
@@ -574,11 +582,14 @@ fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denia
         return Err(Denial::Role);
     }
     let resource = match &envelope.command {
-        Command::RegisterPerson(command) => Resource::Registration {
-            data: &command.data,
-            pin: command.number.issued(),
-        },
+        Command::RegisterPerson(command) | Command::ImportPerson(command, _) => {
+            Resource::Registration {
+                data: &command.data,
+                pin: command.number.issued(),
+            }
+        }
         Command::RegisterBirth(command) => Resource::BirthPlace(&command.birth_registration_place),
+        Command::RecordUnidentifiedDeath(command) => Resource::BirthPlace(&command.place),
         Command::NotifyStay(command) => Resource::ShortStay {
             place: &command.place,
             guest: None,

@@ -2,6 +2,7 @@
 
 mod births;
 mod cards;
+mod families;
 
 use std::fs;
 use std::io;
@@ -130,6 +131,8 @@ pub enum DemoError {
     Load(#[from] ClientPanicked),
     #[error("card issuance failed")]
     Cards(#[source] anyhow::Error),
+    #[error("the reform of units or an event in an imported family failed")]
+    Families(#[source] anyhow::Error),
 }
 
 /// Runs it all, writes the report, and stops the cluster unless it is kept.
@@ -155,7 +158,15 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
     .await?;
     let places = Places::of(cluster.topology())?;
 
-    let imported = import_population(&cluster, options, observer).await?;
+    let mut imported = import_population(&cluster, options, observer).await?;
+    observer.phase("merging 63 provinces into the 34 of July 2025");
+    Box::pin(families::reform(&cluster, options.seed))
+        .await
+        .map_err(DemoError::Families)?;
+    observer.phase("recording deaths, divorces, births and merges in imported families");
+    let events = families::live(&cluster, &mut imported.sample, options.seed, days_ago(2)?);
+    let families = Box::pin(events).await.map_err(DemoError::Families)?;
+    observer.note(&families.line());
     let born = register_births(&cluster, &places, options, observer).await?;
     let (read_back, caught_up) = read_back(&mut cluster, &places, &born, observer).await?;
     let sample: Vec<Pin> = imported.sample.iter().chain(born.pins()).cloned().collect();
@@ -183,7 +194,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
     let rehearsing = rehearsal::Options {
         down: options.down,
         persons_before: Some(Headcount::of_persons(
-            imported.progress.imported + born.acknowledged(),
+            imported.progress.imported + born.acknowledged() + families.births,
         )),
         ..rehearsal::Options::new(options.seed ^ 0xD21, day)
     };
@@ -234,6 +245,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
         local_read_planned: LocalRead::of(&planned, &places.provincial_node, READERS),
         drill: Drill::of(&drill),
         cards,
+        families,
         state_digest_equal: drill.digest.equal(),
         nodes: drill.digest.nodes.len() as u64,
         seconds: demo_report::rounded(start.elapsed().as_secs_f64()),

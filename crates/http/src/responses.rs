@@ -7,7 +7,7 @@ use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::directory;
 use banyan_wire::json::identification;
 use banyan_wire::json::residence::{Residence, Task};
-use banyan_wire::json::statistics::Statistics;
+use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
 use banyan_wire::json::{Accepted, AsOf, Person, cards, differences, token, word};
 use banyan_wire::v1::call::Method;
@@ -118,6 +118,7 @@ shapes! {
     SubmitResponse as Accepted = sent.accepted(0, &it.outcome.unwrap_or_default());
     GetCardStatusResponse as cards::Status = Ok(Self::Shape::of(&it));
     GetStatisticsResponse as Statistics = Ok(Self::Shape::of(&it));
+    GetMonthlyReportResponse as MonthlyReport = Ok(Self::Shape::of(&it));
     ListAccessResponse as access::AccessPage = Ok(it.into());
     ListAuditResponse as access::AuditPage = Ok(it.into());
     VerifyAccessResponse as access::AccessVerification = Ok(it.into());

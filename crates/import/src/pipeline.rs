@@ -9,11 +9,12 @@ mod reject;
 
 use std::collections::VecDeque;
 use std::io;
+use std::num::NonZeroU64;
 use std::time::{Duration, Instant, SystemTime};
 
 use banyan_client::{CallError, Client, Submission, SubmitOptions, new_key};
 use banyan_domain::limits::KEY_WINDOW_MS;
-use banyan_domain::{IdempotencyKey, Timestamp};
+use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_wire::v1;
 use futures::future::{BoxFuture, FutureExt as _, TryFutureExt as _, ready};
 use tokio::task::JoinHandle;
@@ -57,6 +58,29 @@ pub enum Taker {
     Registry(Client),
     /// The program that fills one before it ever ran.
     Loader(Loader),
+}
+
+impl Taker {
+    /// The same taker, marking every registration as part of an import.
+    #[must_use]
+    pub fn for_import(mut self, import: ImportId) -> Self {
+        match &mut self {
+            Self::Registry(client) => *client = client.for_import(import),
+            Self::Loader(loader) => loader.1 = Some(import),
+        }
+        self
+    }
+}
+
+/// The id of the import of some content, such as a file's hash, under keys made at a time. A run
+/// that resumes or repeats an import has the same id.
+pub fn import_id(content: &[u8], made: Timestamp) -> ImportId {
+    let hash = blake3::Hasher::new()
+        .update(content)
+        .update(&made.get().to_be_bytes())
+        .finalize();
+    let number = u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
+    ImportId(NonZeroU64::new(number).unwrap_or(NonZeroU64::MIN))
 }
 
 impl From<Client> for Taker {

@@ -1,20 +1,27 @@
-//! Reads tables as offices save them: `.xlsx`, or text with any usual separator and line end.
+//! Reads tables as offices save them: workbooks, or text with any usual separator and line end.
 //!
 //! Text is streamed in constant memory. Every line below the header is part of a record or counted
 //! as blank, and a malformed line does not affect its neighbours.
 
 mod child;
+mod ods;
+mod package;
+mod sheet;
 mod splitter;
 #[cfg(test)]
 mod tests;
 mod window;
 mod workbook;
+mod xls;
+mod xlsx;
 
 use std::cmp::Reverse;
 use std::io::{self, BufRead};
+use std::sync::Arc;
 
 use crate::forms::{LINE_BYTES_MAX, OpenError};
 pub use child::isolate_workbooks;
+use sheet::Marks;
 use splitter::Splitter;
 pub(crate) use window::Window;
 pub use workbook::write_workbook;
@@ -24,12 +31,16 @@ const HEADER_SEARCH_RECORDS: usize = 30;
 /// A record with this many known column names is the header.
 pub(crate) const HEADER_NAMES_MIN: usize = 3;
 
+/// The sheet name that selects every visible sheet. No sheet can have it.
+const EVERY_SHEET: &str = "*";
+
 /// Settings that cannot be detected from a file.
 #[derive(Debug, Clone, Default)]
 pub struct Options {
-    /// WHATWG label of the encoding, for text that is neither UTF-8 nor UTF-16.
+    /// WHATWG label of the encoding, for text that is neither UTF-8 nor UTF-16. Forms can also
+    /// be converted from the fonts `tcvn3` and `vni`.
     pub encoding: Option<String>,
-    /// Name of the sheet, for a workbook with several.
+    /// Name of the sheet, for a workbook with several. For forms, `*` reads all visible ones.
     pub sheet: Option<String>,
 }
 
@@ -58,26 +69,56 @@ pub(crate) struct Table<R> {
     has_line_feeds: bool,
     pub(crate) blank_rows: u64,
     pub(crate) record: Record,
+    /// `None` for a text file.
+    pub(crate) sheet: Option<Arc<Marks>>,
+    /// Added to the lines of one of several sheets, to make them unique in the file.
+    pub(crate) line_base: u64,
+    /// Bytes of the file that earlier sheets stand for.
+    offset_base: u64,
 }
 
 impl<R: BufRead> Table<R> {
     pub(crate) fn open(input: R, options: &Options) -> Result<Self, OpenError> {
-        Self::open_until(input, options, &|| false)
+        match <[Self; 1]>::try_from(Self::open_all(input, options, &|| false)?) {
+            Ok([table]) => Ok(table),
+            Err(tables) if tables.is_empty() => Err(OpenError::Empty),
+            Err(_) => Err(OpenError::Malformed("--sheet must name one sheet".into())),
+        }
     }
 
-    pub(crate) fn open_until(
+    /// The table of a text file, or one for each chosen sheet that has data.
+    pub(crate) fn open_all(
         input: R,
         options: &Options,
         stop: &dyn Fn() -> bool,
-    ) -> Result<Self, OpenError> {
-        let mut table = Self::new(input, None);
-        table.window.detect(options, stop)?;
-        Ok(table)
+    ) -> Result<Vec<Self>, OpenError> {
+        let mut window = Window::new(input);
+        let Some(sheets) = window.detect(options, stop)? else {
+            return Ok(vec![Self::new(window, None)]);
+        };
+        let rows = sheets
+            .iter()
+            .map(|it| memchr::memchr_iter(b'\n', &it.csv).count());
+        let lines_per_sheet = match sheets.len() {
+            0 | 1 => 0,
+            _ => 10_u64.pow(rows.max().unwrap_or(0).max(999).ilog10() + 1),
+        };
+        let share = window.read_bytes() / sheets.len().max(1) as u64;
+        let table = |(index, sheet): (u64, sheet::Sheet)| Self {
+            line_base: sheet.marks.number * lines_per_sheet,
+            offset_base: index * share,
+            sheet: Some(Arc::new(sheet.marks)),
+            ..Self::new(Window::of_text(sheet.csv, share), None)
+        };
+        Ok((0..).zip(sheets).map(table).collect())
     }
 
-    fn new(input: R, splitter: Option<Splitter>) -> Self {
+    fn new(window: Window<R>, splitter: Option<Splitter>) -> Self {
         Self {
-            window: Window::new(input),
+            window,
+            sheet: None,
+            line_base: 0,
+            offset_base: 0,
             splitter,
             width: 0,
             lines: 0,
@@ -111,6 +152,65 @@ impl<R: BufRead> Table<R> {
         (self.width, self.next_ordinal, self.blank_rows) = (names.len(), 0, 0);
         self.window.fill()?;
         Ok(names)
+    }
+
+    /// Sets the number of cells in a row, for a header that extends beyond its first row.
+    pub(crate) fn widen(&mut self, width: usize) {
+        self.width = width;
+    }
+
+    /// A table of the whole records in the next 64 KiB, and whether they are all that remain.
+    pub(crate) fn peek(&mut self) -> io::Result<(Table<&'static [u8]>, bool)> {
+        self.window.fill()?;
+        let (ahead, is_all) = (self.window.ahead(), self.window.sees_end());
+        let end = memchr::memrchr2(b'\r', b'\n', ahead).map_or(0, |at| at + 1);
+        let text = if is_all { ahead } else { &ahead[..end] };
+        let splitter = self.splitter.as_ref().map(|it| Splitter::new(it.separator));
+        let table = Table {
+            width: self.width,
+            lines: self.lines,
+            sheet: self.sheet.clone(),
+            ..Table::new(Window::of_text(text.to_vec(), 0), splitter)
+        };
+        Ok((table, is_all))
+    }
+
+    /// The record's line, unique among the sheets of the file.
+    pub(crate) fn line(&self) -> u64 {
+        self.line_base + self.record.line
+    }
+
+    fn row(&self) -> u32 {
+        self.record.line.saturating_sub(1) as u32
+    }
+
+    /// Whether the record is a hidden row of a sheet, or has struck-out text.
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.sheet
+            .as_ref()
+            .is_some_and(|it| it.hidden.contains(&self.row()))
+    }
+
+    /// What a cell of the record displays, if that is not what it stores.
+    pub(crate) fn shown(&self, column: usize) -> Option<&str> {
+        let row = self.sheet.as_ref()?.shown.get(&self.row())?;
+        row.get(&(column as u32)).map(String::as_str)
+    }
+
+    /// The first and last column of each cell of the record that is merged across columns.
+    pub(crate) fn spans(&self) -> impl Iterator<Item = (usize, usize)> {
+        let spans = self.sheet.iter().flat_map(|it| &it.spans);
+        spans
+            .filter(|[row, ..]| *row == self.row())
+            .map(|[_, first, last]| (*first as usize, *last as usize))
+    }
+
+    /// The record's cells, however many they are; none if it is unreadable.
+    pub(crate) fn loose_cells(&self) -> impl Iterator<Item = &str> {
+        self.splitter
+            .iter()
+            .filter(|_| !self.record.too_long)
+            .flat_map(Splitter::cells)
     }
 
     /// Moves to the next record that is not blank. Returns `false` at the end of the input.
@@ -149,7 +249,7 @@ impl<R: BufRead> Table<R> {
         let splitter = splitter.ok_or("quotation mark is not closed in its row")?;
         let (found, width) = (splitter.count, self.width);
         // A workbook omits trailing empty cells. In text, another width may mean shifted cells.
-        if width > 0 && (found > width || (found < width && !self.window.is_workbook)) {
+        if width > 0 && (found > width || (found < width && self.sheet.is_none())) {
             return Err(format!("row has {found} fields, the header {width}"));
         }
         Ok(splitter
@@ -159,15 +259,19 @@ impl<R: BufRead> Table<R> {
 
     /// Refuses a workbook cell that no longer holds what was typed into it.
     pub(crate) fn check_cell(&self, cell: &str, takes_date: bool) -> Result<(), &'static str> {
-        if !self.window.is_workbook {
+        if self.sheet.is_none() {
             return Ok(());
         }
         let is_date = cell.find('-') == Some(4) && crate::values::date(cell).is_ok();
         match cell {
-            "#VALUE!" => Err("the cell holds a formula error or a time of day"),
-            workbook::YEAR_OR_DATE => {
+            sheet::NO_VALUE => Err("the cell holds a formula error or a time of day"),
+            sheet::YEAR_OR_DATE => {
                 Err("may be a year in a cell formatted as a date: retype it in a text cell")
             }
+            _ if takes_date && cell.contains(sheet::EITHER) => Err(
+                "the spreadsheet may have swapped day and month, because it left the column's later \
+                 days as text: retype the date in a text cell",
+            ),
             _ if is_date && !takes_date => {
                 Err("the spreadsheet has turned this into a date: retype it in a text cell")
             }
@@ -181,7 +285,7 @@ impl<R: BufRead> Table<R> {
     }
 
     pub(crate) fn offset(&self) -> u64 {
-        self.window.offset()
+        self.offset_base + self.window.offset()
     }
 
     fn read_record(&mut self) -> io::Result<()> {
@@ -259,7 +363,7 @@ fn line_end(text: &[u8], start: usize) -> (usize, usize) {
 fn find_header(start: &[u8], is_name: &dyn Fn(&str) -> bool) -> io::Result<Option<(u8, u64)>> {
     let mut first = None;
     for separator in *b",;\t|" {
-        let mut probe = Table::new(start, Some(Splitter::new(separator)));
+        let mut probe = Table::new(Window::new(start), Some(Splitter::new(separator)));
         for _ in 0..HEADER_SEARCH_RECORDS {
             if !probe.advance()? {
                 break;

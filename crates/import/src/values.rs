@@ -1,6 +1,8 @@
 //! Parsers for the cells of files: those of [`banyan_wire::text`], and what only files need.
 
 mod date_order;
+mod font;
+mod place;
 mod unit;
 
 pub use banyan_wire::text::{
@@ -8,8 +10,9 @@ pub use banyan_wire::text::{
     SEXES, compact, country, date, is_digits, split_name, word,
 };
 pub(crate) use banyan_wire::text::{YEARS, is_one_of, letters, same_words};
-pub(crate) use date_order::{depends_on_order, suggests_month_first};
-pub(crate) use unit::unit;
+pub(crate) use date_order::{depends_on_order, shows_date_order, suggests_month_first};
+pub(crate) use font::{Font, has_unicode};
+pub(crate) use place::{Lookup, split_address};
 
 pub(crate) const ZEROS_LOST: &str =
     "leading zeros seem lost: format the column as text and retype the value";

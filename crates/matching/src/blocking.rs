@@ -54,17 +54,29 @@ pub(crate) fn candidates(table: &Table) -> (Vec<[u32; 2]>, Vec<Skipped>) {
     (pairs, skipped)
 }
 
-/// Sorts the records that have all fields of a key by the key's value.
+/// Sorts the records that have all fields of a key by the key's value. A record appears once for
+/// each of its values in the key's first field.
 fn sorted_by(table: &Table, key: &[usize]) -> Vec<(u128, u32)> {
     assert!(key.len() <= 4, "a blocking key has at most four fields");
-    let keyed = |record| {
-        let mut value = 0;
-        for &field in key {
-            value = value << 32 | u128::from(table.group(field, record)?);
+    let Some((&first, rest)) = key.split_first() else {
+        return (0..table.records()).map(|record| (0, record)).collect();
+    };
+    let keyed = |record, group: u32| {
+        let mut value = u128::from(group);
+        for &field in rest {
+            value = value << 32 | u128::from(table.groups(field, record).next()?);
         }
         Some((value, record))
     };
-    let mut records: Vec<_> = (0..table.records()).filter_map(keyed).collect();
+    let mut records = Vec::new();
+    for record in 0..table.records() {
+        records.extend(
+            table
+                .groups(first, record)
+                .filter_map(|group| keyed(record, group)),
+        );
+    }
     records.sort_unstable();
+    records.dedup();
     records
 }

@@ -1,5 +1,8 @@
 //! Comparators, which reduce two values to a level of agreement.
 
+use crate::date;
+use crate::sound::Sound;
+use crate::syllable::is_syllable;
 use crate::term::Term;
 
 /// The lowest Jaro-Winkler similarity of [`Level::Similar`] texts.
@@ -12,15 +15,18 @@ pub enum Level {
     Exact,
     /// Equal, but one name has no diacritics.
     Unaccented,
-    /// The words of a name, or the day and month, are in another order.
+    /// The words of a name, the day and month, or the father and mother are in another order.
     Reordered,
-    /// A middle name is omitted or abbreviated, or a date has only its year.
+    /// A middle name is omitted or abbreviated, a name has only its given name, or a date has only
+    /// its year.
     Partial,
-    /// One character is inserted, deleted, replaced or swapped with its neighbour.
+    /// One character is inserted, deleted, replaced or swapped with its neighbour; a name is
+    /// spelt in dialect or Telex; or a date is lunar, or only its year is off, by at most three.
     Typo,
     /// A misspelt name whose family and given names are each within one edit, in either order.
     SeveralTypos,
-    /// Similar texts, dates with the same year or birthday, or two valid names like Lan and Loan.
+    /// Similar texts, dates with the same year or birthday, a year that is close to a date, or two
+    /// valid names like Lan and Loan.
     Similar,
     /// Only the middle names differ.
     OtherMiddleName,
@@ -72,8 +78,8 @@ impl Comparator {
     pub fn compare(self, left: &Term, right: &Term) -> Level {
         let (a, b) = (&*left.plain, &*right.plain);
         match self {
-            Self::Name => compare_names(left, right),
-            Self::Date => compare_dates(a, b),
+            Self::Name => compare_names(left, right, Sound::of(left).is_like(&Sound::of(right))),
+            Self::Date => date::compare(a, b),
             _ if a == b => Level::Exact,
             Self::Number | Self::Text if within_one_edit(a, b) => Level::Typo,
             Self::Text if strsim::jaro_winkler(a, b) >= SIMILARITY_MIN => Level::Similar,
@@ -82,31 +88,7 @@ impl Comparator {
     }
 }
 
-fn compare_dates(left: &str, right: &str) -> Level {
-    let [a, b] = [left, right].map(|date| {
-        let mut parts = date.split(' ');
-        [parts.next(), parts.next(), parts.next()]
-    });
-    // Offices enter 1 January when only the year is known.
-    let year_only = |date: &[_; 3]| matches!(date, [_, None, _] | [_, Some("01"), Some("01")]);
-    if a[0] == b[0] && (year_only(&a) || year_only(&b)) {
-        Level::Partial
-    } else if a == b {
-        Level::Exact
-    } else if a == [b[0], b[2], b[1]] {
-        Level::Reordered
-    } else if a[1].is_none() || b[1].is_none() {
-        Level::Different
-    } else if within_one_edit(left, right) {
-        Level::Typo
-    } else if a[0] == b[0] || a[1..] == b[1..] {
-        Level::Similar
-    } else {
-        Level::Different
-    }
-}
-
-fn compare_names(left: &Term, right: &Term) -> Level {
+pub(crate) fn compare_names(left: &Term, right: &Term, sound_alike: bool) -> Level {
     let (a, b) = (&*left.plain, &*right.plain);
     if a == b {
         return compare_marks(&left.marks, &right.marks);
@@ -114,6 +96,25 @@ fn compare_names(left: &Term, right: &Term) -> Level {
     if a.len() == b.len() && sorted_words(a) == sorted_words(b) {
         return Level::Reordered;
     }
+    if sound_alike {
+        return Level::Typo;
+    }
+    if is_given_name_of(left, right) || is_given_name_of(right, left) {
+        return Level::Partial;
+    }
+    compare_name_parts(a, b)
+}
+
+fn is_given_name_of(given: &Term, full: &Term) -> bool {
+    let start = full.plain.strip_suffix(&*given.plain);
+    start.is_some_and(|start| start.ends_with(' '))
+        && !given.plain.contains(' ')
+        && (full.marks.rsplit(' ').next() == Some(&given.marks)
+            || given.marks.is_empty()
+            || full.marks.trim().is_empty())
+}
+
+fn compare_name_parts(a: &str, b: &str) -> Level {
     let [family_a, middle_a, given_a] = name_parts(a);
     let [family_b, middle_b, given_b] = name_parts(b);
     if within_one_edit(a, b) {
@@ -181,24 +182,8 @@ fn abbreviates(short: &str, long: &str) -> bool {
         .all(|part| words.any(|word| word == part || (part.len() == 1 && word.starts_with(part))))
 }
 
-/// Whether a word without diacritics has the onset, vowels and coda of a Vietnamese syllable.
-fn is_syllable(word: &str) -> bool {
-    const ONSETS: &str = "|b|c|ch|d|g|gh|gi|h|k|kh|l|m|n|ng|ngh|nh|p|ph|qu|r|s|t|th|tr|v|x";
-    const VOWELS: &str = "a|e|i|o|u|y|ie|ye|oa|oe|ua|ue|uo|uy|uye";
-    const CODAS: &str = "|a|c|ch|i|m|n|ng|nh|o|p|t|u|y";
-    ONSETS
-        .split('|')
-        .filter_map(|onset| word.strip_prefix(onset))
-        .flat_map(|rhyme| {
-            VOWELS
-                .split('|')
-                .filter_map(|vowels| rhyme.strip_prefix(vowels))
-        })
-        .any(|rest| CODAS.split('|').any(|coda| coda == rest))
-}
-
 /// Whether the Damerau-Levenshtein distance in bytes is at most one. Takes linear time.
-fn within_one_edit(left: &str, right: &str) -> bool {
+pub(crate) fn within_one_edit(left: &str, right: &str) -> bool {
     let common = left
         .bytes()
         .zip(right.bytes())

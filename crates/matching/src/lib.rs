@@ -9,10 +9,15 @@
 
 mod blocking;
 mod compare;
+mod date;
 mod model;
+mod parents;
 pub mod person;
+mod placeholder;
 mod scorer;
 mod search;
+mod sound;
+mod syllable;
 mod table;
 mod term;
 

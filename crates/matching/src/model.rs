@@ -3,6 +3,8 @@
 use crate::compare::{Comparator, Level};
 
 /// How to match one kind of record. Keys and relations refer to fields by index.
+///
+/// If two name fields are called `father` and `mother`, they are also compared crosswise.
 #[derive(Debug)]
 pub struct Model {
     /// The fields of a record, in order.

@@ -11,8 +11,11 @@ use crate::compare::Level::{
 use crate::model::Frequency::{PerRecord, Sharing};
 use crate::model::Likeness::{self, Levels, Shared};
 use crate::model::{Field, Model, Relation};
+use crate::placeholder::is_placeholder;
+use crate::term::Term;
 
-const NAME: usize = 0;
+/// The index of the field that takes former and other names as further values.
+pub const NAME: usize = 0;
 const BIRTH_DATE: usize = 1;
 const SEX: usize = 2;
 const CMND: usize = 3;
@@ -23,47 +26,85 @@ const BIRTH_WARD: usize = 7;
 const NATIVE_WARD: usize = 8;
 const HOME_WARD: usize = 9;
 const ADDRESS: usize = 10;
+const HOUSEHOLD_NUMBER: usize = 11;
+/// The index of the field of [`LINKED_MODEL`] that takes the key of each linked parent.
+pub const PARENT_LINK: usize = 12;
+/// The index of the field of [`LINKED_MODEL`] that takes the key of each present or former spouse.
+pub const SPOUSE_LINK: usize = 13;
 
 /// Names are full names, wards are codes, and the address is the part within the home ward.
 pub static MODEL: Model = Model {
-    fields: &[
-        field("name", Name, NAME_PRIORS),
-        field("birth_date", Date, DATE_PRIORS),
-        field("sex", Code, SEX_PRIORS),
-        field("cmnd", Number, CMND_PRIORS),
-        field("father", Name, RELATIVE_PRIORS),
-        field("mother", Name, RELATIVE_PRIORS),
-        field("spouse", Name, RELATIVE_PRIORS),
-        field("birth_ward", Code, ORIGIN_PRIORS),
-        field("native_ward", Code, ORIGIN_PRIORS),
-        field("home_ward", Code, HOME_PRIORS),
-        field("address", Text, ADDRESS_PRIORS),
-    ],
-    keys: &[
-        &[NAME, BIRTH_DATE],
-        &[NAME, BIRTH_WARD],
-        &[NAME, NATIVE_WARD],
-        &[NAME, HOME_WARD],
-        &[NAME, SPOUSE],
-        &[NAME, FATHER, MOTHER],
-        &[BIRTH_DATE, FATHER],
-        &[BIRTH_DATE, MOTHER],
-        &[BIRTH_DATE, BIRTH_WARD],
-        &[BIRTH_DATE, HOME_WARD],
-        &[FATHER, MOTHER, HOME_WARD],
-        &[MOTHER, NATIVE_WARD, SEX],
-        &[FATHER, BIRTH_WARD, SEX],
-    ],
+    fields: FIELDS.split_at(HOUSEHOLD_NUMBER).0,
+    keys: KEYS.split_at(KEYS.len() - LINK_KEYS).0,
+    ..LINKED
+};
+
+/// The fields of [`MODEL`], then the household number and the links to parents and spouses.
+pub static LINKED_MODEL: Model = LINKED;
+
+const LINKED: Model = Model {
+    fields: FIELDS,
+    keys: KEYS,
     small_table_keys: &[&[NAME], &[BIRTH_DATE]],
     relations: &[
         TWINS,
         SIBLINGS,
         FATHER_AND_SON,
         HOUSEHOLD,
+        SUCCESSIVE_SPOUSES,
         NAMESAKES,
         NEIGHBOURS,
     ],
 };
+
+const FIELDS: &[Field] = &[
+    field("name", Name, NAME_PRIORS),
+    field("birth_date", Date, DATE_PRIORS),
+    field("sex", Code, SEX_PRIORS),
+    field("cmnd", Number, CMND_PRIORS),
+    field("father", Name, RELATIVE_PRIORS),
+    field("mother", Name, RELATIVE_PRIORS),
+    field("spouse", Name, RELATIVE_PRIORS),
+    field("birth_ward", Code, ORIGIN_PRIORS),
+    field("native_ward", Code, ORIGIN_PRIORS),
+    field("home_ward", Code, HOME_PRIORS),
+    field("address", Text, ADDRESS_PRIORS),
+    field("household", Code, HOUSEHOLD_PRIORS),
+    field("parent_link", Code, LINK_PRIORS),
+    field("spouse_link", Code, LINK_PRIORS),
+];
+
+/// The number of keys, at the end of [`KEYS`], that use links.
+const LINK_KEYS: usize = 2;
+const KEYS: &[&[usize]] = &[
+    &[NAME, BIRTH_DATE],
+    &[NAME, BIRTH_WARD],
+    &[NAME, NATIVE_WARD],
+    &[NAME, HOME_WARD],
+    &[NAME, SPOUSE],
+    &[NAME, FATHER, MOTHER],
+    &[BIRTH_DATE, FATHER],
+    &[BIRTH_DATE, MOTHER],
+    &[BIRTH_DATE, BIRTH_WARD],
+    &[BIRTH_DATE, HOME_WARD],
+    &[FATHER, MOTHER, HOME_WARD],
+    &[MOTHER, NATIVE_WARD, SEX],
+    &[FATHER, BIRTH_WARD, SEX],
+    &[PARENT_LINK, SEX],
+    &[SPOUSE_LINK],
+];
+
+/// Returns a person's other name as a full name. One word, such as Bé, replaces the given name.
+#[must_use]
+pub fn other_name(name: &str, other: &str) -> String {
+    let term = Term::new(other);
+    match name.trim().rsplit_once(' ') {
+        Some((start, _)) if !term.plain.contains(' ') && !is_placeholder(&term) => {
+            format!("{start} {}", other.trim())
+        }
+        _ => other.to_owned(),
+    }
+}
 
 type Priors = &'static [(Level, f64, f64)];
 
@@ -115,6 +156,10 @@ const ADDRESS_PRIORS: Priors = &[
     (Similar, 0.05, 0.03),
     (Different, 0.3, 0.93),
 ];
+const HOUSEHOLD_PRIORS: Priors = &[(Exact, 0.5, 1e-4), (Different, 0.5, 1.0)];
+/// Different links are weak evidence: the relative may have two records as well, or one record may
+/// be linked to the father and the other to the mother.
+const LINK_PRIORS: Priors = &[(Exact, 0.7, 1e-5), (Different, 0.3, 1.0)];
 
 /// Twins often have rhyming given names, or the same given name with another middle name.
 const TWIN_NAMES: Likeness = Levels(&[
@@ -151,6 +196,8 @@ const TWINS: Relation = Relation {
         (NATIVE_WARD, Shared(1.0)),
         (HOME_WARD, Shared(0.9)),
         (ADDRESS, Shared(0.9)),
+        (HOUSEHOLD_NUMBER, Shared(0.9)),
+        (PARENT_LINK, Shared(1.0)),
     ],
 };
 
@@ -166,6 +213,8 @@ const SIBLINGS: Relation = Relation {
         (NATIVE_WARD, Shared(1.0)),
         (HOME_WARD, Shared(0.8)),
         (ADDRESS, Shared(0.8)),
+        (HOUSEHOLD_NUMBER, Shared(0.8)),
+        (PARENT_LINK, Shared(1.0)),
     ],
 };
 
@@ -180,6 +229,7 @@ const FATHER_AND_SON: Relation = Relation {
         (NATIVE_WARD, Shared(1.0)),
         (HOME_WARD, Shared(0.9)),
         (ADDRESS, Shared(0.9)),
+        (HOUSEHOLD_NUMBER, Shared(0.9)),
     ],
 };
 
@@ -192,6 +242,23 @@ const HOUSEHOLD: Relation = Relation {
         (NATIVE_WARD, Shared(0.7)),
         (HOME_WARD, Shared(1.0)),
         (ADDRESS, Shared(1.0)),
+        (HOUSEHOLD_NUMBER, Shared(1.0)),
+    ],
+};
+
+/// Two persons who married the same person, one after the other.
+const SUCCESSIVE_SPOUSES: Relation = Relation {
+    name: "successive_spouses",
+    frequency: PerRecord(0.01),
+    fields: &[
+        (SEX, Shared(1.0)),
+        (SPOUSE, Shared(0.9)),
+        (BIRTH_WARD, Shared(0.4)),
+        (NATIVE_WARD, Shared(0.4)),
+        (HOME_WARD, Shared(0.7)),
+        (ADDRESS, Shared(0.6)),
+        (HOUSEHOLD_NUMBER, Shared(0.6)),
+        (SPOUSE_LINK, Shared(1.0)),
     ],
 };
 

@@ -6,8 +6,8 @@
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
-use crate::compare::Level;
-use crate::model::{Frequency, Likeness, Relation};
+use crate::compare::{Comparator, Level};
+use crate::model::{Frequency, Likeness, Model, Relation};
 use crate::table::Table;
 
 /// The number of random pairs from which u is estimated.
@@ -21,6 +21,9 @@ const PRIOR_PAIRS: f64 = 50.0;
 /// Limits m to a multiple of its prior. In a table without duplicates, training could otherwise
 /// conclude that duplicates look like twins.
 const M_GROWTH_MAX: f64 = 4.0;
+/// The same limit for names that are more typical of relatives than of duplicates, such as Lan and
+/// Loan. Training cannot tell such a twin from a typing error.
+const AMBIGUOUS_M_GROWTH_MAX: f64 = 1.5;
 
 type ByLevel = [f64; Level::COUNT];
 
@@ -162,7 +165,7 @@ impl<'a> Scorer<'a> {
 
     fn relation_factor(&self, relation: &Relation, comparison: &Comparison) -> f64 {
         let factors = relation.fields.iter().filter_map(|&(field, likeness)| {
-            let seen = comparison[field]?;
+            let seen = (*comparison.get(field)?)?;
             Some(match likeness {
                 Likeness::Shared(share) => share * self.bayes_factor(field, seen) + (1.0 - share),
                 Likeness::Levels(levels) => {
@@ -210,13 +213,27 @@ impl<'a> Scorer<'a> {
             let rate = counts.relations[index] / (records + PRIOR_RECORDS);
             self.relation_priors[index] = assumed.max(rate * records / self.pairs);
         }
-        for ((field, m), levels) in model.fields.iter().zip(&mut self.m).zip(&counts.levels) {
+        for (index, (m, levels)) in self.m.iter_mut().zip(&counts.levels).enumerate() {
             let total = levels.iter().sum::<f64>() + PRIOR_PAIRS;
-            for &(level, prior, _) in field.priors {
+            for &(level, prior, _) in model.fields[index].priors {
                 let estimate = (levels[level as usize] + prior * PRIOR_PAIRS) / total;
-                m[level as usize] = estimate.min(prior * M_GROWTH_MAX);
+                m[level as usize] = estimate.min(m_max(model, index, level, prior));
             }
         }
+    }
+}
+
+fn m_max(model: &Model, field: usize, level: Level, prior: f64) -> f64 {
+    let mut likenesses = model.relations.iter().flat_map(|relation| relation.fields);
+    let is_typical = likenesses.any(|&(related, likeness)| match likeness {
+        Likeness::Levels(levels) if related == field => levels
+            .iter()
+            .any(|&(it, share)| it == level && share > prior),
+        _ => false,
+    });
+    match model.fields[field].comparator {
+        Comparator::Name if is_typical => prior * AMBIGUOUS_M_GROWTH_MAX,
+        _ => prior * M_GROWTH_MAX,
     }
 }
 

@@ -35,6 +35,7 @@ pub fn find_duplicates(table: &Table, threshold: f64) -> Duplicates {
     let mut scorer = Scorer::new(table);
     let (candidates, comparisons): (Vec<_>, Vec<_>) = candidates
         .into_iter()
+        .filter(|&records| !table.are_distinct(records))
         .map(|records| (records, scorer.compare(records)))
         .filter(|(_, comparison)| scorer.probability(comparison) >= UNTRAINED_PROBABILITY_MIN)
         .unzip();

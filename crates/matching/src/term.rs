@@ -4,7 +4,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 /// Represents the stroke of đ, which Unicode does not decompose.
-const STROKE: char = '\u{335}';
+pub(crate) const STROKE: char = '\u{335}';
 
 /// A value in the forms that comparisons use. It has no `Debug`, because it is personal data.
 pub struct Term {

@@ -36,7 +36,12 @@ impl Request {
             ..Default::default()
         };
         match self.call(request).await?.person {
-            Some(person) if self.alias(person.person_id)?.is_some() => Ok(person),
+            Some(person)
+                if person.life_status() != v1::LifeStatus::Voided
+                    && self.alias(person.person_id)?.is_some() =>
+            {
+                Ok(person)
+            }
             _ => Err(Error::not_found("person")),
         }
     }

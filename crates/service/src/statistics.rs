@@ -1,5 +1,7 @@
 //! Population statistics, with disclosure control for callers who cannot list the persons counted.
 
+pub(crate) mod monthly;
+
 use std::cmp::Reverse;
 
 use banyan_domain::policy::{Action, Resource, decide};

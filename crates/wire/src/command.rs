@@ -5,13 +5,17 @@ mod duplicate;
 mod officer;
 mod residence;
 mod units;
+mod unregistered;
+mod void;
+
+use std::num::NonZeroU64;
 
 use banyan_domain::{
     Actor, AllotPin, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson,
-    DuplicateStep, EndLink, Envelope, Ethnicity, FieldFault, Fingerprint, IdempotencyKey,
+    DuplicateStep, EndLink, Envelope, Ethnicity, FieldFault, Fingerprint, IdempotencyKey, ImportId,
     LegalBasis, LinkEnding, LinkPersons, NodeId, Numbering, Office, PersonId, PersonRef, Pin,
     Principal, Reason, RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson,
-    RelationshipKind, Role, Sex, Text, ValueFault, VersionNumber,
+    RelationshipKind, Role, Sex, Text, ValueFault, VersionNumber, VoidStep,
 };
 use bytes::Bytes;
 use prost::Message;
@@ -112,6 +116,14 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
                 Kind::SearchApproval(approval) => directory::read_approval(approval),
                 Kind::ReservePin(reserve) => drafts::read_reservation(reserve),
                 Kind::NameOfficer(name) => officer::read(name),
+                Kind::RequestVoid(record) => void::read(VoidStep::Request, record),
+                Kind::ConfirmVoid(record) => void::read(VoidStep::Confirm, record),
+                Kind::WithdrawVoid(record) => void::read(VoidStep::Withdraw, record),
+                Kind::MergeWithChoices(merge) => duplicate::read_choices(merge),
+                Kind::MarryForeigner(spouse) => unregistered::read_foreigner(spouse, false),
+                Kind::RecogniseForeignParent(parent) => unregistered::read_foreigner(parent, true),
+                Kind::EndNamedMarriage(end) => unregistered::read_end(end),
+                Kind::RecordUnidentifiedDeath(death) => unregistered::read_death(death),
                 Kind::PartRecords(two) => duplicate::read(DuplicateStep::Part, two),
             };
             gather.nested("", read)
@@ -335,12 +347,14 @@ pub fn command_to_wire(head: &CommandHead, command: &Command) -> v1::Command {
 
 fn kind_to_wire(command: &Command) -> Kind {
     match command {
-        Command::RegisterPerson(register) => Kind::RegisterPerson(Box::new(v1::RegisterPerson {
-            data: Some(person_data_to_wire(&register.data)),
-            pin: pin_to_wire(register.number.issued()),
-            death: register.death.as_ref().map(death_to_wire),
-            pin_later: register.number == Numbering::Later,
-        })),
+        Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
+            Kind::RegisterPerson(Box::new(v1::RegisterPerson {
+                data: Some(person_data_to_wire(&register.data)),
+                pin: pin_to_wire(register.number.issued()),
+                death: register.death.as_ref().map(death_to_wire),
+                pin_later: register.number == Numbering::Later,
+            }))
+        }
         Command::RegisterBirth(register) => Kind::RegisterBirth(Box::new(v1::RegisterBirth {
             name: Some(name_to_wire(&register.name)),
             birth_date: Some(date_to_wire(register.birth_date)),
@@ -399,6 +413,10 @@ fn kind_to_wire(command: &Command) -> Kind {
             Kind::ReservePin(Box::new(drafts::reservation_to_wire(reserve)))
         }
         Command::NameOfficer(name) => officer::to_kind(name),
+        Command::VoidRecord(record) => void::to_kind(record),
+        Command::NameForeigner(foreigner) => unregistered::foreigner_to_kind(foreigner),
+        Command::EndNamedMarriage(end) => unregistered::end_to_kind(end),
+        Command::RecordUnidentifiedDeath(death) => unregistered::death_to_kind(death),
         Command::LinkPersons(link) => {
             let message = Box::new(v1::LinkPersons {
                 pin: link.pin.as_str().to_owned(),
@@ -467,7 +485,7 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Faults
             fingerprint: fingerprint?,
             salt,
             head,
-            command,
+            command: command.imported_by(NonZeroU64::new(envelope.import_id).map(ImportId)),
         })
     };
     gather.finish(whole())
@@ -482,6 +500,10 @@ pub fn envelope_to_wire(envelope: &Envelope) -> CommandEnvelope {
         idempotency_key: Bytes::copy_from_slice(envelope.key.as_bytes()),
         fingerprint: Bytes::copy_from_slice(envelope.fingerprint.as_bytes()),
         salt: envelope.salt,
+        import_id: match envelope.command {
+            Command::ImportPerson(_, import) => import.0.get(),
+            _ => 0,
+        },
         command: Some(command_to_wire(&envelope.head, &envelope.command)),
     }
 }

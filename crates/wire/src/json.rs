@@ -7,6 +7,7 @@ pub mod biometrics;
 pub mod cards;
 mod data;
 pub mod directory;
+mod effects;
 pub mod feed;
 pub mod identification;
 pub mod residence;
@@ -111,6 +112,9 @@ struct Link {
     findings: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     ended: Option<LinkEnd>,
+    /// The two records corroborate it, and no office has registered it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    from_forms: bool,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -206,6 +210,7 @@ impl Link {
             since: link.since.as_ref().map(date),
             place: link.place.as_ref().map(Place::of),
             version: link.recorded,
+            from_forms: link.from_forms,
             findings: link.findings.clone(),
             ended: link.ended.as_ref().map(|end| LinkEnd {
                 how: word(end.how().as_str_name(), "LINK_ENDING_"),

@@ -207,6 +207,10 @@ macro_rules! operations {
                 GetStatistics(GetStatisticsRequest) -> GetStatisticsResponse
                     = get_statistics in statistics: READ_STATISTICS, Reads, read, public,
                     "/statistics", unary, other;
+                /// Returns a month's opening count, births, deaths, moves and closing count.
+                GetMonthlyReport(GetMonthlyReportRequest) -> GetMonthlyReportResponse
+                    = get_monthly_report in statistics::monthly: READ_STATISTICS, Reads, read, public,
+                    "/statistics/monthly", unary, other;
             }
         }
         administration {

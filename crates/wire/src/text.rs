@@ -3,6 +3,7 @@
 //!
 //! A value with two possible readings is refused. Errors name the cause and never the value.
 
+mod codes;
 mod date;
 mod words;
 
@@ -12,6 +13,7 @@ use unicode_normalization::char::is_combining_mark;
 
 use crate::person::{Slot, slot};
 use crate::v1;
+pub use codes::{CodeList, ETHNICITIES, RELIGIONS, ethnicity_of_1979};
 pub use date::{YEARS, date, iso_date};
 pub use words::*;
 
@@ -101,15 +103,20 @@ pub fn compact(text: &str) -> String {
     text.split_whitespace().collect()
 }
 
-/// Normalises a country code. Việt Nam is also recognised by name.
+/// Normalises a country code, or returns the code for a Vietnamese or English name. Two ASCII
+/// letters are always a code.
 #[must_use]
 pub fn country(text: &str) -> String {
-    let code = if is_one_of(text, "Việt Nam|VNM") {
-        "VN"
+    let text = text.trim();
+    let mut countries = include_str!("text/countries.txt")
+        .lines()
+        .filter_map(|line| line.split_once(' ').filter(|(code, _)| *code != "#"));
+    let named = if text.is_ascii() && text.len() <= 2 {
+        None
     } else {
-        text.trim()
+        countries.find(|(_, names)| is_one_of(text, names))
     };
-    code.to_ascii_uppercase()
+    named.map_or(text, |(code, _)| code).to_ascii_uppercase()
 }
 
 /// Splits a name. A name of one word is a given name; of two words, family and given.
@@ -160,7 +167,7 @@ pub fn same_words(typed: &str, known: &str) -> bool {
 pub fn letters(text: &str) -> impl Iterator<Item = char> {
     text.nfd()
         .filter(|sign| {
-            !sign.is_whitespace() && !is_combining_mark(*sign) && !"_-.,:*/()'".contains(*sign)
+            !sign.is_whitespace() && !is_combining_mark(*sign) && !"_-–.,:*/()'’‘".contains(*sign)
         })
         .map(|sign| {
             if "ĐđÐð".contains(sign) {

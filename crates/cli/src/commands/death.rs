@@ -1,10 +1,11 @@
 //! `banyan death`: a death, or a court's declaration that a person is missing; and taking either back.
 
+use banyan_wire::text::SEXES;
 use banyan_wire::v1;
 use clap::{Args, Subcommand, ValueEnum};
 
 use super::paper::{BY_COURT, Paper, civil};
-use super::write::{self, Write};
+use super::write::{self, Filing, Write};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
@@ -15,10 +16,17 @@ pub(crate) enum Command {
     /// Record a death
     #[command(after_help = super::birth::PLACES)]
     Register(Register),
+    /// Record the death of a person whom nobody has identified
+    #[command(after_help = UNIDENTIFIED)]
+    Unidentified(Unidentified),
     /// Annul a recorded death or disappearance
     #[command(after_help = ANNULLED)]
     Annul(Annul),
 }
+
+const UNIDENTIFIED: &str = "\
+The record gets no PIN; it is called by R and its number. Once the person is identified, register \
+the death under their PIN and void this record.";
 
 const ANNULLED: &str = "\
 Restores the previous status. A person who was missing before the death was recorded becomes \
@@ -58,6 +66,27 @@ pub(crate) struct Register {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Unidentified {
+    /// Date on which the person died or was found: yyyy-mm-dd or yyyy
+    #[arg(long, value_name = "DATE")]
+    date: String,
+    /// Place of death
+    #[arg(long, value_name = "PLACE")]
+    place: String,
+    /// Sex: male, female or unknown
+    #[arg(long, value_name = "SEX", default_value = "unknown")]
+    sex: String,
+    /// Estimated year of birth
+    #[arg(long, value_name = "YEAR")]
+    birth_year: u32,
+    /// What may help to identify the person later, stored in the record's history
+    #[arg(long, value_name = "WORDS")]
+    description: String,
+    #[command(flatten)]
+    filing: Filing,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Annul {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
@@ -82,6 +111,18 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     let mut faults = Faults::default();
     let register = match command {
         Command::Register(register) => register,
+        Command::Unidentified(it) => {
+            let death =
+                v1::command::Kind::RecordUnidentifiedDeath(Box::new(v1::RecordUnidentifiedDeath {
+                    sex: faults.word("--sex", &it.sex, &SEXES),
+                    birth_year: it.birth_year,
+                    date: faults.date("--date", &it.date),
+                    place: faults.place("--place", &it.place),
+                    description: it.description,
+                }));
+            let paper = civil(v1::DocumentKind::DeathCertificate);
+            return it.filing.send(global, paper, death, faults).await;
+        }
         Command::Annul(annul) => {
             let number = whose(&annul.pin)?;
             let command = annulment_of(&annul, number, &mut faults);

@@ -1,11 +1,13 @@
 //! `banyan duplicate`: two records of one person, which one officer reports and another one decides on.
 
+mod former_names;
 mod records;
 mod results;
 mod scan;
 
 use std::io::BufRead;
 
+use banyan_domain::{PersonField, ValueFault};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use clap::{Args, Subcommand};
 
@@ -28,6 +30,9 @@ pub(crate) enum Command {
     #[command(after_help = NUMBERS)]
     Report(Two),
     /// Merge the second record into the first; its PINs then resolve to the first
+    ///
+    /// Empty fields are filled from the second record, and the person keeps household and card.
+    /// Use --dry-run to see the fields that differ, then choose with --take and --keep.
     #[command(after_help = NUMBERS)]
     Merge(Merge),
     /// Dismiss a duplicate report: the records belong to different persons
@@ -70,6 +75,12 @@ pub(crate) struct Merge {
     /// Version you last read of the other record
     #[arg(long, value_name = "NUMBER")]
     other_version: u32,
+    /// Take this field from the other record where the two differ, for example permanent_residence
+    #[arg(long, value_name = "FIELD", value_delimiter = ',', value_parser = field)]
+    take: Vec<String>,
+    /// Leave this field as it is, even if it is empty
+    #[arg(long, value_name = "FIELD", value_delimiter = ',', value_parser = field)]
+    keep: Vec<String>,
     #[command(flatten)]
     decide: Decide,
 }
@@ -90,9 +101,22 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             let versions = [merge.expected_version, merge.other_version];
             let paper = merge.decide.paper();
             let two = &merge.decide.two;
-            two.send(global, paper, versions, Kind::MergeRecords).await
+            let (take, keep) = (merge.take, merge.keep);
+            let kind = |records: Box<v1::Duplicate>| match take.is_empty() && keep.is_empty() {
+                true => Kind::MergeRecords(records),
+                false => Kind::MergeWithChoices(Box::new(v1::MergeWithChoices {
+                    records: Some(*records),
+                    take,
+                    keep,
+                })),
+            };
+            two.send(global, paper, versions, kind).await
         }
     }
+}
+
+fn field(name: &str) -> Result<String, ValueFault> {
+    PersonField::parse(&name.replace('-', "_")).map(|field| field.info().name.to_owned())
 }
 
 impl Decide {
@@ -111,7 +135,7 @@ impl Two {
         global: &Global,
         paper: Form,
         [expected_version, other_version]: [u32; 2],
-        kind: fn(Box<v1::Duplicate>) -> Kind,
+        kind: impl FnOnce(Box<v1::Duplicate>) -> Kind,
     ) -> Result<Exit, Failure> {
         let [pin, other] = self.records(std::io::stdin().lock())?;
         let two = kind(Box::new(v1::Duplicate {

@@ -57,9 +57,9 @@ fn list(global: &Global, list: &CodeList) -> Exit {
         table.add_row([code.as_str(), name]);
         codes.push(json!({ "code": code, "name": name }));
     }
-    global.output().answer(&json!({ "codes": codes }), || {
-        text_of(&table) + "\nThis list is partial. Enter other codes as two digits."
-    });
+    global
+        .output()
+        .answer(&json!({ "codes": codes }), || text_of(&table));
     Exit::Done
 }
 

@@ -1,15 +1,24 @@
-//! `banyan person export`: living persons as a QCVN 109 `CongdanCollection`.
+//! `banyan person export`: residents as a list for spreadsheets, or as QCVN 109 XML.
 
-use std::io::{self, BufWriter, Seek as _, Write as _};
+mod list;
+mod row;
+pub(super) mod sheet;
+#[cfg(test)]
+mod tests;
+mod unit_names;
+mod xml;
+
+use std::io;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, UNIX_EPOCH};
 
-use banyan_qcvn::{Layout, NAMESPACE};
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
-use clap::Args;
+use clap::{Args, ValueEnum};
 use tempfile::NamedTempFile;
 
+use self::list::List;
+use self::sheet::Sheet;
+use self::xml::Xml;
 use super::read::ReadHere;
 use crate::as_of;
 use crate::exit::Exit;
@@ -19,15 +28,32 @@ use crate::session::{Session, Usual};
 
 #[derive(Debug, Args)]
 pub(crate) struct Export {
-    /// XML file to create
+    /// File to create
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Export the residents of this province, district or ward; the centre can omit it to export
-    /// all persons with a PIN
+    /// all persons with a PIN as XML
     #[arg(long, value_name = "CODE")]
     unit: Option<String>,
+    /// File format [default: csv or xlsx if the name ends so, otherwise xml]
+    #[arg(long, value_name = "FORMAT")]
+    format: Option<Format>,
     #[command(flatten)]
     read: ReadHere,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Xml,
+    Csv,
+    Xlsx,
+}
+
+impl Format {
+    fn of(path: &Path) -> Self {
+        let extension = path.extension().and_then(|it| it.to_str());
+        Self::from_str(extension.unwrap_or_default(), true).unwrap_or(Self::Xml)
+    }
 }
 
 pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure> {
@@ -36,6 +62,11 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         return Err(Failure::usage(format!(
             "{name}: give the name of a file that does not exist yet"
         )));
+    }
+    let format = export.format.unwrap_or_else(|| Format::of(&export.file));
+    if format != Format::Xml && export.unit.as_deref().is_none_or(str::is_empty) {
+        return Err(Failure::usage("a resident list needs --unit CODE")
+            .with_advice("To export all persons as QCVN 109 XML, add --format xml."));
     }
     let request = v1::ScanPersonsRequest {
         unit: export.unit.unwrap_or_default(),
@@ -52,60 +83,83 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
     let cannot =
         |error: io::Error| Failure::new(Exit::Fault, format!("cannot write {name}: {error}"));
     let folder = export.file.parent().unwrap_or(Path::new("."));
-    let mut out =
-        BufWriter::new(NamedTempFile::with_prefix_in("partial-export-", folder).map_err(cannot)?);
-    out.write_all(header(0, 0).as_bytes()).map_err(cannot)?;
+    let file = NamedTempFile::with_prefix_in("partial-export-", folder).map_err(cannot)?;
+    let mut out = Output::new(format, file).map_err(cannot)?;
     let (mut exported, mut omitted, mut as_of) = (0, 0_u64, None);
     while let Some(page) = scan.next().await? {
         as_of = page.answer.as_of;
-        for person in &page.answer.persons {
-            if let Some(data) = person.data.as_ref().filter(|_| is_representable(person)) {
-                writeln!(out, "{}", Layout::Annex.citizen(&person.pin, data)).map_err(cannot)?;
+        let persons = &page.answer.persons;
+        if let Output::List(list) = &mut out {
+            let data = persons.iter().filter_map(|person| person.data.as_ref());
+            list.units
+                .learn(&session, data.flat_map(row::places))
+                .await?;
+        }
+        for person in persons {
+            if let Some(data) = person.data.as_ref().filter(|_| can_hold(format, person)) {
+                out.add(person, data).map_err(cannot)?;
                 exported += 1;
             } else {
                 omitted += 1;
             }
         }
     }
-    let header = header(exported, as_of.as_ref().map_or(0, |it| it.commit_time_ms));
-    finish(out, &header, &export.file).map_err(cannot)?;
+    let time_ms = as_of.as_ref().map_or(0, |it| it.commit_time_ms);
+    let file = out.finish(exported, time_ms).map_err(cannot)?;
+    banyan_io::durable::publish_new(file, &export.file).map_err(cannot)?;
     let shape = serde_json::json!({"file": name, "exported": exported, "omitted": omitted, "as_of": as_of.as_ref().map(AsOf::of)});
     global.output().answer(&shape, || {
+        let reasons = match format {
+            Format::Xml => "deceased, missing, merged or withheld",
+            Format::Csv | Format::Xlsx => "withheld",
+        };
         format!(
-            "Wrote {exported} persons to {name}; omitted {omitted} deceased, missing, merged or \
-             withheld.\n{}",
+            "Wrote {exported} persons to {name}; omitted {omitted} {reasons}.\n{}",
             as_of::sentence(as_of.as_ref())
         )
     });
     Ok(Exit::Done)
 }
 
-/// The format cannot mark a record as closed or incomplete.
-fn is_representable(person: &v1::PersonVersion) -> bool {
+/// No format can mark a record as closed or incomplete, and XML cannot mark a missing person.
+fn can_hold(format: Format, person: &v1::PersonVersion) -> bool {
     let is_merged = person
         .links
         .iter()
         .any(|it| it.tie() == v1::Tie::KeptRecord && it.ended.is_none());
-    person.life_status() == v1::LifeStatus::Alive && person.withheld.is_empty() && !is_merged
+    let is_resident = match person.life_status() {
+        v1::LifeStatus::Alive => true,
+        v1::LifeStatus::Missing => format != Format::Xml,
+        _ => false,
+    };
+    is_resident && person.withheld.is_empty() && !is_merged
 }
 
-/// Has a fixed length, so that it can be overwritten once the count is known.
-fn header(count: u64, time_ms: i64) -> String {
-    let local =
-        UNIX_EPOCH + Duration::from_millis(time_ms.unsigned_abs()) + Duration::from_hours(7);
-    let time = humantime::format_rfc3339_seconds(local)
-        .to_string()
-        .replace('Z', "+07:00");
-    let end = format!("SoCongDan=\"{count}\">");
-    format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <CongdanCollection xmlns=\"{NAMESPACE}\" ThoiDiemDuLieu=\"{time}\" {end:33}\n"
-    )
+enum Output {
+    Xml(Xml),
+    List(List),
 }
 
-fn finish(mut out: BufWriter<NamedTempFile>, header: &str, path: &Path) -> io::Result<()> {
-    writeln!(out, "</CongdanCollection>")?;
-    out.rewind()?;
-    out.write_all(header.as_bytes())?;
-    banyan_io::durable::publish_new(out.into_inner()?, path)
+impl Output {
+    fn new(format: Format, file: NamedTempFile) -> io::Result<Self> {
+        match format {
+            Format::Xml => Xml::new(file).map(Self::Xml),
+            Format::Csv => List::new(|header| Sheet::csv(file, header)).map(Self::List),
+            Format::Xlsx => List::new(|header| Sheet::xlsx(file, header)).map(Self::List),
+        }
+    }
+
+    fn add(&mut self, person: &v1::PersonVersion, data: &v1::PersonData) -> io::Result<()> {
+        match self {
+            Self::Xml(xml) => xml.add(&person.pin, data),
+            Self::List(list) => list.add(person, data),
+        }
+    }
+
+    fn finish(self, count: u64, time_ms: i64) -> io::Result<NamedTempFile> {
+        match self {
+            Self::Xml(xml) => xml.finish(count, time_ms),
+            Self::List(list) => list.finish(),
+        }
+    }
 }

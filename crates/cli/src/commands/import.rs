@@ -3,6 +3,8 @@
 mod destination;
 mod ledger;
 mod rows;
+mod undo;
+mod update;
 mod workbooks;
 
 use std::fs::File;
@@ -10,8 +12,8 @@ use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use banyan_domain::{IdempotencyKey, Timestamp};
-use banyan_import::forms::Mapping;
+use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
+use banyan_import::forms::{EthnicCodes, Mapping, Settings, Supplied};
 use banyan_import::pipeline::importable;
 use banyan_import::pipeline::{self as import, ImportError, Row};
 use banyan_import::table;
@@ -20,6 +22,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 
 use super::synth::FormatArgument;
+use super::void::Step;
 use crate::checkpoint::content_mark;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -38,8 +41,13 @@ const DRY_RUN_LISTED_MAX: usize = 20;
 
 #[derive(Debug, Args)]
 pub(crate) struct Import {
-    /// File of forms (.xlsx, CSV, JSON Lines or QCVN 109 XML); `-` is standard input
-    #[arg(value_name = "FILE")]
+    /// File of forms (.xlsx, .xls, .ods, CSV, JSON Lines or QCVN 109 XML); `-` is standard input
+    #[arg(
+        value_name = "FILE",
+        default_value = "-",
+        hide_default_value = true,
+        required_unless_present = "undo"
+    )]
     file: PathBuf,
     /// File format [default: inferred from the file name, otherwise csv]
     #[arg(long, value_enum)]
@@ -84,26 +92,94 @@ pub(crate) struct Import {
     /// Read a column, given by name or position, as another column; TARGET `-` ignores it
     #[arg(long, value_name = "SOURCE=TARGET")]
     map: Vec<Mapping>,
+    /// Value for a column that is missing or empty; {sheet} in VALUE stands for the sheet's name
+    #[arg(long, value_name = "COLUMN=VALUE")]
+    set: Vec<Supplied>,
+    /// Numbering of ethnic groups in the file: qcvn (04 is Mường) or 1979 (04 is Hoa) [default: qcvn]
+    #[arg(long, value_name = "LIST")]
+    ethnic_codes: Option<EthnicCodes>,
+    /// Import hidden and struck-out rows instead of refusing them
+    #[arg(long)]
+    include_hidden: bool,
     #[command(flatten)]
     table: TableFlags,
     /// Write a blank .xlsx workbook to FILE instead of importing
     #[arg(long, conflicts_with_all = ["dry_run", "offline"])]
     template: bool,
-    /// Read FILE as QCVN 109 XML, and record this office as its source
-    #[arg(long, value_name = "CODE", requires = "document", conflicts_with_all = ["format", "map", "sheet", "template"])]
+    /// Office to record as the source of XML, and of rows that name none
+    #[arg(long, value_name = "CODE", conflicts_with = "template")]
     office: Option<String>,
-    /// With --office, a number that identifies the XML file; its forms become NUMBER/1, NUMBER/2
-    #[arg(long, value_name = "NUMBER", requires = "office")]
+    /// Number that identifies the file; forms without a number become NUMBER/1, NUMBER/2 in XML
+    /// and NUMBER/LINE in a table
+    #[arg(long, value_name = "NUMBER", conflicts_with = "template")]
     document: Option<String>,
+    /// Correct the existing records that the rows name by PIN; empty cells change nothing. With
+    /// --dry-run, only list the differences
+    #[arg(long, requires = "reason", conflicts_with_all = ["offline", "template", "pin_later", "rejected", "progress"])]
+    update: bool,
+    /// Instead of importing, ask to void this import's untouched records, and list the others
+    #[arg(long, value_name = "ID", value_parser = ImportId::parse, requires_all = ["reason", "office", "document"],
+        conflicts_with_all = ["file", "update", "offline", "template"])]
+    undo: Option<ImportId>,
+    #[command(flatten)]
+    step: Step,
+    /// With --update or --undo, the reason to store in each record's history
+    #[arg(long, value_name = "WORDS")]
+    reason: Option<String>,
+}
+
+impl Import {
+    fn settings(&self) -> Result<Settings, Failure> {
+        let mut settings = Settings::default();
+        settings.map.clone_from(&self.map);
+        settings.supplied.clone_from(&self.set);
+        settings.ethnic_codes = self.ethnic_codes.unwrap_or_default();
+        settings.include_hidden = self.include_hidden;
+        let office = self.office.iter().map(|it| format!("office={it}"));
+        let number = self
+            .document
+            .iter()
+            .map(|it| format!("form_number={it}/{{line}}"));
+        for text in office.chain(number) {
+            settings
+                .supplied
+                .push(text.parse().map_err(Failure::usage)?);
+        }
+        Ok(settings)
+    }
+
+    /// What else decides the rows of the file. Progress made with other values does not count.
+    fn variations(&self, rows: &Rows) -> Vec<String> {
+        let mut texts = Vec::from_iter(self.table.sheet.clone());
+        if self.office.is_some() || self.document.is_some() {
+            texts.push(
+                [&self.office, &self.document]
+                    .map(|it| it.as_deref().unwrap_or_default())
+                    .join("\0"),
+            );
+        }
+        texts.extend(self.set.iter().map(Supplied::to_string));
+        let switches = [
+            (self.ethnic_codes == Some(EthnicCodes::List1979), "1979"),
+            (self.include_hidden, "hidden rows"),
+            (
+                rows.table().is_some_and(|it| it.has_tall_header()),
+                "tall header",
+            ),
+        ];
+        texts.extend(switches.iter().filter(|it| it.0).map(|it| it.1.to_owned()));
+        texts
+    }
 }
 
 // Shared with `unit reform`.
 #[derive(Debug, Args)]
 pub(crate) struct TableFlags {
-    /// Encoding of a text file that is neither UTF-8 nor UTF-16, such as windows-1258
+    /// Encoding of a text file that is neither UTF-8 nor UTF-16, such as windows-1258; forms can
+    /// also be converted from the fonts tcvn3 and vni
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
-    /// Sheet to read, if several sheets of the workbook have data
+    /// Sheet to read, if several sheets of the workbook have data; for forms, '*' reads all
     #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
 }
@@ -121,6 +197,8 @@ impl TableFlags {
 struct Shape {
     dry_run: bool,
     file: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    import_id: Option<String>,
     rows: u64,
     imported: u64,
     replayed: u64,
@@ -176,6 +254,14 @@ impl Source {
 }
 
 pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failure> {
+    if let Some(id) = import.undo {
+        return undo::run(global, import, id).await;
+    }
+    if !import.step.is_request() || import.reason.is_some() && !import.update {
+        return Err(Failure::usage(
+            "--approve and --withdraw need --undo, and --reason needs --undo or --update",
+        ));
+    }
     if import.template {
         return workbooks::write_template(global, &import.file);
     }
@@ -190,15 +276,23 @@ pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failur
         ));
     }
     let source = open(import)?;
-    if !global.json {
-        for text in source.reader.notes() {
-            note(&text);
-        }
-    }
-    if import.dry_run {
+    print_notes(global, &source.reader.notes(), &[]);
+    if import.update {
+        update::run(global, import, source.reader).await
+    } else if import.dry_run {
         check_only(global, import, source.reader)
     } else {
         send(global, import, source).await
+    }
+}
+
+/// Prints the notes that have not been printed before.
+fn print_notes(global: &Global, notes: &[String], printed: &[String]) {
+    for text in notes
+        .iter()
+        .filter(|it| !global.json && !printed.contains(it))
+    {
+        note(text);
     }
 }
 
@@ -221,22 +315,20 @@ fn open(import: &Import) -> Result<Source, Failure> {
     } else {
         let mut file = File::open(path).map_err(cannot)?;
         let metadata = file.metadata().map_err(cannot)?;
-        let mut mark = content_mark(&mut file).map_err(cannot)?;
-        // Progress in one sheet must not skip the rows of another.
-        if let Some(sheet) = &import.table.sheet {
-            mark = blake3::hash(format!("{mark}{sheet}").as_bytes()).to_string();
-        }
-        if let (Some(office), Some(document)) = (&import.office, &import.document) {
-            mark = blake3::hash(format!("{mark}{office}\0{document}").as_bytes()).to_string();
-        }
+        let mark = content_mark(&mut file).map_err(cannot)?;
         (
             Box::new(BufReader::with_capacity(1 << 16, file)),
             Some((metadata.len(), mark)),
             metadata.modified().ok(),
         )
     };
+    let reader = Rows::open(import, input)?;
+    let vary =
+        |mark: String, text: &String| blake3::hash(format!("{mark}{text}").as_bytes()).to_string();
+    let file =
+        file.map(|(bytes, mark)| (bytes, import.variations(&reader).iter().fold(mark, vary)));
     Ok(Source {
-        reader: Rows::open(import, input)?,
+        reader,
         file,
         keys_made: import::keys_made(changed),
     })
@@ -248,7 +340,7 @@ fn from_pipe(path: &Path) -> bool {
 
 /// Reads every row and tells what is wrong, without the registry.
 fn check_only(global: &Global, import: &Import, mut reader: Rows) -> Result<Exit, Failure> {
-    let started = Instant::now();
+    let (started, printed) = (Instant::now(), reader.notes());
     let (mut rows, mut rejected) = (0, 0);
     let mut listed = Vec::new();
     for row in &mut reader {
@@ -269,8 +361,16 @@ fn check_only(global: &Global, import: &Import, mut reader: Rows) -> Result<Exit
         }
     }
     let seconds = started.elapsed().as_secs_f64();
+    let mut notes = reader.notes();
+    let numbering = import.ethnic_codes.unwrap_or_default().note().to_owned();
+    let has_ethnicity = reader.table().is_none() || reader.columns().any(|it| it.1 == "ethnicity");
+    if has_ethnicity && !notes.contains(&numbering) {
+        notes.push(numbering);
+    }
+    print_notes(global, &notes, &printed);
     let shape = Shape {
         dry_run: true,
+        import_id: None,
         file: import.file.display().to_string(),
         rows,
         imported: 0,
@@ -282,7 +382,7 @@ fn check_only(global: &Global, import: &Import, mut reader: Rows) -> Result<Exit
         rejected_file: None,
         rejects: listed,
         blank: reader.blank_rows(),
-        notes: reader.notes(),
+        notes,
         corrections_file: None,
         columns: reader
             .columns()
@@ -327,6 +427,7 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
     let mut destination = Destination::open(global, import, source.mark()).await?;
     let mut ledger = Ledger::open(global, import, &source, &destination.registry)?;
     let mut reader = source.reader;
+    let printed = reader.notes();
     reader.skip_rows(ledger.start.rows)?;
     if ledger.start.rows > 0 && !global.json {
         note(&format!("resuming after row {}", ledger.start.rows));
@@ -344,7 +445,7 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
         Ok(row)
     });
     let ended = import::run(
-        std::slice::from_ref(&destination.taker),
+        &[destination.taker.clone().for_import(ledger.id)],
         rows,
         &destination.options,
         &mut |progress, rejects| ledger.observe(progress, rejects),
@@ -364,6 +465,7 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
             format!("all rows were processed, but the progress file cannot be removed: {error}"),
         )
     })?;
+    print_notes(global, &reader.notes(), &printed);
     Ok(report(global, import, &ledger, &summary, &reader))
 }
 
@@ -395,7 +497,7 @@ fn stopped(import: &Import, error: ImportError, ledger: &Ledger) -> Failure {
         other => Failure::because(Exit::Fault, &other),
     };
     let failure = failure.with_advice(format!(
-        "{settled} rows were processed. Run the same command to resume; rows that were in flight are not imported twice."
+        "{settled} rows were processed as import {}. Run the same command to resume; rows that were in flight are not imported twice.", ledger.id
     ));
     if from_pipe(&import.file) {
         failure
@@ -427,6 +529,7 @@ fn report(
     let state = &ledger.state;
     let shape = Shape {
         dry_run: false,
+        import_id: Some(ledger.id.to_string()),
         file: import.file.display().to_string(),
         rows: state.rows,
         imported: state.imported,
@@ -463,6 +566,10 @@ fn report(
             text.push_str(&format!("\nrefused rows to correct and import: {path}"));
         }
         if shape.imported > 0 {
+            text.push_str(&format!(
+                "\nimport id, for `person scan --import` and `import --undo`: {}",
+                ledger.id
+            ));
             text.push_str("\nto see findings and possible duplicates: banyan quality report");
         }
         text

@@ -2,15 +2,16 @@
 
 use std::io::BufRead;
 
+use banyan_wire::text::{SEXES, country};
 use banyan_wire::v1::{self, DocumentKind, LinkEnding, command::Kind};
 use clap::{Args, Subcommand};
 
-use super::paper::{BY_COURT, civil};
+use super::paper::{BY_COURT, Form, civil};
 use super::write::Filing;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
-use crate::input::{Faults, PIN, pin_from};
+use crate::input::{Faults, PIN, pin, pin_from};
 use crate::moment;
 
 const DECIDED: &str = "\
@@ -38,19 +39,23 @@ pub(crate) enum Noun {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Marriage {
-    /// Register the marriage of two persons
+    /// Register the marriage of two persons; a foreigner with no record is given by name
     #[command(after_help = DECIDED)]
-    Register(Register),
+    Register(Marry),
     /// End a marriage by divorce or court annulment; a death ends it automatically
+    ///
+    /// A spouse whom the record names but is not linked to, such as a foreigner, is given by name.
     #[command(after_help = NUMBERS)]
-    End(EndOrAnnul),
+    End(EndMarriage),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Parentage {
     /// Recognise a father or mother: the child first, then the parent
+    ///
+    /// A foreigner with no record is given by name, with --nationality and --sex.
     #[command(after_help = DECIDED)]
-    Register(Register),
+    Register(Recognise),
     /// Annul a parentage by court decision
     #[command(after_help = NUMBERS)]
     End(End),
@@ -105,6 +110,33 @@ pub(crate) struct Register {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Marry {
+    /// Nationality of a foreigner with no record, whose name is given as OTHER
+    #[arg(long, value_name = "COUNTRY")]
+    nationality: Option<String>,
+    #[command(flatten)]
+    register: Register,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Recognise {
+    /// Sex of that foreigner: male or female
+    #[arg(long, value_name = "SEX", requires = "nationality")]
+    sex: Option<String>,
+    #[command(flatten)]
+    other: Marry,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EndMarriage {
+    /// The spouse, given by name, has died; the source document is the death certificate
+    #[arg(long, conflicts_with_all = ["annulled", "extract"])]
+    died: bool,
+    #[command(flatten)]
+    end: EndOrAnnul,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Adopt {
     /// Confirm the consent of the parents, or of those legally entitled to consent for them
     #[arg(long)]
@@ -146,11 +178,27 @@ pub(crate) async fn run(global: &Global, noun: Noun) -> Result<Exit, Failure> {
 
 async fn marriage(global: &Global, command: Marriage) -> Result<Exit, Failure> {
     match command {
-        Marriage::Register(register) => {
+        Marriage::Register(marry) if marry.names_foreigner() => {
+            name_foreigner(
+                global,
+                &marry,
+                DocumentKind::MarriageCertificate,
+                None,
+                Kind::MarryForeigner,
+            )
+            .await
+        }
+        Marriage::Register(Marry { register, .. }) => {
             let paper = DocumentKind::MarriageCertificate;
             make(global, &register, paper, [false; 2], Kind::RegisterMarriage).await
         }
-        Marriage::End(EndOrAnnul { annulled, end }) => {
+        Marriage::End(end) if end.died || end.end.end.couple.is_other_named() => {
+            end_named(global, &end).await
+        }
+        Marriage::End(EndMarriage {
+            end: EndOrAnnul { annulled, end },
+            ..
+        }) => {
             let how = or_annulled(annulled, LinkEnding::Divorce);
             part(global, &end, how, Kind::EndMarriage).await
         }
@@ -159,7 +207,21 @@ async fn marriage(global: &Global, command: Marriage) -> Result<Exit, Failure> {
 
 async fn parentage(global: &Global, command: Parentage) -> Result<Exit, Failure> {
     match command {
-        Parentage::Register(register) => {
+        Parentage::Register(Recognise { sex, other }) if other.names_foreigner() => {
+            let paper = DocumentKind::CivilStatusExtract;
+            name_foreigner(
+                global,
+                &other,
+                paper,
+                sex.as_deref(),
+                Kind::RecogniseForeignParent,
+            )
+            .await
+        }
+        Parentage::Register(Recognise {
+            other: Marry { register, .. },
+            ..
+        }) => {
             let paper = DocumentKind::CivilStatusExtract;
             make(global, &register, paper, [false; 2], Kind::RecogniseParent).await
         }
@@ -227,21 +289,70 @@ async fn make(
         parents_consent,
         child_consents,
     });
-    let paper = if register.by_court {
-        BY_COURT
-    } else {
-        civil(usual)
-    };
-    if usual == DocumentKind::MarriageCertificate
-        && !register.by_court
-        && !couple.filing.paper.is_dated()
-        && link.date.is_some()
-        && link.date != moment::today()
-    {
-        // Without it the certificate is one of today, and so is the decision.
-        faults.add("--issued", "is required unless the marriage date is today");
-    }
+    let paper = register.paper(usual, link.date, &mut faults);
     couple.filing.send(global, paper, kind(link), faults).await
+}
+
+async fn name_foreigner(
+    global: &Global,
+    command: &Marry,
+    usual: DocumentKind,
+    sex: Option<&str>,
+    kind: fn(Box<v1::NameForeigner>) -> Kind,
+) -> Result<Exit, Failure> {
+    let (register, couple) = (&command.register, &command.register.couple);
+    let mut faults = Faults::default();
+    if command.nationality.is_none() {
+        faults.add(
+            "--nationality",
+            "is required if the other person is given by name instead of a PIN",
+        );
+    }
+    let foreigner = Box::new(v1::NameForeigner {
+        pin: pin(&couple.pin)?,
+        name: faults.name("other", &couple.other),
+        nationality: command
+            .nationality
+            .as_deref()
+            .map(country)
+            .unwrap_or_default(),
+        sex: sex.map_or(0, |sex| faults.word("--sex", sex, &SEXES)),
+        date: faults.date("--date", &couple.date),
+        place: register
+            .place
+            .as_deref()
+            .and_then(|place| faults.place("--place", place)),
+    });
+    let paper = register.paper(usual, foreigner.date, &mut faults);
+    couple
+        .filing
+        .send(global, paper, kind(foreigner), faults)
+        .await
+}
+
+async fn end_named(global: &Global, command: &EndMarriage) -> Result<Exit, Failure> {
+    let (end, couple) = (&command.end.end, &command.end.end.couple);
+    if !couple.is_other_named() {
+        return Err(
+            Failure::usage("--died takes the name of a spouse who has no record")
+                .with_next("banyan death register --help"),
+        );
+    }
+    let (how, paper) = match command.died {
+        true => (LinkEnding::Death, civil(DocumentKind::DeathCertificate)),
+        false => (
+            or_annulled(command.end.annulled, LinkEnding::Divorce),
+            end.paper(),
+        ),
+    };
+    let mut faults = Faults::default();
+    let kind = Kind::EndNamedMarriage(Box::new(v1::EndNamedMarriage {
+        pin: pin(&couple.pin)?,
+        spouse: faults.name("other", &couple.other),
+        how: how.into(),
+        date: faults.date("--date", &couple.date),
+    }));
+    couple.filing.send(global, paper, kind, faults).await
 }
 
 async fn part(
@@ -259,15 +370,53 @@ async fn part(
         how: how.into(),
         date: faults.date("--date", &couple.date),
     });
-    let paper = if end.extract {
-        civil(DocumentKind::CivilStatusExtract)
-    } else {
-        BY_COURT
-    };
-    couple.filing.send(global, paper, kind(link), faults).await
+    couple
+        .filing
+        .send(global, end.paper(), kind(link), faults)
+        .await
+}
+
+impl Marry {
+    fn names_foreigner(&self) -> bool {
+        self.nationality.is_some() || self.register.couple.is_other_named()
+    }
+}
+
+impl Register {
+    fn paper(&self, usual: DocumentKind, date: Option<v1::Date>, faults: &mut Faults) -> Form {
+        if self.by_court {
+            return BY_COURT;
+        }
+        let is_undated = !self.couple.filing.paper.is_dated();
+        if usual == DocumentKind::MarriageCertificate
+            && is_undated
+            && date.is_some()
+            && date != moment::today()
+        {
+            // Without it the certificate is one of today, and so is the decision.
+            faults.add("--issued", "is required unless the marriage date is today");
+        }
+        civil(usual)
+    }
+}
+
+impl End {
+    const fn paper(&self) -> Form {
+        if self.extract {
+            civil(DocumentKind::CivilStatusExtract)
+        } else {
+            BY_COURT
+        }
+    }
 }
 
 impl Couple {
+    /// Whether OTHER is a name. A mistyped PIN still has digits.
+    fn is_other_named(&self) -> bool {
+        self.other.contains(char::is_alphabetic)
+            && !self.other.contains(|it: char| it.is_ascii_digit())
+    }
+
     fn numbers(&self, mut input: impl BufRead) -> Result<[String; 2], Failure> {
         let pin = pin_from(&self.pin, PIN, &mut input)?;
         Ok([pin, pin_from(&self.other, "other", &mut input)?])

@@ -44,5 +44,6 @@ pub(crate) mod synth;
 pub(crate) mod unit;
 pub(crate) mod upgrade;
 pub(crate) mod verify;
+mod void;
 pub(crate) mod whoami;
 pub(crate) mod write;

@@ -30,9 +30,11 @@ pub(crate) enum Command {
     /// Correct fields of a record from a source document
     #[command(after_help = PLACES)]
     Correct(Box<Correct>),
+    /// Cancel a registration made in error; one officer asks, and another approves
+    Void(super::void::Void),
     /// List all persons, or filter by PIN province, administrative unit or household
     Scan(Scan),
-    /// Write living persons to a QCVN 109 XML file
+    /// Write residents to a workbook, a CSV file or a QCVN 109 XML file
     Export(super::export::Export),
     /// As an agency, read or verify the fields that a purpose allows
     Query(Box<super::query::Query>),
@@ -82,6 +84,9 @@ pub(crate) struct Scan {
     /// Instead, list persons who need a new PIN (centre only)
     #[arg(long, conflicts_with_all = ["province", "unit"])]
     due: bool,
+    /// Instead, list the records that this import made
+    #[arg(long, value_name = "ID", conflicts_with_all = ["province", "unit", "due"])]
+    import: Option<String>,
     /// With --unit, list only the household with this number
     #[arg(long, value_name = "NUMBER", requires = "unit")]
     household: Option<String>,
@@ -141,6 +146,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Correct(arguments) => correct::run(global, *arguments).await,
         Command::Query(query) => Box::pin(super::query::run(global, *query)).await,
         Command::Export(export) => Box::pin(super::export::run(global, export)).await,
+        Command::Void(void) => super::void::run(global, void).await,
         Command::Scan(arguments) => scan(global, arguments).await,
     }
 }
@@ -366,6 +372,7 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         unit: arguments.unit.unwrap_or_default(),
         household: arguments.household.unwrap_or_default(),
         due: arguments.due,
+        import_id: arguments.import.unwrap_or_default(),
         page_size: arguments.page_size,
         consistency: Some(arguments.read.freshness.consistency(false)?),
         purpose: arguments.read.purpose,

@@ -1,5 +1,9 @@
 //! `banyan stats`: population figures of the country or of a unit.
 
+mod monthly;
+
+use std::path::PathBuf;
+
 use banyan_wire::json::statistics::{Figures, Statistics, Table};
 use banyan_wire::v1;
 use clap::Args;
@@ -27,6 +31,12 @@ pub(crate) struct Stats {
     /// Print the table as CSV, with every column
     #[arg(long)]
     csv: bool,
+    /// Instead, report this month's opening count, births, deaths, moves and closing count: yyyy-mm
+    #[arg(long, value_name = "MONTH", conflicts_with_all = ["year", "table"], value_parser = monthly::parse)]
+    month: Option<(u32, u32)>,
+    /// With --month, write the report to a new .xlsx or .csv file
+    #[arg(long, value_name = "FILE", requires = "month", conflicts_with = "csv")]
+    out: Option<PathBuf>,
     #[command(flatten)]
     freshness: Freshness,
 }
@@ -37,6 +47,9 @@ pub(crate) async fn run(global: &Global, command: Stats) -> Result<Exit, Failure
             Exit::Usage,
             "--csv cannot be used with --json",
         ));
+    }
+    if let Some(month) = command.month {
+        return monthly::run(global, command, month).await;
     }
     let request = v1::GetStatisticsRequest {
         unit: command.unit.unwrap_or_default(),

@@ -13,13 +13,13 @@ use crate::failure::{Failure, Fault};
 use crate::global::Global;
 use crate::input::Faults;
 use crate::session::{Session, Usual};
-use crate::{moment, units};
+use crate::{moment, record, units};
 use banyan_wire::json::{Accepted, cards};
 
 /// Arguments of every write of a person.
 #[derive(Debug, Args)]
 pub(crate) struct Write {
-    /// Check whether the registry would accept the command, without writing or assigning a PIN
+    /// Check the command and list its effects, without writing or assigning a PIN
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Idempotency key (version 7 UUID) of an earlier attempt, to get its outcome [default: a new
@@ -212,7 +212,8 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
     }
     for finding in &accepted.findings {
         let kept = match finding.code.as_str() {
-            "PIN_MISSING" => "",
+            "PIN_MISSING" | "PERSON_UNIDENTIFIED" | "RECORD_VOIDED" => "",
+            "MERGE_CONFLICT" => ": the two records differ",
             _ => ": kept as written",
         };
         text.push_str(&format!(
@@ -220,7 +221,13 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
             finding.code, finding.field
         ));
     }
-    text
+    if !accepted.candidates.is_empty() {
+        text += &format!(
+            "\n\nThis may be the same person as:\n{}",
+            record::list(&accepted.candidates)
+        );
+    }
+    text + &record::effects::text(accepted)
 }
 
 #[cfg(test)]

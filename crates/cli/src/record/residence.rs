@@ -1,5 +1,6 @@
 //! Where a person lives, as people read it on a terminal.
 
+use banyan_domain::FindingCode;
 use banyan_wire::v1;
 
 use super::{Rows, called, changed};
@@ -118,9 +119,14 @@ fn household_rows(rows: &mut Rows<'_>, residence: &v1::PersonResidence) {
                 words => words.to_owned(),
             };
             let name = member.name.as_ref().map(full_name).unwrap_or_default();
+            let source = if member.from_form {
+                ", according to forms"
+            } else {
+                ""
+            };
             rows.row(
                 &format!("  {relation}"),
-                &format!("{name}, PIN {}", member.pin),
+                &format!("{name}, PIN {}{source}", member.pin),
             );
         }
         let has_head = household
@@ -159,8 +165,21 @@ pub(crate) fn tasks(tasks: &[v1::Task], persons: &[v1::PersonVersion]) -> String
     let mut table = table(["what", "by", "number (PIN)", "name", "compare with"]);
     for (task, person) in tasks.iter().zip(persons) {
         let name = person.data.as_ref().and_then(|data| data.name.as_ref());
+        let mut what = word(task.kind().as_str_name(), "TASK_KIND_").replace('_', " ");
+        for finding in person
+            .findings
+            .iter()
+            .filter(|_| task.kind() == v1::TaskKind::FormsDisagree)
+        {
+            if FindingCode::ALL
+                .iter()
+                .any(|code| code.is_of_family() && code.label() == finding.code)
+            {
+                what += &format!("\n  {} in {}", finding.code, finding.field);
+            }
+        }
         table.add_row([
-            word(task.kind().as_str_name(), "TASK_KIND_").replace('_', " "),
+            what,
             task.by.as_ref().map_or_else(|| "now".to_owned(), date),
             called(person),
             name.map(full_name).unwrap_or_default(),

@@ -65,7 +65,7 @@ async fn released_data_is_unchanged_by_an_upgrade_and_accepts_writes() {
         desk.types("banyan upgrade finalize").ends_with(0);
         let after = crate::upgrade::status(desk, 0);
         assert_eq!(after["level"], before["latest_level"]);
-        assert_same_records(release, desk);
+        assert_same_records_with_families(release, desk);
         // Both are stored with an eth: one in the checkpoint, one in the log tail.
         for born in ["1985-06-01", "1985-06-02"] {
             let find = "banyan --as centre@central person find --name 'Đinh Văn Đức'";
@@ -101,7 +101,7 @@ async fn released_log_archives_continue_through_an_upgrade() {
         let _cluster = fixture.restore("").await;
         let status = crate::upgrade::status(desk, 0);
         assert_eq!(status["level"], status["latest_level"]);
-        assert_same_records(release, desk);
+        assert_same_records_with_families(release, desk);
     }
 }
 
@@ -286,6 +286,69 @@ fn assert_same_records(release: &Release, desk: &Desk) {
     assert_eq!(verified.answer("verify")["breaches_total"], 0);
 }
 
+/// Like [`assert_same_records`], after the migration has added versions that link families.
+fn assert_same_records_with_families(release: &Release, desk: &Desk) {
+    let mut linked = 0;
+    for recorded in release.documents("reads.jsonl") {
+        let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
+        let command = recorded["command"].as_str().unwrap();
+        let mut output = Value::from(parse_documents(&run(desk, command, exit)));
+        linked += remove_linking(&recorded["output"], &mut output);
+        let old = &recorded["output"];
+        if command.contains("unit count --consistency") {
+            // Two emigrants leave the population of Nghệ An.
+            let residents = |it: &Value| it[0]["parts"][26]["residents"].as_u64().unwrap();
+            assert_eq!(residents(&output), residents(old) - 2);
+        } else if ["quality report", "stats 40 ", "subscription "]
+            .iter()
+            .any(|it| command.contains(it))
+        {
+            // These count the emigrants, or the migration's events. `verify` recomputes the counts.
+            rerun(desk, &recorded);
+        } else {
+            assert_same_values(old, &output, &format!("{command}: "));
+        }
+    }
+    assert!(linked > 0, "the migration linked nobody");
+    desk.types("banyan verify").ends_with(0);
+}
+
+/// Takes the migration's additions out of `new`, and returns how many records had any. Fields,
+/// earlier versions and earlier links stay to be compared.
+fn remove_linking(old: &Value, new: &mut Value) -> usize {
+    let is_linking = |it: &Value| {
+        it["provenance"]["reason"] == "linked the relatives and household that forms name"
+    };
+    if let Some(versions) = new.get_mut("versions").and_then(Value::as_array_mut) {
+        versions.retain(|it| !is_linking(it));
+    }
+    if old.get("data").is_some() && new["version"].as_u64() > old["version"].as_u64() {
+        assert!(is_linking(new) || new.get("provenance").is_none(), "{new}");
+        if let Some(links) = new.get_mut("links").and_then(Value::as_array_mut) {
+            links.retain(|it| it["from_forms"] != true);
+        }
+        if let Some(findings) = new.get_mut("findings").and_then(Value::as_array_mut) {
+            findings.retain(|it| it["code"] != "SPOUSE_ONE_SIDED");
+        }
+        for key in ["version", "provenance", "since"] {
+            new[key] = old[key].clone();
+        }
+        return 1;
+    }
+    match new {
+        Value::Array(items) => items
+            .iter_mut()
+            .enumerate()
+            .map(|(at, it)| remove_linking(&old[at], it))
+            .sum(),
+        Value::Object(members) => members
+            .iter_mut()
+            .map(|(key, it)| remove_linking(&old[key], it))
+            .sum(),
+        _ => 0,
+    }
+}
+
 fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
     for recorded in release.documents(file) {
         let output = rerun(desk, &recorded);
@@ -306,17 +369,20 @@ fn rerun(desk: &Desk, recorded: &Value) -> Value {
     let command = recorded["command"].as_str().unwrap();
     let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
     let old = &recorded["output"];
-    let output = match command.strip_prefix("sh api ") {
-        Some(arguments) if exit == 0 => call_api(desk, arguments),
-        _ => desk.types(command).ends_with(exit).out,
-    };
-    let new = Value::from(parse_documents(&output));
+    let new = Value::from(parse_documents(&run(desk, command, exit)));
     let lost = &shape(old, "") - &shape(&new, "");
     assert!(lost.is_empty(), "{command}: {lost:#?} missing from {new}");
     if let Some(code) = old[0]["error"].get("code") {
         assert_eq!(&new[0]["error"]["code"], code, "{command}");
     }
     new
+}
+
+fn run(desk: &Desk, command: &str, exit: i32) -> String {
+    match command.strip_prefix("sh api ") {
+        Some(arguments) if exit == 0 => call_api(desk, arguments),
+        _ => desk.types(command).ends_with(exit).out,
+    }
 }
 
 /// Does what the fixture's script `api` does with these arguments, but without curl.

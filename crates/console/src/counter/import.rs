@@ -3,9 +3,9 @@
 
 use axum::extract::{Multipart, State};
 use axum::response::{Html, IntoResponse as _};
-use banyan_domain::{IdempotencyKey, Timestamp};
+use banyan_domain::{FindingCode, IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Row, column_of};
-use banyan_import::pipeline::still_good;
+use banyan_import::pipeline::{import_id, still_good};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
 use maud::{Markup, html};
@@ -99,10 +99,18 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
             Timestamp(page.now_ms()),
         ),
     };
-    let verdicts = submit(&page, &upload.rows, made, input.get("step") != "import").await?;
+    let id = import_id(&upload.hash, made);
+    let verdicts = submit(
+        &page,
+        &upload.rows,
+        (made, id),
+        input.get("step") != "import",
+    )
+    .await?;
     fragment(html! {
         (ui::hidden("made", &made.get().to_string()))
         @if is_preview { (preview(&page, &upload, &verdicts)) } @else { (progress(&page, &input, &upload, &verdicts)) }
+        @if input.get("step") == "import" { p { (page.tf("import.id", &[&id])) } }
     })
 }
 
@@ -110,7 +118,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
 async fn submit(
     page: &Page,
     rows: &[Row],
-    made: Timestamp,
+    (made, id): (Timestamp, ImportId),
     dry_run: bool,
 ) -> Result<Vec<Verdict>, ErrorDetail> {
     let submission = |row: &Row| {
@@ -133,6 +141,7 @@ async fn submit(
             .call(v1::SubmitBatchRequest {
                 submissions,
                 hint_leader: dry_run,
+                import_id: id.to_string(),
             })
             .await?
             .answers
@@ -164,7 +173,12 @@ async fn submit(
             Err(detail) if is_temporary(&detail) => Err(detail),
             Err(detail) => Ok((Status::Rejected, problems(page, &detail))),
             Ok((replayed, findings)) => {
-                let status = if replayed {
+                let status = if findings
+                    .iter()
+                    .any(|it| it.code == FindingCode::RecordVoided.label())
+                {
+                    Status::Rejected
+                } else if replayed {
                     Status::Replayed
                 } else {
                     Status::Accepted

@@ -58,7 +58,7 @@ pub(super) fn header(page: &Page, subject: &v1::PersonVersion, current: &str) ->
                 }
             }
         }
-        @if person::is_closed(subject) { p.notice.warn { (page.t("counter.closed")) } }
+        @if person::is_closed(subject) { p.notice.warn { (page.t(if subject.life_status() == v1::LifeStatus::Voided { "finding.RECORD_VOIDED" } else { "counter.closed" })) } }
         nav.tabs aria-label=(page.t("counter.record")) {
             @for (path, label) in tabs {
                 a href={ (ui::person_path(subject.person_id)) (path) } aria-current=[(path == current).then_some("page")] { (page.t(label)) }
@@ -144,7 +144,7 @@ fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives
                 @for member in &household.members {
                     tr {
                         td { @if let Some(known) = relatives.get(&member.pin) { (person::link(known)) } @else { (ui::name(member.name.as_ref())) } }
-                        td { (person::relation(page, member.relation(), &member.relation_text)) }
+                        td { (person::relation(page, member.relation(), &member.relation_text)) @if member.from_form { br; small.muted { (page.t("field.from_forms")) } } }
                         td { (member.pin) }
                     }
                 }
@@ -220,10 +220,20 @@ fn family(
 
 pub(super) fn link_period(page: &Page, link: &v1::Link) -> String {
     let end = link.ended.unwrap_or_default();
+    // Forms do not say when a marriage began.
+    let since = link
+        .since
+        .as_ref()
+        .filter(|_| !link.from_forms || link.tie() != v1::Tie::Spouse);
     ui::join(
         " · ",
         [
-            person::period(page, link.since.as_ref(), end.date.as_ref()),
+            if link.from_forms {
+                page.t("field.from_forms").to_owned()
+            } else {
+                String::new()
+            },
+            person::period(page, since, end.date.as_ref()),
             word(page, end.how().as_str_name()),
         ],
     )

@@ -145,7 +145,8 @@ fn actions(page: &Page, kind: TaskKind, id: u64) -> Markup {
         TaskKind::AbsenceEnds => events::links(page, &["absence", "end-absence"], Some(id)),
         TaskKind::HeadMissing => events::links(page, &["head"], Some(id)),
         TaskKind::MayBeDuplicate => link("/duplicate", "tasks.compare"),
-        TaskKind::DeathRecordedElsewhere | TaskKind::Unspecified => {
+        TaskKind::VoidRequested => link("/history", "tasks.void"),
+        TaskKind::DeathRecordedElsewhere | TaskKind::FormsDisagree | TaskKind::Unspecified => {
             link("/correct", "tasks.review")
         }
     }

@@ -22,6 +22,7 @@ pub(super) struct Upload {
     pub(super) rows: Vec<Row>,
     /// Rows in the whole file.
     pub(super) total: u64,
+    pub(super) hash: [u8; 32],
 }
 
 impl Upload {
@@ -65,7 +66,7 @@ impl Upload {
         let format = Format::of_path(Path::new(input.get("file"))).unwrap_or(Format::Csv);
         let started = Instant::now();
         let stop = || is_abandoned() || started.elapsed() > WORKBOOK_TIME_MAX;
-        let reader = Reader::open_until(file, format, &options, &map, &stop)
+        let mut reader = Reader::open_until(file, format, &options, &map, &stop)
             .map_err(|error| unreadable(&error))?;
         let columns = reader
             .columns()
@@ -73,11 +74,12 @@ impl Upload {
             .collect();
         let mut upload = Self {
             columns,
-            notes: reader.notes(),
+            notes: Vec::new(),
             rows: Vec::new(),
             total: 0,
+            hash: blake3::hash(file).into(),
         };
-        for row in reader {
+        for row in &mut reader {
             let row = row.map_err(|error| unreadable(&error))?;
             upload.total += 1;
             if upload.total > ROWS_MAX {
@@ -90,6 +92,7 @@ impl Upload {
         if upload.total == 0 {
             return Err(language.t("import.no_rows").to_owned());
         }
+        upload.notes = reader.notes();
         Ok(upload)
     }
 }

@@ -84,13 +84,7 @@ pub(super) fn give<V: View>(
     version.pin = Some(pin);
     let mut mutations = Vec::with_capacity(6);
     bind(work.view, pin, current.person, &mut mutations)?;
-    Ok(Ok(Change::new(
-        work,
-        mutations,
-        Some(current),
-        version,
-        event,
-    )))
+    Ok(Ok(Change::new(mutations, Some(current), version, event)))
 }
 
 /// Where the number of somebody stands whose birth was registered at `place`: that of a newborn opens with the province to which the place belongs on the day of the

@@ -48,9 +48,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
     let households = residence::follow_life(work, &version)?;
     let others = death_links::restore(work, &current, &mut version)?;
     let event = EventKind::DeathAnnulled;
-    let mut change = Change::new(work, Vec::with_capacity(7), Some(&current), version, event);
-    change.kin(work, others);
-    change.households(households);
+    let mut change = Change::new(Vec::new(), Some(&current), version, event);
+    change.kin(others);
+    change.households = households;
     Ok(Ok(change))
 }
 

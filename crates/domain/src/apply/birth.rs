@@ -23,8 +23,8 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterBirth) -> De
         Err(rejection) => return Ok(Err(rejection)),
     };
     let parents = link::to_parents(work, command, &mut child)?;
-    let mut change = Change::new(work, mutations, None, child, event);
-    change.kin(work, parents);
+    let mut change = Change::new(mutations, None, child, event);
+    change.kin(parents);
     Ok(Ok(change))
 }
 

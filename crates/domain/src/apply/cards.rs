@@ -82,6 +82,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         if old.state == CardState::Held {
             return refuse(CardRule::CardHeld, None);
         }
+        if old.person != person.person {
+            writer.remove(CardKey::Inherited(person.person));
+        }
         if old.state == CardState::Active && !planted(SeededBug::OldCardStaysValid) {
             let state = CardState::Replaced;
             writer.update(
@@ -192,7 +195,10 @@ fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround)
         applied: today,
         due: deadline(ground, today, &work.view.holidays_from(today.year())?),
         previous: latest.map(|card| card.id),
-        replaces: last.map(|card| card.id),
+        replaces: work
+            .view
+            .own_delivered_card(person.person)?
+            .map(|card| card.id),
         capture: None,
         captured_by: None,
         approval: None,

@@ -1,93 +1,65 @@
-//! What an accepted command does: new versions, and with each of them the indexes, counts and events that follow from it.
+//! What an accepted command changes: records, households and other entries, not yet written.
 
 use std::sync::Arc;
 
-use banyan_seeded_bugs::{SeededBug, planted};
-
+use super::findings;
 use super::households::Households;
-use super::indexer::Indexer;
-use super::statistics::Deltas;
 use super::work::Work;
-use super::{cards, findings};
-use crate::command::outcome::{Accepted, MadeVersion};
-use crate::persons::version::PersonVersion;
-use crate::residence::domicile::{Domicile, Locality};
-use crate::residence::household::Task;
-use crate::residence::short_stay::ShortStay;
-use crate::state::event::{Event, EventKind};
-use crate::state::features::{FeatureLevel, Features};
-use crate::state::transition::Mutation;
-use crate::state::view::{Counters, View, ViewFault};
-use crate::units::{ReformRecord, Units};
-use crate::values::codes::LifeStatus;
-use crate::values::ids::{EventSequence, PersonId, VersionNumber};
-use crate::values::name::NameKey;
+use super::writes::Writes;
+use crate::{
+    Accepted, Counters, EventKind, MadeVersion, Mutation, PersonId, PersonVersion, Pin,
+    ReformRecord, ShortStay, Units, View, ViewFault,
+};
 
-/// The versions that a command makes, and what else. The first is that of the person whom it is about.
-pub(super) struct Change {
-    accepted: Accepted,
-    mutations: Vec<Mutation>,
-    made: Vec<Made>,
-    /// For the indexes of level 2: each previous version, and its successor's place in `mutations`.
-    indexed: Vec<(Option<PersonVersion>, usize)>,
-    /// By how many a place has more residents.
-    moved: Vec<(Locality, i32)>,
-    /// Households that it founds.
-    founded: u64,
-    /// Records that it closes, without those that it opens again.
-    closed: i64,
-    /// Short stays that it is the first to tell of.
-    stays: u64,
+/// A new version of a record, and the one that it follows.
+pub(super) struct Staged {
+    pub(super) before: Option<PersonVersion>,
+    pub(super) after: PersonVersion,
+    pub(super) event: EventKind,
 }
 
-/// A version, as its event tells of it.
-struct Made {
-    event: EventKind,
-    person: PersonId,
-    version: VersionNumber,
-    is_listed: bool,
+/// The effects of one command.
+#[derive(Default)]
+pub(super) struct Change {
+    /// The answer, unless that is the first of `records`.
+    accepted: Option<Accepted>,
+    /// Mutations to carry out before those of the records.
+    first: Vec<Mutation>,
+    /// At most one version of each record. The command is about the first.
+    pub(super) records: Vec<Staged>,
+    pub(super) households: Households,
+    /// Mutations to carry out after those of the records.
+    last: Vec<Mutation>,
+    /// The number of new short stays.
+    stays: u64,
 }
 
 impl Change {
     /// `before` is the version that this one follows. `mutations` are what is done beside it.
-    pub(super) fn new<V>(
-        work: &Work<'_, V>,
+    pub(super) fn new(
         mutations: Vec<Mutation>,
         before: Option<&PersonVersion>,
-        mut version: PersonVersion,
+        after: PersonVersion,
         event: EventKind,
     ) -> Self {
-        version.findings = findings::of(work, before, &version);
-        let mut change = Self {
-            accepted: Accepted::Version(MadeVersion {
-                person: version.person,
-                pin: version.pin,
-                version: version.version,
-                findings: findings::told_to(&work.envelope.command, &version),
-            }),
-            mutations,
-            made: Vec::with_capacity(1),
-            indexed: Vec::new(),
-            moved: Vec::new(),
-            founded: 0,
-            closed: 0,
-            stays: 0,
-        };
-        change.put(work.features, before, version, event);
-        change
+        let before = before.cloned();
+        Self {
+            first: mutations,
+            records: vec![Staged {
+                before,
+                after,
+                event,
+            }],
+            ..Self::default()
+        }
     }
 
     /// A change that makes no version of a person's record.
     pub(super) fn without_version(accepted: Accepted, mutations: Vec<Mutation>) -> Self {
         Self {
-            accepted,
-            mutations,
-            made: Vec::new(),
-            indexed: Vec::new(),
-            moved: Vec::new(),
-            founded: 0,
-            closed: 0,
-            stays: 0,
+            accepted: Some(accepted),
+            first: mutations,
+            ..Self::default()
         }
     }
 
@@ -109,265 +81,76 @@ impl Change {
 
     /// What is done beside the versions, after them.
     pub(super) fn then(&mut self, mutations: impl IntoIterator<Item = Mutation>) {
-        self.mutations.extend(mutations);
+        self.last.extend(mutations);
     }
 
     /// The records of kin follow that of the person, as they were and as they are to be.
-    pub(super) fn kin<V>(
-        &mut self,
-        work: &Work<'_, V>,
-        others: Vec<(PersonVersion, PersonVersion)>,
-    ) {
-        for (before, after) in others {
-            self.also(work, &before, after, EventKind::KinChanged);
-        }
+    pub(super) fn kin(&mut self, others: Vec<(PersonVersion, PersonVersion)>) {
+        self.records
+            .extend(others.into_iter().map(|(before, after)| Staged {
+                before: Some(before),
+                after,
+                event: EventKind::KinChanged,
+            }));
     }
 
     /// Another person's record changes with it.
-    pub(super) fn also<V>(
-        &mut self,
-        work: &Work<'_, V>,
-        before: &PersonVersion,
-        mut version: PersonVersion,
-        event: EventKind,
-    ) {
-        version.findings = findings::of(work, Some(before), &version);
-        self.put(work.features, Some(before), version, event);
-    }
-
-    /// The households that change with it.
-    pub(super) fn households(&mut self, households: Households) {
-        // All members are test persons, or none is.
-        let is_listed = self.made.first().is_none_or(|made| made.is_listed);
-        for (before, after) in households.changed() {
-            self.founded += u64::from(before.is_none());
-            if is_listed {
-                let before = before.and_then(|before| before.task());
-                self.follow_tasks(before.into_iter(), after.task().into_iter());
-            }
-            self.mutations.push(Mutation::PutHousehold(Box::new(after)));
-        }
-    }
-
-    fn put(
-        &mut self,
-        features: Features,
-        before: Option<&PersonVersion>,
-        version: PersonVersion,
-        event: EventKind,
-    ) {
-        let is_listed = is_listed(&version);
-        self.follow_officer(before, &version);
-        if is_listed {
-            self.closed += i64::from(version.is_closed());
-            self.closed -= i64::from(before.is_some_and(PersonVersion::is_closed));
-            self.follow_names(features, before, &version);
-            if !(planted(SeededBug::ReturnedNotListed) && event == EventKind::DeathAnnulled) {
-                self.follow_domicile(before, &version);
-            }
-            self.follow_due(before, &version);
-            let person = version.person;
-            let tasks = |version: &PersonVersion| version.tasks().into_iter();
-            let before = before.map(tasks).into_iter().flatten();
-            self.follow_tasks(
-                before.map(|task| (task, person)),
-                tasks(&version).map(|task| (task, person)),
-            );
-        }
-        self.made.push(Made {
+    pub(super) fn also(&mut self, before: &PersonVersion, after: PersonVersion, event: EventKind) {
+        let before = Some(before.clone());
+        self.records.push(Staged {
+            before,
+            after,
             event,
-            person: version.person,
-            version: version.version,
-            is_listed,
         });
-        if features.index_level(version.person) >= FeatureLevel::RELEASE_0_2 {
-            self.indexed.push((before.cloned(), self.mutations.len()));
-        }
-        self.mutations.push(Mutation::PutVersion(Box::new(version)));
     }
 
-    /// Keeps the index of the names under which persons act in the registry.
-    fn follow_officer(&mut self, before: Option<&PersonVersion>, after: &PersonVersion) {
-        let old = before.and_then(|before| before.officer.clone());
-        if old == after.officer {
-            return;
-        }
-        if !planted(SeededBug::OfficerIndexStale) {
-            let unbound = old.map(|principal| Mutation::UnbindOfficer { principal });
-            self.mutations.extend(unbound);
-        }
-        let person = after.person;
-        let bound = after.officer.clone();
-        let bound = bound.map(|principal| Mutation::BindOfficer { principal, person });
-        self.mutations.extend(bound);
+    /// The PINs that this change binds, each with its holder.
+    pub(super) fn bound_pins(&self) -> impl Iterator<Item = (Pin, PersonId)> {
+        self.first
+            .iter()
+            .chain(&self.last)
+            .filter_map(|mutation| match mutation {
+                Mutation::BindPin { pin, person } => Some((*pin, *person)),
+                _ => None,
+            })
     }
 
-    /// Keeps the indexes of card numbers and names in step with a record. Nobody is found by the name of a closed one; its card number leads there still.
-    fn follow_names(
-        &mut self,
-        features: Features,
-        before: Option<&PersonVersion>,
-        after: &PersonVersion,
-    ) {
-        let person = after.person;
-        let (old, new) = (before.and_then(|before| before.data.cmnd), after.data.cmnd);
-        if old != new {
-            let bound = new.map(|cmnd| Mutation::BindCmnd { cmnd, person });
-            self.mutations.extend(bound);
-            self.mutations
-                .extend(old.map(|cmnd| Mutation::UnbindCmnd { cmnd }));
-        }
-        let open = |version: &&PersonVersion| !version.is_closed();
-        let (before, after) = (before.filter(open), Some(after).filter(open));
-        let keys_of = |version: &PersonVersion| {
-            let data = &version.data;
-            NameKey::to_index(&data.name, data.birth_date, features.index_level(person))
-        };
-        let (old, new) = (before.map(keys_of), after.map(keys_of));
-        if old != new {
-            let (old, new) = (old.into_iter().flatten(), new.into_iter().flatten());
-            self.mutations
-                .extend(old.map(|key| Mutation::UnindexName { key, person }));
-            self.mutations
-                .extend(new.map(|key| Mutation::IndexName { key, person }));
-        }
-    }
-
-    /// Keeps the list of what offices have to look at.
-    fn follow_tasks(
-        &mut self,
-        before: impl Iterator<Item = (Task, PersonId)>,
-        after: impl Iterator<Item = (Task, PersonId)>,
-    ) {
-        let before: Vec<_> = before.collect();
-        let after: Vec<_> = after.collect();
-        let over = before.iter().filter(|task| !after.contains(task));
-        if !planted(SeededBug::TaskStaysListed) {
-            let unlisted = over.map(|&(task, person)| Mutation::UnlistTask { task, person });
-            self.mutations.extend(unlisted);
-        }
-        let new = after.iter().filter(|task| !before.contains(task));
-        let listed = new.map(|&(task, person)| Mutation::ListTask { task, person });
-        self.mutations.extend(listed);
-    }
-
-    /// Keeps the list of those who are to get a number: a first one, or another one.
-    fn follow_due(&mut self, before: Option<&PersonVersion>, after: &PersonVersion) {
-        let person = after.person;
-        match (
-            before.is_some_and(PersonVersion::awaits_number),
-            after.awaits_number(),
-        ) {
-            (false, true) => self.mutations.push(Mutation::ListDue { person }),
-            (true, false) if !planted(SeededBug::DueStaysListed) => {
-                self.mutations.push(Mutation::UnlistDue { person });
-            }
-            _ => {}
-        }
-    }
-
-    /// Takes a person from where the version before listed it, if there was one, to where this one does.
-    fn follow_domicile(&mut self, before: Option<&PersonVersion>, after: &PersonVersion) {
-        let (left, entered) = (before.and_then(listed_at), listed_at(after));
-        if left == entered {
-            return;
-        }
-        let person = after.person;
-        if let Some(domicile) = left {
-            self.moved.push((domicile.locality, -1));
-            self.mutations
-                .push(Mutation::UnindexDomicile { domicile, person });
-        }
-        if let Some(domicile) = entered {
-            self.moved.push((domicile.locality, 1));
-            self.mutations
-                .push(Mutation::IndexDomicile { domicile, person });
-        }
-    }
-
-    /// Everything that is done, with the counts and the events, and what is answered.
+    /// Returns the answer and all mutations.
     pub(super) fn finish(
         self,
         work: &Work<'_, impl View>,
         counters: &mut Counters,
     ) -> Result<(Accepted, Vec<Mutation>), ViewFault> {
-        let &Work {
-            view,
-            position,
-            time,
-            ..
-        } = work;
-        let mut mutations = self.mutations;
-        let mut indexer = Indexer::new(view);
-        for (before, at) in &self.indexed {
-            match (before, &mutations[*at]) {
-                (None, Mutation::PutVersion(first)) => indexer.add(first, &[])?,
-                (Some(before), Mutation::PutVersion(after)) => indexer.update(before, after)?,
-                _ => {}
-            }
-        }
-        mutations.extend(indexer.finish());
-        for (at, (locality, _)) in self.moved.iter().enumerate() {
-            if self.moved[..at].iter().any(|(known, _)| known == locality) {
-                continue;
-            }
-            let here = self.moved[at..]
-                .iter()
-                .filter(|(other, _)| other == locality);
-            let by: i32 = here.map(|(_, by)| by).sum();
-            if by != 0 {
-                let residents = view.residents(locality)?.saturating_add_signed(by);
-                mutations.push(Mutation::CountResidents {
-                    locality: *locality,
-                    residents,
-                });
-            }
-        }
-        counters.next_household += self.founded;
-        counters.next_stay += self.stays;
-        counters.persons = counters.persons.saturating_add_signed(-self.closed);
-        counters.closed = counters.closed.saturating_add_signed(self.closed);
-        for made in self.made {
-            let added = u64::from(made.version.get() == 1);
-            counters.next_person += added;
-            if !made.is_listed {
-                continue;
-            }
-            counters.persons += added;
-            mutations.push(Mutation::AppendEvent(Event {
-                sequence: EventSequence(counters.next_event),
-                kind: made.event,
-                person: made.person,
-                version: made.version,
-                log_index: position.index,
-                time,
-            }));
-            counters.next_event += 1;
-        }
-        mutations.extend(cards::follow_records(work, &mutations)?);
-        mutations.extend(super::correction_request::follow_records(
-            work.view, &mutations,
-        )?);
-        let versions = self
-            .indexed
-            .iter()
-            .filter_map(|(before, at)| match &mutations[*at] {
-                Mutation::PutVersion(after) => Some((before.as_ref(), &**after)),
-                _ => None,
+        let mut writes = Writes::default();
+        writes.mutations = self.first;
+        let mut accepted = self.accepted;
+        let made_by = self
+            .records
+            .first()
+            .map(|it| (it.after.person, it.after.version));
+        for Staged {
+            before,
+            mut after,
+            event,
+        } in self.records
+        {
+            after.findings = findings::of(work, before.as_ref(), &after, event);
+            accepted.get_or_insert_with(|| {
+                Accepted::Version(MadeVersion {
+                    person: after.person,
+                    pin: after.pin,
+                    version: after.version,
+                    findings: findings::told_to(&work.envelope.command, &after),
+                })
             });
-        let deltas = Deltas::of_command(work, versions, &mutations)?;
-        mutations.extend(deltas.finish(view)?);
-        Ok((self.accepted, mutations))
+            writes.put(work.features, before, after, event);
+        }
+        if let Some(made_by) = made_by {
+            writes.households(self.households, made_by);
+        }
+        writes.mutations.extend(self.last);
+        counters.next_stay += self.stays;
+        let accepted = accepted.ok_or_else(|| ViewFault::Unreadable("a change is empty".into()))?;
+        Ok((accepted, writes.finish(work, counters)?))
     }
-}
-
-/// Whether somebody is counted, found by name and told of in events: everybody but test persons (ADR 0040).
-fn is_listed(version: &PersonVersion) -> bool {
-    !version.is_test() || planted(SeededBug::TestPersonsListed)
-}
-
-/// Where somebody is listed and counted: nowhere who is dead, nor under a closed record.
-fn listed_at(version: &PersonVersion) -> Option<Domicile> {
-    let lives = version.life_status() != LifeStatus::Deceased;
-    (lives && !version.is_closed()).then(|| Domicile::of(&version.data))
 }

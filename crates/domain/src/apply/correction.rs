@@ -69,7 +69,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         Some(_) => EventKind::PersonChanged,
     };
     let given_up = before.cmnd.filter(|_| before.cmnd != version.data.cmnd);
-    let mut change = Change::new(work, Vec::with_capacity(11), Some(&current), version, event);
+    let mut change = Change::new(Vec::new(), Some(&current), version, event);
     if let Some(cmnd) = given_up.filter(|_| !current.is_test()) {
         change.then(card_of_closed(work, &current, cmnd)?);
     }
@@ -141,13 +141,14 @@ fn is_declared(before: &PersonData, after: &PersonData) -> bool {
 }
 
 /// What a correction would change that follows from the links of the record, or from a registered residence. How kin is called may be corrected, and not who it is.
-fn held<V: View>(
+/// Links and households from forms follow the correction instead.
+pub(super) fn held<V: View>(
     work: &Work<'_, V>,
     current: &PersonVersion,
     after: &PersonData,
 ) -> Result<Option<&'static str>, ViewFault> {
     let before = &current.data;
-    if current.residence.is_some() {
+    if current.official_residence().is_some() {
         if before.permanent_residence != after.permanent_residence {
             return Ok(Some("data.permanent_residence"));
         }
@@ -155,7 +156,12 @@ fn held<V: View>(
             return Ok(Some("data.household"));
         }
     }
-    let links = || current.links.iter().filter(|link| link.holds());
+    let links = || {
+        current
+            .links
+            .iter()
+            .filter(|link| link.holds() && !link.from_forms)
+    };
     let married = links().any(|link| link.tie == RelationshipRole::Spouse);
     if married && before.marital_status != after.marital_status {
         return Ok(Some("data.marital_status"));

@@ -47,9 +47,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Deci
         });
     }
     let event = EventKind::DeathRecorded;
-    let mut change = Change::new(work, Vec::with_capacity(7), Some(&current), version, event);
-    change.kin(work, others);
-    change.households(households);
+    let mut change = Change::new(Vec::new(), Some(&current), version, event);
+    change.kin(others);
+    change.households = households;
     Ok(Ok(change))
 }
 

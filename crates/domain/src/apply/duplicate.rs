@@ -1,6 +1,6 @@
 //! Two records of one person: reported, merged, dismissed, and parted again.
 //!
-//! The closed record keeps what it says. What leads to the person leads to the other record from then on: numbers, links, lists. Each link that moves is ended in both
+//! The closed record keeps what it says, and fills the gaps of the other one. What leads to the person leads to the other record from then on: numbers, links, lists. Each link that moves is ended in both
 //! halves and made anew with the record that stays, so that parting can put back every one of them, with what has happened to it since.
 
 use std::sync::Arc;
@@ -8,16 +8,18 @@ use std::sync::Arc;
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::change::Change;
+use super::households::Households;
 use super::link_reassignment::{
     end_differently, is_kin_twice, is_merged_later, move_links, moved, name_as_before, put_back,
 };
+use super::merged_fields;
 use super::reciprocal_links::{Others, half_of, holding};
-use super::residence;
 use super::work::{Decided, Work};
 use crate::command::rejection::Rejection;
 use crate::law::Rule;
 use crate::limits::LINKS_MAX;
 use crate::persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
+use crate::persons::fields::PersonField;
 use crate::persons::link::{Link, LinkEnd, LinkEnding, RelationshipRole};
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Cmnd;
@@ -70,9 +72,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decide
         }
     }
     match command.step {
-        DuplicateStep::Report => report(work, &kept, &other),
+        DuplicateStep::Report => report(work, command, &kept, &other),
         DuplicateStep::Dismiss => dismiss(work, &kept, &other),
-        DuplicateStep::Merge => merge(work, &kept, &other),
+        DuplicateStep::Merge => merge(work, command, &kept, &other),
         DuplicateStep::Part => part(work, &kept, &other),
     }
 }
@@ -104,18 +106,27 @@ fn other<V: View>(
     Ok(other.filter(|other| other.is_test() == kept.is_test()))
 }
 
-fn report<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersion) -> Decided {
+fn report<V: View>(
+    work: &Work<'_, V>,
+    command: &Duplicate,
+    kept: &PersonVersion,
+    other: &PersonVersion,
+) -> Decided {
     if holding(kept, RelationshipRole::MayBeSame, other).is_some() {
         let rules = vec![Rule::LinkedOnce];
         return Ok(Err(Rejection::LinkRefused { rules }));
     }
     let (mut ours, mut theirs) = (work.successor(kept), work.successor(other));
     tie(work, &mut ours, &mut theirs, RelationshipRole::MayBeSame);
+    if work.has_families() && work.may_see_all(kept) && work.may_see_all(other) {
+        ours.findings
+            .extend(merged_fields::conflicts(command, kept, other));
+    }
     if [&ours, &theirs].iter().any(|one| is_full(one)) {
         return Ok(Err(Rejection::LinksFull));
     }
     let event = EventKind::DuplicateReported;
-    Ok(Ok(both(work, (kept, ours), (other, theirs), event)))
+    Ok(Ok(both((kept, ours), (other, theirs), event)))
 }
 
 fn dismiss<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersion) -> Decided {
@@ -136,10 +147,15 @@ fn dismiss<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVers
     };
     untie(work, at, &mut ours, &mut theirs, LinkEnding::Annulment);
     let event = EventKind::DuplicateReported;
-    Ok(Ok(both(work, (kept, ours), (other, theirs), event)))
+    Ok(Ok(both((kept, ours), (other, theirs), event)))
 }
 
-fn merge<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersion) -> Decided {
+fn merge<V: View>(
+    work: &Work<'_, V>,
+    command: &Duplicate,
+    kept: &PersonVersion,
+    closed: &PersonVersion,
+) -> Decided {
     let reported = holding(kept, RelationshipRole::MayBeSame, closed);
     let at = match by_another(work, kept, reported)? {
         Ok(at) => at,
@@ -147,21 +163,38 @@ fn merge<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersi
     };
     let (mut ours, mut theirs) = (work.successor(kept), work.successor(closed));
     untie(work, at, &mut ours, &mut theirs, LinkEnding::Moved);
-    let mut others = Others::default();
+    let (mut others, mut households) = (Others::default(), Households::default());
+    let mut conflicts = Vec::new();
+    if work.has_families() {
+        if let Err(rejection) =
+            merged_fields::fill(work, command, closed, &mut ours, &mut households)?
+        {
+            return Ok(Err(rejection));
+        }
+        conflicts = merged_fields::conflicts(command, kept, closed);
+    }
     move_links(work, closed, &mut ours, &mut theirs, &mut others)?;
     let obstacles = obstacles(work, kept, closed, &ours)?;
     if !obstacles.is_empty() {
         return Ok(Err(Rejection::NotMergeable { obstacles }));
     }
+    if let Some(field) = merged_fields::overruled(command, kept, &ours) {
+        return Ok(Err(Rejection::HeldByLink { field }));
+    }
     tie(work, &mut theirs, &mut ours, RelationshipRole::KeptRecord);
+    theirs.findings.retain(|flag| flag.duplicate().is_some());
     // A flag against a third record is still open.
     ours.findings.retain(|flag| !theirs.findings.contains(flag));
     ours.findings.extend(theirs.findings.clone());
+    ours.findings.extend(conflicts);
     if [&ours, &theirs].iter().any(|one| is_full(one)) || others.any(is_full) {
         return Ok(Err(Rejection::LinksFull));
     }
     // A card number that the closed record alone has is that of the person. Where both have one, each leads to the person, by its own record.
-    if kept.data.cmnd.is_none() && closed.data.cmnd.is_some() {
+    if kept.data.cmnd.is_none()
+        && closed.data.cmnd.is_some()
+        && !command.keep.contains(&PersonField::Cmnd)
+    {
         Arc::make_mut(&mut ours.data).cmnd = closed.data.cmnd;
     }
     let person = ours.person;
@@ -169,7 +202,7 @@ fn merge<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersi
         work,
         (kept, ours),
         (closed, theirs),
-        others,
+        (others, households),
         EventKind::RecordsMerged,
     )?;
     if !planted(SeededBug::MergedNumberLost) {
@@ -197,12 +230,16 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
     let mut others = Others::default();
     put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
     name_as_before(work, merged, &mut ours)?;
+    let mut households = Households::default();
+    if work.has_families() {
+        merged_fields::restore(work, merged, kept, &mut ours, &mut households)?;
+    }
     let person = theirs.person;
     let mut change = with_kin(
         work,
         (kept, ours),
         (closed, theirs),
-        others,
+        (others, households),
         EventKind::RecordsParted,
     )?;
     change.then(numbers_to(work, closed, person)?);
@@ -295,6 +332,7 @@ fn tie<V: View>(
         recorded,
         findings: Vec::new(),
         ended: None,
+        from_forms: false,
     };
     // The tie takes over the review from a flag raised at registration.
     one.findings.retain(|it| !points_to(it, other));
@@ -356,14 +394,13 @@ fn numbers_to<V: View>(
     Ok(bound.map(|pin| Mutation::BindPin { pin, person }).collect())
 }
 
-fn both<V: View>(
-    work: &Work<'_, V>,
+fn both(
     (one, ours): (&PersonVersion, PersonVersion),
     (other, theirs): (&PersonVersion, PersonVersion),
     event: EventKind,
 ) -> Change {
-    let mut change = Change::new(work, Vec::with_capacity(12), Some(one), ours, event);
-    change.also(work, other, theirs, event);
+    let mut change = Change::new(Vec::new(), Some(one), ours, event);
+    change.also(other, theirs, event);
     change
 }
 
@@ -372,15 +409,15 @@ fn with_kin<V: View>(
     work: &Work<'_, V>,
     (one, ours): (&PersonVersion, PersonVersion),
     (other, theirs): (&PersonVersion, PersonVersion),
-    mut others: Others,
+    (mut others, mut households): (Others, Households),
     event: EventKind,
 ) -> Result<Change, ViewFault> {
     others.put_first(one, ours);
     others.judge_marriages(work)?;
     let ours = others.take_first();
-    let households = residence::follow_life(work, &theirs)?;
-    let mut change = both(work, (one, ours), (other, theirs), event);
-    change.kin(work, others.changed());
-    change.households(households);
+    households.follow_life(work, &theirs)?;
+    let mut change = both((one, ours), (other, theirs), event);
+    change.kin(others.changed());
+    change.households = households;
     Ok(change)
 }

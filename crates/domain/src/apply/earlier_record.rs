@@ -5,14 +5,16 @@ use super::work::Work;
 use crate::indexes::Term;
 use crate::policy::is_at_home;
 use crate::{
-    AreaCode, FeatureLevel, FormKey, PersonData, PersonId, PersonName, PersonVersion,
-    RelatedPerson, VersionNumber, View, ViewFault, fold,
+    AreaCode, FormKey, PersonData, PersonId, PersonName, PersonVersion, RelatedPerson,
+    VersionNumber, View, ViewFault, fold,
 };
 
 /// Records read for one document number, which every province may have used.
 const DOCUMENTS_MAX: usize = 128;
 /// Records read for one identity term.
 const NAMESAKES_MAX: usize = 8;
+/// Probable duplicates that one registration flags.
+const CANDIDATES_MAX: usize = 3;
 
 /// The person already registered from the command's document, which describes `data` (ADR 0017).
 pub(super) fn of_document<V: View>(
@@ -36,8 +38,7 @@ pub(super) fn of_document<V: View>(
         }
     }
     let head = &work.envelope.head;
-    for person in by_term(
-        work,
+    for person in work.by_term(
         &Term::of_document(&head.office, &head.document),
         DOCUMENTS_MAX,
     )? {
@@ -52,52 +53,52 @@ pub(super) fn of_document<V: View>(
             )
         };
         // Another province's use of the number counts only if it describes the same person.
-        if areas.contains(&entered_in)
+        let newest = work.record(person)?;
+        let is_same = areas.contains(&entered_in)
             || own.area.is_none() && entered_in.is_some_and(is_home)
             || resembles(&first.data, data)
-            || resembles(&work.record(person)?.data, data)
-        {
+            || resembles(&newest.data, data);
+        if is_same && !newest.is_voided() {
             return Ok(Some(person));
         }
     }
     Ok(None)
 }
 
-/// An existing record that probably belongs to the person being registered.
+/// The existing records that probably belong to the person being registered.
 pub(super) fn of_person<V: View>(
     work: &Work<'_, V>,
     new: &PersonVersion,
-) -> Result<Option<PersonId>, ViewFault> {
+) -> Result<Vec<PersonId>, ViewFault> {
+    let mut found = Vec::new();
     if new.is_test() {
-        return Ok(None);
+        return Ok(found);
     }
+    let max = if work.has_families() {
+        CANDIDATES_MAX
+    } else {
+        1
+    };
     for term in Term::of_identity(&new.data) {
-        for person in by_term(work, &term, NAMESAKES_MAX)? {
+        for person in work.by_term(&term, NAMESAKES_MAX)? {
             let other = work.record(person)?;
             // A former name or address is withheld from other areas.
             let is_known =
                 work.may_see_all(&other) || Term::of_identity(&other.data).contains(&term);
-            if is_known && !are_distinct(&other.data, &new.data) {
-                return Ok(Some(other.merged_into().unwrap_or(person)));
+            let person = other.merged_into().unwrap_or(person);
+            if is_known
+                && !other.is_voided()
+                && !are_distinct(&other.data, &new.data)
+                && !found.contains(&person)
+            {
+                found.push(person);
+            }
+            if found.len() == max {
+                return Ok(found);
             }
         }
     }
-    Ok(None)
-}
-
-fn by_term<V: View>(
-    work: &Work<'_, V>,
-    term: &Term,
-    max: usize,
-) -> Result<Vec<PersonId>, ViewFault> {
-    let mut persons = Vec::new();
-    if work.features.level >= FeatureLevel::RELEASE_0_2
-        && let Some(first) = work.view.first_by_term(term)?
-    {
-        persons.push(first);
-        persons.extend(work.view.others_by_term(term, max - 1)?);
-    }
-    Ok(persons)
+    Ok(found)
 }
 
 /// Whether two entries of one document number describe one person, allowing for a typing error.

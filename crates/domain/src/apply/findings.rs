@@ -11,7 +11,9 @@ use crate::persons::pin::Pin;
 use crate::persons::record::{Finding, PersonData};
 use crate::persons::version::PersonVersion;
 use crate::policy::is_at_home;
+use crate::state::event::EventKind;
 use crate::state::features::FeatureLevel;
+use crate::state::view::View;
 use crate::units::UnitsOn;
 use crate::values::codes::FindingCode;
 use crate::values::date::CalendarDate;
@@ -23,11 +25,15 @@ const PIN: &str = "pin";
 const PLACE: &str = "birth_registration_place.province";
 
 /// All findings about a version, at most [`FINDINGS_MAX`]. Those that the command itself has made stand first, so that no bound cuts them off.
-pub(super) fn of<V>(
+pub(super) fn of<V: View>(
     work: &Work<'_, V>,
     before: Option<&PersonVersion>,
     version: &PersonVersion,
+    event: EventKind,
 ) -> Vec<Finding> {
+    if version.is_voided() {
+        return vec![voided()];
+    }
     let units = work.units;
     let mut findings = version.findings.clone();
     if work.features.level >= FeatureLevel::RELEASE_0_2 {
@@ -42,6 +48,7 @@ pub(super) fn of<V>(
         )
     };
     if matches!(work.envelope.command, Command::CorrectPerson(_))
+        && event != EventKind::KinChanged
         && work.envelope.actor.role.area().is_none_or(at_home)
     {
         findings.retain(|finding| finding.code != FindingCode::DeathNotReviewed);
@@ -80,6 +87,9 @@ pub(super) fn of<V>(
         units.findings(&link.place, "links.place", &mut findings);
     }
     findings.extend(version.data.findings(units));
+    if work.has_families() && version.data.religion.is_some_and(|it| !it.is_listed()) {
+        findings.push(Finding::new(FindingCode::ReligionCodeUnknown, "religion"));
+    }
     if place_contradicts(units, version.pin, &version.data) {
         findings.push(Finding {
             code: FindingCode::PinOfOtherProvince,
@@ -91,6 +101,11 @@ pub(super) fn of<V>(
     }
     findings.truncate(FINDINGS_MAX);
     findings
+}
+
+/// The finding that marks a record as void.
+pub(super) fn voided() -> Finding {
+    Finding::new(FindingCode::RecordVoided, "life_status")
 }
 
 /// What commands have told of the death on record, which the record itself does not say.
@@ -173,8 +188,16 @@ pub(super) fn told_to(command: &Command, version: &PersonVersion) -> Vec<Finding
             let new = version.links.iter();
             new.filter(|link| link.recorded == version.version)
                 .flat_map(of_link)
+                .chain(
+                    version
+                        .findings
+                        .iter()
+                        .filter(|it| it.code == FindingCode::MergeConflict)
+                        .cloned(),
+                )
                 .collect()
         }
+        Command::VoidRecord(_) => Vec::new(),
         _ if command.name().is_of_residence() => {
             let about = |finding: &&Finding| {
                 let item = finding.field.split('.').next().unwrap_or_default();

@@ -4,36 +4,30 @@ use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::work::Work;
 use crate::persons::version::PersonVersion;
-use crate::residence::household::{HouseholdVersion, RelationToHead};
+use crate::residence::household::{HouseholdVersion, Member, RelationToHead};
 use crate::state::view::{View, ViewFault};
 use crate::values::codes::Relation;
 use crate::values::ids::{HouseholdId, PersonId, VersionNumber};
 use crate::values::places::Place;
 
 /// Households as they were, if they were there, and as they are to be.
+#[derive(Default)]
 pub(super) struct Households {
-    made_by: (PersonId, VersionNumber),
     changed: Vec<(Option<HouseholdVersion>, HouseholdVersion)>,
 }
 
 impl Households {
-    /// None yet. `version` is what the command makes of the record that it is about.
-    pub(super) fn by(version: &PersonVersion) -> Self {
-        Self {
-            made_by: (version.person, version.version),
-            changed: Vec::new(),
-        }
-    }
-
     /// A new household, without members yet.
     pub(super) fn found<V: View>(&mut self, work: &Work<'_, V>, place: Place) -> HouseholdId {
-        let household = HouseholdId(work.counters.next_household);
+        let founded = self.changed.iter().filter(|(before, _)| before.is_none());
+        let household = HouseholdId(work.counters.next_household + founded.count() as u64);
         let first = HouseholdVersion {
             household,
             version: VersionNumber(1),
             place,
             members: Vec::new(),
-            made_by: self.made_by,
+            // Set by `changed`.
+            made_by: (PersonId(0), VersionNumber(0)),
             time: work.time,
         };
         self.changed.push((None, first));
@@ -53,7 +47,6 @@ impl Households {
                 let before = work.household(household)?;
                 let after = HouseholdVersion {
                     version: VersionNumber(before.version.0.saturating_add(1)),
-                    made_by: self.made_by,
                     time: work.time,
                     ..before.clone()
                 };
@@ -77,6 +70,24 @@ impl Households {
         let members = &mut self.of(work, left)?.members;
         if !planted(SeededBug::HouseholdNotLeft) {
             members.retain(|member| member.person != person.person);
+        }
+        Ok(())
+    }
+
+    /// Adds a person to the household that their record names.
+    pub(super) fn enter<V: View>(
+        &mut self,
+        work: &Work<'_, V>,
+        person: &PersonVersion,
+        to_head: RelationToHead,
+    ) -> Result<(), ViewFault> {
+        if let Some(household) = person.household() {
+            self.of(work, household)?.members.push(Member {
+                person: person.person,
+                to_head,
+                gone: person.is_gone(),
+                from_form: person.has_residence_from_form(),
+            });
         }
         Ok(())
     }
@@ -106,13 +117,19 @@ impl Households {
     }
 
     /// All of them, as they were and as they are to be.
-    pub(super) fn changed(mut self) -> Vec<(Option<HouseholdVersion>, HouseholdVersion)> {
+    pub(super) fn changed(
+        mut self,
+        made_by: (PersonId, VersionNumber),
+    ) -> Vec<(Option<HouseholdVersion>, HouseholdVersion)> {
         self.changed.retain(|(before, after)| {
             let same = |before: &HouseholdVersion| {
                 before.members == after.members && before.place == after.place
             };
             !before.as_ref().is_some_and(same)
         });
+        for (_, after) in &mut self.changed {
+            after.made_by = made_by;
+        }
         self.changed
     }
 }

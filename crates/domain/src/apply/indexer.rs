@@ -1,4 +1,4 @@
-//! Maintains the [indexes](crate::indexes) of feature level 2.
+//! Maintains the [indexes](crate::indexes).
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -68,6 +68,22 @@ impl<'a, V: View> Indexer<'a, V> {
             self.count(after, 1)?;
         }
         Ok(())
+    }
+
+    /// Adds the terms of feature level 3 that `after` has and its indexed predecessor lacks.
+    pub(super) fn add_family(
+        &mut self,
+        before: Option<&PersonVersion>,
+        after: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let mut terms = Term::of_family(after);
+        if let Some(before) = before.filter(|_| !terms.is_empty()) {
+            let known = Term::of_family(before);
+            terms.retain(|term| !known.contains(term));
+        }
+        terms
+            .into_iter()
+            .try_for_each(|term| self.add_term(term, after.person))
     }
 
     pub(super) fn finish(self) -> impl Iterator<Item = Mutation> {

@@ -6,10 +6,12 @@ use super::work::Work;
 use crate::persons::link::{Link, RelationshipRole};
 use crate::persons::record::{PersonData, RelatedPerson};
 use crate::persons::version::PersonVersion;
+use crate::state::features::FeatureLevel;
 use crate::state::view::{View, ViewFault};
 use crate::values::codes::{MaritalStatus, Sex};
 use crate::values::date::CalendarDate;
 use crate::values::ids::VersionNumber;
+use crate::values::name::PersonName;
 
 /// Writes down whom a new link leads to, where the record has an item for that.
 pub(super) fn name(version: &mut PersonVersion, other: &PersonVersion, tie: RelationshipRole) {
@@ -27,6 +29,21 @@ pub(super) fn name(version: &mut PersonVersion, other: &PersonVersion, tie: Rela
             }
         }
         RelationshipRole::Guardian => data.legal_representative = named,
+        _ => {}
+    }
+}
+
+/// Copies the item on which a link from forms rests into the record that takes over the link.
+pub(super) fn copy_named(version: &mut PersonVersion, from: &PersonVersion, link: &Link) {
+    let names = |item: &Option<RelatedPerson>| item.as_ref().is_some_and(|it| it.pin == link.pin);
+    let is_first = spouses(version).filter(|link| link.holds()).count() < 2;
+    let (data, from) = (Arc::make_mut(&mut version.data), &from.data);
+    match link.tie {
+        RelationshipRole::Spouse if is_first => {
+            (data.marital_status, data.spouse) = (from.marital_status, from.spouse.clone());
+        }
+        RelationshipRole::Parent if names(&from.father) => data.father.clone_from(&from.father),
+        RelationshipRole::Parent if names(&from.mother) => data.mother.clone_from(&from.mother),
         _ => {}
     }
 }
@@ -178,6 +195,12 @@ pub(super) fn means<V: View>(
         }
         None => Ok(same_name(work, item, person)),
     }
+}
+
+/// Whether two forms give the same name. A name typed without diacritics agrees with any spelling.
+pub(super) fn names_agree(one: &PersonName, other: &PersonName) -> bool {
+    one.matches(other, FeatureLevel::RELEASE_0_3)
+        || (one.full().is_ascii() || other.full().is_ascii()) && one.folded() == other.folded()
 }
 
 /// Whether they are called alike.

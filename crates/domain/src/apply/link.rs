@@ -35,11 +35,19 @@ pub(super) fn make<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> Decide
         let field = String::from("date");
         return Ok(Err(Rejection::DateInFuture { field }));
     }
-    let findings = match link_eligibility::judge(work, command, &one, &other)? {
+    let confirmed = confirmed(command, &one, &other);
+    let [judged, judged_other] = [(&one, 0), (&other, 1)].map(|(person, side)| {
+        let mut person = person.clone();
+        if let Some(places) = confirmed {
+            person.links.remove(places[side]);
+        }
+        person
+    });
+    let findings = match link_eligibility::judge(work, command, &judged, &judged_other)? {
         Ok(findings) => findings,
         Err(rules) => return Ok(Err(Rejection::LinkRefused { rules })),
     };
-    if [&one, &other]
+    if [&judged, &judged_other]
         .iter()
         .any(|person| person.links.len() >= LINKS_MAX)
     {
@@ -55,15 +63,25 @@ pub(super) fn make<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> Decide
         recorded: person.version,
         findings: findings.clone(),
         ended: by_death(tie, &one, &other, person),
+        from_forms: false,
     };
     // Entered after one of the two had died, it changes what the other's record says from the death on.
     let over = by_death(tie, &one, &other, &one);
     let over = over.map(|end| end.date.latest_by(work.today()).max(command.date));
     let work = &work.counting_from(over.or(work.since));
     let (mut ours, mut theirs) = (work.successor(&one), work.successor(&other));
-    ours.links.push(link(&ours, tie, &theirs));
-    theirs.links.push(link(&theirs, tie.reverse(), &ours));
-    if ours.links.last().is_some_and(Link::holds) {
+    let (half, other_half) = (
+        link(&ours, tie, &theirs),
+        link(&theirs, tie.reverse(), &ours),
+    );
+    let holds = half.holds();
+    if let Some([at, there]) = confirmed {
+        (ours.links[at], theirs.links[there]) = (half, other_half);
+    } else {
+        ours.links.push(half);
+        theirs.links.push(other_half);
+    }
+    if holds {
         kin::name(&mut ours, &other, tie);
         kin::name(&mut theirs, &one, tie.reverse());
     } else {
@@ -77,11 +95,28 @@ pub(super) fn make<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> Decide
         }
     }
     Ok(Ok(both_changed(
-        work,
         (&one, ours),
         (&other, theirs),
         made(command.bond),
     )))
+}
+
+/// The places in both records of the link from forms that this command replaces. A form does not
+/// say whether a parent is one by birth or by adoption.
+fn confirmed(
+    command: &LinkPersons,
+    one: &PersonVersion,
+    other: &PersonVersion,
+) -> Option<[usize; 2]> {
+    let tie = match command.bond {
+        RelationshipKind::Adoption => RelationshipRole::Parent,
+        bond => bond.tie(),
+    };
+    let at = one.links.iter().position(|link| {
+        let lasted = link.ended.iter().all(|end| end.how == LinkEnding::Death);
+        link.from_forms && lasted && link.tie == tie && link.person == other.person
+    })?;
+    Some([at, half_of(one, &one.links[at], other)?])
 }
 
 pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
@@ -98,8 +133,12 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
         return Ok(Err(Rejection::NotLinked));
     };
     let there = half_of(&one, &one.links[at], &other);
+    let begun = Some(one.links[at].since).filter(|_| !one.links[at].is_undated());
     let rules: Vec<Rule> = [
-        (Rule::EndsAfterBeginning, command.date < one.links[at].since),
+        (
+            Rule::EndsAfterBeginning,
+            begun.is_some_and(|begun| command.date < begun),
+        ),
         (
             Rule::PaperIsNotOlder,
             link_eligibility::is_older(&work.envelope.head.document, command.date),
@@ -111,8 +150,7 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
     if !rules.is_empty() {
         return Ok(Err(Rejection::LinkRefused { rules }));
     }
-    let begun = one.links[at].since;
-    let work = &work.counting_from(work.since.or(Some(begun)));
+    let work = &work.counting_from(work.since.or(begun));
     let (mut ours, mut theirs) = (work.successor(&one), work.successor(&other));
     let end = |person: &PersonVersion| LinkEnd {
         how: command.how,
@@ -130,8 +168,8 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
     others.put_first(&one, ours);
     others.judge_marriages(work)?;
     let (ours, theirs) = (others.take_first(), others.take_first());
-    let mut change = both_changed(work, (&one, ours), (&other, theirs), ended(command.bond));
-    change.kin(work, others.changed());
+    let mut change = both_changed((&one, ours), (&other, theirs), ended(command.bond));
+    change.kin(others.changed());
     Ok(Ok(change))
 }
 
@@ -153,15 +191,14 @@ fn endable(command: &EndLink, one: &PersonVersion, other: &PersonVersion) -> Opt
     })
 }
 
-fn both_changed<V>(
-    work: &Work<'_, V>,
+fn both_changed(
     (one, ours): (&PersonVersion, PersonVersion),
     (other, theirs): (&PersonVersion, PersonVersion),
     event: EventKind,
 ) -> Change {
-    let mut change = Change::new(work, Vec::with_capacity(9), Some(one), ours, event);
+    let mut change = Change::new(Vec::new(), Some(one), ours, event);
     if !planted(SeededBug::LinkOneSided) {
-        change.also(work, other, theirs, event);
+        change.also(other, theirs, event);
     }
     change
 }
@@ -255,6 +292,7 @@ pub(super) fn to_parents<V: View>(
                 .into_iter()
                 .collect(),
             ended: None,
+            from_forms: false,
         };
         let mut after = work.successor(&before);
         child

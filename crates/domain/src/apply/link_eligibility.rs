@@ -91,6 +91,13 @@ pub(super) fn is_older(document: &SourceDocument, day: CalendarDate) -> bool {
         && document.issued.is_some_and(|issued| issued < day)
 }
 
+/// Whether a person was certainly younger on a day than a rule then required.
+pub(super) fn is_under(rule: Rule, person: &PersonVersion, day: CalendarDate) -> bool {
+    let age = years_at_most(person.data.birth_date, BirthDate::Full(day));
+    rule.on(day)
+        .is_some_and(|article| age < article.years_of(person.data.sex))
+}
+
 impl<V: View> Case<'_, V> {
     /// Notes a rule that is broken, if it was in force.
     fn check(&mut self, rule: Rule, broken: bool) {
@@ -101,10 +108,7 @@ impl<V: View> Case<'_, V> {
 
     /// Whether somebody was certainly younger than a rule asks for on the day of the link.
     fn is_under(&self, rule: Rule, person: &PersonVersion) -> bool {
-        let born = person.data.birth_date;
-        let age = years_at_most(born, BirthDate::Full(self.command.date));
-        let article = rule.on(self.command.date);
-        article.is_some_and(|article| age < article.years_of(person.data.sex))
+        is_under(rule, person, self.command.date)
     }
 
     fn common(&mut self) {
@@ -154,7 +158,10 @@ impl<V: View> Case<'_, V> {
             || !self
                 .above(one, GENERATIONS)?
                 .is_disjoint(&self.above(other, GENERATIONS)?);
-        self.check(Rule::CloseKin, kin);
+        self.check(
+            Rule::CloseKin,
+            kin || self.work.has_families() && name_same_parent(one, other),
+        );
         let in_laws = is_in_law(one, other) || is_in_law(other, one);
         self.check(Rule::NoInLaws, in_laws);
         Ok(())
@@ -171,6 +178,7 @@ impl<V: View> Case<'_, V> {
             recorded: person.version,
             findings: Vec::new(),
             ended: by_death(RelationshipRole::Spouse, person, other, person),
+            from_forms: false,
         };
         if person.links.iter().any(|link| at_once(link, &new)) {
             return Ok(true);
@@ -313,6 +321,15 @@ impl<V: View> Case<'_, V> {
         }
         Ok(all)
     }
+}
+
+/// Whether two records name one parent by the same PIN and name. That parent may have no record.
+fn name_same_parent(one: &PersonVersion, other: &PersonVersion) -> bool {
+    let (one, other) = (&one.data, &other.data);
+    [(&one.father, &other.father), (&one.mother, &other.mother)].into_iter().any(|pair| {
+        matches!(pair, (Some(one), Some(other))
+            if one.pin.is_some() && one.pin == other.pin && kin::names_agree(&one.name, &other.name))
+    })
 }
 
 fn holds(person: &PersonVersion, tie: RelationshipRole) -> impl Iterator<Item = &Link> {

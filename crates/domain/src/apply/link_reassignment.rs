@@ -48,10 +48,17 @@ pub(super) fn move_links<V: View>(
         third.links.push(Link {
             tie: link.tie.reverse(),
             person: ours.person,
-            pin: ours.pin,
+            // The third record goes on naming the PIN on its form.
+            pin: if link.from_forms {
+                third.links[there].pin
+            } else {
+                ours.pin
+            },
             ..link_of(link, third.version)
         });
-        if link.holds() {
+        if link.holds() && link.from_forms {
+            kin::copy_named(ours, closed, link);
+        } else if link.holds() {
             kin::name(ours, third, link.tie);
             kin::name(third, ours, link.tie.reverse());
         } else if died(ours).is_some() && died(ours) == link.ended.as_ref().map(|end| end.date) {
@@ -96,7 +103,7 @@ pub(super) fn put_back<V: View>(
 ) -> Result<(), ViewFault> {
     for (at, link) in moved_by_closing(closed) {
         let third = others.of(work, link.person)?;
-        let Some(there) = half_of(closed, link, third) else {
+        let Some(there) = half_of(closed, link, third).filter(|_| !third.is_voided()) else {
             continue;
         };
         let copy = ours.links.iter().position(|one| {
@@ -138,6 +145,10 @@ pub(super) fn put_back<V: View>(
         if let Some((copy, half)) = copy {
             ours.links[copy].ended = Some(moved(work, ours));
             third.links[half].ended = Some(moved(work, third));
+            if link.from_forms && theirs.links[at].holds() {
+                // The merge changed neither form.
+                continue;
+            }
             kin::forget(work, ours, third, link.tie)?;
             if died(third).is_none() {
                 kin::forget(work, third, ours, link.tie.reverse())?;
@@ -146,8 +157,10 @@ pub(super) fn put_back<V: View>(
             }
         }
         if theirs.links[at].holds() {
-            kin::name(theirs, third, link.tie);
-            kin::name(third, theirs, link.tie.reverse());
+            if !link.from_forms {
+                kin::name(theirs, third, link.tie);
+                kin::name(third, theirs, link.tie.reverse());
+            }
         } else if theirs.links[at].ended != ended {
             if died(theirs).is_none() {
                 kin::forget(work, theirs, third, link.tie)?;
@@ -184,7 +197,7 @@ pub(super) fn is_merged_later<V: View>(
         return Ok(true);
     }
     for (_, link) in moved_by_closing(closed) {
-        if work.record(link.person)?.is_closed() {
+        if work.record(link.person)?.merged_into().is_some() {
             return Ok(true);
         }
     }

@@ -1,4 +1,4 @@
-//! Migrates records from feature level 1 to level 2 (ADR 0059).
+//! Migrates records from one feature level to the next (ADR 0059).
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -9,7 +9,7 @@ use super::households::Households;
 use super::indexer::Indexer;
 use super::statistics::Deltas;
 use super::work::{Work, history};
-use super::{ApplyContext, audit, outcome};
+use super::{ApplyContext, audit, families, outcome};
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
@@ -56,13 +56,7 @@ pub fn migrate(
     if misread.is_empty() {
         return Ok(mutations);
     }
-    let features = Features {
-        migration: Some(Migration {
-            target,
-            migrated: persons.end - 1,
-        }),
-        ..view.features()?
-    };
+    let features = migrated(view, target, &persons)?;
     let mut view = OverlayView::new(view);
     view.absorb(mutations.clone());
     for (ordinal, person) in (0..).zip(misread) {
@@ -75,6 +69,122 @@ pub fn migrate(
         view.absorb(correction.clone());
         mutations.extend(correction);
     }
+    Ok(mutations)
+}
+
+/// Builds the index entries of feature level 3 for a range of records, and links their families.
+///
+/// # Errors
+/// The state could not be read; the node must stop.
+pub fn migrate_families(
+    view: &impl View,
+    position: Position,
+    persons: Range<u64>,
+) -> Result<Vec<Mutation>, ViewFault> {
+    let (mut indexer, mut deltas, mut open) = (Indexer::new(view), Deltas::default(), Vec::new());
+    for person in persons.clone().map(PersonId) {
+        let mut versions = history(view, person)?;
+        for (at, version) in versions.iter().enumerate() {
+            indexer.add_family(versions.get(at + 1), version)?;
+        }
+        deltas.add_months(&versions);
+        versions.truncate(1);
+        open.extend(
+            versions
+                .into_iter()
+                .filter(|it| !it.is_test() && !it.is_closed()),
+        );
+    }
+    let mut mutations = Vec::from_iter(indexer.finish());
+    mutations.extend(deltas.finish(view)?);
+    let features = migrated(view, FeatureLevel::RELEASE_0_3, &persons)?;
+    let mut view = OverlayView::new(view);
+    view.absorb(mutations.clone());
+    let (time, mut ordinal) = (view.counters()?.last_time, 0);
+    for record in open {
+        let envelope = envelope(
+            &record,
+            time,
+            features,
+            "linked the relatives and household that forms name",
+        )?;
+        let work = &work(&view, &envelope, position, features)?;
+        let change = families::migrate(work, record.person)?;
+        if let Some(first) = change.records.first().map(|it| it.after.person) {
+            let linked = commit(work, ordinal, change, first)?;
+            view.absorb(linked.clone());
+            mutations.extend(linked);
+            ordinal += 1;
+        }
+    }
+    Ok(mutations)
+}
+
+/// The features once a step has migrated these records.
+fn migrated(
+    view: &impl View,
+    target: FeatureLevel,
+    persons: &Range<u64>,
+) -> Result<Features, ViewFault> {
+    let migrated = persons.end.saturating_sub(1);
+    Ok(Features {
+        migration: Some(Migration { target, migrated }),
+        ..view.features()?
+    })
+}
+
+fn work<'a, V: View>(
+    view: &'a V,
+    envelope: &'a Envelope,
+    position: Position,
+    features: Features,
+) -> Result<Work<'a, V>, ViewFault> {
+    let counters = view.counters()?;
+    let time = counters.last_time;
+    let units = view.units()?.on(CalendarDate::in_viet_nam(time));
+    Ok(Work {
+        view,
+        envelope,
+        position,
+        time,
+        counters,
+        features,
+        units,
+        since: None,
+    })
+}
+
+/// The mutations of a change, with its audit record.
+fn commit<V: View>(
+    work: &Work<'_, V>,
+    ordinal: u32,
+    change: Change,
+    person: PersonId,
+) -> Result<Vec<Mutation>, ViewFault> {
+    let &Work {
+        position,
+        time,
+        mut counters,
+        ..
+    } = work;
+    let (accepted, mut mutations) = change.finish(work, &mut counters)?;
+    let (context, outcome) = (
+        ApplyContext {
+            position,
+            ordinal,
+            time,
+        },
+        outcome(work, Ok(accepted)),
+    );
+    mutations.push(audit(
+        &context,
+        work.envelope,
+        Decision::Accepted,
+        &outcome,
+        Some(person),
+        time,
+    ));
+    mutations.push(Mutation::PutCounters(counters));
     Ok(mutations)
 }
 
@@ -124,26 +234,20 @@ fn correct_places(
     let Some((current, data)) = versions.first().zip(corrected(view, units, &versions)?) else {
         return Ok(Vec::new());
     };
-    let envelope =
-        &envelope(current, time).map_err(|fault| ViewFault::Unreadable(fault.to_string()))?;
-    let mut counters = view.counters()?;
-    let work = &Work {
-        view,
-        envelope,
-        position,
+    let envelope = envelope(
+        current,
         time,
-        counters,
         features,
-        units,
-        since: None,
-    };
+        "added the parent unit of a ward whose code was reused",
+    )?;
+    let work = &work(view, &envelope, position, features)?;
     let successor = |before: &PersonVersion, data| PersonVersion {
         data: Arc::new(data),
         ..work.successor(before)
     };
     let version = successor(current, data);
     let home = &version.data.permanent_residence;
-    let (mut households, mut others) = (Households::by(&version), BTreeSet::new());
+    let (mut households, mut others) = (Households::default(), BTreeSet::new());
     if *home != current.data.permanent_residence
         && let Some(household) = current.residence.and_then(|it| it.household())
     {
@@ -153,33 +257,29 @@ fn correct_places(
         others.remove(&person);
     }
     let event = EventKind::PersonCorrected;
-    let mut change = Change::new(work, Vec::new(), Some(current), version, event);
+    let mut change = Change::new(Vec::new(), Some(current), version, event);
     for member in others {
         let versions = history(view, member)?;
         if let Some((before, data)) = versions.first().zip(corrected(view, units, &versions)?) {
-            change.also(work, before, successor(before, data), event);
+            change.also(before, successor(before, data), event);
         }
     }
-    change.households(households);
-    let (accepted, mut mutations) = change.finish(work, &mut counters)?;
-    let outcome = outcome(work, Ok(accepted));
-    mutations.push(audit(
-        context,
-        envelope,
-        Decision::Accepted,
-        &outcome,
-        Some(person),
-        time,
-    ));
-    mutations.push(Mutation::PutCounters(counters));
-    Ok(mutations)
+    change.households = households;
+    commit(work, context.ordinal, change, person)
 }
 
 /// The provenance under which the history and the audit trail show the correction.
-fn envelope(current: &PersonVersion, time: Timestamp) -> Result<Envelope, ValueFault> {
+fn envelope(
+    current: &PersonVersion,
+    time: Timestamp,
+    features: Features,
+    reason: &str,
+) -> Result<Envelope, ViewFault> {
+    let unreadable = |fault: ValueFault| ViewFault::Unreadable(fault.to_string());
+    let number = format!("feature level {}", features.required());
     Ok(Envelope {
         actor: Actor {
-            principal: Principal::new("upgrade")?,
+            principal: Principal::new("upgrade").map_err(unreadable)?,
             role: Role::Centre,
             admitted_by: current.provenance.actor.admitted_by,
         },
@@ -191,7 +291,7 @@ fn envelope(current: &PersonVersion, time: Timestamp) -> Result<Envelope, ValueF
             legal_basis: LegalBasis::Correction,
             document: SourceDocument {
                 kind: DocumentKind::Other,
-                number: DocumentNumber::new("feature level 2")?,
+                number: DocumentNumber::new(&number).map_err(unreadable)?,
                 issued: None,
             },
         },
@@ -200,7 +300,7 @@ fn envelope(current: &PersonVersion, time: Timestamp) -> Result<Envelope, ValueF
             expected_version: current.version,
             since: None,
             data: Arc::clone(&current.data),
-            reason: Reason::new("added the parent unit of a ward whose code was reused")?,
+            reason: Reason::new(reason).map_err(unreadable)?,
         })),
     })
 }

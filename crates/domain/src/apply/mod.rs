@@ -21,6 +21,7 @@ mod drafts;
 mod duplicate;
 mod earlier_record;
 mod expiry;
+mod families;
 mod findings;
 mod households;
 mod indexer;
@@ -28,6 +29,7 @@ mod kin;
 mod link;
 mod link_eligibility;
 mod link_reassignment;
+mod merged_fields;
 mod migration;
 mod notice;
 mod officer;
@@ -41,18 +43,22 @@ mod replay;
 mod residence;
 mod statistics;
 mod stay;
+mod unregistered;
+mod void;
 mod work;
+mod writes;
 
 pub use expiry::expire;
-pub use migration::migrate;
+pub use migration::{migrate, migrate_families};
 pub use prefetch::{LookUp, prefetch_keys};
 
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use crate::command::outcome::{Accepted, AuthorisedScope, Outcome, StoredOutcome, Verdict};
-use crate::command::provenance::FormKey;
+use crate::command::provenance::{DocumentKind, FormKey};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
+use crate::persons::link::LinkEnding;
 use crate::persons::person_ref::PersonRef;
 use crate::state::audit::{AuditRecord, Decision};
 use crate::state::features::FeatureLevel;
@@ -162,7 +168,13 @@ fn decide_new<V: View>(
     let decided = match carried {
         Err(rejection) => Err(rejection),
         Ok(()) => match &envelope.command {
-            Command::RegisterPerson(command) => registration::decide(work, command)?,
+            Command::RegisterPerson(command) | Command::ImportPerson(command, _) => {
+                registration::decide(work, command)?
+            }
+            Command::VoidRecord(command) => void::decide(work, command)?,
+            Command::NameForeigner(command) => unregistered::name_foreigner(work, command)?,
+            Command::EndNamedMarriage(command) => unregistered::end_marriage(work, command)?,
+            Command::RecordUnidentifiedDeath(command) => unregistered::record_death(work, command)?,
             Command::RegisterBirth(command) => birth::decide(work, command)?,
             Command::CorrectPerson(command) => correction::decide(work, command)?,
             Command::RecordDeath(command) => death::decide(work, command)?,
@@ -204,7 +216,8 @@ fn decide_new<V: View>(
                 decision,
             )
         }
-        Ok(change) => {
+        Ok(mut change) => {
+            families::follow(work, &mut change)?;
             let (accepted, mutations) = change.finish(work, &mut counters)?;
             (mutations, outcome(work, Ok(accepted)), Decision::Accepted)
         }
@@ -350,8 +363,16 @@ fn carried(envelope: &Envelope, today: CalendarDate) -> Result<(), Rejection> {
     let document = &envelope.head.document;
     let (kind, command) = (document.kind, envelope.command.name());
     let death = match &envelope.command {
-        Command::RegisterPerson(register) => register.death.as_ref(),
+        Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
+            register.death.as_ref()
+        }
         Command::RecordDeath(record) => Some(&record.death),
+        // A foreign certificate proves the death of a spouse who has no record.
+        Command::EndNamedMarriage(end)
+            if end.how == LinkEnding::Death && kind == DocumentKind::DeathCertificate =>
+        {
+            None
+        }
         _ if !kind.carries(command) => {
             return Err(Rejection::DocumentInsufficient {
                 document: kind,
@@ -413,7 +434,7 @@ fn concerned<V: View>(
     {
         return earlier_record::of_document(work, &birth::record(birth));
     }
-    let Command::RegisterPerson(register) = &envelope.command else {
+    let Some(register) = envelope.command.registration() else {
         return Ok(None);
     };
     match (rejection, register.number.issued(), &register.data.cmnd) {

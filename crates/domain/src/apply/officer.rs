@@ -38,13 +38,7 @@ pub(super) fn name<V: View>(work: &Work<'_, V>, command: &NameOfficer) -> Decide
     }
     version.officer.clone_from(&command.principal);
     let event = EventKind::OfficerNamed;
-    Ok(Ok(Change::new(
-        work,
-        Vec::with_capacity(6),
-        Some(&current),
-        version,
-        event,
-    )))
+    Ok(Ok(Change::new(Vec::new(), Some(&current), version, event)))
 }
 
 /// Whether the actor may decide on those whom the command is about: not on the own record, nor on that of a spouse, parent, child, brother or sister, or of whoever is

@@ -4,7 +4,7 @@ use super::work::Work;
 use crate::values::legacy_font::is_legacy_font;
 use crate::{
     BirthDate, CalendarDate, FeatureLevel, Finding, FindingCode, PersonVersion, RelationshipRole,
-    View, ViewFault,
+    Sex, View, ViewFault,
 };
 
 /// The smallest plausible difference between the birth years of a parent and a child.
@@ -45,9 +45,9 @@ pub(super) fn of(before: Option<&PersonVersion>, version: &PersonVersion) -> Vec
             is_after_issue(death.date),
         );
     }
-    for (field, parent, max) in [
-        ("father", &data.father, FATHER_YEARS_MAX),
-        ("mother", &data.mother, MOTHER_YEARS_MAX),
+    for (field, parent, sex) in [
+        ("father", &data.father, Sex::Male),
+        ("mother", &data.mother, Sex::Female),
     ] {
         // A PIN encodes the birth year, so the parent need not be registered.
         if let Some(pin) = parent.as_ref().and_then(|parent| parent.pin) {
@@ -58,7 +58,7 @@ pub(super) fn of(before: Option<&PersonVersion>, version: &PersonVersion) -> Vec
             add(
                 FindingCode::ParentAgeImplausible,
                 field,
-                !(PARENT_YEARS_MIN..=max).contains(&years),
+                !is_parent_age(sex, years),
             );
         }
     }
@@ -101,8 +101,23 @@ fn still_holds(finding: &Finding, before: &PersonVersion, version: &PersonVersio
         FindingCode::DocumentBeforeEvent if finding.field == "birth_date" => same_birth,
         FindingCode::DocumentBeforeEvent | FindingCode::DeathNotReviewed => same_death,
         FindingCode::BirthsTooClose => same_birth && before.data.mother == version.data.mother,
+        FindingCode::PersonUnidentified => before.data.name == version.data.name,
+        // Of a marriage with a foreigner, which has no link to hold it.
+        FindingCode::MarriedUnderAge if finding.field == "spouse" => {
+            same_birth && before.data.spouse == version.data.spouse
+        }
         _ => false,
     }
+}
+
+/// Whether a parent of this sex can be that many years older than a child.
+pub(super) fn is_parent_age(sex: Sex, years: u16) -> bool {
+    let max = if sex == Sex::Female {
+        MOTHER_YEARS_MAX
+    } else {
+        FATHER_YEARS_MAX
+    };
+    (PARENT_YEARS_MIN..=max).contains(&years)
 }
 
 /// Checks a birth date against those of the mother's other children.

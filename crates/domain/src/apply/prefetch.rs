@@ -62,9 +62,10 @@ pub fn prefetch_keys(
         each(LookUp::Pin(*pin));
     }
     match &envelope.command {
-        Command::RegisterPerson(register) => {
+        Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
             let data = &register.data;
             registration(envelope, data, &mut each);
+            family(data, &mut each);
             if let Some(cmnd) = data.cmnd {
                 each(LookUp::Cmnd(cmnd));
             }
@@ -86,6 +87,12 @@ pub fn prefetch_keys(
         Command::AllotPin(_) => {
             if let Some(PersonVersion { data, .. }) = record {
                 let place = &data.birth_registration_place;
+                // No form can have named a PIN before it was drawn.
+                let mut each = |it| {
+                    if !matches!(it, LookUp::Term(_)) {
+                        each(it);
+                    }
+                };
                 allotment(envelope, place, data.birth_date, data.sex, false, &mut each);
             }
         }
@@ -119,7 +126,27 @@ fn registration(envelope: &Envelope, data: &PersonData, each: &mut impl FnMut(Lo
     each(LookUp::Form(own));
 }
 
+/// What linking a form to its family looks up.
+fn family(data: &PersonData, each: &mut impl FnMut(LookUp)) {
+    let head = data
+        .household
+        .as_ref()
+        .and_then(|household| household.head());
+    let relatives = [&data.father, &data.mother, &data.spouse]
+        .into_iter()
+        .flatten();
+    for pin in relatives.chain(head).filter_map(|relative| relative.pin) {
+        each(LookUp::Pin(pin));
+        each(LookUp::Term(Term::of_named(pin)));
+    }
+    let members = Term::of_members(data, head.map_or(&data.name, |head| &head.name));
+    for term in Term::of_heads(data).into_iter().chain(members) {
+        each(LookUp::Term(term));
+    }
+}
+
 fn number(pin: Pin, each: &mut impl FnMut(LookUp)) {
+    each(LookUp::Term(Term::of_named(pin)));
     each(LookUp::Pin(pin));
     each(LookUp::UsedInPage(PinPage::of(&pin)));
 }

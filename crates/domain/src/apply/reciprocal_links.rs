@@ -1,5 +1,7 @@
 //! Keeps the two records of a relationship consistent.
 
+use std::collections::BTreeSet;
+
 use super::work::Work;
 use crate::persons::link::{Link, RelationshipRole};
 use crate::persons::version::PersonVersion;
@@ -58,6 +60,17 @@ pub(super) fn overlap(one: &Link, other: &Link) -> bool {
         ended.is_some_and(|end| !end.date.certainly_after(other.since))
     };
     !before(one, other) && !before(other, one)
+}
+
+/// Whether a relative's new version says anything new, and so has to be stored.
+pub(super) fn differs(before: &PersonVersion, after: &PersonVersion) -> bool {
+    let inherited = |version: &PersonVersion| {
+        let findings = version.findings.iter().filter(|it| it.is_inherited());
+        findings.cloned().collect::<BTreeSet<_>>()
+    };
+    before.links != after.links
+        || before.residence != after.residence
+        || inherited(before) != inherited(after)
 }
 
 /// The records that follow that of a person, as they were and as they are to be: one version each, however many links lead there.
@@ -131,8 +144,7 @@ impl Others {
     }
 
     pub(super) fn changed(mut self) -> Vec<Couple> {
-        let changed = |(before, after): &Couple| before.links != after.links;
-        self.0.retain(changed);
+        self.0.retain(|(before, after)| differs(before, after));
         self.0
     }
 }

@@ -34,7 +34,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterPerson) -> D
     Ok(first.map(|(mut version, mutations)| {
         version.death_recorded = command.death.is_some().then_some(version.version);
         version.death.clone_from(&command.death);
-        Change::new(work, mutations, None, version, event)
+        Change::new(mutations, None, version, event)
     }))
 }
 
@@ -82,9 +82,10 @@ pub(super) fn first<V: View>(
         },
     };
     let mut version = work.first_version(pin, data);
-    if let Some(other) = earlier_record::of_person(work, &version)? {
-        version.findings.push(Finding::of_duplicate(other));
-    }
+    let duplicates = earlier_record::of_person(work, &version)?;
+    version
+        .findings
+        .extend(duplicates.into_iter().map(Finding::of_duplicate));
     let person = version.person;
     let mut mutations = Vec::with_capacity(24);
     if let Some(pin) = pin {

@@ -5,7 +5,7 @@
 //! time, so that an actor who was allowed then and is the same today gets the same answer for the whole window.
 
 use super::work::Work;
-use super::{annulment, cards, findings, notice, residence, stay};
+use super::{annulment, cards, findings, notice, residence, stay, unregistered};
 use crate::cards::CardView as _;
 use crate::command::Command;
 use crate::command::idempotency::KeyValidity;
@@ -160,7 +160,11 @@ fn first_outcome<V: View>(
                     other,
                 },
             };
-            let findings = findings::told_to(&envelope.command, &made);
+            let mut findings = findings::told_to(&envelope.command, &made);
+            // Otherwise the rerun of an undone import would report its rows as present.
+            if work.has_families() && version.get() == 1 && work.record(person)?.is_voided() {
+                findings.push(findings::voided());
+            }
             let outcome = Outcome {
                 position: made.provenance.position,
                 time: made.provenance.time,
@@ -250,10 +254,12 @@ fn of_one<'a, V>(
     }
     // No wildcard: a command missing here would skip the area check on retries.
     match &work.envelope.command {
-        Command::RegisterPerson(command) => Resource::Registration {
-            data: &command.data,
-            pin: command.number.issued(),
-        },
+        Command::RegisterPerson(command) | Command::ImportPerson(command, _) => {
+            Resource::Registration {
+                data: &command.data,
+                pin: command.number.issued(),
+            }
+        }
         Command::RegisterBirth(command) => Resource::BirthPlace(&command.birth_registration_place),
         Command::ReformUnits(_)
         | Command::ConfigureCards(_)
@@ -262,12 +268,20 @@ fn of_one<'a, V>(
         Command::CorrectionRequest(_) => judged.map_or(Resource::UnreadRecord, |person| {
             Resource::record(&work.envelope.actor, person, day)
         }),
+        Command::RecordUnidentifiedDeath(command) => Resource::BirthPlace(&command.place),
+        Command::NameForeigner(_) | Command::EndNamedMarriage(_) => {
+            let command = &work.envelope.command;
+            data.map_or(Resource::UnreadRecord, |data| {
+                unregistered::judged(command, data, day)
+            })
+        }
         Command::ReservePin(command) => Resource::BirthPlace(&command.place),
         Command::CorrectPerson(_)
         | Command::SaveDraft(_)
         | Command::AllotPin(_)
         | Command::ReestablishPin(_)
         | Command::NameOfficer(_)
+        | Command::VoidRecord(_)
         | Command::RegisterHousehold(_)
         | Command::EndResidence(_)
         | Command::EndStay(_) => data.map_or(Resource::UnreadRecord, |data| Resource::Record {

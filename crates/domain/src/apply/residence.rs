@@ -95,7 +95,7 @@ fn settle<V: View>(
     let Some(mut head) = versions.next() else {
         return Ok(Err(Rejection::PersonNotFound));
     };
-    let mut households = Households::by(&head);
+    let mut households = Households::default();
     let household = households.found(work, place.clone());
     households.leave(work, &head)?;
     enter(work.units, &mut head, household, place, command.date);
@@ -107,17 +107,11 @@ fn settle<V: View>(
     }
     households.of(work, household)?.members = members(command, persons);
     let event = EventKind::ResidenceRegistered;
-    let mut change = Change::new(
-        work,
-        Vec::with_capacity(8 * persons.len()),
-        persons.first(),
-        head,
-        event,
-    );
+    let mut change = Change::new(Vec::new(), persons.first(), head, event);
     for (before, after) in persons.iter().skip(1).zip(others) {
-        change.also(work, before, after, event);
+        change.also(before, after, event);
     }
-    change.households(households);
+    change.households = households;
     Ok(Ok(change))
 }
 
@@ -137,7 +131,7 @@ fn change_head<V: View>(
     if let Err(rejection) = allowed {
         return Ok(Err(rejection));
     }
-    let Some(household) = household_of(head) else {
+    let Some(household) = head.household() else {
         return Ok(Err(Rejection::NotInHousehold));
     };
     if command.date > work.today() {
@@ -158,7 +152,7 @@ fn change_head<V: View>(
         return Ok(Err(Rejection::ResidenceRefused { rules }));
     }
     let version = work.successor(head);
-    let mut households = Households::by(&version);
+    let mut households = Households::default();
     let named = members(command, persons);
     // Everybody keeps the place in the list.
     for member in &mut households.of(work, household)?.members {
@@ -167,8 +161,8 @@ fn change_head<V: View>(
         }
     }
     let event = EventKind::HeadChanged;
-    let mut change = Change::new(work, Vec::with_capacity(6), Some(head), version, event);
-    change.households(households);
+    let mut change = Change::new(Vec::new(), Some(head), version, event);
+    change.households = households;
     Ok(Ok(change))
 }
 
@@ -184,7 +178,7 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
     if let Err(rejection) = allowed {
         return Ok(Err(rejection));
     }
-    let Some(household) = household_of(&with) else {
+    let Some(household) = with.household() else {
         return Ok(Err(Rejection::NotInHousehold));
     };
     if command.date > work.today() {
@@ -194,9 +188,14 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
     let mut held = Held::on(work.today());
     held.to(Rule::EndsAfterBeginning, is_newest(&current, command.date));
     held.to(Rule::ResidentsLive, current.death.is_none());
-    let is_member = before.living().any(|one| one.person == current.person);
-    held.to(Rule::NamedOnce, !is_member);
-    let size = before.living().count() + 1;
+    // An office may confirm a member whom only a form names.
+    let member = before.living().find(|one| one.person == current.person);
+    let is_head = before.head() == Some(current.person);
+    held.to(
+        Rule::NamedOnce,
+        member.is_none_or(|one| one.from_form && !is_head),
+    );
+    let size = before.living().count() + usize::from(!member.is_some_and(|one| one.from_form));
     held.to(Rule::HouseholdSize, size <= HOUSEHOLD_MEMBERS_MAX);
     held.to(Rule::HeadIsThere, before.head().is_some());
     held.to(Rule::ResidenceConsent, command.consented);
@@ -205,13 +204,8 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
         return Ok(Err(Rejection::ResidenceRefused { rules }));
     }
     let mut version = work.successor(&current);
-    let mut households = Households::by(&version);
+    let mut households = Households::default();
     households.leave(work, &version)?;
-    households.of(work, household)?.members.push(Member {
-        person: current.person,
-        to_head: command.to_head.clone(),
-        gone: false,
-    });
     enter(
         work.units,
         &mut version,
@@ -219,9 +213,10 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
         &before.place,
         command.date,
     );
+    households.enter(work, &version, command.to_head.clone())?;
     let event = EventKind::ResidenceRegistered;
-    let mut change = Change::new(work, Vec::with_capacity(10), Some(&current), version, event);
-    change.households(households);
+    let mut change = Change::new(Vec::new(), Some(&current), version, event);
+    change.households = households;
     Ok(Ok(change))
 }
 
@@ -246,7 +241,7 @@ fn is_newborn_of(person: &PersonVersion, other: &PersonVersion) -> bool {
         person
             .links
             .iter()
-            .filter(|link| link.tie == RelationshipRole::Parent)
+            .filter(|link| link.tie == RelationshipRole::Parent && !link.from_forms)
     };
     let is_other = |link: &Link| other.all_records().any(|one| one == link.person);
     parents().any(|link| link.holds() && link.person == other.person)
@@ -258,7 +253,7 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decide
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
     };
-    let since = match current.residence {
+    let since = match current.official_residence() {
         _ if current.death.is_some() => return Ok(Err(Rejection::NotResident)),
         Some(Residence::Registered { since, .. }) => Some(since),
         // What a form has said can be ended, too.
@@ -278,11 +273,12 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decide
     }
     let work = &work.counting_from(work.since.or(since));
     let mut version = work.successor(&current);
-    let mut households = Households::by(&version);
+    let mut households = Households::default();
     households.leave(work, &version)?;
-    version.residence = Some(Residence::Ended {
-        how: command.how,
-        since: command.date,
+    let (how, since) = (command.how, command.date);
+    version.residence = Some(match how {
+        ResidenceEnding::SettledAbroad if work.has_families() => Residence::Emigrated { since },
+        _ => Residence::Ended { how, since },
     });
     let data = Arc::make_mut(&mut version.data);
     if data.current_residence == data.permanent_residence {
@@ -293,8 +289,8 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decide
     data.temporary_absence = None;
     data.household = None;
     let event = EventKind::ResidenceEnded;
-    let mut change = Change::new(work, Vec::with_capacity(9), Some(&current), version, event);
-    change.households(households);
+    let mut change = Change::new(Vec::new(), Some(&current), version, event);
+    change.households = households;
     Ok(Ok(change))
 }
 
@@ -327,13 +323,9 @@ pub(super) fn follow_life<V: View>(
     work: &Work<'_, V>,
     person: &PersonVersion,
 ) -> Result<Households, ViewFault> {
-    let mut households = Households::by(person);
+    let mut households = Households::default();
     households.follow_life(work, person)?;
     Ok(households)
-}
-
-fn household_of(person: &PersonVersion) -> Option<HouseholdId> {
-    person.residence.as_ref()?.household()
 }
 
 fn in_future() -> Rejection {
@@ -371,14 +363,14 @@ fn is_newest(person: &PersonVersion, day: CalendarDate) -> bool {
     if person.data.birth_date.certainly_after(day) {
         return false;
     }
-    match person.residence {
+    match person.official_residence() {
         // What should not have been entered does not count.
         Some(Residence::Ended {
             how: ResidenceEnding::Annulled,
             ..
         })
         | None => true,
-        Some(Residence::Registered { since, .. } | Residence::Ended { since, .. }) => since <= day,
+        Some(residence) => residence.since() <= day,
     }
 }
 
@@ -414,7 +406,7 @@ fn parts_a_household<V: View>(
     work: &Work<'_, V>,
     persons: &[PersonVersion],
 ) -> Result<bool, ViewFault> {
-    for household in persons.iter().filter_map(household_of) {
+    for household in persons.iter().filter_map(PersonVersion::household) {
         let household = work.household(household)?;
         let goes = |member: &Member| persons.iter().any(|one| one.person == member.person);
         if !household.living().all(goes) {
@@ -438,6 +430,7 @@ fn members(command: &RegisterHousehold, persons: &[PersonVersion]) -> Vec<Member
             person: person.person,
             to_head,
             gone: false,
+            from_form: false,
         })
         .collect()
 }
@@ -450,9 +443,10 @@ fn enter(
     place: &Place,
     date: CalendarDate,
 ) {
+    let registered = version.official_residence();
     let data = Arc::make_mut(&mut version.data);
     let stays = data.permanent_residence == *place;
-    let since = match version.residence {
+    let since = match registered {
         Some(Residence::Registered { since, .. }) if stays => since,
         _ => date,
     };

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::work::Work;
-use crate::cards::{Card, CardValue, CardView as _};
-use crate::statistics::{Cell, Fact, RowKey};
-use crate::{Mutation, PersonId, PersonVersion, View, ViewFault};
+use super::work::{Work, history};
+use crate::cards::{Card, CardId, CardValue, CardView as _};
+use crate::statistics::{Cell, Fact, Home, RowKey};
+use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
 
 /// Changes to counts that the view does not show yet.
 #[derive(Default)]
@@ -19,39 +19,77 @@ impl Deltas {
         mutations: &'a [Mutation],
     ) -> Result<Self, ViewFault> {
         let mut deltas = Self::default();
-        // The persons whose card may now count differently, with their changed record and cards.
-        let mut holders = BTreeMap::<PersonId, (Option<&PersonVersion>, Vec<&Card>)>::new();
-        for (before, after) in versions {
+        let versions: Vec<_> = versions.collect();
+        // The cards that may now count differently, as they will be.
+        let mut cards = BTreeMap::<CardId, Card>::new();
+        for &(before, after) in &versions {
             deltas.add(Fact::of_record(after), 1);
             if let Some(before) = before {
                 deltas.add(Fact::of_record(before), -1);
                 deltas.add(Fact::of_move(before, after).into_iter().flatten(), 1);
-                if Fact::resident(&before.data) != Fact::resident(&after.data) {
-                    holders.entry(after.person).or_default().0 = Some(after);
+                let counted = |it: &PersonVersion| {
+                    (Fact::resident(&it.data), it.is_emigrant(), it.is_closed())
+                };
+                if counted(before) != counted(after) {
+                    cards.extend(
+                        work.view
+                            .delivered_card(after.person)?
+                            .map(|it| (it.id, it)),
+                    );
                 }
+            }
+            if work.features.index_level(after.person) >= FeatureLevel::RELEASE_0_3 {
+                deltas.follow_months(work.view, before, after)?;
             }
         }
         for mutation in mutations {
             if let Mutation::SetCardEntry(_, Some(CardValue::Card(card))) = mutation
                 && card.state.was_delivered()
             {
-                holders.entry(card.person).or_default().1.push(card);
+                cards.insert(card.id, (**card).clone());
             }
         }
-        for (person, (after, changed)) in holders {
-            let old = work.view.delivered_card(person)?;
-            // Only the last card delivered can be current. Among equals, the last is the newest.
-            if let Some(new) = old.iter().chain(changed).max_by_key(|card| card.id) {
-                let before = work.record(person)?;
-                deltas.add(
-                    old.as_ref()
-                        .and_then(|old| Fact::of_card(&before.data, old)),
-                    -1,
-                );
-                deltas.add(Fact::of_card(&after.unwrap_or(&before).data, new), 1);
+        let changed = |person| {
+            let after = versions.iter().find(|(_, after)| after.person == person);
+            after.map_or_else(|| work.record(person), |(_, after)| Ok((*after).clone()))
+        };
+        for card in cards.values() {
+            if let Some(old) = work.view.card(card.id)? {
+                deltas.add(Fact::of_held_card(&old, |person| work.record(person))?, -1);
             }
+            deltas.add(Fact::of_held_card(card, changed)?, 1);
         }
         Ok(deltas)
+    }
+
+    fn follow_months(
+        &mut self,
+        view: &impl View,
+        before: Option<&PersonVersion>,
+        after: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let mut homes = vec![Home::of(after)];
+        if let Some(before) = before {
+            if !Fact::changes_months(before, after) {
+                return Ok(());
+            }
+            homes.extend(history(view, after.person)?.iter().map(Home::of));
+            self.add(Fact::of_months(before, &homes[1..]), -1);
+        }
+        self.add(Fact::of_months(after, &homes), 1);
+        Ok(())
+    }
+
+    /// Counts the movements of a record of feature level 2. `versions` is newest first.
+    pub(super) fn add_months(&mut self, versions: &[PersonVersion]) {
+        let homes: Vec<_> = versions.iter().map(Home::of).collect();
+        self.add(
+            versions
+                .first()
+                .into_iter()
+                .flat_map(|newest| Fact::of_months(newest, &homes)),
+            1,
+        );
     }
 
     /// Counts a record of feature level 1, which has no cards. `versions` is newest first.

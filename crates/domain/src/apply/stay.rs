@@ -50,7 +50,7 @@ pub(super) fn register<V: View>(work: &Work<'_, V>, command: &RegisterStay) -> D
             data.temporary_residence = Some(stay);
         }
     }
-    Ok(Ok(changed(work, &current, version)))
+    Ok(Ok(changed(&current, version)))
 }
 
 /// What policy judges: of an absence the record, of a residence also where it is.
@@ -94,7 +94,7 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndStay) -> Decided {
     } else {
         leave(work.units, data);
     }
-    Ok(Ok(changed(work, &current, version)))
+    Ok(Ok(changed(&current, version)))
 }
 
 /// Takes a temporary residence off a record. Whoever was said to live there lives at home: what stands there opens the record to the office of that place.
@@ -108,9 +108,9 @@ fn leave(units: UnitsOn<'_>, data: &mut PersonData) {
     }
 }
 
-fn changed<V: View>(work: &Work<'_, V>, current: &PersonVersion, version: PersonVersion) -> Change {
+fn changed(current: &PersonVersion, version: PersonVersion) -> Change {
     let event = EventKind::StayChanged;
-    Change::new(work, Vec::with_capacity(7), Some(current), version, event)
+    Change::new(Vec::new(), Some(current), version, event)
 }
 
 /// Since when the person stays there already, if this goes on without a gap.

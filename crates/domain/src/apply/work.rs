@@ -8,6 +8,7 @@ use super::change::Change;
 use crate::command::provenance::{Provenance, Role};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
+use crate::indexes::Term;
 use crate::law::ItemList;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
@@ -15,7 +16,7 @@ use crate::persons::record::PersonData;
 use crate::persons::version::PersonVersion;
 use crate::policy::{Action, Denial, Fields, Resource, decide};
 use crate::residence::household::HouseholdVersion;
-use crate::state::features::Features;
+use crate::state::features::{FeatureLevel, Features};
 use crate::state::view::{Counters, View, ViewFault};
 use crate::units::UnitsOn;
 use crate::values::date::CalendarDate;
@@ -94,10 +95,29 @@ impl<'a, V: View> Work<'a, V> {
         )
     }
 
-    /// The newest version of the person with a number.
+    /// Whether the rules of feature level 3 apply. They start with its migration, so that no
+    /// migrated record falls behind.
+    pub(super) fn has_families(&self) -> bool {
+        self.features.required() >= FeatureLevel::RELEASE_0_3
+    }
+
+    /// Up to `max` persons under a term of the index.
+    pub(super) fn by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        let mut persons = Vec::new();
+        if self.features.level >= FeatureLevel::RELEASE_0_2
+            && let Some(first) = self.view.first_by_term(term)?
+        {
+            persons.push(first);
+            persons.extend(self.view.others_by_term(term, max - 1)?);
+        }
+        Ok(persons)
+    }
+
+    /// The newest version of the person with a number, unless the record is void.
     pub(super) fn person(&self, pin: &Pin) -> Result<Option<PersonVersion>, ViewFault> {
         let person = self.view.person_by_pin(pin)?;
-        person.map(|person| self.record(person)).transpose()
+        let person = person.map(|person| self.record(person)).transpose()?;
+        Ok(person.filter(|person| !person.is_voided()))
     }
 
     /// Whether the actor may read the whole record. Records have their numbers in their order: to everybody else none answers, or who counts would learn of
@@ -182,13 +202,16 @@ impl<'a, V: View> Work<'a, V> {
             legal_basis: head.legal_basis,
             document: head.document.clone(),
             command: self.envelope.command.name(),
-            reason: self.envelope.command.reason().cloned(),
+            reason: match &self.envelope.command {
+                Command::ImportPerson(_, import) if self.has_families() => import.reason(),
+                command => command.reason().cloned(),
+            },
             position: self.position,
         }
     }
 
     /// The version that follows another of the same person, and says the same until the family changes it. Its findings are those that the family adds,
-    /// and duplicate flags, which only a decision on the pair removes.
+    /// and the inherited ones.
     pub(super) fn successor(&self, current: &PersonVersion) -> PersonVersion {
         PersonVersion {
             version: VersionNumber(current.version.0.saturating_add(1)),
@@ -196,7 +219,7 @@ impl<'a, V: View> Work<'a, V> {
             findings: current
                 .findings
                 .iter()
-                .filter(|it| it.duplicate().is_some())
+                .filter(|it| it.is_inherited())
                 .cloned()
                 .collect(),
             provenance: self.provenance(),

@@ -50,6 +50,8 @@ pub enum CardKey {
     Pending(Backlog, CardId),
     /// The length of a backlog.
     PendingCount(Backlog),
+    /// The number of the card that a person holds under a record that was merged into theirs.
+    Inherited(PersonId),
 }
 
 /// The value of an entry.
@@ -139,6 +141,14 @@ pub trait CardView: View {
 
     /// The last card delivered to a person. No other can be valid.
     fn delivered_card(&self, person: PersonId) -> Result<Option<Card>, ViewFault> {
+        match self.card_number(&CardKey::Inherited(person))? {
+            0 => self.own_delivered_card(person),
+            id => self.referenced_card(CardId(id)).map(Some),
+        }
+    }
+
+    /// The last card delivered under exactly this record.
+    fn own_delivered_card(&self, person: PersonId) -> Result<Option<Card>, ViewFault> {
         match self.latest_card(person)? {
             Some(latest) if !latest.state.was_delivered() => latest
                 .replaces

@@ -238,6 +238,15 @@ commands! {
     ApproveSearch = 83: Directory, Agencies, RELEASE_0_2, &[Basis::LocalGovernment], ANY;
     /// Uses up the approval of a biometric search.
     UseApproval = 84: Directory, Agencies, RELEASE_0_2, &[Basis::LocalGovernment], ANY;
+    /// Asks to void a registration that was made in error.
+    RequestVoid = 85: Persons, Offices, RELEASE_0_3, MERGE, ANY;
+    /// Voids a record at another officer's request.
+    VoidRecord = 86: Persons, Centre, RELEASE_0_3, MERGE, DECISION;
+    /// Withdraws or declines a request to void a record.
+    WithdrawVoid = 87: Persons, Offices, RELEASE_0_3, MERGE, ANY;
+    /// Records the death of an unidentified person.
+    RecordUnidentifiedDeath = 88: Persons, Offices, RELEASE_0_3, &[Basis::CivilStatus],
+        &[Doc::DeathCertificate, Doc::AuthorityDecision];
 }
 
 impl CommandName {

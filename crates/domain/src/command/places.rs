@@ -18,7 +18,7 @@ impl Envelope {
             |at: usize, place: &Place| current.is_none_or(|it| it.places()[at] != Some(place));
         let mut command = self.command.clone();
         let (data, places) = match &mut command {
-            Command::RegisterPerson(it) => (
+            Command::RegisterPerson(it) | Command::ImportPerson(it, _) => (
                 Some(&mut it.data),
                 Vec::from_iter(it.death.as_mut().map(|death| &mut death.place)),
             ),
@@ -32,6 +32,8 @@ impl Envelope {
                 ],
             ),
             Command::RecordDeath(it) => (None, vec![&mut it.death.place]),
+            Command::RecordUnidentifiedDeath(it) => (None, vec![&mut it.place]),
+            Command::NameForeigner(it) => (None, vec![&mut it.place]),
             Command::LinkPersons(it) => (None, vec![&mut it.place]),
             Command::RegisterHousehold(it) => (None, Vec::from_iter(&mut it.place)),
             Command::RegisterStay(it) => (None, vec![&mut it.place]),

@@ -8,6 +8,7 @@ use crate::law::{self, Item, Rule};
 use crate::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS, KEYS_STORED_MAX, LINKS_MAX};
 use crate::persons::duplicate::MergeObstacle;
 use crate::persons::pin::Contradiction;
+use crate::persons::void::VoidRule;
 use crate::policy::Denial;
 use crate::units::UnitFault;
 use crate::values::codes::DeathKind;
@@ -143,7 +144,7 @@ pub enum Rejection {
         /// Every rule that forbids it, at least one.
         rules: Vec<Rule>,
     },
-    /// The household is one that only forms have told of, or the person lives in none.
+    /// The person is a member of no household.
     #[error("this person is not registered in a household")]
     NotInHousehold,
     /// The two records cannot be merged, or parted, as they stand.
@@ -227,6 +228,12 @@ pub enum Rejection {
     /// A draft would change its person, take a second or foreign alias, or alter a reservation.
     #[error("the draft conflicts with a person, an alias or a reserved PIN")]
     DraftRefused,
+    /// A rule forbids this step towards voiding the record.
+    #[error("{}", .rule.label())]
+    VoidRefused {
+        /// The rule.
+        rule: VoidRule,
+    },
 }
 
 fn in_state(state: Option<CardState>) -> String {
@@ -307,6 +314,7 @@ impl Rejection {
             Self::CorrectionPending => "CORRECTION_PENDING",
             Self::CorrectionNotOpen => "CORRECTION_NOT_OPEN",
             Self::DraftRefused => "DRAFT_REFUSED",
+            Self::VoidRefused { .. } => "VOID_REFUSED",
             Self::NotLinked => "NOT_LINKED",
             Self::LinksFull => "LINKS_FULL",
             Self::HeldByLink { .. } => "HELD_BY_LINK",

@@ -55,13 +55,16 @@ impl Measure {
     }
 
     /// Where a record is counted, and under which measures. Like resident counts, this excludes
-    /// the deceased and merged records.
+    /// the deceased, emigrants and closed records.
     #[must_use]
     pub fn of(version: &PersonVersion) -> (Locality, BTreeSet<Self>) {
         let data = &version.data;
         let home = Locality::of(&data.permanent_residence, &data.birth_registration_place);
         let mut measures = BTreeSet::new();
-        if version.is_closed() || version.life_status() == LifeStatus::Deceased {
+        if version.is_closed()
+            || version.is_emigrant()
+            || version.life_status() == LifeStatus::Deceased
+        {
             return (home, measures);
         }
         for (number, (_, is_missing)) in (FIRST_ITEM..).zip(ITEMS) {

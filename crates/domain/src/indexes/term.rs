@@ -1,11 +1,14 @@
-//! Terms: hashes under which a registration looks for an earlier record of the same person.
+//! Terms: hashes under which apply looks for earlier records of the same person or family.
 
 use std::fmt;
 
 use super::hash;
 use crate::values::letters::lower;
 use crate::values::order::order_as_number;
-use crate::{Locality, Office, PersonData, SourceDocument};
+use crate::{
+    ImportId, Locality, Office, PersonData, PersonName, PersonVersion, Pin, Relation,
+    RelationshipRole, SourceDocument, fold,
+};
 
 /// A key of the append-only term index.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -52,5 +55,67 @@ impl Term {
         evidence
             .map(|third| Self(hash(&[&name, &born, &third])))
             .collect()
+    }
+
+    /// The terms that feature level 3 adds for a version: the relatives and the head whom it names
+    /// but is not linked to, the household that it heads, and the import that made the record.
+    #[must_use]
+    pub fn of_family(version: &PersonVersion) -> Vec<Self> {
+        if version.is_test() || version.is_closed() {
+            return Vec::new();
+        }
+        let data = &version.data;
+        let relatives = [
+            (RelationshipRole::Parent, &data.father),
+            (RelationshipRole::Parent, &data.mother),
+            (RelationshipRole::Spouse, &data.spouse),
+        ];
+        let unlinked = relatives.into_iter().filter_map(|(tie, relative)| {
+            let pin = relative.as_ref()?.pin?;
+            (!version.is_linked_to(tie, pin)).then(|| Self::of_named(pin))
+        });
+        let household = data
+            .household
+            .as_ref()
+            .and_then(|household| match household.head() {
+                None => Self::of_heads(data),
+                Some(_) if version.residence.is_some() => None,
+                Some(head) => head
+                    .pin
+                    .map(Self::of_named)
+                    .or_else(|| Self::of_members(data, &head.name)),
+            });
+        let import = ImportId::of(&version.provenance).filter(|_| version.version.get() == 1);
+        unlinked
+            .chain(household)
+            .chain(import.map(Self::of_import))
+            .collect()
+    }
+
+    /// The records that an import made.
+    #[must_use]
+    pub fn of_import(import: ImportId) -> Self {
+        Self(hash(&["import", &import.to_string()]))
+    }
+
+    /// The records that named this PIN while they were not linked to its holder.
+    pub(crate) fn of_named(pin: Pin) -> Self {
+        Self(hash(&["named", pin.as_str()]))
+    }
+
+    /// The heads with the ward and household number of `data`.
+    pub(crate) fn of_heads(data: &PersonData) -> Option<Self> {
+        Self::of_household(data, Relation::Head.label())
+    }
+
+    /// The members with the ward and household number of `data` who name their head without a PIN.
+    pub(crate) fn of_members(data: &PersonData, head: &PersonName) -> Option<Self> {
+        Self::of_household(data, &head.folded())
+    }
+
+    fn of_household(data: &PersonData, role: &str) -> Option<Self> {
+        let ward = data.permanent_residence.ward?;
+        let number = fold(data.household.as_ref()?.number()?.as_str());
+        Some(Self(hash(&["household", ward.as_str(), &number, role])))
     }
 }

@@ -1,6 +1,7 @@
 //! Duplicate records: report, merge, dismiss and unmerge (ADR 0053).
 
 use crate::command::provenance::Reason;
+use crate::persons::fields::PersonField;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::values::codes::coded;
@@ -34,6 +35,10 @@ pub struct Duplicate {
     pub expected: Option<[VersionNumber; 2]>,
     /// Why.
     pub reason: Reason,
+    /// For a merge: the fields in which the closed record's value wins.
+    pub take: Vec<PersonField>,
+    /// For a merge: the fields that stay as they are, even if empty.
+    pub keep: Vec<PersonField>,
 }
 
 coded! {

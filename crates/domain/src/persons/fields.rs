@@ -171,6 +171,18 @@ impl PersonField {
     pub const fn info(self) -> &'static FieldInfo {
         &FIELDS[self as usize]
     }
+
+    /// The field with this name.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn parse(name: &str) -> Result<Self, ValueFault> {
+        let found = FIELDS.iter().find(|info| info.name == name);
+        found.map(|info| info.field).ok_or_else(|| {
+            let names: Vec<_> = FIELDS.iter().map(|info| info.name).collect();
+            ValueFault::new(format!("must be one of {}", names.join(", ")))
+        })
+    }
 }
 
 const fn row(
@@ -301,7 +313,8 @@ pub enum FieldValue<'a> {
 
 impl FieldValue<'_> {
     /// Whether nothing is recorded.
-    pub(crate) fn is_empty(self) -> bool {
+    #[must_use]
+    pub fn is_empty(self) -> bool {
         match self {
             Self::Place(place) => place.is_empty(),
             Self::Contact(contact) => contact.is_empty(),
@@ -351,7 +364,7 @@ impl PersonData {
 
     /// Copies one field from another record.
     #[rustfmt::skip]
-    pub(crate) fn copy_field(&mut self, field: PersonField, from: &Self) {
+    pub fn copy_field(&mut self, field: PersonField, from: &Self) {
         use PersonField as F;
         match field {
             F::Name => self.name.clone_from(&from.name),

@@ -79,6 +79,8 @@ coded! {
         Termination = 4 "TERMINATION",
         /// It stands in another record of the same person now: two were merged, or parted again.
         Moved = 5 "MOVED",
+        /// It rested on a form that was corrected, or on a record that was voided.
+        Corrected = 6 "CORRECTED",
     }
 }
 
@@ -112,6 +114,9 @@ pub struct Link {
     pub findings: Vec<FindingCode>,
     /// Its end. None while it holds.
     pub ended: Option<LinkEnd>,
+    /// It follows from what the two records say, and no office has registered it. For a marriage,
+    /// `since` is then the date of the first form that states it.
+    pub from_forms: bool,
 }
 
 impl Link {
@@ -125,14 +130,25 @@ impl Link {
     #[must_use]
     pub fn is_void(&self) -> bool {
         let ended = self.ended.as_ref();
-        ended.is_some_and(|end| matches!(end.how, LinkEnding::Annulment | LinkEnding::Moved))
+        ended.is_some_and(|end| {
+            matches!(
+                end.how,
+                LinkEnding::Annulment | LinkEnding::Moved | LinkEnding::Corrected
+            )
+        })
+    }
+
+    /// Whether this is a marriage whose date is unknown.
+    pub(crate) fn is_undated(&self) -> bool {
+        self.from_forms && self.tie == RelationshipRole::Spouse
     }
 
     /// Whether it held on a day, as far as is known now.
     #[must_use]
     pub fn held_on(&self, day: CalendarDate) -> bool {
         let outlived = |end: &LinkEnd| !end.date.certainly_before(day.into());
-        !self.is_void() && self.since <= day && self.ended.as_ref().is_none_or(outlived)
+        let begun = self.since <= day || self.is_undated();
+        !self.is_void() && begun && self.ended.as_ref().is_none_or(outlived)
     }
 }
 

@@ -10,3 +10,4 @@ pub(crate) mod pin_page;
 pub(crate) mod record;
 pub(crate) mod valid_time;
 pub(crate) mod version;
+pub(crate) mod void;

@@ -34,12 +34,23 @@ impl Finding {
     }
 
     /// The other record, if this flags a probable duplicate.
-    pub(crate) fn duplicate(&self) -> Option<PersonId> {
+    #[must_use]
+    pub fn duplicate(&self) -> Option<PersonId> {
         self.field
             .strip_prefix("records.R")?
             .parse()
             .ok()
             .map(PersonId)
+    }
+
+    /// Whether later versions inherit it until a decision or a change removes it.
+    pub(crate) fn is_inherited(&self) -> bool {
+        self.duplicate().is_some()
+            || self.code.is_of_family()
+            || matches!(
+                self.code,
+                FindingCode::VoidRequested | FindingCode::RecordVoided
+            )
     }
 
     pub(crate) fn new(code: FindingCode, field: &str) -> Self {
@@ -93,6 +104,11 @@ impl Religion {
         two_digits(text)
             .map(Self)
             .ok_or_else(|| ValueFault::new("must be a code of two digits, 00 to 99"))
+    }
+
+    /// Whether the code means "none" or a recognised religion.
+    pub(crate) const fn is_listed(self) -> bool {
+        self.0 <= 16
     }
 
     /// The code, 0 to 99.
@@ -201,10 +217,11 @@ impl Household {
             ));
         }
         if (relation == Relation::Head) == head.is_some() {
-            faults.push(FieldFault::new(
-                "head",
-                "must be named by every member but the head",
-            ));
+            let message = match head {
+                Some(_) => "must be empty for the head of the household",
+                None => "must be named by every member but the head",
+            };
+            faults.push(FieldFault::new("head", message));
         }
         if members.len() > HOUSEHOLD_MEMBERS_MAX {
             let message = format!(

@@ -122,7 +122,21 @@ impl Written<'_> {
 
     /// The links that held on a day, and those that ended on it.
     fn links_on(&self, links: &[Link], day: CalendarDate) -> Vec<Link> {
-        let held = links.iter().filter(|link| link.held_on(day)).cloned();
+        // A marriage known from forms began after every earlier one had ended.
+        let is_early = |link: &Link| {
+            let precedes = |other: &Link| {
+                let lasted = other
+                    .ended
+                    .iter()
+                    .any(|end| !end.date.certainly_before(day.into()));
+                other.tie == link.tie && !other.is_void() && other.since < link.since && lasted
+            };
+            link.is_undated() && day < link.since && links.iter().any(precedes)
+        };
+        let held = links
+            .iter()
+            .filter(|link| link.held_on(day) && !is_early(link))
+            .cloned();
         held.map(|mut link| {
             let ended = link.ended.take();
             link.ended = ended.filter(|end| !self.is_later(end.date, Some(end.recorded), day));

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::provenance::{FormKey, Principal, Provenance};
-use crate::persons::link::{Link, RelationshipRole};
+use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::{Death, Finding, PersonData};
-use crate::residence::domicile::Locality;
+use crate::residence::domicile::{Domicile, Locality};
 use crate::residence::household::{Residence, Task, TaskKind};
 use crate::units::Units;
 use crate::values::codes::{DeathKind, FindingCode, LifeStatus};
 use crate::values::date::CalendarDate;
-use crate::values::ids::{PersonId, VersionNumber};
+use crate::values::ids::{HouseholdId, PersonId, VersionNumber};
 use crate::values::places::Place;
 
 /// One version of a person's record. Versions are added and never changed (Decree 37/2021/ND-CP Art. 1(2)).
@@ -33,7 +33,7 @@ pub struct PersonVersion {
     pub death: Option<Death>,
     /// The version that recorded it, and so who did, and from which paper. None without a death.
     pub death_recorded: Option<VersionNumber>,
-    /// The household in which the person is registered, or why in none any more. None: nothing but what a form has said.
+    /// The household in which the person is registered, or why in none any more. None: nothing but an address is known.
     pub residence: Option<Residence>,
     /// To whom the person is or was linked, in the order in which that was recorded; at most [`LINKS_MAX`](crate::limits::LINKS_MAX).
     pub links: Vec<Link>,
@@ -75,10 +75,65 @@ impl PersonVersion {
         std::iter::once(self.person).chain(closed)
     }
 
-    /// Whether this record was merged into another one.
+    /// Whether this record was merged into another one, or voided.
     #[must_use]
     pub fn is_closed(&self) -> bool {
-        self.merged_into().is_some()
+        self.merged_into().is_some() || self.is_voided()
+    }
+
+    /// Whether the registration was cancelled as made in error. No version follows.
+    #[must_use]
+    pub fn is_voided(&self) -> bool {
+        self.has_finding(FindingCode::RecordVoided)
+    }
+
+    /// Whether the person has settled abroad, and so is in no unit's population.
+    #[must_use]
+    pub const fn is_emigrant(&self) -> bool {
+        matches!(self.residence, Some(Residence::Emigrated { .. }))
+    }
+
+    /// Where the person is listed and counted. The dead, emigrants and closed records are not.
+    #[must_use]
+    pub fn domicile(&self) -> Option<Domicile> {
+        let is_counted =
+            self.life_status() != LifeStatus::Deceased && !self.is_closed() && !self.is_emigrant();
+        is_counted.then(|| Domicile::of(&self.data))
+    }
+
+    /// Whether [`residence`](Self::residence) follows from a form, and no office has registered it.
+    /// An office's registration replaces the form's household, and its deregistration the address.
+    #[must_use]
+    pub fn has_residence_from_form(&self) -> bool {
+        match self.residence {
+            Some(Residence::Registered { .. }) => self.data.household.is_some(),
+            Some(Residence::Emigrated { .. }) => !self.data.permanent_residence.is_empty(),
+            _ => false,
+        }
+    }
+
+    /// The residence that an office has registered or ended.
+    pub(crate) fn official_residence(&self) -> Option<Residence> {
+        self.residence.filter(|_| !self.has_residence_from_form())
+    }
+
+    /// The household of which the person is a member.
+    pub(crate) fn household(&self) -> Option<HouseholdId> {
+        self.residence?.household()
+    }
+
+    /// Whether a valid link of this kind was made under that PIN.
+    pub(crate) fn is_linked_to(&self, tie: RelationshipRole, pin: Pin) -> bool {
+        let mut links = self.links.iter();
+        links.any(|link| {
+            link.tie == tie
+                && link.pin == Some(pin)
+                && link.ended.iter().all(|end| end.how == LinkEnding::Death)
+        })
+    }
+
+    pub(crate) fn has_finding(&self, code: FindingCode) -> bool {
+        self.findings.iter().any(|finding| finding.code == code)
     }
 
     /// Whether the person is registered in no household any more, whatever the record names: dead, missing, or registered under another record.
@@ -117,13 +172,14 @@ impl PersonVersion {
                 kind,
             })
         });
-        let unreviewed = self
-            .findings
-            .iter()
-            .any(|it| it.code == FindingCode::DeathNotReviewed);
+        let unreviewed = self.has_finding(FindingCode::DeathNotReviewed);
+        let disagrees = lives && self.findings.iter().any(|it| it.code.is_of_family());
         let reviews = [
             self.possible_duplicate().map(|_| TaskKind::MayBeDuplicate),
             unreviewed.then_some(TaskKind::DeathRecordedElsewhere),
+            disagrees.then_some(TaskKind::FormsDisagree),
+            self.has_finding(FindingCode::VoidRequested)
+                .then_some(TaskKind::VoidRequested),
         ];
         let reviews = reviews.into_iter().flatten().map(|kind| Task {
             locality: home,
@@ -170,10 +226,11 @@ impl PersonVersion {
             .map_or(PersonRef::Record(self.person), PersonRef::Pin)
     }
 
-    /// Alive, dead or missing.
+    /// Alive, dead, missing or voided.
     #[must_use]
     pub fn life_status(&self) -> LifeStatus {
         match self.death.as_ref().map(|death| death.kind) {
+            _ if self.is_voided() => LifeStatus::Voided,
             None => LifeStatus::Alive,
             Some(DeathKind::Deceased) => LifeStatus::Deceased,
             Some(DeathKind::Missing) => LifeStatus::Missing,

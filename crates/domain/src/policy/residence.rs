@@ -3,7 +3,6 @@
 use super::is_at_home;
 use crate::persons::record::{PersonData, TemporaryStay};
 use crate::persons::version::PersonVersion;
-use crate::residence::household::Residence;
 use crate::units::UnitsOn;
 use crate::values::date::CalendarDate;
 use crate::values::places::AreaCode;
@@ -29,7 +28,7 @@ pub(super) fn is_let_go(
         until.is_none_or(|until| day <= until) && units.lies_in(stay.place(), area)
     };
     let homeless = data.permanent_residence.is_empty();
-    let ended = matches!(person.residence, Some(Residence::Ended { .. }));
+    let ended = person.residence.is_some_and(|it| it.ending().is_some());
     let lives_somewhere = stay.is_some_and(|stay| !stay.is_over(day));
     let from_nowhere =
         !lives_somewhere && units.province_of(&data.birth_registration_place).is_none();

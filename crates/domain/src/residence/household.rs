@@ -6,6 +6,7 @@
 use std::fmt;
 
 use crate::limits::RELATION_TEXT_CHARS_MAX;
+use crate::persons::record::Household;
 use crate::residence::domicile::Locality;
 use crate::values::codes::{Relation, coded};
 use crate::values::date::CalendarDate;
@@ -33,6 +34,14 @@ impl RelationToHead {
         Self {
             relation: Relation::Other,
             words: Text::new("former head").ok(),
+        }
+    }
+
+    /// The relation that a form states.
+    pub(crate) fn stated(household: &Household) -> Self {
+        Self {
+            relation: household.relation(),
+            words: household.relation_text().cloned(),
         }
     }
 
@@ -92,6 +101,8 @@ pub struct Member {
     pub to_head: RelationToHead,
     /// Has died, or is missing: registered no more, and back at once if that turns out to be wrong (Law 68/2020/QH14 Art. 24(1)(a)). So is whoever has another record.
     pub gone: bool,
+    /// Only the person's form says so. Their address is as the form wrote it, in the same commune.
+    pub from_form: bool,
 }
 
 /// One version of a household's record. Versions are added and never changed.
@@ -101,7 +112,7 @@ pub struct HouseholdVersion {
     pub household: HouseholdId,
     /// From 1.
     pub version: VersionNumber,
-    /// Where: the permanent residence of all members.
+    /// Where: the permanent residence of all members whom an office has registered.
     pub place: Place,
     /// In the order in which they came. Of those who live there are at most [`HOUSEHOLD_MEMBERS_MAX`](crate::limits::HOUSEHOLD_MEMBERS_MAX), and nobody once
     /// all have left.
@@ -178,6 +189,12 @@ pub enum Residence {
         /// Since when.
         since: CalendarDate,
     },
+    /// Settled abroad. Below feature level 3 this is [`Self::Ended`], and the person is counted at
+    /// the place of birth registration.
+    Emigrated {
+        /// Since when.
+        since: CalendarDate,
+    },
 }
 
 impl Residence {
@@ -186,7 +203,27 @@ impl Residence {
     pub const fn household(&self) -> Option<HouseholdId> {
         match self {
             Self::Registered { household, .. } => Some(*household),
-            Self::Ended { .. } => None,
+            Self::Ended { .. } | Self::Emigrated { .. } => None,
+        }
+    }
+
+    /// Why the person is registered nowhere any more.
+    #[must_use]
+    pub const fn ending(&self) -> Option<ResidenceEnding> {
+        match self {
+            Self::Registered { .. } => None,
+            Self::Ended { how, .. } => Some(*how),
+            Self::Emigrated { .. } => Some(ResidenceEnding::SettledAbroad),
+        }
+    }
+
+    /// The day from which this holds.
+    #[must_use]
+    pub const fn since(&self) -> CalendarDate {
+        match self {
+            Self::Registered { since, .. }
+            | Self::Ended { since, .. }
+            | Self::Emigrated { since } => *since,
         }
     }
 }
@@ -220,6 +257,10 @@ coded! {
         MayBeDuplicate = 4 "MAY_BE_DUPLICATE",
         /// Another area recorded a resident's death.
         DeathRecordedElsewhere = 5 "DEATH_RECORDED_ELSEWHERE",
+        /// The forms of a family contradict each other; the record's findings say how.
+        FormsDisagree = 6 "FORMS_DISAGREE",
+        /// An officer asks to void the record: the centre is to decide.
+        VoidRequested = 7 "VOID_REQUESTED",
     }
 }
 

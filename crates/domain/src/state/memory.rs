@@ -271,7 +271,7 @@ impl View for MemoryView {
     }
 
     fn person_by_form(&self, form: &FormKey) -> Result<Option<PersonId>, ViewFault> {
-        Ok(self.changes.forms.get(form).copied())
+        Ok(self.changes.forms.get(form).copied().flatten())
     }
 
     fn outcome(

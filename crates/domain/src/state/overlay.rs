@@ -35,7 +35,7 @@ pub(crate) struct Changes {
     pub(crate) pages: BTreeMap<PinPage, u16>,
     pub(crate) full_pages: BTreeMap<PinBucket, u16>,
     pub(crate) cmnds: BTreeMap<Cmnd, Option<PersonId>>,
-    pub(crate) forms: BTreeMap<FormKey, PersonId>,
+    pub(crate) forms: BTreeMap<FormKey, Option<PersonId>>,
     pub(crate) officers: BTreeMap<Principal, Option<PersonId>>,
     pub(crate) residents: BTreeMap<Locality, u32>,
     /// None: dropped.
@@ -81,7 +81,10 @@ impl Changes {
                 self.cmnds.insert(cmnd, None);
             }
             Mutation::BindForm { form, person } => {
-                self.forms.insert(form, person);
+                self.forms.insert(form, Some(person));
+            }
+            Mutation::UnbindForm { form } => {
+                self.forms.insert(form, None);
             }
             Mutation::BindOfficer { principal, person } => {
                 self.officers.insert(principal, Some(person));
@@ -354,7 +357,7 @@ impl<V: View> View for OverlayView<'_, V> {
 
     fn person_by_form(&self, form: &FormKey) -> Result<Option<PersonId>, ViewFault> {
         match self.changes.forms.get(form) {
-            Some(person) => Ok(Some(*person)),
+            Some(person) => Ok(*person),
             None => self.base.person_by_form(form),
         }
     }

@@ -79,6 +79,11 @@ pub enum Mutation {
         /// The person.
         person: PersonId,
     },
+    /// The record that this document registered is void, so the document may be entered again.
+    UnbindForm {
+        /// The document.
+        form: FormKey,
+    },
     /// The person's newest version has this name and birth date.
     IndexName {
         /// Key of name and birth date.

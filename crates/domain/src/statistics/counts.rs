@@ -3,10 +3,12 @@
 //! Apply, the migration and `banyan verify` share these functions, so their results are part of the
 //! storage format.
 
+use super::Movement;
 use crate::cards::Card;
 use crate::indexes::Measure;
 use crate::{
-    AreaCode, LifeStatus, Locality, PersonData, PersonVersion, Place, ProvinceCode, Sex, Units,
+    AreaCode, LifeStatus, Locality, PersonData, PersonId, PersonVersion, Place, ProvinceCode, Sex,
+    Units,
 };
 
 /// The first year whose births, deaths and moves are counted. Earlier years would miss everyone who
@@ -73,6 +75,8 @@ pub enum Cell {
     MovedIn(ProvinceCode),
     /// Moves to another province.
     MovedOut(ProvinceCode),
+    /// Changes to the population in a month, from 1.
+    Monthly(u8, Movement),
 }
 
 /// A row's counts, sorted by cell and without zeros.
@@ -95,6 +99,9 @@ impl Fact {
             return Vec::new();
         }
         let mut facts = Vec::from_iter(Self::birth(&version.data));
+        if version.is_emigrant() {
+            return facts;
+        }
         let resident = Self::resident(&version.data);
         if let Some(death) = &version.death
             && version.life_status() == LifeStatus::Deceased
@@ -144,6 +151,22 @@ impl Fact {
         })
     }
 
+    /// The fact of a card, counted where its holder lives. `record` reads a newest version.
+    ///
+    /// # Errors
+    /// Those of `record`.
+    pub fn of_held_card<E>(
+        card: &Card,
+        record: impl Fn(PersonId) -> Result<PersonVersion, E>,
+    ) -> Result<Option<Self>, E> {
+        if !card.state.is_current() {
+            return Ok(None);
+        }
+        let own = record(card.person)?;
+        let holder = own.merged_into().map_or(Ok(own), record)?;
+        Ok(Self::of_card(&holder.data, card).filter(|_| !holder.is_emigrant()))
+    }
+
     /// The rows that count it: its locality's and its province's.
     #[must_use]
     pub fn rows(self) -> [RowKey; 2] {
@@ -165,7 +188,7 @@ impl Fact {
         Self::event(place, data.birth_date.year(), Cell::Births)
     }
 
-    fn event(locality: Locality, year: u16, cell: Cell) -> Option<Self> {
+    pub(super) fn event(locality: Locality, year: u16, cell: Cell) -> Option<Self> {
         let period = Period::Events(year);
         (year >= FIRST_YEAR).then_some(Self {
             locality,

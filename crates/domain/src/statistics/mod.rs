@@ -4,7 +4,9 @@
 //! changes a stored value. A report resolves both when it is read.
 
 mod counts;
+mod months;
 mod report;
 
 pub use counts::{Cell, Counts, FIRST_YEAR, Fact, Period, RowKey, Scope};
+pub use months::{Home, Movement};
 pub use report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};

@@ -29,6 +29,8 @@ pub struct Figures {
     pub incomplete: i64,
     pub with_findings: i64,
     pub open_duplicates: i64,
+    /// The movements of each month of the year, in the order of [`Movement::ALL`](super::Movement::ALL).
+    pub months: [[i64; 4]; 12],
 }
 
 /// The exact statistics of a unit or of the country.
@@ -167,6 +169,11 @@ impl Figures {
             Cell::Deaths => self.deaths += count,
             Cell::MovedIn(_) => self.moved_in += count,
             Cell::MovedOut(_) => self.moved_out += count,
+            Cell::Monthly(month, movement) => {
+                if let Some(month) = self.months.get_mut(usize::from(month).wrapping_sub(1)) {
+                    month[movement as usize - 1] += count;
+                }
+            }
         }
     }
 }

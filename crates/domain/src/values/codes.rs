@@ -129,6 +129,8 @@ coded! {
         Deceased = 2 "DECEASED",
         /// Declared missing.
         Missing = 3 "MISSING",
+        /// The registration was made in error and is void.
+        Voided = 4 "VOIDED",
     }
 }
 
@@ -185,5 +187,37 @@ coded! {
         LegacyFontText = 24 "LEGACY_FONT_TEXT",
         /// The home office has not yet reviewed a death that another area recorded.
         DeathNotReviewed = 25 "DEATH_NOT_REVIEWED",
+        /// The record under the PIN of a relative or head of household contradicts this one.
+        RelativeContradicted = 26 "RELATIVE_CONTRADICTED",
+        /// The spouse's record does not name this person as spouse.
+        SpouseOneSided = 27 "SPOUSE_ONE_SIDED",
+        /// Another living person's form also claims to be the head of this household.
+        TwoHeads = 28 "TWO_HEADS",
+        /// A member of a household has no address, or one in another commune than the head's.
+        HouseholdAddressDiffers = 29 "HOUSEHOLD_ADDRESS_DIFFERS",
+        /// The code is that of no recognised religion.
+        ReligionCodeUnknown = 30 "RELIGION_CODE_UNKNOWN",
+        /// Two records of one person differ in this field, and nobody has chosen between them.
+        MergeConflict = 31 "MERGE_CONFLICT",
+        /// An officer asks to void the record. The field names the version that did: `versions.2`.
+        VoidRequested = 32 "VOID_REQUESTED",
+        /// The record is void.
+        RecordVoided = 33 "RECORD_VOIDED",
+        /// The record is that of a dead person whom nobody has identified.
+        PersonUnidentified = 34 "PERSON_UNIDENTIFIED",
+    }
+}
+
+impl FindingCode {
+    /// Whether it reports a disagreement between the forms of a family.
+    #[must_use]
+    pub const fn is_of_family(self) -> bool {
+        matches!(
+            self,
+            Self::RelativeContradicted
+                | Self::SpouseOneSided
+                | Self::TwoHeads
+                | Self::HouseholdAddressDiffers
+        )
     }
 }

@@ -239,6 +239,18 @@ impl BirthDate {
         }
     }
 
+    /// The first day that it can be.
+    pub(crate) const fn earliest(self) -> CalendarDate {
+        match self {
+            Self::Full(date) => date,
+            Self::YearOnly(year) => CalendarDate {
+                year,
+                month: 1,
+                day: 1,
+            },
+        }
+    }
+
     /// The last day that it can be.
     #[must_use]
     pub const fn latest(self) -> CalendarDate {

@@ -206,6 +206,8 @@ impl Registry {
                 let kept = self.register("1990-05-17");
                 let two = |step| {
                     Command::Duplicate(Box::new(Duplicate {
+                        take: Vec::new(),
+                        keep: Vec::new(),
                         step,
                         pin: kept,
                         other: pin.into(),
@@ -418,6 +420,8 @@ fn each_change_to_the_record_has_its_effect_at_every_stage() {
             let expected = match cause {
                 CardCause::DataChanged => [CardState::Active, reopened],
                 CardCause::NewPin => [CardState::Revoked, reopened],
+                // The kept record has no card of its own.
+                CardCause::Merged => [CardState::Active, CardState::Cancelled],
                 _ => [CardState::Revoked, CardState::Cancelled],
             };
             let (held, open) = (registry.card(1), registry.card(2));
@@ -426,7 +430,8 @@ fn each_change_to_the_record_has_its_effect_at_every_stage() {
                 expected,
                 "{cause:?} after {done} steps"
             );
-            assert_eq!((held.cause, held.pin), (Some(cause), registry.pin));
+            let cause_held = Some(cause).filter(|it| *it != CardCause::Merged);
+            assert_eq!((held.cause, held.pin), (cause_held, registry.pin));
             assert_eq!(
                 (open.approval, Some(open.pin)),
                 (None, registry.record().pin)
@@ -434,6 +439,32 @@ fn each_change_to_the_record_has_its_effect_at_every_stage() {
             assert_eq!(registry.validity(201) == CardValidity::Spoiled, done >= 5);
         }
     }
+}
+
+#[test]
+fn a_merge_keeps_the_only_card_and_parting_returns_it() {
+    let mut registry = Registry::new();
+    registry.steps(&life_cycle(CardGround::FirstIssue));
+    let holder = registry.record().person;
+    registry.cause(CardCause::Merged);
+    assert_eq!(registry.validity(101), CardValidity::Valid);
+    let part = Duplicate {
+        step: DuplicateStep::Part,
+        pin: registry.record().pin.unwrap(),
+        other: PersonRef::Record(holder),
+        expected: None,
+        reason: reason(),
+        take: Vec::new(),
+        keep: Vec::new(),
+    };
+    registry
+        .send(centre(), Command::Duplicate(Box::new(part)))
+        .unwrap();
+    assert_eq!(
+        (registry.validity(101), registry.card(1).person),
+        (CardValidity::Valid, holder)
+    );
+    assert_eq!(registry.holders(2026), [1, 0]);
 }
 
 #[test]
@@ -534,7 +565,10 @@ fn statistics_count_a_card_at_its_holders_home_while_it_is_current() {
         registry.cause(*cause);
         assert_eq!(
             registry.holders(2026),
-            [0, i64::from(*cause == CardCause::DataChanged)],
+            [
+                0,
+                i64::from(matches!(cause, CardCause::DataChanged | CardCause::Merged))
+            ],
             "{cause:?}"
         );
     }

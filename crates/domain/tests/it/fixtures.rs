@@ -69,7 +69,7 @@ pub(crate) fn registrar(area: &str) -> Actor {
 /// The centre, and where something that was recorded is decided on, another one of it.
 pub(crate) fn usual_actor(command: CommandName) -> Actor {
     match command {
-        CommandName::AnnulDeath | CommandName::ReestablishPin => {
+        CommandName::AnnulDeath | CommandName::ReestablishPin | CommandName::VoidRecord => {
             actor("reviewer@central", Role::Centre)
         }
         _ => centre(),
@@ -93,7 +93,9 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         CommandName::CorrectPerson => (LegalBasis::Correction, DocumentKind::UpdateForm),
         CommandName::ChangePerson => (LegalBasis::CivilStatus, DocumentKind::CivilStatusExtract),
         CommandName::AllotPin => (LegalBasis::Collection, DocumentKind::AuthorityDecision),
-        CommandName::RecordDeath => (LegalBasis::CivilStatus, DocumentKind::DeathCertificate),
+        CommandName::RecordDeath | CommandName::RecordUnidentifiedDeath => {
+            (LegalBasis::CivilStatus, DocumentKind::DeathCertificate)
+        }
         CommandName::AnnulDeath => (LegalBasis::CivilStatus, DocumentKind::AuthorityDecision),
         CommandName::RegisterMarriage => {
             (LegalBasis::CivilStatus, DocumentKind::MarriageCertificate)
@@ -105,9 +107,11 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         CommandName::ReportDuplicate | CommandName::DismissDuplicate => {
             (LegalBasis::Correction, DocumentKind::UpdateForm)
         }
-        CommandName::MergeRecords | CommandName::PartRecords => {
-            (LegalBasis::Correction, DocumentKind::AuthorityDecision)
-        }
+        CommandName::MergeRecords
+        | CommandName::PartRecords
+        | CommandName::RequestVoid
+        | CommandName::VoidRecord
+        | CommandName::WithdrawVoid => (LegalBasis::Correction, DocumentKind::AuthorityDecision),
         CommandName::RequestCorrection | CommandName::ResolveCorrection => {
             (LegalBasis::Correction, DocumentKind::Other)
         }

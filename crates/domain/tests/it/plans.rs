@@ -367,6 +367,8 @@ impl Plan {
         let version = |person| newest(person).map_or(VersionNumber(1), |one| one.version);
         let nobody = Pin::parse("040175999999").unwrap();
         Command::Duplicate(Box::new(Duplicate {
+            take: Vec::new(),
+            keep: Vec::new(),
             step,
             pin: newest(one).and_then(|one| one.pin).unwrap_or(nobody),
             other: newest(other).map_or(PersonRef::Record(other), |one| one.whose()),

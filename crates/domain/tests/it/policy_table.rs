@@ -145,18 +145,18 @@ fn every_command_is_allowed_for_its_roles_only() {
     for &command in CommandName::ALL {
         let (resource, expected) = match command {
             RegisterPerson => (Resource::Registration { data, pin: None }, offices),
-            RegisterBirth | ReservePin => (Resource::BirthPlace(&here), offices),
+            RegisterBirth | ReservePin | RecordUnidentifiedDeath => (Resource::BirthPlace(&here), offices),
             RecordDeath => (Resource::Death { data, death: &death, document: DocumentKind::Other, day }, offices),
             AnnulDeath => (Resource::Annulment { data, recorded_by: None, day }, offices),
             CorrectPerson | ChangePerson | AllotPin | ChangeHead | EndResidence | DeclareAbsence
-            | EndStay | EndAbsence | RequestCorrection | ResolveCorrection | SaveDraft => (record, offices),
+            | EndStay | EndAbsence | RequestCorrection | ResolveCorrection | SaveDraft | RequestVoid | WithdrawVoid => (record, offices),
             RegisterMarriage | RecogniseParent | RegisterAdoption | AppointGuardian | EndMarriage
             | EndParentage | EndAdoption | EndGuardianship | ReportDuplicate => (couple, offices),
             RegisterHousehold | JoinHousehold | RegisterStay =>
                 (Resource::Residence { person: version, place: &here, with_parent: false, day }, offices),
             NotifyStay | AmendStay | WithdrawStay => (Resource::ShortStay { place: &here, guest: None, day }, offices),
             ApproveSearch | UseApproval => (Resource::Units, [ROLE; 4]),
-            ReestablishPin | NameOfficer => (record, centre_only),
+            ReestablishPin | NameOfficer | VoidRecord => (record, centre_only),
             MergeRecords | DismissDuplicate | PartRecords => (couple, centre_only),
             ApplyForCard | CaptureCard | CheckCard | ReturnCard | WithdrawCard | SpoilCard | DeliverCard
             | ReportCardLost | HoldCard | ReleaseCard | RecordHolderCheck => (card, offices),

@@ -8,13 +8,14 @@ use std::path::{Path, PathBuf};
 
 use crate::story::Registry;
 
-const FAMILIES: [&str; 16] = [
+const FAMILIES: [&str; 18] = [
     "adoption",
     "authority",
     "birth",
     "correction",
     "death",
     "duplicate",
+    "family",
     "guardianship",
     "household",
     "marriage",
@@ -24,6 +25,7 @@ const FAMILIES: [&str; 16] = [
     "retry",
     "stay",
     "units",
+    "void",
     "waiting",
 ];
 
@@ -113,6 +115,16 @@ fn stories_of(family: &str) {
 #[test]
 fn stories_of_adoption() {
     stories_of("adoption");
+}
+
+#[test]
+fn stories_of_family() {
+    stories_of("family");
+}
+
+#[test]
+fn stories_of_void() {
+    stories_of("void");
 }
 
 #[test]

@@ -14,7 +14,12 @@
 //! pin: 12 digits, or `of person 1`           whose record; also `record 1`, of somebody without a number
 //! number: later                              a form is entered without one
 //! died: KIND DATE [at PLACE]
-//! father: mother: NAME of person 1 | NAME 12 digits     whom a birth names
+//! father: mother: NAME of person 1 | NAME 12 digits     whom a birth or a form names
+//! status: LABEL                              a form's marital status
+//! household: NUMBER RELATION  head: as `father`        what a form says of its household
+//! import: NUMBER                             the import that registers a form, or is undone
+//! take: FIELD  keep: FIELD                   the officer's choices in a merge
+//! foreigner: NAME                            in place of `with`: a spouse or father without a record
 //! married: NAME [of person 1]                what a form says
 //! with: as `pin`                             the other one of a couple, or the other record of the same person
 //! on: yyyy-mm-dd  at: PLACE                  when and where they were linked, or since when a record has changed; today if nothing is said
@@ -41,12 +46,13 @@ mod residence;
 
 use banyan_domain::{
     AllotPin, AnnulDeath, ApplyContext, CalendarDate, Command, CommandHead, CommandName,
-    CorrectPerson, DocumentKind, DocumentNumber, Duplicate, DuplicateStep, EndLink, Envelope,
-    FeatureLevel, LegalBasis, LinkEnding, LinkPersons, MaritalStatus, MemoryView, Mutation,
-    NameOfficer, Numbering, Office, PersonData, PersonId, PersonName, PersonRef, PersonVersion,
-    Pin, PinBucket, Position, Principal, RecordDeath, ReestablishPin, RegisterBirth,
-    RegisterPerson, RelatedPerson, RelationshipKind, Sex, SourceDocument, Timestamp, VersionNumber,
-    View as _, apply, expire, migrate,
+    CorrectPerson, CountryCode, DocumentKind, DocumentNumber, Duplicate, DuplicateStep, EndLink,
+    Envelope, FeatureLevel, Household, ImportId, LegalBasis, LinkEnding, LinkPersons,
+    MaritalStatus, MemoryView, Mutation, NameOfficer, Numbering, Office, PersonData, PersonField,
+    PersonId, PersonName, PersonRef, PersonVersion, Pin, PinBucket, Position, Principal,
+    RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson, RelatedPerson, Relation,
+    RelationshipKind, Sex, SourceDocument, Text, Timestamp, VersionNumber, View as _, VoidStep,
+    apply, expire, migrate, migrate_families,
 };
 
 use banyan_domain::limits::KEYS_STORED_MAX;
@@ -73,7 +79,7 @@ impl Default for Registry {
 impl Registry {
     /// Carries out one block and tells what came of it.
     pub(crate) fn tell(&mut self, fields: &[(&str, &str)]) -> String {
-        const WORDS: [&str; 53] = [
+        const WORDS: [&str; 60] = [
             "command",
             "as",
             "today",
@@ -127,6 +133,13 @@ impl Registry {
             "called",
             "reached-at",
             "countries",
+            "status",
+            "household",
+            "head",
+            "import",
+            "take",
+            "keep",
+            "foreigner",
         ];
         if let Some((key, _)) = fields.iter().find(|(key, _)| !WORDS.contains(key)) {
             panic!("a story has no word `{key}`");
@@ -168,9 +181,19 @@ impl Registry {
                 index: self.blocks,
             };
             let persons = 1..self.view.counters().unwrap().next_person;
-            let mutations = migrate(&self.view, position, persons).unwrap();
-            let lines = [vec!["upgraded".to_owned()], told(&mutations)].concat();
-            self.view.absorb(mutations);
+            let mut lines = vec!["upgraded".to_owned()];
+            if self.view.features().unwrap().level < FeatureLevel::RELEASE_0_2 {
+                let mutations = migrate(&self.view, position, persons.clone()).unwrap();
+                lines.extend(told(&mutations));
+                self.view.absorb(mutations);
+                self.view.set_level(FeatureLevel::RELEASE_0_2);
+            }
+            // One record at a time, as if the leader changed after each.
+            for person in persons {
+                let mutations = migrate_families(&self.view, position, person..person + 1).unwrap();
+                lines.extend(told(&mutations));
+                self.view.absorb(mutations);
+            }
             self.view.set_level(FeatureLevel::LATEST);
             return lines.join("\n");
         }
@@ -191,7 +214,10 @@ impl Registry {
     }
 
     fn envelope(&self, given: &Given<'_>, time: Timestamp) -> Envelope {
-        let command = self.command(given);
+        let command = match (self.command(given), import(given)) {
+            (Command::RegisterPerson(form), Some(id)) => Command::ImportPerson(form, id),
+            (command, _) => command,
+        };
         let (usual_basis, usual_kind) = usual(command.name());
         let document = match given
             .get("document")
@@ -248,6 +274,20 @@ impl Registry {
             &birth_place,
         );
         match name {
+            _ if given.get("foreigner").is_some() => self.with_foreigner(given, name),
+            CommandName::RequestVoid => self.void(given, VoidStep::Request),
+            CommandName::VoidRecord => self.void(given, VoidStep::Confirm),
+            CommandName::WithdrawVoid => self.void(given, VoidStep::Withdraw),
+            CommandName::RecordUnidentifiedDeath => {
+                let death = death(given.get("died").expect("died"));
+                Command::RecordUnidentifiedDeath(Box::new(banyan_domain::RecordUnidentifiedDeath {
+                    sex: Sex::Male,
+                    born: record(given, somebody).birth_date,
+                    date: death.date,
+                    place: death.place,
+                    description: reason(given),
+                }))
+            }
             CommandName::RegisterPerson => Command::RegisterPerson(Box::new(RegisterPerson {
                 data: self.form(given, somebody).into(),
                 number: match (given.get("pin"), given.get("number")) {
@@ -373,6 +413,46 @@ impl Registry {
         }
     }
 
+    fn void(&self, given: &Given<'_>, step: VoidStep) -> Command {
+        let (whose, import, reason) = (self.whose(given), import(given), reason(given));
+        Command::VoidRecord(Box::new(banyan_domain::VoidRecord {
+            step,
+            whose,
+            import,
+            reason,
+        }))
+    }
+
+    fn with_foreigner(&self, given: &Given<'_>, name: CommandName) -> Command {
+        let (pin, date) = (self.pin(given), day(given));
+        let foreigner = RelatedPerson {
+            nationality: CountryCode::new("KR").ok(),
+            ..self.related(given.get("foreigner").unwrap())
+        };
+        if name == CommandName::EndMarriage {
+            let how = labelled(
+                LinkEnding::ALL,
+                LinkEnding::label,
+                given.get("how").unwrap_or("DIVORCE"),
+            );
+            return Command::EndNamedMarriage(Box::new(banyan_domain::EndNamedMarriage {
+                pin,
+                spouse: foreigner.name,
+                how,
+                date,
+            }));
+        }
+        let parent = (name == CommandName::RecogniseParent).then_some(Sex::Male);
+        let place = given.get("at").map(place).unwrap_or_default();
+        Command::NameForeigner(Box::new(banyan_domain::NameForeigner {
+            pin,
+            foreigner,
+            parent,
+            date,
+            place,
+        }))
+    }
+
     fn duplicate(&self, given: &Given<'_>, name: CommandName) -> Command {
         let (step, is_merge) = match name {
             CommandName::ReportDuplicate => (DuplicateStep::Report, false),
@@ -388,7 +468,16 @@ impl Registry {
             self.expected(given, &pin.into()),
             self.expected(given, &other),
         ];
+        let fields = |word| {
+            Vec::from_iter(
+                given
+                    .get(word)
+                    .map(|name| PersonField::parse(name).unwrap()),
+            )
+        };
         Command::Duplicate(Box::new(Duplicate {
+            take: fields("take"),
+            keep: fields("keep"),
             step,
             pin,
             other,
@@ -397,12 +486,26 @@ impl Registry {
         }))
     }
 
-    /// The record of a form, with the marriage that it tells of.
+    /// The record of a form, with the relatives and the household that it names.
     fn form(&self, given: &Given<'_>, data: PersonData) -> PersonData {
         let mut data = record(given, data);
         if let Some(words) = given.get("married") {
             data.marital_status = Some(MaritalStatus::Married);
             data.spouse = Some(self.related(words));
+        }
+        if let Some(word) = given.get("status") {
+            data.marital_status = Some(labelled(MaritalStatus::ALL, MaritalStatus::label, word));
+        }
+        let related = |word| given.get(word).map(|words| self.related(words));
+        data.father = related("father").or(data.father);
+        data.mother = related("mother").or(data.mother);
+        if let Some((number, relation)) = given.get("household").and_then(|it| it.split_once(' ')) {
+            let (number, relation) = (
+                Text::optional(number).unwrap(),
+                labelled(Relation::ALL, Relation::label, relation),
+            );
+            data.household =
+                Some(Household::new(number, relation, None, related("head"), Vec::new()).unwrap());
         }
         data
     }
@@ -469,4 +572,8 @@ impl Registry {
             None => Pin::parse(words).unwrap(),
         }
     }
+}
+
+fn import(given: &Given<'_>) -> Option<ImportId> {
+    given.get("import").map(|id| ImportId(id.parse().unwrap()))
 }

@@ -94,6 +94,7 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
             Mutation::BindCmnd { .. } => indexes.push("+card"),
             Mutation::UnbindCmnd { .. } => indexes.push("-card"),
             Mutation::BindForm { .. } => indexes.push("+document"),
+            Mutation::UnbindForm { .. } => indexes.push("-document"),
             Mutation::BindOfficer { .. } => indexes.push("+officer"),
             Mutation::UnbindOfficer { .. } => indexes.push("-officer"),
             Mutation::IndexName { .. } => indexes.push("+name"),
@@ -180,6 +181,7 @@ fn told_record(version: &PersonVersion) -> Vec<String> {
         Some(Residence::Ended { how, since }) => {
             items.push(format!("registered nowhere since {since}: {}", how.label()));
         }
+        Some(Residence::Emigrated { since }) => items.push(format!("abroad since {since}")),
         None => {}
     }
     if let Some(death) = &version.death {
@@ -203,6 +205,8 @@ fn told_record(version: &PersonVersion) -> Vec<String> {
         ),
     ];
     lines.extend(version.links.iter().map(told_link));
+    let flags = version.findings.iter().filter(|it| it.code.is_of_family());
+    lines.extend(flags.map(|it| format!("flag: {} {}", it.code.label(), it.field)));
     lines
 }
 
@@ -231,7 +235,8 @@ fn told_household(version: &HouseholdVersion) -> String {
         let words = member.to_head.words().map_or("", |words| words.as_str());
         let relation = member.to_head.relation().label();
         let gone = if member.gone { "(gone) " } else { "" };
-        format!("{gone}person {} {relation} {words}", member.person)
+        let form = if member.from_form { "(form) " } else { "" };
+        format!("{gone}{form}person {} {relation} {words}", member.person)
             .trim()
             .to_owned()
     });
@@ -256,6 +261,9 @@ fn told_link(link: &Link) -> String {
         link.since,
         link.recorded
     );
+    if link.from_forms {
+        line.push_str(", from forms");
+    }
     if !link.place.is_empty() {
         write!(line, ", at {}", told_place(&link.place)).unwrap();
     }

@@ -5,12 +5,13 @@ use banyan_wire::v1::{self, command::Kind};
 use rand::Rng as _;
 
 use super::LiveError;
+use super::founding::FORM;
 use super::offices::{By, Offices};
 use super::village::{Paper, RESIDENCE, Village};
 
 /// Events for each 1,000 residents and year. Births, deaths and marriages are about those of Viet Nam in 2021; what is rare is more frequent here, so that a small
 /// country sees it, too.
-const RATES: [(Event, u32); 12] = [
+const RATES: [(Event, u32); 13] = [
     (Event::Birth, 16),
     (Event::Death, 7),
     (Event::Marriage, 7),
@@ -23,6 +24,7 @@ const RATES: [(Event, u32); 12] = [
     (Event::Correction, 6),
     (Event::Emigration, 1),
     (Event::Mistake, 4),
+    (Event::Duplicate, 3),
 ];
 /// Share of births with the wrong sex on paper, and of deaths of somebody else.
 const MISTAKEN: f64 = 0.06;
@@ -65,6 +67,7 @@ enum Event {
     Correction,
     Emigration,
     Mistake,
+    Duplicate,
 }
 
 impl Village {
@@ -106,6 +109,7 @@ impl Village {
             Event::Correction => self.correction(offices).await,
             Event::Emigration => self.emigration(offices).await,
             Event::Mistake => self.mistake(offices).await,
+            Event::Duplicate => self.duplicate(offices).await,
         }
     }
 
@@ -206,6 +210,54 @@ impl Village {
                 self.people[person].facts.blood_group = group;
             }
         }
+        Ok(())
+    }
+
+    /// A second form of a resident is entered and merged. Its blood group fills the kept record.
+    async fn duplicate(&mut self, offices: &Offices) -> Result<(), LiveError> {
+        let Some(person) =
+            self.somebody(|village, person| village.people[person].facts.blood_group == 0)
+        else {
+            return Ok(());
+        };
+        let (by, pin) = (self.office_of(person), self.pin(person));
+        let known = offices.record(by, &pin).await?;
+        let data = v1::PersonData {
+            name: known.name,
+            birth_date: known.birth_date,
+            sex: known.sex,
+            nationalities: known.nationalities,
+            birth_registration_place: known.birth_registration_place,
+            permanent_residence: known.permanent_residence,
+            blood_group: v1::BloodGroup::O.into(),
+            ..Default::default()
+        };
+        let form = v1::RegisterPerson {
+            data: Some(data),
+            pin_later: true,
+            ..Default::default()
+        };
+        let Some(second) = self
+            .write(offices, by, FORM, Kind::RegisterPerson(Box::new(form)))
+            .await?
+        else {
+            return Ok(());
+        };
+        let other_pin = format!("R{}", second.person_id);
+        let mut two = Box::new(v1::Duplicate {
+            pin,
+            other_pin,
+            reason: "collected twice".to_owned(),
+            ..Default::default()
+        });
+        self.write(offices, by, UPDATE, Kind::ReportDuplicate(two.clone()))
+            .await?;
+        (two.expected_version, two.other_version) = (self.people[person].facts.version + 1, 2);
+        let decision = Paper(v1::LegalBasis::Correction, DECISION.1, DECISION.2);
+        self.write(offices, By::Centre, decision, Kind::MergeRecords(two))
+            .await?;
+        let facts = &mut self.people[person].facts;
+        (facts.version, facts.blood_group) = (facts.version + 2, v1::BloodGroup::O.into());
         Ok(())
     }
 

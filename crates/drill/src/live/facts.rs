@@ -2,6 +2,9 @@
 
 use banyan_wire::v1;
 
+/// Ties between two records of one person. The model has one record for each person.
+const OF_RECORDS: [v1::Tie; 2] = [v1::Tie::MayBeSame, v1::Tie::ClosedRecord];
+
 /// The part of a record that events change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Facts {
@@ -50,7 +53,12 @@ impl Facts {
                 .temporary_absence
                 .as_ref()
                 .map(|absence| (province(absence), absence.absence)),
-            ties: version.links.iter().map(Bond::of).collect(),
+            ties: version
+                .links
+                .iter()
+                .filter(|link| !OF_RECORDS.contains(&link.tie()))
+                .map(Bond::of)
+                .collect(),
         }
     }
 

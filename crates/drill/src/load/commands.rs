@@ -228,12 +228,17 @@ pub fn merger([goes, into]: [&str; 2], since: v1::Date, seed: u64, index: u64) -
         heir_of: vec![goes.to_owned(), into.to_owned()],
         ..v1::UnitChange::default()
     };
-    let reform = v1::ReformUnits {
+    let changes = v1::ReformUnits {
         since: Some(since),
         units: vec![change],
         ended: Vec::new(),
         countries: Vec::new(),
     };
+    reform(changes, seed, index)
+}
+
+/// The centre's decision to change administrative units.
+pub fn reform(reform: v1::ReformUnits, seed: u64, index: u64) -> v1::Command {
     v1::Command {
         office: CENTRE.to_owned(),
         legal_basis: v1::LegalBasis::LocalGovernment.into(),

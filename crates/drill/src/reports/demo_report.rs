@@ -17,6 +17,8 @@ pub struct Report {
     pub rejected: u64,
     pub import_per_second: f64,
     pub births: Births,
+    #[serde(default)]
+    pub families: Families,
     /// As fast as the clients can ask: they and the nodes share the cores, which are never idle.
     pub local_read: LocalRead,
     /// At the load that a province is planned for.
@@ -34,6 +36,24 @@ pub struct Report {
     pub seed: u64,
     /// Promises that did not hold, one line each; empty if all held.
     pub broken: Vec<String>,
+}
+
+/// Events recorded in families that only imported forms had linked.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Families {
+    pub deaths: u64,
+    pub divorces: u64,
+    pub births: u64,
+    pub merges: u64,
+}
+
+impl Families {
+    pub(crate) fn line(self) -> String {
+        format!(
+            "{} deaths, {} divorces, {} births, {} merges",
+            self.deaths, self.divorces, self.births, self.merges
+        )
+    }
 }
 
 /// Cards issued during the drill.
@@ -295,6 +315,7 @@ impl Report {
                     self.imported, self.import_per_second, self.rejected
                 ),
             ),
+            row("in imported families", self.families.line()),
             row(
                 "births at the centre",
                 format!(
@@ -396,6 +417,7 @@ mod tests {
     fn report() -> Report {
         Report {
             imported: 10,
+            families: Families::default(),
             rejected: 0,
             import_per_second: 5.0,
             births: Births {

@@ -4,10 +4,11 @@ use std::io::{self, BufRead};
 
 use banyan_qcvn::NAMESPACE;
 use banyan_qcvn::xml::{self, Element};
-use banyan_wire::v1;
+use banyan_wire::{text, v1};
 
 use super::reader::key_bits;
-use super::{Column, Form, FormFault, Row, repair};
+use super::tally::Tally;
+use super::{Column, EthnicCodes, Form, FormFault, Row, placeholder, repair};
 use crate::table::{Options, Window};
 use crate::values::{self, RELATIONS};
 
@@ -19,6 +20,8 @@ pub struct Collection<R> {
     declared: Option<u64>,
     count: u64,
     ended: bool,
+    ethnic_codes: EthnicCodes,
+    tally: Tally,
 }
 
 impl<R: BufRead> Collection<R> {
@@ -57,7 +60,25 @@ impl<R: BufRead> Collection<R> {
             declared,
             count: 0,
             ended: false,
+            ethnic_codes: EthnicCodes::default(),
+            tally: Tally::default(),
         })
+    }
+
+    /// Reads the codes of ethnic groups in this numbering.
+    #[must_use]
+    pub fn with_ethnic_codes(self, ethnic_codes: EthnicCodes) -> Self {
+        Self {
+            ethnic_codes,
+            ..self
+        }
+    }
+
+    /// What the reader assumes, and what it has reinterpreted so far.
+    #[must_use]
+    pub fn notes(&self) -> Vec<String> {
+        let assumed = "a CongDan without QuocTich gets VN".to_owned();
+        [assumed].into_iter().chain(self.tally.notes()).collect()
     }
 
     /// Skips up to `count` rows, checking only their XML.
@@ -93,7 +114,7 @@ impl<R: BufRead> Collection<R> {
         }
     }
 
-    fn row(&self, citizen: &Element) -> Row {
+    fn row(&mut self, citizen: &Element) -> Row {
         let mut form = self.common.clone();
         let form_number = format!("{}/{}", form.get(Column::FormNumber), self.count);
         form.set(Column::FormNumber, &form_number);
@@ -111,11 +132,14 @@ impl<R: BufRead> Collection<R> {
         }
         complete(&mut form);
         let ordinal = self.count - 1;
+        let key_bits = key_bits(ordinal, Vec::from_iter(form.values()).join("\0").as_bytes());
+        placeholder::clear(&mut form, &mut self.tally, &mut faults);
+        self.ethnic_codes.convert(&mut form);
         Row {
             line: citizen.line,
             ordinal,
             end_offset: self.xml.input().offset(),
-            key_bits: key_bits(ordinal, Vec::from_iter(form.values()).join("\0").as_bytes()),
+            key_bits,
             form_number,
             content: if faults.is_empty() {
                 repair::command_of(form)
@@ -258,7 +282,10 @@ fn complete(form: &mut Form) {
         form.set(Column::Nationalities, "VN");
     }
     let relation = form.get(Column::HouseholdRelation).to_owned();
-    let known = values::word(&relation, &RELATIONS).ok();
+    // The form is part of the key, so everyday words stay text as they did in release 0.2.
+    let known = values::word(&relation, &RELATIONS)
+        .ok()
+        .filter(|_| !text::is_everyday_word(&relation));
     let head_pin = form.get(Column::HeadPin);
     let is_head = match known {
         Some(known) if known != v1::Relation::Head as i32 => false,

@@ -167,6 +167,15 @@ impl Column {
         )
     }
 
+    /// Whether the column holds a personal number or a unit's code, whose leading zeros count.
+    pub(super) fn has_fixed_width(self) -> bool {
+        let name = self.path().rsplit('.').next();
+        matches!(
+            name,
+            Some("pin" | "cmnd" | "mobile" | "province" | "district" | "ward")
+        )
+    }
+
     /// Whether every file must have this column.
     #[must_use]
     pub fn required(self) -> bool {

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use super::names::Target;
-use super::{COLUMNS, OpenError};
+use super::{COLUMNS, Column, OpenError, Settings};
 use crate::table::HEADER_NAMES_MIN;
 use crate::values::same_words;
 
@@ -81,9 +81,71 @@ impl std::fmt::Display for HeaderFault {
 }
 
 /// Resolves every name. An unknown one is refused, because ignoring a misspelt column loses data.
-pub(super) fn targets_of(names: &[String], map: &[Mapping]) -> Result<Vec<Target>, OpenError> {
-    let mut targets: Vec<_> = names.iter().map(|name| target_of(name, map)).collect();
+/// Appends the supplied columns that the header lacks, and returns the position of each.
+pub(super) fn targets_of(
+    names: &mut Vec<String>,
+    settings: &Settings,
+) -> Result<(Vec<Target>, Vec<usize>), OpenError> {
+    let mut targets: Vec<_> = names
+        .iter()
+        .map(|name| target_of(name, &settings.map))
+        .collect();
     let is_header = targets.iter().flatten().count() >= HEADER_NAMES_MIN;
+    apply(&settings.map, names, &mut targets)?;
+    let mut positions = Vec::new();
+    for supplied in &settings.supplied {
+        let known = targets.iter().position(|it| *it == Some(supplied.target));
+        positions.push(known.unwrap_or_else(|| {
+            names.push(supplied.target.name());
+            targets.push(Some(supplied.target));
+            names.len() - 1
+        }));
+    }
+    adapt(names, &settings.map, &mut targets);
+    Ok((check(names, targets, is_header)?, positions))
+}
+
+/// Decides the names whose meaning depends on the other columns.
+fn adapt(names: &[String], map: &[Mapping], targets: &mut [Option<Target>]) {
+    let given = targets.to_vec();
+    let has = |column: Column| given.contains(&Some(Target::Column(column)));
+    let has_units = |province: Column| [0, 1, 2, 4].iter().any(|part| has(province.offset(*part)));
+    for (position, (name, target)) in (1..).zip(names.iter().zip(targets)) {
+        if map
+            .iter()
+            .any(|it| it.position() == Some(position) || same_words(&it.source, name))
+        {
+            continue;
+        }
+        *target = Some(match *target {
+            Some(Target::Column(Column::FamilyName))
+                if same_words(name, "họ") && !has(Column::MiddleName) =>
+            {
+                Target::FamilyAndMiddle
+            }
+            Some(Target::Address(province)) if has_units(province) => {
+                Target::Column(province.offset(3))
+            }
+            Some(Target::Column(detail))
+                if detail.name().ends_with("_detail") && name != detail.name() =>
+            {
+                let province = COLUMNS[detail.position() - 3];
+                if has_units(province) {
+                    Target::Column(detail)
+                } else {
+                    Target::Address(province)
+                }
+            }
+            _ => continue,
+        });
+    }
+}
+
+fn apply(
+    map: &[Mapping],
+    names: &[String],
+    targets: &mut [Option<Target>],
+) -> Result<(), OpenError> {
     for mapping in map {
         match mapping.position() {
             Some(position) if (1..=names.len()).contains(&position) => {
@@ -98,18 +160,62 @@ pub(super) fn targets_of(names: &[String], map: &[Mapping]) -> Result<Vec<Target
             }
         }
     }
+    for (index, (name, target)) in names.iter().zip(&*targets).enumerate() {
+        let follows_name = matches!(
+            targets[..index].last(),
+            Some(Some(Target::FullName(_) | Target::NameEnd))
+        );
+        let cause = match target {
+            Some(Target::NameEnd) if !follows_name => "continues a name, but follows no full name",
+            Some(Target::Ignored)
+                if follows_name && Target::of_name(name) == Some(Target::NameEnd) =>
+            {
+                "holds the end of the name before it and cannot be ignored: remove its --map"
+            }
+            Some(Target::FullName(Column::FamilyName))
+                if targets.get(index + 1) == Some(&Some(Target::Column(Column::GivenName))) =>
+            {
+                "is a full name before a given name: if it lacks the given name, use --map to read \
+                 it as family_and_middle_name; if it is complete, ignore the next column"
+            }
+            _ => continue,
+        };
+        return Err(OpenError::Malformed(format!(
+            "column {} {cause}",
+            index + 1
+        )));
+    }
+    Ok(())
+}
+
+fn check(
+    names: &[String],
+    mut targets: Vec<Option<Target>>,
+    is_header: bool,
+) -> Result<Vec<Target>, OpenError> {
     let mut fault = HeaderFault::default();
+    let mut unpaired: Vec<Target> = Vec::new();
     let mut columns = Vec::new();
     for (position, (name, target)) in (1..).zip(names.iter().zip(&mut targets)) {
         if target.is_none() && !name.is_empty() {
             fault.unknown.push(label(position, name, is_header));
         }
-        for column in target.get_or_insert(Target::Unnamed).columns() {
+        let target = *target.get_or_insert(Target::Unnamed);
+        if let Some(at) = unpaired.iter().position(|it| it.partner() == Some(target)) {
+            unpaired.remove(at);
+            continue;
+        }
+        unpaired.push(target);
+        for column in target.columns() {
             if columns.contains(column) {
                 fault.repeated.push(column.name().to_owned());
             }
             columns.push(*column);
         }
+    }
+    // A PIN starts with the province of birth registration.
+    if columns.contains(&Column::Pin) {
+        columns.push(Column::BirthRegistrationProvince);
     }
     for column in COLUMNS {
         if column.required() && !columns.contains(column) {

@@ -6,12 +6,22 @@
 mod collection;
 mod column;
 mod command;
+mod footer;
 mod form;
 mod header;
+mod heading;
+mod household;
 mod json;
+mod layout;
 mod names;
+#[cfg(test)]
+mod office_tests;
+mod placeholder;
 mod reader;
 mod repair;
+mod settings;
+mod sheets;
+mod tally;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -22,6 +32,7 @@ pub use command::{column_of, command_of, parse_date};
 pub use form::Form;
 pub use header::{HeaderFault, Mapping};
 pub use reader::{LINE_BYTES_MAX, OpenError, Reader, Row};
+pub use settings::{EthnicCodes, Settings, Supplied};
 pub use writer::Writer;
 
 use std::path::Path;

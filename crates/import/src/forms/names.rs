@@ -1,11 +1,16 @@
 //! The English and Vietnamese names that a header can use, and the columns they fill.
 
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use super::{COLUMNS, Column, Form};
-use crate::values::{is_one_of, split_name};
+use super::{COLUMNS, Column};
+use crate::values::{letters, same_words};
 
 const IGNORED: &str = "STT|TT|số thứ tự|ghi chú|note|notes|remarks|refusal";
+/// The last column of a workbook of refused rows.
+pub(super) const REFUSAL: &str = "refusal";
+/// Follows the name of a header cell in the further columns over which it is merged.
+pub(super) const CONTINUED: &str = " (continued)";
 
 const SINGLE: &[(Column, &str)] = &[
     (Column::FormNumber, "số phiếu|mã phiếu"),
@@ -16,18 +21,21 @@ const SINGLE: &[(Column, &str)] = &[
     (Column::FamilyName, "họ"),
     (Column::MiddleName, "tên đệm|chữ đệm"),
     (Column::GivenName, "tên"),
-    (
-        Column::BirthDate,
-        "ngày sinh|năm sinh|ngày tháng năm sinh|date of birth",
-    ),
+    (Column::BirthDate, BIRTH_DATE),
     (Column::Sex, "giới tính|gender"),
     (Column::Ethnicity, "dân tộc"),
     (Column::Religion, "tôn giáo"),
     (Column::Nationalities, "quốc tịch|nationality"),
-    (Column::MaritalStatus, "tình trạng hôn nhân"),
+    (Column::MaritalStatus, "tình trạng hôn nhân|hôn nhân"),
     (Column::BloodGroup, "nhóm máu"),
-    (Column::HouseholdNumber, "số hộ khẩu|số sổ hộ khẩu|mã hộ"),
-    (Column::HouseholdRelation, "quan hệ với chủ hộ"),
+    (
+        Column::HouseholdNumber,
+        "số hộ khẩu|số sổ hộ khẩu|mã hộ|số hộ|hộ số",
+    ),
+    (
+        Column::HouseholdRelation,
+        "quan hệ với chủ hộ|quan hệ chủ hộ",
+    ),
     (Column::TemporaryFrom, "tạm trú từ ngày"),
     (Column::TemporaryUntil, "tạm trú đến ngày"),
     (Column::AbsenceFrom, "tạm vắng từ ngày"),
@@ -38,27 +46,34 @@ const SINGLE: &[(Column, &str)] = &[
     (Column::Email, "thư điện tử"),
 ];
 const FULL_NAME: &str = "họ và tên|họ tên|họ, chữ đệm và tên";
-const PIN: &str = "số định danh|số định danh cá nhân|số ĐDCN|CCCD|số CCCD";
+const BIRTH_DATE: &str = "ngày sinh|năm sinh|ngày tháng năm sinh|date of birth";
+const PIN: &str = "số căn cước|số định danh|số định danh cá nhân|số ĐDCN|CCCD|số CCCD";
 const CMND: &str = "CMND|số CMND";
 
 /// A place's column is named by a part and a place, as in "mã tỉnh khai sinh".
 const PLACE_PARTS: [&str; 5] = [
-    "tỉnh|mã tỉnh",
+    "tỉnh|mã tỉnh|tỉnh/thành phố|tỉnh/TP",
     "huyện|mã huyện|quận/huyện",
     "xã|mã xã|phường/xã|xã/phường",
-    "địa chỉ",
+    "địa chỉ|thôn|xóm|thôn/xóm|số nhà",
     "quốc gia",
 ];
 const PLACES: &[(Column, &str)] = &[
     (
         Column::BirthRegistrationProvince,
-        "khai sinh|đăng ký khai sinh",
+        "khai sinh|đăng ký khai sinh|nơi đăng ký khai sinh|nơi khai sinh",
     ),
-    (Column::NativeProvince, "quê quán"),
-    (Column::PermanentProvince, "thường trú"),
-    (Column::TemporaryProvince, "tạm trú"),
+    (Column::NativeProvince, "quê quán|nguyên quán"),
+    (
+        Column::PermanentProvince,
+        "thường trú|nơi thường trú|hộ khẩu thường trú|nơi đăng ký thường trú|HKTT",
+    ),
+    (Column::TemporaryProvince, "tạm trú|nơi tạm trú"),
     (Column::AbsenceProvince, "tạm vắng"),
-    (Column::CurrentProvince, "hiện tại|nơi ở hiện tại"),
+    (
+        Column::CurrentProvince,
+        "hiện tại|nơi ở hiện tại|chỗ ở hiện nay",
+    ),
     (Column::DeathProvince, "nơi chết"),
     (Column::BirthProvince, "nơi sinh"),
 ];
@@ -70,8 +85,8 @@ const RELATIVES: &[(Column, &str)] = &[
     (Column::HeadFamilyName, "chủ hộ"),
 ];
 
-/// Every target with its names, separated by `|`.
-static NAMES: LazyLock<Vec<(Target, String)>> = LazyLock::new(|| {
+/// Every name with its target, by the name's letters.
+static NAMES: LazyLock<HashMap<String, Vec<(Target, String)>>> = LazyLock::new(|| {
     let mut names: Vec<_> = COLUMNS
         .iter()
         .map(|column| (Target::Column(*column), column.name().to_owned()))
@@ -80,6 +95,8 @@ static NAMES: LazyLock<Vec<(Target, String)>> = LazyLock::new(|| {
         let mut all = vec![target.name()];
         for owner in owners.split('|') {
             all.extend(parts.split('|').map(|part| format!("{part} {owner}")));
+            // A header of two rows puts the owner first.
+            all.extend(parts.split('|').map(|part| format!("{owner} {part}")));
         }
         names.push((target, all.join("|")));
     };
@@ -96,7 +113,12 @@ static NAMES: LazyLock<Vec<(Target, String)>> = LazyLock::new(|| {
     for (column, parts) in SINGLE {
         add(Target::Column(*column), parts, "");
     }
+    for (sex, name) in [("male", "nam"), ("female", "nữ")] {
+        add(Target::BirthDateOf(sex), BIRTH_DATE, name);
+        add(Target::MarkOf(sex), "giới tính", name);
+    }
     for (first, place) in PLACES {
+        add(Target::Address(*first), place, "");
         for (offset, parts) in PLACE_PARTS.iter().enumerate() {
             add(Target::Column(first.offset(offset)), parts, place);
         }
@@ -108,7 +130,17 @@ static NAMES: LazyLock<Vec<(Target, String)>> = LazyLock::new(|| {
         }
     }
     names.push((Target::Ignored, IGNORED.to_owned()));
-    names
+    names.push((Target::NameEnd, Target::NameEnd.name()));
+    let mut index = HashMap::<_, Vec<_>>::new();
+    for (target, names) in names {
+        for name in names.split('|') {
+            index
+                .entry(letters(name).collect())
+                .or_default()
+                .push((target, name.to_owned()));
+        }
+    }
+    index
 });
 
 /// What a column of a file is read as.
@@ -118,6 +150,14 @@ pub(super) enum Target {
     /// A whole name, which fills this family name column and the next two.
     FullName(Column),
     FamilyAndMiddle,
+    /// More of the whole name in the column before.
+    NameEnd,
+    /// A whole address, which fills this province column and the next four.
+    Address(Column),
+    /// The birth dates of one sex.
+    BirthDateOf(&'static str),
+    /// A cross for the persons of one sex.
+    MarkOf(&'static str),
     Ignored,
     /// A column without a name, whose cells must be empty.
     Unnamed,
@@ -128,8 +168,17 @@ impl Target {
         if name.is_empty() {
             return None;
         }
+        if let Some(Self::FullName(_)) = name.strip_suffix(CONTINUED).and_then(Self::of_name) {
+            return Some(Self::NameEnd);
+        }
+        // An exported list has the names of units beside their codes.
+        let unit = name.strip_suffix("_name").and_then(Column::of_name);
+        if name == "permanent_today" || unit.is_some_and(Column::has_fixed_width) {
+            return Some(Self::Ignored);
+        }
         Column::of_name(name).map(Self::Column).or_else(|| {
-            let found = NAMES.iter().find(|(_, names)| is_one_of(name, names));
+            let mut named = NAMES.get(&letters(name).collect::<String>())?.iter();
+            let found = named.find(|(_, known)| same_words(name, known));
             found.map(|(target, _)| *target)
         })
     }
@@ -139,6 +188,10 @@ impl Target {
             Self::Column(column) => column.name().to_owned(),
             Self::FullName(family) => family.name().replace("family", "full"),
             Self::FamilyAndMiddle => "family_and_middle_name".to_owned(),
+            Self::NameEnd => "name_continued".to_owned(),
+            Self::Address(province) => province.name().replace("province", "address"),
+            Self::BirthDateOf(sex) => format!("{sex}_birth_date"),
+            Self::MarkOf(sex) => format!("{sex}_mark"),
             Self::Ignored | Self::Unnamed => "-".to_owned(),
         }
     }
@@ -148,29 +201,25 @@ impl Target {
             Self::Column(column) => &COLUMNS[column.position()..][..1],
             Self::FullName(family) => &COLUMNS[family.position()..][..3],
             Self::FamilyAndMiddle => &[Column::FamilyName, Column::MiddleName],
-            Self::Ignored | Self::Unnamed => &[],
+            Self::Address(province) => &COLUMNS[province.position()..][..5],
+            Self::BirthDateOf(_) => &[Column::BirthDate, Column::Sex],
+            Self::MarkOf(_) => &[Column::Sex],
+            Self::NameEnd | Self::Ignored | Self::Unnamed => &[],
         }
     }
 
-    pub(super) fn fill(self, form: &mut Form, cell: &str) -> Result<(), &'static str> {
+    /// The column that a fault is reported for.
+    pub(super) fn column(self) -> Option<Column> {
+        self.columns().first().copied()
+    }
+
+    /// The column of the other sex, which fills the same columns in other rows.
+    pub(super) fn partner(self) -> Option<Self> {
+        let other = |sex| if sex == "male" { "female" } else { "male" };
         match self {
-            Self::Column(column) => form.set(column, cell),
-            Self::FullName(family) if !cell.trim().is_empty() => {
-                let name = split_name(cell).ok_or("must be a full name, or family|middle|given")?;
-                form.set(family, name.family);
-                form.set(family.offset(1), name.middle);
-                form.set(family.offset(2), name.given);
-            }
-            Self::FamilyAndMiddle => {
-                let (family, middle) = cell
-                    .trim()
-                    .split_once(char::is_whitespace)
-                    .unwrap_or((cell, ""));
-                form.set(Column::FamilyName, family);
-                form.set(Column::MiddleName, middle);
-            }
-            Self::FullName(_) | Self::Ignored | Self::Unnamed => {}
+            Self::BirthDateOf(sex) => Some(Self::BirthDateOf(other(sex))),
+            Self::MarkOf(sex) => Some(Self::MarkOf(other(sex))),
+            _ => None,
         }
-        Ok(())
     }
 }

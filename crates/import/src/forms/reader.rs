@@ -1,15 +1,22 @@
 //! Reading forms from a table or JSON Lines, one row at a time, each with its own verdict.
 
+use std::borrow::Cow;
+use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
 use banyan_wire::v1;
 
+use super::household::{self, Head, Households};
+use super::layout::Layout;
 use super::names::Target;
+use super::sheets::{self, Sheets};
+use super::tally::Tally;
 use super::{
-    COLUMNS, Column, Form, FormFault, Format, HeaderFault, Mapping, command, header, json, repair,
+    COLUMNS, Column, Form, FormFault, Format, HeaderFault, Mapping, Settings, command, footer,
+    json, placeholder, repair,
 };
 use crate::table::{Options, Table};
-use crate::values;
+use crate::values::{self, Font};
 
 /// Longest line that is read, in bytes. A longer one is refused and skipped without being held in memory.
 pub const LINE_BYTES_MAX: usize = 64 * 1024;
@@ -24,7 +31,7 @@ pub enum OpenError {
     #[error("file is empty: a CSV file starts with a line that names its columns")]
     Empty,
     /// The file or its header is unreadable, or does not fit the options.
-    #[error("header cannot be read: {0}")]
+    #[error("file cannot be read: {0}")]
     Malformed(String),
     /// The header's names do not fit.
     #[error("invalid header: {0}")]
@@ -51,14 +58,37 @@ pub struct Row {
 /// Reads rows. One bad line never disturbs its neighbours.
 pub struct Reader<R: BufRead> {
     table: Table<R>,
+    later_sheets: VecDeque<Table<R>>,
     format: Format,
-    header: Vec<String>,
-    header_line: u64,
-    targets: Vec<Target>,
-    lacks_nationality: bool,
+    layout: Layout,
+    settings: Settings,
+    /// `None` for JSON and canonical CSV, whose rows are read alone.
+    context: Option<Context>,
+    notes: Vec<String>,
+    tally: Tally,
+    has_tall_header: bool,
+    earlier_blank_rows: u64,
     /// Decided from the start of the file, so that a resumed import decides the same.
     month_first: bool,
 }
+
+/// What a row of an office's list can take from the rows above it.
+struct Context {
+    above: Option<Form>,
+    households: Households,
+}
+
+impl Context {
+    fn new(layout: &Layout) -> Self {
+        Self {
+            above: None,
+            households: Households::new(layout.supplies_residence()),
+        }
+    }
+}
+
+/// A form with the faults found in reading it.
+type Reading = (Form, Vec<FormFault>);
 
 impl<R: BufRead> std::fmt::Debug for Reader<R> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -104,62 +134,105 @@ impl<R: BufRead> Reader<R> {
         map: &[Mapping],
         stop: &dyn Fn() -> bool,
     ) -> Result<Self, OpenError> {
-        let mut table = Table::open_until(input, options, stop)?;
-        let header = match format {
-            Format::Csv => table.read_header(|name| header::target_of(name, map).is_some())?,
-            Format::JsonLines if map.is_empty() => COLUMNS
-                .iter()
-                .map(|column| column.name().to_owned())
-                .collect(),
+        let settings = Settings {
+            map: map.to_vec(),
+            ..Settings::default()
+        };
+        Self::open_as(input, format, options, &settings, stop)
+    }
+
+    /// [`Self::open_until`] with every setting.
+    ///
+    /// # Errors
+    /// As [`Self::open_until`].
+    pub fn open_as(
+        input: R,
+        format: Format,
+        options: &Options,
+        settings: &Settings,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Self, OpenError> {
+        let tables = Table::open_all(input, options, stop)?;
+        let font = options.encoding.as_deref().and_then(Font::of_label);
+        let mut sheets = match format {
+            Format::Csv => sheets::read(tables, &settings.map, font)?,
+            Format::JsonLines
+                if settings.map.is_empty() && settings.supplied.is_empty() && font.is_none() =>
+            {
+                Sheets {
+                    tables: tables.into(),
+                    names: COLUMNS.iter().map(|it| it.name().to_owned()).collect(),
+                    notes: Vec::new(),
+                    has_tall_header: false,
+                }
+            }
             Format::JsonLines => {
-                return Err(OpenError::Malformed("--map does not apply to JSON".into()));
+                return Err(OpenError::Malformed(
+                    "--map does not apply to JSON, nor do supplied values and fonts".into(),
+                ));
             }
         };
-        let targets = header::targets_of(&header, map)?;
+        let table = sheets.tables.pop_front().ok_or(OpenError::Empty)?;
+        let layout = Layout::new(sheets.names, options, settings)?;
+        let is_list = format == Format::Csv && (table.sheet.is_some() || !layout.is_canonical());
         Ok(Self {
-            header_line: table.record.line,
-            lacks_nationality: !targets.contains(&Target::Column(Column::Nationalities)),
-            month_first: values::suggests_month_first(&String::from_utf8_lossy(table.ahead())),
+            month_first: suggests_month_first(&table),
             table,
+            later_sheets: sheets.tables,
             format,
-            header,
-            targets,
+            settings: settings.clone(),
+            context: is_list.then(|| Context::new(&layout)),
+            layout,
+            notes: sheets.notes,
+            tally: Tally::default(),
+            has_tall_header: sheets.has_tall_header,
+            earlier_blank_rows: 0,
         })
     }
 
-    /// Each name in the header and what it is read as; `-` if it is ignored.
+    /// Each name in the header, then each supplied column, and what it is read as; `-` if it is
+    /// ignored.
     pub fn columns(&self) -> impl Iterator<Item = (&str, String)> {
-        self.header
-            .iter()
-            .map(String::as_str)
-            .zip(self.targets.iter().map(|target| target.name()))
+        let targets = self.layout.targets.iter().map(|target| target.name());
+        self.layout.names.iter().map(String::as_str).zip(targets)
     }
 
-    /// What the reader skips or assumes in this file.
+    /// Whether a header has more than one row. Release 0.2 counted the others as rows.
+    #[must_use]
+    pub fn has_tall_header(&self) -> bool {
+        self.has_tall_header
+    }
+
+    /// What the reader assumes in this file, and what it has skipped or reinterpreted so far.
     #[must_use]
     pub fn notes(&self) -> Vec<String> {
-        let mut notes = Vec::new();
-        if self.header_line > 1 {
-            notes.push(format!(
-                "the header is on line {}; the lines above it are skipped",
-                self.header_line
-            ));
-        }
-        for (position, (name, target)) in (1..).zip(self.header.iter().zip(&self.targets)) {
-            if *target == Target::Ignored {
-                notes.push(format!("column {position} ({name}) is ignored"));
+        let (mut notes, layout) = (self.notes.clone(), &self.layout);
+        for (position, (name, target)) in (1..).zip(layout.names.iter().zip(&layout.targets)) {
+            match target {
+                Target::Ignored => notes.push(format!("column {position} ({name}) is ignored")),
+                Target::NameEnd => {
+                    notes.push(format!("column {position} continues the name before it"))
+                }
+                _ => {}
             }
         }
-        if self.lacks_nationality {
+        if layout.lacks_nationality {
             notes.push("there is no nationalities column, so every row gets VN".to_owned());
         }
+        if layout.takes_province_from_pin {
+            notes.push("the province of birth registration is taken from the PIN".to_owned());
+        }
+        if self.context.is_some() && layout.position(Column::Ethnicity).is_some() {
+            notes.push(self.settings.ethnic_codes.note().to_owned());
+        }
+        notes.extend(self.tally.notes());
         notes
     }
 
     /// Blank rows passed so far.
     #[must_use]
     pub fn blank_rows(&self) -> u64 {
-        self.table.blank_rows
+        self.earlier_blank_rows + self.table.blank_rows
     }
 
     /// Skips the next `count` rows that the iterator would yield, to resume an import.
@@ -168,8 +241,11 @@ impl<R: BufRead> Reader<R> {
     /// Whatever the input reports.
     pub fn skip_rows(&mut self, count: u64) -> io::Result<()> {
         for _ in 0..count {
-            if !self.table.advance()? {
+            if !self.advance()? {
                 break;
+            }
+            if self.context.is_some() {
+                self.read()?;
             }
         }
         Ok(())
@@ -181,24 +257,24 @@ impl<R: BufRead> Reader<R> {
     /// # Errors
     /// Whatever the input reports; `InvalidData` if no row ahead starts on that line.
     pub fn cells_at(&mut self, line: u64) -> io::Result<Vec<String>> {
-        while self.table.record.line < line && self.table.advance()? {}
-        if self.table.record.line != line {
+        while self.table.line() < line && self.advance()? {}
+        if self.table.line() != line {
             return Err(io::ErrorKind::InvalidData.into());
         }
         let cells = match self.format {
             Format::Csv => self
-                .table
-                .cells()
+                .layout
+                .cells(&self.table)
                 .ok()
-                .map(|cells| cells.map(str::to_owned).collect()),
+                .map(|cells| cells.into_iter().map(Cow::into_owned).collect()),
             Format::JsonLines => self
-                .form()
+                .plain_form()
                 .ok()
-                .map(|form| form.values().map(str::to_owned).collect()),
+                .map(|(form, _)| form.values().map(str::to_owned).collect()),
         };
         let mut cells = cells
             .unwrap_or_else(|| vec![String::from_utf8_lossy(&self.table.record.raw).into_owned()]);
-        cells.resize(self.header.len(), String::new());
+        cells.resize(self.layout.names.len(), String::new());
         Ok(cells)
     }
 
@@ -207,54 +283,126 @@ impl<R: BufRead> Reader<R> {
     /// # Errors
     /// Whatever the input reports; a line that is no form, as `InvalidData`.
     pub fn next_form(&mut self) -> io::Result<Option<Form>> {
-        let form = self.table.advance()?.then(|| self.form());
-        form.transpose()
-            .map_err(|_| io::ErrorKind::InvalidData.into())
+        if !self.advance()? {
+            return Ok(None);
+        }
+        match self.read()? {
+            (form, faults) if faults.is_empty() => Ok(Some(form)),
+            _ => Err(io::ErrorKind::InvalidData.into()),
+        }
     }
 
-    fn form(&self) -> Result<Form, Vec<FormFault>> {
-        let unreadable = |message| vec![FormFault::of_row(message)];
-        if self.format == Format::JsonLines {
-            let text = self.table.text().map_err(unreadable)?;
-            return json::form_of(text.strip_prefix('\u{feff}').unwrap_or(text));
-        }
-        let (mut form, mut faults) = (Form::new(), Vec::new());
-        let cells = self.table.cells().map_err(unreadable)?.enumerate();
-        for (index, cell) in cells.filter(|(_, cell)| !cell.is_empty()) {
-            let target = self.targets[index];
-            if let Some(column) = target.columns().first() {
-                let checked = self.table.check_cell(cell, column.takes_date());
-                if let Err(cause) = checked.and_then(|()| target.fill(&mut form, cell)) {
-                    faults.push(FormFault::of(*column, cause));
+    /// Moves to the next row, past footers and on to the next sheet.
+    fn advance(&mut self) -> io::Result<bool> {
+        loop {
+            if self.table.advance()? {
+                if self.context.is_none() || !footer::starts(&mut self.table, self.layout.font)? {
+                    return Ok(true);
                 }
-            } else if target == Target::Unnamed && !cell.trim().is_empty() {
-                let position = index + 1;
-                faults.push(FormFault::of_row(format!(
-                    "column {position} has no name: name it, or ignore it with --map {position}=-"
-                )));
+                let (line, mut count) = (self.table.line(), 1);
+                while self.table.advance()? {
+                    count += 1;
+                }
+                self.notes.push(format!(
+                    "rows of the footer from line {line} on, skipped: {count}"
+                ));
             }
+            let Some(next) = self.later_sheets.pop_front() else {
+                return Ok(false);
+            };
+            self.earlier_blank_rows += self.table.blank_rows;
+            self.month_first = suggests_month_first(&next);
+            self.table = next;
+            self.context = self.context.as_ref().map(|_| Context::new(&self.layout));
         }
-        if self.lacks_nationality {
-            form.set(Column::Nationalities, "VN");
+    }
+
+    /// A row that stands alone, and whether it may have placeholders.
+    fn plain_form(&self) -> Result<(Form, bool), Vec<FormFault>> {
+        let unreadable = |message| vec![FormFault::of_row(message)];
+        if self.format == Format::Csv {
+            return self.layout.plain_form(&self.table).map_err(unreadable);
         }
-        if faults.is_empty() {
-            Ok(form)
+        let text = self.table.text().map_err(unreadable)?;
+        let form = json::form_of(text.strip_prefix('\u{feff}').unwrap_or(text))?;
+        let has_marks = form.values().any(placeholder::may_be_mark);
+        Ok((form, has_marks))
+    }
+
+    fn read(&mut self) -> io::Result<Reading> {
+        let mut tally = std::mem::take(&mut self.tally);
+        let reading = self.read_counting(&mut tally);
+        self.tally = tally;
+        reading
+    }
+
+    fn read_counting(&mut self, tally: &mut Tally) -> io::Result<Reading> {
+        let (mut form, faults) = if let Some(mut context) = self.context.take() {
+            let reading = self.list_form(&mut context, tally);
+            self.context = Some(context);
+            reading?
+        } else {
+            match self.plain_form() {
+                Ok((mut form, true)) => {
+                    let mut faults = Vec::new();
+                    placeholder::clear(&mut form, tally, &mut faults);
+                    (form, faults)
+                }
+                Ok((form, false)) => (form, Vec::new()),
+                Err(faults) => (Form::new(), faults),
+            }
+        };
+        self.layout.add_defaults(&mut form);
+        self.settings.ethnic_codes.convert(&mut form);
+        Ok((form, faults))
+    }
+
+    fn list_form(&mut self, context: &mut Context, tally: &mut Tally) -> io::Result<Reading> {
+        let (table, layout) = (&mut self.table, &self.layout);
+        if layout.is_corrections {
+            context.above = None;
+            context.households.interrupt();
+        }
+        let (mut form, mut faults) = layout
+            .form(table, context.above.as_ref(), tally)
+            .unwrap_or_else(|cause| (Form::new(), vec![FormFault::of_row(cause)]));
+        placeholder::clear(&mut form, tally, &mut faults);
+        if table.is_hidden() && self.settings.include_hidden {
+            tally.count("hidden or struck-out rows, included");
+        } else if table.is_hidden() {
+            tally.count("hidden or struck-out rows, refused");
+            faults.push(FormFault::of_row(
+                "is hidden or struck out: delete it, restore it, or use --include-hidden",
+            ));
+        }
+        let below = |number: &str, adjacent| head_below(table, layout, number, adjacent);
+        let fault = context
+            .households
+            .complete(&mut form, &faults, below, tally)?;
+        faults.extend(fault);
+        context.above = faults.is_empty().then(|| form.clone());
+        Ok((form, faults))
+    }
+
+    fn row(&mut self) -> io::Result<Row> {
+        let (form, mut faults) = self.read()?;
+        let form_number = form.get(Column::FormNumber).to_owned();
+        if self.month_first {
+            faults.extend(repair::check_date_order(&form).err().unwrap_or_default());
+        }
+        let mut content = if faults.is_empty() {
+            // A row that stands alone is read again if needed, which spares valid rows the copy.
+            let copy = self.context.is_some().then(|| form.clone());
+            // A valid row is sent exactly as written: its key must always carry the same command.
+            match (command::command_of(form), copy) {
+                (Ok(command), _) => Ok(command),
+                (Err(_), Some(form)) => repair::command_of(form),
+                (Err(_), None) => repair::command_of(self.read_counting(&mut Tally::default())?.0),
+            }
         } else {
             Err(faults)
-        }
-    }
-
-    fn row(&self) -> Row {
+        };
         let record = &self.table.record;
-        let mut form_number = String::new();
-        let mut content = self.form().and_then(|form| {
-            form.get(Column::FormNumber).clone_into(&mut form_number);
-            if self.month_first {
-                repair::check_date_order(&form)?;
-            }
-            // A valid row is sent exactly as written: its key must always carry the same command.
-            command::command_of(form).or_else(|_| repair::command_of(self.form()?))
-        });
         if let Err(faults) = &mut content
             && record.lacks_line_end
             && faults.iter().any(|fault| fault.column == "row")
@@ -263,14 +411,14 @@ impl<R: BufRead> Reader<R> {
                 "file ends inside this row: it may have been cut off",
             ));
         }
-        Row {
-            line: record.line,
+        Ok(Row {
+            line: self.table.line(),
             ordinal: record.ordinal,
             end_offset: self.table.offset(),
             key_bits: key_bits(record.ordinal, &record.raw),
             form_number,
             content,
-        }
+        })
     }
 }
 
@@ -278,11 +426,46 @@ impl<R: BufRead> Iterator for Reader<R> {
     type Item = io::Result<Row>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.table
-            .advance()
-            .map(|found| found.then(|| self.row()))
-            .transpose()
+        match self.advance() {
+            Ok(true) => Some(self.row()),
+            Ok(false) => None,
+            Err(error) => Some(Err(error)),
+        }
     }
+}
+
+fn suggests_month_first<R: BufRead>(table: &Table<R>) -> bool {
+    values::suggests_month_first(&String::from_utf8_lossy(table.ahead()))
+}
+
+/// Finds the head of a household in the next 64 KiB; if `adjacent`, before any other household.
+fn head_below<R: BufRead>(
+    table: &mut Table<R>,
+    layout: &Layout,
+    number: &str,
+    adjacent: bool,
+) -> io::Result<Option<Head>> {
+    let Some(number_at) = layout.position(Column::HouseholdNumber) else {
+        return Ok(None);
+    };
+    let (mut ahead, mut tally) = (table.peek()?.0, Tally::default());
+    while ahead.advance()? {
+        let cell = |index| ahead.loose_cells().nth(index).unwrap_or_default().trim();
+        if cell(number_at) != number {
+            if adjacent {
+                break;
+            }
+            continue;
+        }
+        if let Ok((mut form, faults)) = layout.form(&ahead, None, &mut tally)
+            && !ahead.is_hidden()
+            && household::is_head(form.get(Column::HouseholdRelation)) == Some(true)
+        {
+            placeholder::clear(&mut form, &mut tally, &mut Vec::new());
+            return Ok(Head::of(&form, &faults));
+        }
+    }
+    Ok(None)
 }
 
 /// What a row's idempotency key has beside its time. All rows of a file share the time, so the ordinal by the thousand comes

@@ -1,6 +1,5 @@
 //! The second reading of a form that is invalid as written: spaces, names for codes, lost zeros.
 
-use banyan_domain::AreaCode;
 use banyan_wire::{text, v1};
 
 use super::{COLUMNS, Column, Form, FormFault, command};
@@ -9,21 +8,60 @@ use crate::values;
 /// Normalises every cell and builds the command.
 pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<FormFault>> {
     let mut faults = Vec::new();
-    // In this order, a province is resolved before its district and ward.
     for column in COLUMNS {
         match normalise(&form, *column) {
             Ok(value) => *form.value_mut(*column) = value,
             Err(cause) => faults.push(FormFault::of(*column, cause)),
         }
     }
+    let mut unresolved = Vec::new();
+    for province in COLUMNS.iter().filter(|it| it.name().ends_with("_province")) {
+        let texts = [0, 1, 2].map(|level| form.get(province.offset(level)));
+        match lookup(&form, *province).codes(texts) {
+            Ok(codes) => (0..)
+                .zip(codes)
+                .for_each(|(level, code)| form.set(province.offset(level), code)),
+            Err((level, cause)) => {
+                faults.push(FormFault::of(province.offset(level), cause));
+                unresolved.extend((0..3).map(|level| province.offset(level).name()));
+            }
+        }
+    }
+    keep_relation_text(&mut form);
     let command = command::command_of(form);
     if faults.is_empty() {
         return command;
     }
     let mut others = command.err().unwrap_or_default();
     others.retain(|other| faults.iter().all(|fault| fault.column != other.column));
+    others.retain(|other| !unresolved.contains(&other.column.as_str()));
     faults.extend(others);
     Err(faults)
+}
+
+/// How the names in the place that starts with this column are resolved.
+pub(super) fn lookup(form: &Form, province: Column) -> values::Lookup {
+    let past = [
+        Column::BirthRegistrationProvince,
+        Column::BirthProvince,
+        Column::NativeProvince,
+        Column::DeathProvince,
+    ];
+    values::Lookup {
+        issued: values::date(form.get(Column::Issued)).ok(),
+        is_past: past.contains(&province),
+    }
+}
+
+/// A relation such as "con dâu" is stored as `other`, with its words.
+fn keep_relation_text(form: &mut Form) {
+    let relation = form.get(Column::HouseholdRelation).to_owned();
+    if form.get(Column::HouseholdRelationText).is_empty()
+        && text::is_everyday_word(&relation)
+        && values::word(&relation, &values::RELATIONS) == Ok(v1::Relation::Other as i32)
+    {
+        form.set(Column::HouseholdRelationText, relation);
+    }
 }
 
 /// Refuses ambiguous dates, for a file that seems to put the month first.
@@ -47,24 +85,11 @@ fn normalise(form: &Form, column: Column) -> Result<String, String> {
     if text.is_empty() {
         return Ok(String::new());
     }
-    let unit = |width, levels_above| {
-        let mut above = COLUMNS[..column.position()].iter().rev().take(levels_above);
-        let parent = above.find_map(|column| AreaCode::parse(form.get(*column)).ok());
-        values::unit(
-            text,
-            width,
-            parent,
-            values::date(form.get(Column::Issued)).ok(),
-        )
-    };
     let name = column.path().rsplit('.').next().unwrap_or_default();
     Ok(match name {
         "pin" => values::personal_number(text, 12)?,
         "cmnd" => values::personal_number(text, 9)?,
         "mobile" => values::personal_number(text, 10)?,
-        "province" => unit(2, 0)?,
-        "district" => unit(3, 1)?,
-        "ward" => unit(5, 2)?,
         "nationalities" => text::countries(text).join(";"),
         _ => text::normalise(name, text)?,
     })

@@ -47,6 +47,23 @@ fn office_values_equal_clean_ones() {
             "01,00004,2024-03-04",
         ),
         (place, "nghe an,,", "40,,"),
+        ("ethnicity,religion", "H’Mông,Tin lành", "08,08"),
+        ("ethnicity,religion", "kho mu,Không có", "23,00"),
+        ("ethnicity,religion", "Không rõ,chưa rõ", ","),
+        ("nationalities", "Hàn Quốc;United States;Nga", "KR;US;RU"),
+        ("marital_status", "Độc thân", "never_married"),
+        (
+            "pin,mobile,native_detail,issued",
+            "000000000000,0,-,(không rõ)",
+            ",,,",
+        ),
+        ("father_family_name,father_given_name", "Không,rõ", ","),
+        ("mother_full_name,spouse_full_name", "KHÔNG RÕ,Đã mất", ","),
+        (
+            "native_province,native_district,native_ward",
+            "Hà Nội,,Trúc Bạch",
+            "01,001,00004",
+        ),
     ] {
         assert_eq!(
             with(columns, typed),
@@ -67,13 +84,15 @@ fn unclear_values_are_refused_with_column_and_cause() {
         ("pin", "1187000001", "leading zeros"),
         ("pin", "4.01E+10", "rounded"),
         ("cmnd", "12000001", "leading zeros"),
-        ("household_relation", "Cháu", "one of"),
         ("household_relation", "Ba", "one of"),
+        ("issued", "2024-03-04 17:00", "time of day"),
+        ("death_date", "không rõ", "must be a date"),
+        ("native_detail", "nt", "ditto"),
         ("blood_group", "O-", "one of"),
         (place, "40,16.681", "plain digits"),
         (place, "79,4", "numbered unit"),
         (place, "79,Phường 4", "several units"),
-        (place, "01,Trúc Bạch", "July 2025"),
+        ("current_province,current_ward", "01,Trúc Bạch", "July 2025"),
     ] {
         let fault = with(columns, typed).unwrap_err().remove(0);
         assert!(

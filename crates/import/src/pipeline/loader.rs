@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use banyan_client::{CallError, Stats, Submission};
+use banyan_domain::ImportId;
 use banyan_wire::LOAD_FRAME_BYTES_MAX;
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{self, SubmitBatchRequest, SubmitBatchResponse, SubmitRequest};
@@ -48,7 +49,7 @@ type Sent = (Bytes, oneshot::Sender<Bytes>);
 
 /// `banyand load` at work. Clones are one.
 #[derive(Debug, Clone)]
-pub struct Loader(mpsc::UnboundedSender<Sent>);
+pub struct Loader(mpsc::UnboundedSender<Sent>, pub(super) Option<ImportId>);
 
 /// The process behind it.
 #[derive(Debug)]
@@ -95,7 +96,7 @@ impl Loading {
         }
         let mut loading = Loading {
             process,
-            loader: Loader(sender),
+            loader: Loader(sender, None),
             id: String::new(),
         };
         match greeted.await {
@@ -160,6 +161,7 @@ impl Loader {
                     ..SubmitRequest::default()
                 })
                 .collect(),
+            import_id: self.1.map(|it| it.to_string()).unwrap_or_default(),
             ..SubmitBatchRequest::default()
         };
         let answered = self.ask(request.encode_to_vec().into());

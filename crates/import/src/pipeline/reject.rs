@@ -1,5 +1,6 @@
 //! Rows that did not get in: each fault with its line, its field and its reason.
 
+use banyan_domain::FindingCode;
 use banyan_wire::v1;
 
 use super::{Fault, Progress};
@@ -32,6 +33,16 @@ pub(super) fn settle_outcome(
     rejects: &mut Vec<Reject>,
 ) {
     match &outcome.result {
+        Some(v1::outcome::Result::Accepted(accepted))
+            if accepted
+                .findings
+                .iter()
+                .any(|it| it.code == FindingCode::RecordVoided.label()) =>
+        {
+            let reason =
+                "this row was imported and then voided; save the file again to import it anew";
+            rejects.push(whole_row(mark, "", reason));
+        }
         Some(v1::outcome::Result::Accepted(_)) => {
             progress.imported += 1;
             progress.replayed += u64::from(outcome.replayed);

@@ -1,7 +1,7 @@
 //! Reads workbooks in a child process, so that a crafted file cannot end or exhaust the program.
 //!
 //! The child is the running program, started again with [`ARGUMENT`]. It reads a [`Request`] line
-//! and the file from standard input, and writes the CSV or a refusal to standard output.
+//! and the file from standard input, and writes the sheets or a refusal to standard output.
 
 use std::io::{self, BufRead as _, Read as _, Write as _};
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _, parent_id};
@@ -16,6 +16,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::Signal;
 use serde::{Deserialize, Serialize};
 
+use super::sheet::{Marks, Sheet};
 use super::workbook::{self, BYTES_MAX, ReadError};
 
 const ARGUMENT: &str = "--internal-read-workbook";
@@ -26,8 +27,8 @@ const PANICKED: i32 = 70;
 
 const MIB: u64 = 1 << 20;
 const MEMORY_BYTES_MAX: u64 = 1536 * MIB;
-/// The last cell and the line ends before it may pass the limit on a sheet's text.
-const OUTPUT_BYTES_MAX: u64 = BYTES_MAX as u64 + 2 * MIB;
+/// The text of the sheets and their marks.
+const OUTPUT_BYTES_MAX: u64 = 2 * BYTES_MAX as u64;
 /// Ends a child that is stuck without using CPU time.
 const WAIT_MAX: Duration = Duration::from_secs(15 * 60);
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
@@ -54,7 +55,7 @@ pub fn isolate_workbooks() {
     }
     panic::set_hook(Box::new(|_| process::exit(PANICKED)));
     let (output, code) = match serve() {
-        Ok(csv) => (csv, 0),
+        Ok(sheets) => (sheets, 0),
         Err(error) => (error.to_string().into_bytes(), REFUSED),
     };
     let mut stdout = io::stdout();
@@ -62,14 +63,14 @@ pub fn isolate_workbooks() {
     process::exit(written.map_or(1, |()| code));
 }
 
-/// [`workbook::to_csv`], in a child if the program allows it. `stop` ends the child early.
-pub(super) fn to_csv(
+/// [`workbook::read`], in a child if the program allows it. `stop` ends the child early.
+pub(super) fn read(
     file: &[u8],
     sheet: Option<&str>,
     stop: &dyn Fn() -> bool,
-) -> Result<Vec<u8>, ReadError> {
+) -> Result<Vec<Sheet>, ReadError> {
     if !ENABLED.load(Ordering::Relaxed) {
-        return workbook::to_csv(file, sheet);
+        return workbook::read(file, sheet);
     }
     let request = Request {
         parent: process::id(),
@@ -91,7 +92,7 @@ pub(super) fn to_csv(
     }
     let signal = status.signal().and_then(|it| Signal::try_from(it).ok());
     Err(match (status.code(), signal) {
-        (Some(0), _) => return Ok(output),
+        (Some(0), _) => return Ok(decode(&output)?),
         (Some(REFUSED), _) => ReadError::Refused(String::from_utf8_lossy(&output).into_owned()),
         (Some(PANICKED), _) => ReadError::Unreadable,
         // A failed allocation aborts.
@@ -161,7 +162,36 @@ fn serve() -> Result<Vec<u8>, ReadError> {
     allow_memory(128 * MIB + 8 * unpacked)?;
     let book = workbook::open(&file)?;
     allow_memory(MEMORY_BYTES_MAX)?;
-    workbook::convert(book, request.sheet.as_deref())
+    Ok(encode(&workbook::convert(book, request.sheet.as_deref())?)?)
+}
+
+/// Writes each sheet as a JSON line with the length of its CSV and its marks, and then the CSV.
+fn encode(sheets: &[Sheet]) -> io::Result<Vec<u8>> {
+    let mut output = Vec::new();
+    for sheet in sheets {
+        serde_json::to_writer(&mut output, &(sheet.csv.len(), &sheet.marks))?;
+        output.push(b'\n');
+        output.extend_from_slice(&sheet.csv);
+    }
+    Ok(output)
+}
+
+fn decode(mut output: &[u8]) -> io::Result<Vec<Sheet>> {
+    let mut sheets = Vec::new();
+    while !output.is_empty() {
+        let mut line = String::new();
+        output.read_line(&mut line)?;
+        let (length, marks): (usize, Marks) = serde_json::from_str(&line)?;
+        let csv;
+        (csv, output) = output
+            .split_at_checked(length)
+            .ok_or(io::ErrorKind::UnexpectedEof)?;
+        sheets.push(Sheet {
+            csv: csv.to_vec(),
+            marks,
+        });
+    }
+    Ok(sheets)
 }
 
 fn receive() -> io::Result<(Request, Vec<u8>)> {

@@ -135,7 +135,10 @@ fn a_merged_range_creates_no_rows_below_the_data() {
     let (sheet, format) = (book.add_worksheet(), rust_xlsxwriter::Format::new());
     sheet.merge_range(0, 0, 5_000, 0, "a", &format).unwrap();
     sheet.write_column(0, 1, ["b", "c"]).unwrap();
-    let csv = workbook::to_csv(&book.save_to_buffer().unwrap(), None).unwrap();
+    let csv = workbook::read(&book.save_to_buffer().unwrap(), None)
+        .unwrap()
+        .remove(0)
+        .csv;
     let csv = String::from_utf8(csv).unwrap().replace('"', "");
     assert_eq!(Vec::from_iter(csv.lines()), ["a,b", "a,c"]);
 }
@@ -153,7 +156,7 @@ fn a_workbook_has_dates_numbers_merged_cells_and_sheets() {
     sheet.write_with_format(3, 1, 1948, &date).unwrap();
     let file = book.save_to_buffer().unwrap();
     assert!(matches!(
-        workbook::to_csv(&file, None),
+        workbook::read(&file, None),
         Err(workbook::ReadError::SeveralSheets)
     ));
     let mut table = Table::open(
@@ -167,7 +170,7 @@ fn a_workbook_has_dates_numbers_merged_cells_and_sheets() {
     table.read_header(|name| name == "h").unwrap();
     for (line, day, number) in [
         (3, "2000-01-02", "40187000001"),
-        (4, workbook::YEAR_OR_DATE, ""),
+        (4, sheet::YEAR_OR_DATE, ""),
     ] {
         table.advance().unwrap();
         assert_eq!(table.record.line, line);

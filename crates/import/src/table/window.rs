@@ -2,15 +2,18 @@
 
 use std::io::{self, BufRead};
 
-use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
+use super::sheet::Sheet;
 use super::{LINE_BYTES_MAX, OpenError, Options, child, workbook};
+use crate::values::Font;
 
 /// Enough for the longest line and its line end.
 const LOOKAHEAD_BYTES: usize = LINE_BYTES_MAX + 3;
 
 pub(crate) struct Window<R> {
-    input: R,
+    /// `None` for a sheet, which is all in the buffer.
+    input: Option<R>,
     /// `None` for UTF-8, which is validated row by row.
     decoder: Option<Decoder>,
     buffer: Vec<u8>,
@@ -18,60 +21,87 @@ pub(crate) struct Window<R> {
     read_bytes: u64,
     consumed_bytes: u64,
     ended: bool,
-    pub(super) is_workbook: bool,
 }
 
 impl<R: BufRead> Window<R> {
     pub(crate) fn new(input: R) -> Self {
         Self {
-            input,
-            decoder: None,
-            buffer: Vec::new(),
-            position: 0,
-            read_bytes: 0,
-            consumed_bytes: 0,
+            input: Some(input),
             ended: false,
-            is_workbook: false,
+            ..Self::of_text(Vec::new(), 0)
         }
     }
 
-    /// Detects the file type and encoding from the first bytes. `stop` abandons a workbook.
+    /// A window over text that stands for `read_bytes` of a file.
+    pub(super) fn of_text(buffer: Vec<u8>, read_bytes: u64) -> Self {
+        Self {
+            input: None,
+            decoder: None,
+            buffer,
+            position: 0,
+            read_bytes,
+            consumed_bytes: 0,
+            ended: true,
+        }
+    }
+
+    /// Detects the file type and encoding from the first bytes. A workbook is read whole and
+    /// returned as its sheets, unless `stop` abandons it.
     pub(crate) fn detect(
         &mut self,
         options: &Options,
         stop: &dyn Fn() -> bool,
-    ) -> Result<(), OpenError> {
+    ) -> Result<Option<Vec<Sheet>>, OpenError> {
         let malformed = |message: &str| OpenError::Malformed(message.to_owned());
         self.fill()?;
+        if [workbook::ZIP_SIGNATURE, workbook::XLS_SIGNATURE]
+            .iter()
+            .any(|it| self.buffer.starts_with(it))
+        {
+            self.fill_to(workbook::BYTES_MAX + 1)?;
+            let sheets = child::read(
+                &std::mem::take(&mut self.buffer),
+                options.sheet.as_deref(),
+                stop,
+            );
+            return sheets
+                .map(Some)
+                .map_err(|error| malformed(&error.to_string()));
+        }
+        let label = options.encoding.as_deref().unwrap_or("utf-8");
         let encoding = match self.buffer[..] {
-            [b'P', b'K', 3, 4, ..] => {
-                self.fill_to(workbook::BYTES_MAX + 1)?;
-                self.buffer = child::to_csv(&self.buffer, options.sheet.as_deref(), stop)
-                    .map_err(|error| malformed(&error.to_string()))?;
-                self.is_workbook = true;
-                return Ok(());
-            }
-            [0xd0, 0xcf, 0x11, 0xe0, ..] => {
-                return Err(malformed(
-                    "this is an .xls or encrypted workbook: save it as .xlsx without a password",
-                ));
-            }
             [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
                 return Err(malformed("the file is in UTF-32: save it as UTF-8"));
             }
             [0xef, 0xbb, 0xbf, ..] => UTF_8,
             [0xff, 0xfe, ..] | [_, 0, ..] => UTF_16LE,
             [0xfe, 0xff, ..] | [0, _, ..] => UTF_16BE,
+            // Text in a legacy font may be saved as bytes or as UTF-8. Its cells are converted later.
+            _ if Font::of_label(label).is_some() => match std::str::from_utf8(&self.buffer) {
+                Err(error) if error.error_len().is_some() => WINDOWS_1252,
+                _ => UTF_8,
+            },
             // Single-byte code pages cannot be told apart, so the user has to name them.
-            _ => Encoding::for_label(options.encoding.as_deref().unwrap_or("utf-8").as_bytes())
-                .ok_or_else(|| malformed("--encoding must be a name such as windows-1258"))?,
+            _ => Encoding::for_label(label.as_bytes()).ok_or_else(|| {
+                malformed("--encoding must be a name such as windows-1258, tcvn3 or vni")
+            })?,
         };
         if encoding != UTF_8 {
             let raw = std::mem::take(&mut self.buffer);
             let decoder = self.decoder.insert(encoding.new_decoder());
             decode(decoder, &raw, self.ended, &mut self.buffer);
         }
-        Ok(self.fill()?)
+        self.fill()?;
+        Ok(None)
+    }
+
+    pub(super) fn read_bytes(&self) -> u64 {
+        self.read_bytes
+    }
+
+    /// Whether [`Self::ahead`] reaches the end of the input.
+    pub(super) fn sees_end(&self) -> bool {
+        self.ended && self.buffer.len() - self.position < LOOKAHEAD_BYTES
     }
 
     /// Reads until the window holds the longest possible line, or the input ends.
@@ -80,11 +110,14 @@ impl<R: BufRead> Window<R> {
     }
 
     fn fill_to(&mut self, bytes: usize) -> io::Result<()> {
-        while !self.ended && self.buffer.len() - self.position < bytes {
+        while let Some(input) = &mut self.input
+            && !self.ended
+            && self.buffer.len() - self.position < bytes
+        {
             if self.position > 4 * LOOKAHEAD_BYTES {
                 self.buffer.drain(..std::mem::take(&mut self.position));
             }
-            let chunk = match self.input.fill_buf() {
+            let chunk = match input.fill_buf() {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                 chunk => chunk?,
             };
@@ -94,7 +127,7 @@ impl<R: BufRead> Window<R> {
                 Some(decoder) => decode(decoder, &chunk[..length], self.ended, &mut self.buffer),
                 None => self.buffer.extend_from_slice(&chunk[..length]),
             }
-            self.input.consume(length);
+            input.consume(length);
             self.read_bytes += length as u64;
         }
         Ok(())

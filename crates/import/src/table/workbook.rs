@@ -1,32 +1,39 @@
-//! Reading and writing `.xlsx` workbooks. Unlike text files, they are held in memory.
+//! Reads `.xlsx`, `.xls` and `.ods` workbooks, and writes `.xlsx`. They are held in memory.
 
-use std::collections::BTreeMap;
 use std::io::{self, Cursor, Read as _};
 
-use calamine::{Data, Reader as _, SheetType, SheetVisible, Xlsx};
+use calamine::{Reader as _, SheetType, SheetVisible, Xlsx};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
 
-use crate::values::YEARS;
+use super::sheet::{Grid, Sheet};
+use super::{EVERY_SHEET, ods, package, xls, xlsx};
 
-/// Limit on the file, on its unpacked size, and on the text of a sheet.
+/// Limit on the file, on its unpacked size, and on the text of its sheets.
 pub(super) const BYTES_MAX: usize = 128 << 20;
-/// Excel's own limits.
-const ROWS_MAX: u32 = 1 << 20;
+/// Limit on the sheets with data that are read together.
+const SHEETS_MAX: usize = 200;
+/// Excel's own limit.
 const CELL_CHARS_MAX: usize = 32_767;
-/// Charged against [`BYTES_MAX`] for each cell, in addition to its text.
-const CELL_OVERHEAD_BYTES: usize = 16;
-/// Replaces a date cell whose serial number may be a year: 1950 is displayed as 3 May 1905.
-pub(super) const YEAR_OR_DATE: &str = "#YEAR?";
+pub(super) const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
+pub(super) const XLS_SIGNATURE: &[u8] = b"\xd0\xcf\x11\xe0";
 const COPY_VALUES: &str = "paste only its values into a new workbook, or save it as CSV";
 
 /// Library errors are left out because they can quote cells.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadError {
-    #[error("the file is damaged or is not an .xlsx workbook: save it as .xlsx or CSV")]
+    #[error(
+        "the file is damaged or is not an .xlsx workbook, .xls or .ods: save it as .xlsx or CSV"
+    )]
     Damaged,
+    #[error(
+        "the workbook is encrypted or older than Excel 97: save it as .xlsx without a password"
+    )]
+    Unsupported,
+    #[error("more than {SHEETS_MAX} sheets have data: split the workbook")]
+    TooManySheets,
     #[error("the workbook or the text of a sheet exceeds {} MiB when unpacked: save it as CSV", BYTES_MAX >> 20)]
     TooLarge,
-    #[error("several sheets have data: choose one with --sheet")]
+    #[error("several sheets have data: choose one with --sheet, or all with --sheet '*'")]
     SeveralSheets,
     #[error("--sheet matches no sheet of the workbook")]
     NoSuchSheet,
@@ -43,58 +50,77 @@ pub(super) enum ReadError {
     Refused(String),
 }
 
-type Book<'a> = Xlsx<Cursor<&'a [u8]>>;
+pub(super) enum Book<'a> {
+    Xlsx(Box<xlsx::Book<'a>>, &'a [u8]),
+    Xls(Box<xls::Book<'a>>),
+    Ods(ods::Book<'a>),
+}
 
-/// Non-empty cells by row and column.
-type Cells = BTreeMap<(u32, u32), String>;
-
-/// Converts the named sheet, or the only visible one with data. Line numbers equal row numbers.
-pub(super) fn to_csv(file: &[u8], sheet: Option<&str>) -> Result<Vec<u8>, ReadError> {
+/// Converts the named sheet, every visible one, or the only visible one with data.
+pub(super) fn read(file: &[u8], sheet: Option<&str>) -> Result<Vec<Sheet>, ReadError> {
     check_size(file, BYTES_MAX)?;
     convert(open(file)?, sheet)
 }
 
 /// Reads the list of sheets, the styles and the shared strings.
 pub(super) fn open(file: &[u8]) -> Result<Book<'_>, ReadError> {
-    Xlsx::new(Cursor::new(file)).or(Err(ReadError::Damaged))
+    if file.starts_with(XLS_SIGNATURE) {
+        return Ok(Book::Xls(Box::new(xls::Book::open(file)?)));
+    }
+    let archive = package::open(file)?;
+    if ods::Book::is_in(&archive) {
+        return Ok(Book::Ods(ods::Book::open(archive)?));
+    }
+    let book = Xlsx::new(Cursor::new(file)).or(Err(ReadError::Damaged))?;
+    Ok(Book::Xlsx(Box::new(book), file))
 }
 
-pub(super) fn convert(mut book: Book<'_>, sheet: Option<&str>) -> Result<Vec<u8>, ReadError> {
-    let mut sheets = book.sheets_metadata().to_vec();
-    sheets.retain(|found| match sheet {
-        Some(name) => found.name == name,
-        None => found.visible == SheetVisible::Visible && found.typ == SheetType::WorkSheet,
+impl Book<'_> {
+    /// The name of each sheet, and whether it is a visible table.
+    fn sheets(&self) -> Vec<(String, bool)> {
+        let sheets = match self {
+            Self::Xlsx(book, _) => book.sheets_metadata(),
+            Self::Xls(book) => book.values.sheets_metadata(),
+            Self::Ods(book) => return book.sheets.clone(),
+        };
+        let describe = |it: &calamine::Sheet| {
+            (
+                it.name.clone(),
+                it.visible == SheetVisible::Visible && it.typ == SheetType::WorkSheet,
+            )
+        };
+        sheets.iter().map(describe).collect()
+    }
+}
+
+pub(super) fn convert(mut book: Book<'_>, wanted: Option<&str>) -> Result<Vec<Sheet>, ReadError> {
+    let mut chosen: Vec<_> = (1..).zip(book.sheets()).collect();
+    chosen.retain(|(_, (name, is_visible))| match wanted {
+        None | Some(EVERY_SHEET) => *is_visible,
+        Some(wanted) => name == wanted,
     });
-    if sheets.is_empty() {
+    if chosen.is_empty() {
         return Err(ReadError::NoSuchSheet);
     }
-    let mut cells = Cells::new();
-    for sheet in sheets {
-        let found = read_sheet(&mut book, &sheet.name)?;
-        if cells.is_empty() {
-            cells = found;
-        } else if !found.is_empty() {
-            return Err(ReadError::SeveralSheets);
+    let (mut sheets, mut bytes_left) = (Vec::<Sheet>::new(), BYTES_MAX);
+    for (number, (name, _)) in chosen {
+        let mut grid = Grid::new(&mut bytes_left);
+        match &mut book {
+            Book::Xlsx(book, file) => xlsx::read(book, file, &name, &mut grid)?,
+            Book::Xls(book) => book.read(&name, &mut grid)?,
+            Book::Ods(book) => book.read(&name, &mut grid)?,
         }
-    }
-    let (mut csv, mut last) = (Vec::new(), (0, 0));
-    for ((row, column), text) in cells {
-        if row >= ROWS_MAX || csv.len() + column as usize > BYTES_MAX {
+        match sheets.len() {
+            _ if grid.is_empty() => continue,
+            1.. if wanted != Some(EVERY_SHEET) => return Err(ReadError::SeveralSheets),
+            SHEETS_MAX => return Err(ReadError::TooManySheets),
+            _ => sheets.push(grid.finish(name, number)?),
+        }
+        if sheets.iter().map(|it| it.csv.len()).sum::<usize>() > BYTES_MAX {
             return Err(ReadError::TooLarge);
         }
-        let commas = if row == last.0 {
-            column - last.1
-        } else {
-            column
-        };
-        csv.extend(std::iter::repeat_n(b'\n', (row - last.0) as usize));
-        csv.extend(std::iter::repeat_n(b',', commas as usize));
-        let text = text.replace('"', "\"\"").replace(['\r', '\n'], " ");
-        csv.extend_from_slice(format!("\"{text}\"").as_bytes());
-        last = (row, column);
     }
-    csv.push(b'\n');
-    Ok(csv)
+    Ok(sheets)
 }
 
 /// Returns the unpacked size. Unpacks every entry, because the declared sizes can be wrong.
@@ -102,7 +128,10 @@ pub(super) fn check_size(file: &[u8], bytes_max: usize) -> Result<u64, ReadError
     if file.len() > bytes_max {
         return Err(ReadError::TooLarge);
     }
-    let mut archive = zip::ZipArchive::new(Cursor::new(file)).or(Err(ReadError::Damaged))?;
+    if file.starts_with(XLS_SIGNATURE) {
+        return Ok(file.len() as u64);
+    }
+    let mut archive = package::open(file)?;
     let mut left = bytes_max as u64;
     for index in 0..archive.len() {
         let entry = archive.by_index(index).or(Err(ReadError::Damaged))?;
@@ -111,55 +140,6 @@ pub(super) fn check_size(file: &[u8], bytes_max: usize) -> Result<u64, ReadError
         left = left.checked_sub(bytes).ok_or(ReadError::TooLarge)?;
     }
     Ok(bytes_max as u64 - left)
-}
-
-fn read_sheet(book: &mut Book<'_>, name: &str) -> Result<Cells, ReadError> {
-    let merged = book
-        .merge_cells_by_sheet_name(name)
-        .or(Err(ReadError::Damaged))?;
-    let mut reader = book
-        .worksheet_cells_reader(name)
-        .or(Err(ReadError::Damaged))?;
-    let (mut cells, mut left) = (Cells::new(), BYTES_MAX);
-    // Shared strings and merged ranges can expand far beyond the unpacked size.
-    let mut charge = |text: String| {
-        left = left
-            .checked_sub(text.len() + CELL_OVERHEAD_BYTES)
-            .ok_or(ReadError::TooLarge)?;
-        Ok::<_, ReadError>(text)
-    };
-    while let Some(cell) = reader.next_cell().or(Err(ReadError::Damaged))? {
-        let text = text_of(cell.get_value().clone().into());
-        if !text.is_empty() {
-            cells.insert(cell.get_position(), charge(text)?);
-        }
-    }
-    // A cell merged across rows, such as a household's address, belongs to each of them.
-    // A range creates no rows below the last one with a cell of its own.
-    let last_row = cells.keys().next_back().map_or(0, |&(row, _)| row);
-    for range in merged {
-        if let Some(text) = cells.get(&range.start).cloned() {
-            for row in range.start.0..=range.end.0.min(last_row) {
-                cells.insert((row, range.start.1), charge(text.clone())?);
-            }
-        }
-    }
-    Ok(cells)
-}
-
-fn text_of(cell: Data) -> String {
-    match cell {
-        Data::DateTime(date) if YEARS.contains(&(date.as_f64() as u32)) => YEAR_OR_DATE.to_owned(),
-        // Below 1 is a time of day; the upper bound is the year 10000.
-        Data::DateTime(date)
-            if date.is_datetime() && (1.0..2_958_466.0).contains(&date.as_f64()) =>
-        {
-            let (year, month, day, ..) = date.to_ymd_hms_milli();
-            format!("{year:04}-{month:02}-{day:02}")
-        }
-        Data::DateTime(_) | Data::Error(_) => "#VALUE!".to_owned(),
-        other => other.to_string(),
-    }
 }
 
 /// Builds a workbook of text cells, which keep leading zeros and are never evaluated as formulas.

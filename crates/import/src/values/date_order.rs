@@ -22,6 +22,16 @@ pub(crate) fn depends_on_order(text: &str) -> bool {
     matches!(before_year(text), Some((one @ 1..=12, other @ 1..=12)) if one != other)
 }
 
+/// Whether a text is a date that can be read in only one order.
+pub(crate) fn shows_date_order(text: &str) -> bool {
+    // Every cell of a sheet is asked, so long texts are not searched.
+    text.len() < 64
+        && matches!(
+            before_year(text),
+            Some((13..=31, 1..=12) | (1..=12, 13..=31))
+        )
+}
+
 fn before_year(text: &str) -> Option<(u8, u8)> {
     let mut parts = text.split(SEPARATORS).map(str::trim);
     let numbers = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);

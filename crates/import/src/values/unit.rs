@@ -1,106 +1,150 @@
-//! Administrative units given by name, or by a code without its leading zeros.
+//! The administrative units before and after the reform of July 2025, by name and by code.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use banyan_domain::{AreaCode, Units};
-use banyan_wire::v1;
+use unicode_normalization::UnicodeNormalization as _;
 
 use super::{is_digits, letters, same_words};
 use crate::{reforms, table};
 
-const KINDS: [&str; 7] = [
-    "Thành phố ",
-    "Quận ",
-    "Huyện ",
-    "Thị xã ",
-    "Phường ",
-    "Xã ",
-    "Thị trấn ",
+/// The kinds of unit and their abbreviations.
+const KINDS: [(&str, &str); 8] = [
+    ("Thành phố ", "TP"),
+    ("Quận ", "Q"),
+    ("Huyện ", "H"),
+    ("Thị xã ", "TX"),
+    ("Phường ", "P"),
+    ("Xã ", "X"),
+    ("Thị trấn ", "TT"),
+    ("Đặc khu ", "ĐK"),
+];
+const OTHER_NAMES: [(&str, &str); 4] = [
+    ("46", "Huế"),
+    ("46", "Thừa Thiên Huế"),
+    ("77", "Bà Rịa Vũng Tàu"),
+    ("79", "HCM"),
 ];
 
-/// The units of January 2025 by the letters of their name, with and without their kind.
-static BY_NAME: LazyLock<HashMap<String, Vec<(AreaCode, String)>>> = LazyLock::new(|| {
-    let list = Units::first_list();
-    let mut index = HashMap::<_, Vec<_>>::new();
-    for unit in list.all() {
-        let name = list.name(unit).unwrap_or_default();
+pub(super) const UNKNOWN: &str = "names no unit of this area on the form's date: enter the code";
+pub(super) const SEVERAL: &str =
+    "several units have this name: add the province and district, or enter the code";
+
+/// The units in force at one time.
+#[derive(Default)]
+pub(super) struct List {
+    /// The name of each code, and the code above it.
+    units: HashMap<String, (String, String)>,
+    /// Codes and spellings by the letters of the spelling.
+    by_name: HashMap<String, Vec<(String, String)>>,
+}
+
+/// The list of January 2025.
+pub(super) static BEFORE: LazyLock<List> = LazyLock::new(|| {
+    let (units, mut list) = (Units::first_list(), List::default());
+    for unit in units.all() {
+        let above = units.above(unit);
+        let above = above.as_ref().map_or("", AreaCode::as_str);
+        list.add(unit.as_str(), units.name(unit).unwrap_or_default(), above);
+    }
+    list
+});
+
+/// The list of July 2025. The reform names every unit that remains.
+pub(super) static AFTER: LazyLock<List> = LazyLock::new(|| {
+    let reforms = reforms::read(reforms::JULY_2025, &table::Options::default());
+    let mut list = List::default();
+    for change in reforms.into_iter().flatten().flat_map(|it| it.units) {
+        list.add(&change.unit, &change.name, &change.above);
+    }
+    list
+});
+
+/// Whether a text starts like the name of a ward or a district, as in "Xã" or "P.".
+pub(super) fn has_kind(text: &str) -> bool {
+    let text: String = text.to_lowercase().nfc().collect();
+    KINDS.iter().any(|(kind, short)| {
+        text.starts_with(&kind.to_lowercase()) || text.starts_with(&(short.to_lowercase() + "."))
+    })
+}
+
+/// Whether a code has the same name in both lists.
+pub(super) fn is_unchanged(code: &str) -> bool {
+    let names = BEFORE.units.get(code).zip(AFTER.units.get(code));
+    names.is_some_and(|((before, _), (after, _))| same_words(before, after))
+}
+
+impl List {
+    fn add(&mut self, code: &str, name: &str, above: &str) {
         let mut names = vec![name.to_owned()];
-        names.extend(
-            KINDS
-                .iter()
-                .find_map(|kind| name.strip_prefix(kind))
-                .map(str::to_owned),
-        );
-        if matches!(unit, AreaCode::Province(_)) {
-            names.extend(["Tỉnh", "Thành phố", "TP"].map(|kind| format!("{kind} {name}")));
+        for (kind, short) in KINDS {
+            if let Some(rest) = name.strip_prefix(kind) {
+                names.extend([rest.to_owned(), format!("{short}. {rest}")]);
+            }
+        }
+        if code.len() == 2 {
+            let others = OTHER_NAMES.iter().filter(|(known, _)| *known == code);
+            names.extend(others.map(|(_, name)| (*name).to_owned()));
+            for name in names.clone() {
+                names.extend(["Tỉnh", "Thành phố", "TP"].map(|kind| format!("{kind} {name}")));
+            }
         }
         for name in names {
-            index
-                .entry(letters(&name).collect())
-                .or_default()
-                .push((unit, name));
+            let entry = self.by_name.entry(letters(&name).collect()).or_default();
+            entry.push((code.to_owned(), name));
         }
+        self.units
+            .insert(code.to_owned(), (name.to_owned(), above.to_owned()));
     }
-    index
-});
 
-/// Codes that have the same name before and after the reform of July 2025.
-static UNCHANGED: LazyLock<HashSet<String>> = LazyLock::new(|| {
-    let reforms = reforms::read(reforms::JULY_2025, &table::Options::default());
-    let changes = reforms
-        .into_iter()
-        .flatten()
-        .flat_map(|reform| reform.units);
-    let kept = changes.filter(|change| {
-        let before = AreaCode::parse(&change.unit)
-            .ok()
-            .and_then(|unit| Units::first_list().name(unit));
-        before.is_some_and(|before| same_words(before, &change.name))
-    });
-    kept.map(|change| change.unit).collect()
-});
+    pub(super) fn above(&self, code: &str) -> Option<&str> {
+        self.units.get(code).map(|(_, above)| above.as_str())
+    }
 
-/// Returns the code of `width` digits for a unit inside `parent`, on a form dated `issued`.
-pub(crate) fn unit(
-    text: &str,
-    width: usize,
-    parent: Option<AreaCode>,
-    issued: Option<v1::Date>,
-) -> Result<String, &'static str> {
-    let is_inside = |unit| parent.map(|parent| Units::first_list().is_within(unit, parent));
-    if is_digits(text) {
-        let code = format!("{text:0>width$}");
-        // "4" is ward 00004 in Hà Nội, but means Phường 4 or Quận 4 elsewhere.
-        let is_short = width > 2 && text.len() < width.min(4);
-        if is_short && AreaCode::parse(&code).ok().and_then(is_inside) != Some(true) {
-            return Err(
-                "may be a numbered unit or a code without its leading zeros: enter the full name or code",
-            );
+    fn is_within(&self, code: &str, area: &str) -> bool {
+        std::iter::successors(Some(code), |code| self.above(code)).any(|code| code == area)
+    }
+
+    /// Returns the code of `width` digits for a name or number, inside `parent` unless it is empty.
+    pub(super) fn code(
+        &self,
+        text: &str,
+        width: usize,
+        parent: &str,
+    ) -> Result<String, &'static str> {
+        if is_digits(text) {
+            let code = format!("{text:0>width$}");
+            // "4" is ward 00004 in Hà Nội, but means Phường 4 or Quận 4 elsewhere.
+            let is_short = width > 2 && text.len() < width.min(4);
+            if is_short && (parent.is_empty() || !self.is_within(&code, parent)) {
+                return Err(
+                    "may be a numbered unit or a code without its leading zeros: enter the full name or code",
+                );
+            }
+            return Ok(code);
         }
-        return Ok(code);
+        if !text.starts_with(char::is_alphabetic) {
+            return Err("must be a name, or a code of plain digits without separators or decimals");
+        }
+        let named = self.by_name.get(&letters(text).collect::<String>());
+        let mut found: Vec<_> = named.into_iter().flatten().collect();
+        found.retain(|(code, name)| {
+            code.len() == width
+                && (parent.is_empty() || self.is_within(code, parent))
+                && same_words(text, name)
+        });
+        // "Thanh Hòa" and "Thành Hoa" have the same letters and marks.
+        let is_exact = |name: &str| {
+            !text.is_ascii() && name.to_lowercase().nfc().eq(text.to_lowercase().nfc())
+        };
+        if found.iter().any(|(_, name)| is_exact(name)) {
+            found.retain(|(_, name)| is_exact(name));
+        }
+        let (code, _) = found.first().ok_or(UNKNOWN)?;
+        if found.iter().any(|(other, _)| other != code) {
+            return Err(SEVERAL);
+        }
+        Ok(code.clone())
     }
-    if !text.starts_with(char::is_alphabetic) {
-        return Err("must be a name, or a code of plain digits without separators or decimals");
-    }
-    let named = BY_NAME.get(&letters(text).collect::<String>());
-    let mut found = named.into_iter().flatten().filter(|(unit, name)| {
-        unit.as_str().len() == width && is_inside(*unit) != Some(false) && same_words(text, name)
-    });
-    let (unit, _) = found
-        .next()
-        .ok_or("names no unit of this area in the list of January 2025: enter the code")?;
-    if found.next().is_some() {
-        return Err(
-            "several units have this name: add the province and district, or enter the code",
-        );
-    }
-    let predates_reform =
-        issued.is_some_and(|day| matches!((day.year, day.month), (..2025, _) | (2025, 1..=6)));
-    if !predates_reform && !UNCHANGED.contains(unit.as_str()) {
-        return Err(
-            "this unit changed in July 2025 and the form has no earlier date: enter the code",
-        );
-    }
-    Ok(unit.as_str().to_owned())
 }

@@ -1,4 +1,5 @@
 //! Tests of comparators and of whole searches.
 
 mod compare;
+mod families;
 mod search;

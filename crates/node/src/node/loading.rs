@@ -9,12 +9,10 @@ use std::io;
 use banyan_consensus::Member;
 use banyan_consensus::loading::{self, LoadError};
 use banyan_domain::policy::Authorised;
-use banyan_domain::{
-    Actor, Command, Envelope, NodeId, Position, Principal, Role, Timestamp, Units,
-};
+use banyan_domain::{Actor, Envelope, NodeId, Position, Principal, Role, Timestamp, Units};
 use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::cluster::plan::planned_members;
-use banyan_service::commands::batch::{Batch, prepare_all};
+use banyan_service::commands::batch::{Batch, prepare_import};
 use banyan_service::pipeline::errors;
 use banyan_storage::{
     EntryKind, EntryResult, Fault, FirstStart, Pending, StateEntry, StateStore, StoreOptions,
@@ -189,11 +187,12 @@ impl Loading {
             .iter()
             .map(|_| self.randomness.next_u64())
             .collect();
-        for prepared in prepare_all(
+        for prepared in prepare_import(
             Units::first_list(),
             &self.actor,
             &request.submissions,
             salts,
+            &request.import_id,
         ) {
             match prepared {
                 Ok(prepared) if prepared.dry_run => {
@@ -272,8 +271,8 @@ impl Added {
 
 /// What stands in a log entry of a registration.
 fn record(envelope: &Envelope) -> Option<EncodedData> {
-    match &envelope.command {
-        Command::RegisterPerson(register) => Some(encode_data(&register.data)),
-        _ => None,
-    }
+    envelope
+        .command
+        .registration()
+        .map(|register| encode_data(&register.data))
 }

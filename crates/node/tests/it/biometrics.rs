@@ -283,6 +283,7 @@ fn the_matchers_reports_are_refused_in_a_batch() {
         .map(|(key, it)| people::submission(key, it))
         .collect();
     let request = v1::SubmitBatchRequest {
+        import_id: String::new(),
         submissions,
         hint_leader: false,
     };

@@ -77,6 +77,7 @@ fn a_registrar_writes_at_the_node_of_the_province() {
             .collect();
         let batch = registry
             .submit_batch(SubmitBatchRequest {
+                import_id: String::new(),
                 submissions,
                 hint_leader: false,
             })

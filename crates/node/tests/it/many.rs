@@ -31,6 +31,7 @@ pub(crate) async fn accepted_pins(
         .map(|(command, key)| people::submission(key, command))
         .collect();
     let batch = SubmitBatchRequest {
+        import_id: String::new(),
         submissions,
         hint_leader: false,
     };

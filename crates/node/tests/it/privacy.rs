@@ -83,6 +83,7 @@ fn no_log_line_holds_a_marked_value() {
             .unwrap_err();
         registry
             .submit_batch(SubmitBatchRequest {
+                import_id: String::new(),
                 submissions: vec![
                     people::submission(5, people::register(5, HA_NOI)),
                     people::submission(6, bad),

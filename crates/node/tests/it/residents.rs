@@ -123,7 +123,8 @@ fn persons_are_found_and_counted_where_they_live() {
         let (moves, dies) = (here.remove(0), here.remove(0));
         let mut moved = people::person(1, NGHE_AN);
         moved.permanent_residence = Some(people::place(HA_NOI));
-        accepted_pins(&mut centre, 30, [people::correct(30, &moves, 1, moved)]).await;
+        // Version 2 has flagged the second head.
+        accepted_pins(&mut centre, 30, [people::correct(30, &moves, 2, moved)]).await;
         accepted_pins(&mut centre, 31, [people::death(31, &dies)]).await;
         here.sort();
         let mut left = listed(&mut centre, of(WARD, "HK-7")).await;

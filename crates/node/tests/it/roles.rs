@@ -79,6 +79,7 @@ fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/topics/change", json!({"action": "create", "topic": "a"}), "agency"),
         ("/whoami", none(), USERS),
         ("/statistics", none(), "centre home away planner"),
+        ("/statistics/monthly", json!({"unit": "01", "year": 2026, "month": 1}), "centre home"),
         ("/cards/get", person(), "centre home self"),
         ("/cards/status", person(), OFFICES),
         ("/cards/list", none(), OFFICES),

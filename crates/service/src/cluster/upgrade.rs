@@ -13,6 +13,7 @@ use banyan_wire::v1::{
 };
 use futures::future::join_all;
 
+use crate::jobs::{Job, Outcome, Placement};
 use crate::pipeline::consistency::barrier_detail;
 use crate::pipeline::errors;
 use crate::pipeline::errors::not_leader;
@@ -22,6 +23,8 @@ use crate::{CallContext, Service};
 const STEP_RECORDS: u32 = 1_000;
 /// How long one call migrates before it reports progress.
 const CALL_TIME: Duration = Duration::from_secs(1);
+/// How often the leader looks for an unfinished migration, and how long it waits for one step.
+const MIGRATION_PERIOD: Duration = Duration::from_secs(30);
 /// Members named in one error. An error travels in headers, whose size is limited.
 const NAMED_MAX: usize = 10;
 
@@ -59,6 +62,32 @@ pub(crate) async fn finalize_upgrade(
         }
     }
     Ok(progress)
+}
+
+/// Finishes a migration that was started, even if the operator's command has ended.
+pub(crate) fn migration_job() -> Job {
+    Job::new(
+        "migration",
+        Placement::Leader,
+        MIGRATION_PERIOD,
+        || (),
+        |(), run| {
+            Box::pin(async move {
+                let progress = local_progress(run.service).map_err(|detail| detail.message)?;
+                if !progress.migrating {
+                    return Ok(Outcome::Idle);
+                }
+                let step = UpgradeStep {
+                    target: FeatureLevel(progress.level + 1),
+                    records: STEP_RECORDS,
+                };
+                let proposed = run.service.consensus.upgrade(step, MIGRATION_PERIOD).await;
+                proposed
+                    .map(|()| Outcome::More)
+                    .map_err(|error| errors::propose_detail(&error).message)
+            })
+        },
+    )
 }
 
 /// Raises a cluster that has never applied a command to the highest level that its reachable

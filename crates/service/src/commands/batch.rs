@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::policy::{Authorised, Denial, authorise};
-use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, UnitsOn};
+use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, ImportId, UnitsOn};
 use banyan_wire::command::{command_from_wire, fingerprint, key_from_wire};
 use banyan_wire::errors::{Code, faults_to_wire};
 use banyan_wire::v1::batch_answer::Answer;
@@ -45,8 +45,10 @@ pub(crate) fn prepare(
     actor: &Actor,
     request: &SubmitRequest,
     salt: u64,
+    import: Option<ImportId>,
 ) -> Result<Prepared, ErrorDetail> {
-    let envelope = parse(actor, request, salt)?;
+    let mut envelope = parse(actor, request, salt)?;
+    envelope.command = envelope.command.imported_by(import);
     let name = envelope.command.name();
     // A retry is judged by the day of the first try, too: its area may have had another one then.
     let then = units.of_day(CalendarDate::in_viet_nam(envelope.key.made()));
@@ -97,12 +99,27 @@ pub fn prepare_all<'a>(
     submissions: &'a [SubmitRequest],
     salts: impl IntoIterator<Item = u64, IntoIter: 'a>,
 ) -> impl Iterator<Item = Result<Prepared, ErrorDetail>> {
+    prepare_import(units, actor, submissions, salts, "")
+}
+
+/// [`prepare_all`] for a batch that may be part of an import.
+pub fn prepare_import<'a>(
+    units: UnitsOn<'a>,
+    actor: &'a Actor,
+    submissions: &'a [SubmitRequest],
+    salts: impl IntoIterator<Item = u64, IntoIter: 'a>,
+    import_id: &str,
+) -> impl Iterator<Item = Result<Prepared, ErrorDetail>> {
+    let import = (!import_id.is_empty())
+        .then(|| ImportId::parse(import_id))
+        .transpose();
+    let import = import.map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("import_id")]));
     let mut keys = BTreeSet::new();
     submissions
         .iter()
         .zip(salts)
         .map(move |(submission, salt)| {
-            let prepared = prepare(units, actor, submission, salt)?;
+            let prepared = prepare(units, actor, submission, salt, import.clone()?)?;
             if keys.insert(prepared.envelope.get().key) {
                 return Ok(prepared);
             }

@@ -1,53 +1,66 @@
 //! Keeps dry runs from confirming guesses about records outside the caller's area.
 
-use banyan_domain::policy::{Action, Fields, Resource, decide};
 use banyan_domain::{
-    Accepted, CalendarDate, Envelope, FindingCode, Mutation, Outcome, PersonId, PersonVersion,
-    View as _, ViewFault,
+    Accepted, CalendarDate, Envelope, FindingCode, Mutation, Outcome, PersonId, Pin, View as _,
+    ViewFault,
 };
 use banyan_storage::ReadView;
 
-/// Removes a registration's findings that rest on records which the caller cannot read in full.
-/// Returns the probable duplicate if its finding stays, for the access record.
+use super::effects::Reader;
+
+/// Removes the findings that rest on records which the caller cannot read in full. Returns the
+/// probable duplicates whose findings stay, for the access record.
 pub(super) fn withhold_findings(
     view: &ReadView,
     envelope: &Envelope,
     mutations: &[Mutation],
     outcome: &mut Outcome,
-) -> Result<Option<PersonId>, ViewFault> {
-    let new = mutations.iter().find_map(|mutation| match mutation {
-        Mutation::PutVersion(version) if version.version.get() == 1 => Some(version),
+) -> Result<Vec<PersonId>, ViewFault> {
+    let subject = mutations.iter().find_map(|mutation| match mutation {
+        Mutation::PutVersion(version) => Some(version),
         _ => None,
     });
-    let (Some(new), Ok(Accepted::Version(made))) = (new, &mut outcome.result) else {
-        return Ok(None);
+    let (Some(subject), Ok(Accepted::Version(made))) = (subject, &mut outcome.result) else {
+        return Ok(Vec::new());
     };
-    let day = CalendarDate::in_viet_nam(outcome.time);
-    let units = view.units()?.on(day);
-    let readable = |record: Option<Option<PersonVersion>>| {
-        record.flatten().filter(|it| {
-            decide(
-                units,
-                &envelope.actor,
-                Action::ReadPerson,
-                &Resource::Record {
-                    data: &it.data,
-                    day,
-                },
-            ) == Ok(Fields::All)
+    let reader = Reader::new(
+        view,
+        &envelope.actor,
+        CalendarDate::in_viet_nam(outcome.time),
+    )?;
+    let reads = |pin: Option<Pin>| {
+        let holder = pin.map_or(Ok(None), |pin| view.person_by_pin(&pin))?;
+        holder.map_or(Ok(true), |person| {
+            reader.record(person).map(|it| it.is_some())
         })
     };
-    let duplicate = readable(
-        new.possible_duplicate()
-            .map(|id| view.version(id))
-            .transpose()?,
-    );
-    let mother = new.data.mother.as_ref().and_then(|mother| mother.pin);
-    let mother = readable(mother.map(|pin| view.get_by_pin(&pin)).transpose()?);
-    made.findings.retain(|finding| match finding.code {
-        FindingCode::PossibleDuplicate => duplicate.is_some(),
-        FindingCode::BirthsTooClose => mother.is_some(),
-        _ => true,
-    });
-    Ok(duplicate.map(|other| other.person))
+    let (data, is_new) = (&subject.data, subject.version.get() == 1);
+    let (mut shown, mut duplicates) = (Vec::new(), Vec::new());
+    for finding in made.findings.drain(..) {
+        let relative = match finding.field.as_str() {
+            "father" => data.father.as_ref(),
+            "spouse" => data.spouse.as_ref(),
+            "mother" | "birth_date" => data.mother.as_ref(),
+            _ => data
+                .household
+                .as_ref()
+                .and_then(|household| household.head()),
+        };
+        let is_shown = match finding.duplicate() {
+            Some(other) if is_new => {
+                let is_readable = reader.record(other)?.is_some();
+                duplicates.extend(is_readable.then_some(other));
+                is_readable
+            }
+            _ if finding.code.is_of_family()
+                || is_new && finding.code == FindingCode::BirthsTooClose =>
+            {
+                reads(relative.and_then(|it| it.pin))?
+            }
+            _ => true,
+        };
+        shown.extend(is_shown.then_some(finding));
+    }
+    made.findings = shown;
+    Ok(duplicates)
 }

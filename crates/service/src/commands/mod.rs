@@ -3,5 +3,6 @@
 pub mod batch;
 pub mod derived_keys;
 mod dry_run;
+mod effects;
 pub(crate) mod quota;
 pub(crate) mod submit;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use banyan_consensus::ProposeError;
 use banyan_domain::policy::Authorised;
 use banyan_domain::{
-    ApplyContext, AreaCode, Command, Envelope, IdempotencyKey, KeyValidity, Mutation, Numbering,
-    Outcome, PersonId, Position, Rejection, Timestamp, View as _, apply,
+    ApplyContext, AreaCode, CalendarDate, Command, Envelope, IdempotencyKey, KeyValidity, Mutation,
+    Numbering, Outcome, PersonId, Position, Rejection, Timestamp, View as _, apply,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
@@ -17,7 +17,8 @@ use banyan_wire::v1::{
     self, AsOf, ErrorDetail, SubmitBatchRequest, SubmitBatchResponse, SubmitRequest, SubmitResponse,
 };
 
-use super::batch::{Batch, check, check_size, prepare, prepare_all};
+use super::batch::{Batch, check, check_size, prepare, prepare_import};
+use super::effects;
 use super::quota::Registration;
 use crate::cards::images::require_images;
 use crate::cluster::time::require_confirmed;
@@ -34,10 +35,10 @@ pub(crate) async fn submit(
 ) -> Result<SubmitResponse, ErrorDetail> {
     let salt = service.salts(1).pop().unwrap_or_default();
     let units = service.units()?;
-    let prepared = prepare(units.list(), context.actor(), request, salt)?;
+    let prepared = prepare(units.list(), context.actor(), request, salt, None)?;
     if prepared.dry_run {
         let view = service.view()?;
-        let judged = judge(service, &view, prepared.envelope.get())?;
+        let judged = judge(service, &view, prepared.envelope.get(), true)?;
         let as_of = service.as_of(&view)?;
         let persons = judged.persons;
         record_dry_run(service, context, persons, &as_of).await?;
@@ -48,11 +49,22 @@ pub(crate) async fn submit(
     }
     require_images(service, prepared.envelope.get()).await?;
     let mut outcomes = propose(service, context, vec![prepared.envelope]).await?;
-    let outcome = outcomes
-        .pop()
-        .map(|outcome| outcome_with_token(service, &outcome));
+    let decided = outcomes.pop();
+    let mut outcome = decided
+        .as_ref()
+        .map(|it| outcome_with_token(service, it))
+        .transpose()?;
+    if let Some(decided) = &decided
+        && let Some(v1::outcome::Result::Accepted(accepted)) =
+            outcome.as_mut().and_then(|it| it.result.as_mut())
+    {
+        // The command has taken effect, so a failure here must not hide its outcome.
+        accepted.candidates = Box::pin(disclose_candidates(service, context, decided))
+            .await
+            .unwrap_or_default();
+    }
     Ok(SubmitResponse {
-        outcome: outcome.transpose()?,
+        outcome,
         as_of: None,
     })
 }
@@ -70,7 +82,13 @@ pub(crate) async fn submit_batch(
     let mut seen = Vec::new();
     let salts = service.salts(submissions.len());
     let units = service.units()?;
-    for prepared in prepare_all(units.list(), context.actor(), submissions, salts) {
+    for prepared in prepare_import(
+        units.list(),
+        context.actor(),
+        submissions,
+        salts,
+        &request.import_id,
+    ) {
         match prepared {
             Err(detail) => batch.answer(Answer::Error(detail)),
             Ok(prepared) if prepared.dry_run => {
@@ -78,7 +96,7 @@ pub(crate) async fn submit_batch(
                     Some(view) => view,
                     none => none.insert(service.view()?),
                 };
-                let judged = judge(service, view, prepared.envelope.get())?;
+                let judged = judge(service, view, prepared.envelope.get(), false)?;
                 seen.extend(judged.persons);
                 batch.answer(Answer::Outcome(judged.outcome));
             }
@@ -101,6 +119,26 @@ pub(crate) async fn submit_batch(
         })),
         as_of,
     })
+}
+
+/// The probable duplicates of a person who was just registered, with their access record.
+async fn disclose_candidates(
+    service: &Service,
+    context: &CallContext,
+    outcome: &Outcome,
+) -> Result<Vec<v1::PersonVersion>, ErrorDetail> {
+    if effects::duplicates(outcome).next().is_none() {
+        return Ok(Vec::new());
+    }
+    let view = service.view()?;
+    let candidates = effects::candidates(&view, context.actor(), outcome)
+        .map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;
+    let persons = candidates.iter().map(|it| PersonId(it.person_id)).collect();
+    let access = Access::new("FindPersons", None, persons);
+    let logged = service
+        .record_access(context, access, &service.as_of(&view)?)
+        .await?;
+    Ok(logged.with(candidates).release())
 }
 
 /// What this node alone can say against a write: faults of the request, and policy. Faults of single commands of a batch are told with
@@ -227,7 +265,13 @@ fn take_numbers(
 }
 
 /// What would become of a command on this state. Nothing is proposed, and no number is allotted.
-fn judge(service: &Service, view: &ReadView, envelope: &Envelope) -> Result<Judged, ErrorDetail> {
+/// `in_full` adds the effects and the candidates, for which a batch has no room.
+fn judge(
+    service: &Service,
+    view: &ReadView,
+    envelope: &Envelope,
+    in_full: bool,
+) -> Result<Judged, ErrorDetail> {
     let applied = view
         .applied()
         .map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;
@@ -254,13 +298,22 @@ fn judge(service: &Service, view: &ReadView, envelope: &Envelope) -> Result<Judg
             _ => None,
         });
     let mut outcome = transition.outcome;
-    let duplicate =
+    let duplicates =
         super::dry_run::withhold_findings(view, envelope, &transition.mutations, &mut outcome)
             .map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;
     errors::settled(&outcome)?;
     let replayed = outcome.replayed;
     let accepted = is_new(&outcome);
     let new = accepted && registers(&envelope.command);
+    let (mut shown, mut candidates) = (None, Vec::new());
+    if in_full && accepted {
+        let unread = |fault| errors::view_detail(&service.stores.fault(), fault);
+        let day = CalendarDate::in_viet_nam(outcome.time);
+        shown =
+            Some(effects::of(view, &envelope.actor, day, &transition.mutations).map_err(unread)?);
+        candidates = effects::candidates(view, &envelope.actor, &outcome).map_err(unread)?;
+    }
+    let (effects, affected) = shown.unzip();
     let mut outcome = outcome_to_wire(&outcome);
     if !replayed {
         outcome.position = 0;
@@ -274,6 +327,7 @@ fn judge(service: &Service, view: &ReadView, envelope: &Envelope) -> Result<Judg
         if allots(&envelope.command) {
             accepted.pin.clear();
         }
+        (accepted.effects, accepted.candidates) = (effects, candidates);
         accepted.reform = 0;
         if let Some(card) = accepted.card.as_mut().filter(|card| card.version == 1) {
             card.card = 0;
@@ -286,8 +340,13 @@ fn judge(service: &Service, view: &ReadView, envelope: &Envelope) -> Result<Judg
     let mut persons: Vec<PersonId> = person
         .filter(|_| !new)
         .into_iter()
-        .chain(duplicate)
+        .chain(duplicates)
         .collect();
+    for person in affected.into_iter().flatten() {
+        if !persons.contains(&person) {
+            persons.push(person);
+        }
+    }
     for pin in envelope.command.others() {
         let found = view.person_by_pin(pin);
         let found = found.map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;
@@ -333,14 +392,20 @@ fn refuses_key(rejection: &Rejection) -> bool {
 fn registers(command: &Command) -> bool {
     matches!(
         command,
-        Command::RegisterPerson(_) | Command::RegisterBirth(_) | Command::ReservePin(_)
+        Command::RegisterPerson(_)
+            | Command::ImportPerson(..)
+            | Command::RecordUnidentifiedDeath(_)
+            | Command::RegisterBirth(_)
+            | Command::ReservePin(_)
     )
 }
 
 /// Whether the command would be given a new number.
 fn allots(command: &Command) -> bool {
     match command {
-        Command::RegisterPerson(register) => register.number == Numbering::Now,
+        Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
+            register.number == Numbering::Now
+        }
         Command::RegisterBirth(_) | Command::AllotPin(_) | Command::ReestablishPin(_) => true,
         _ => false,
     }

@@ -19,6 +19,8 @@ pub(super) struct Statement {
     pub(super) content: ResidenceStatement,
     /// The persons it names, for the access record.
     pub(super) persons: Vec<PersonId>,
+    /// Only forms say that the person belongs to the household.
+    is_household_stated: bool,
 }
 
 impl Statement {
@@ -30,7 +32,7 @@ impl Statement {
         today: CalendarDate,
     ) -> Result<Option<Self>, ViewFault> {
         let (data, units) = (&person.data, view.units()?.on(issued));
-        let ended = matches!(person.residence, Some(Residence::Ended { .. }));
+        let ended = person.residence.is_some_and(|it| it.ending().is_some());
         let permanent = Some(&data.permanent_residence).filter(|place| !ended && !place.is_empty());
         let temporary = data.temporary_residence.as_ref().filter(|stay| {
             stay.from().is_none_or(|from| from <= today)
@@ -64,7 +66,18 @@ impl Statement {
             issued: Some(date_to_wire(issued)),
             expires: Some(date_to_wire(expiry(issued))),
         };
-        Ok(Some(Self { content, persons }))
+        Ok(Some(Self {
+            content,
+            persons,
+            is_household_stated: person.has_residence_from_form(),
+        }))
+    }
+
+    /// The statement as it read before forms put the person into a household, if they did.
+    pub(super) fn without_household(mut self) -> Option<Self> {
+        self.content.members.clear();
+        self.persons.truncate(1);
+        self.is_household_stated.then_some(self)
     }
 
     pub(super) fn hash(&self) -> [u8; 32] {

@@ -61,10 +61,14 @@ fn assess(
             Statement::of(view, &person, issued, today)
         })
     })?;
-    if statement
-        .as_ref()
-        .is_some_and(|it| it.hash() == claim.statement_hash)
-    {
+    let is_claimed = |it: &Statement| it.hash() == claim.statement_hash;
+    let statement = match statement {
+        Some(statement) if !is_claimed(&statement) => {
+            statement.without_household().filter(is_claimed)
+        }
+        statement => statement,
+    };
+    if statement.is_some() {
         return Ok((Validity::Valid, statement));
     }
     // The difference may be a change that the issuer had applied and this node has not.

@@ -312,6 +312,7 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
         ("unit", !request.unit.is_empty()),
         ("household", !request.household.is_empty()),
         ("due", request.due),
+        ("import_id", !request.import_id.is_empty()),
         ("tasks_by", request.tasks_by.is_some()),
         ("page_size", request.page_size != 0),
         ("consistency", request.consistency.is_some()),

@@ -5,8 +5,8 @@ use std::sync::OnceLock;
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
 use banyan_domain::{
-    AreaCode, CalendarDate, Domicile, FieldFault, HouseholdKey, Locality, PersonId, PersonVersion,
-    Pin, ProvinceCode, Task, Text, UnitsOn, ValueFault, ViewFault,
+    AreaCode, CalendarDate, Domicile, FieldFault, HouseholdKey, ImportId, Locality, PersonId,
+    PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, ValueFault, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::{self, date_to_wire};
@@ -26,6 +26,8 @@ pub(crate) enum Scope {
     },
     /// Those who are to get a number: a first one, or another one.
     Due,
+    /// By record: those that an import made.
+    Import(ImportId),
     /// By units and day: what offices in the area have to look at.
     Tasks {
         area: AreaCode,
@@ -40,7 +42,7 @@ pub(crate) enum Scope {
 pub(crate) enum Stand {
     Number(Pin),
     Resident(Domicile, PersonId),
-    Due(PersonId),
+    Record(PersonId),
     Task(Task, PersonId),
 }
 
@@ -65,6 +67,18 @@ impl Scope {
         units: UnitsOn<'_>,
         faults: &mut Faults,
     ) -> Option<Self> {
+        if !request.import_id.is_empty() {
+            let others = [&request.province, &request.unit, &request.household];
+            if request.due || request.tasks_by.is_some() || others.iter().any(|it| !it.is_empty()) {
+                faults.0.push(FieldFault::new(
+                    "import_id",
+                    "cannot be combined with another scope",
+                ));
+            }
+            return faults
+                .take("import_id", ImportId::parse(&request.import_id))
+                .map(Self::Import);
+        }
         if request.due {
             if request.tasks_by.is_some() {
                 let rule = "cannot be combined with `due`";
@@ -128,6 +142,7 @@ impl Scope {
             Self::Numbers(province) => Resource::Scope(*province),
             Self::Residents { area, .. } | Self::Tasks { area, .. } => Resource::Residents(*area),
             Self::Due => Resource::Scope(None),
+            Self::Import(_) => Resource::UnreadRecord,
         }
     }
 
@@ -138,6 +153,7 @@ impl Scope {
                 "only the centre and a whole province's registrars may scan its numbers"
             }
             Self::Due => "only the centre may list persons awaiting a PIN",
+            Self::Import(_) => "only offices may list the records of an import",
             Self::Tasks { .. } => {
                 "only the centre and the area's registrars may list a unit's tasks"
             }
@@ -163,18 +179,21 @@ impl Scope {
                 };
                 view.visit_persons(*province, after.as_ref(), |pin, person| {
                     // Whoever has had several numbers stands at the one that holds, once.
-                    let holds = person.pin == Some(*pin);
+                    let holds = person.pin == Some(*pin) && !person.is_voided();
                     visit(Stand::Number(*pin), person, holds)
                 })
             }
-            Self::Due => {
+            Self::Due | Self::Import(_) => {
                 let after = match after {
-                    Some(Stand::Due(person)) => Some(person),
+                    Some(Stand::Record(person)) => Some(person),
                     _ => None,
                 };
-                view.visit_due(after, |person| {
-                    visit(Stand::Due(person.person), person, true)
-                })
+                let visit =
+                    |person: PersonVersion| visit(Stand::Record(person.person), person, true);
+                match self {
+                    Self::Import(import) => view.visit_import(*import, after, visit),
+                    _ => view.visit_due(after, visit),
+                }
             }
             Self::Tasks { area, by, places } => {
                 let after = match after {

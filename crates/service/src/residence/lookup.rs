@@ -3,8 +3,8 @@
 use banyan_domain::policy::{Action, Denial, Fields, is_at_home};
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, HouseholdId, HouseholdVersion, PersonId, PersonRef,
-    PersonVersion, Place, Provenance, Residence, Role, ShortStay, TemporaryStay, Timestamp,
-    VersionNumber, View as _, ViewFault,
+    PersonVersion, Place, Provenance, Role, ShortStay, TemporaryStay, Timestamp, VersionNumber,
+    View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::{
@@ -158,13 +158,15 @@ impl Told {
         }
         let sources = Sources::of(view, &known, past)?;
         let data = &known.data;
-        let (registered, since, ended_by, ended) = match known.residence {
-            Some(Residence::Registered { household, since }) => {
-                (Some(household), Some(since), 0, None)
-            }
-            Some(Residence::Ended { how, since }) => (None, None, how.code(), Some(since)),
-            None => (None, None, 0, None),
-        };
+        let registered = known.residence.and_then(|it| it.household());
+        let ended_by = known.residence.and_then(|it| it.ending());
+        // A form does not say since when a person lives at its address.
+        let day = known.residence.map(|it| it.since());
+        let since = day.filter(|_| registered.is_some() && !known.has_residence_from_form());
+        let (ended, ended_by) = (
+            day.filter(|_| ended_by.is_some()),
+            ended_by.map_or(0, |how| how.code()),
+        );
         let household = registered.map(|household| past.household(view, household));
         let household = household.transpose()?.flatten();
         let mut seen = Vec::new();
@@ -215,7 +217,7 @@ impl Sources {
             let from = || Some(version.provenance.clone());
             if new(|one, other| {
                 one.data.permanent_residence == other.data.permanent_residence
-                    && one.residence == other.residence
+                    && (one.residence == other.residence || other.has_residence_from_form())
             }) {
                 sources.permanent = from();
             }
@@ -305,6 +307,7 @@ fn shown(
             pin: found_by(view, &person)?,
             name: Some(name_to_wire(&person.data.name)),
             relation: member.to_head.relation().code(),
+            from_form: member.from_form,
             relation_text: words
                 .map(|words| words.as_str().to_owned())
                 .unwrap_or_default(),

@@ -228,14 +228,15 @@ impl<S: Records> Group<'_, S> {
     }
 }
 
-/// Whether the encoded data of the log entry can be stored. Apply may have completed a place.
+/// Whether the encoded data of the log entry can be stored. Apply may have completed a place, or
+/// changed a relative's record too.
 fn stores_as_sent(command: &Command, mutations: &[Mutation]) -> bool {
-    mutations.iter().all(|mutation| match (mutation, command) {
-        (Mutation::PutVersion(version), Command::RegisterPerson(sent)) => {
-            Arc::ptr_eq(&version.data, &sent.data)
-        }
-        _ => true,
-    })
+    mutations
+        .iter()
+        .all(|mutation| match (mutation, command.registration()) {
+            (Mutation::PutVersion(version), Some(sent)) => Arc::ptr_eq(&version.data, &sent.data),
+            _ => true,
+        })
 }
 
 /// Whether a mutation is carried out: always, unless a seeded bug loses it.
@@ -371,6 +372,7 @@ pub(super) fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&
                 &person_bytes(person),
             );
         }
+        Mutation::UnbindForm { form } => changes.delete(Family::Indexes, &schema::form_key(form)),
         Mutation::IndexName { key, person } => {
             changes.put(Family::Indexes, &schema::name_key(key, *person), &[]);
         }

@@ -9,6 +9,7 @@ mod directory;
 mod drafts;
 mod events;
 mod expected;
+mod families;
 mod households;
 mod indexes;
 mod invariant;
@@ -23,7 +24,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use banyan_domain::statistics::Fact;
+use banyan_domain::indexes::Term;
+use banyan_domain::statistics::{Fact, Home};
 use banyan_domain::{
     CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonData, PersonId, PersonVersion,
     Pin, Residence, Units, VersionNumber, View as _, ViewFault,
@@ -128,6 +130,10 @@ struct Whole {
     earlier: Vec<Arc<PersonData>>,
     /// The departures and arrivals between its versions.
     moves: Vec<Fact>,
+    /// Where each version counts the person, newest first.
+    homes: Vec<Home>,
+    /// The terms of feature level 3, from all versions.
+    family: Vec<Term>,
     versions: u32,
 }
 
@@ -295,6 +301,7 @@ impl<S: Records + Sync> StateView<S> {
             found.versions += u64::from(whole.versions);
             let level = self.features()?.index_level(whole.newest.person);
             tally.add(units, level, whole, self.kept(whole)?.as_ref(), &mut found);
+            self.examine_family(&whole.newest, &mut found)?;
             Ok(!stopped.load(Ordering::Relaxed))
         })?;
         Ok(Part { ends, tally, found })
@@ -364,7 +371,8 @@ impl<S: Records> StateView<S> {
 /// Whether two halves say the same, but for what each record counts by itself.
 fn same(one: &Link, other: &Link) -> bool {
     let ended = |link: &Link| link.ended.as_ref().map(|end| (end.how, end.date));
-    (one.tie, one.person, one.since) == (other.tie, other.person, other.since)
+    (one.tie, one.person, one.since, one.from_forms)
+        == (other.tie, other.person, other.since, other.from_forms)
         && ended(one) == ended(other)
 }
 
@@ -377,6 +385,8 @@ impl Whole {
             first: None,
             earlier: Vec::new(),
             moves: Vec::new(),
+            homes: vec![Home::of(&newest)],
+            family: Term::of_family(&newest),
             newest,
         }
     }
@@ -396,6 +406,8 @@ impl Whole {
         let other = version.pin.filter(|pin| !self.pins.contains(pin));
         self.pins.extend(other);
         self.versions += 1;
+        self.homes.push(Home::of(&version));
+        self.family.extend(Term::of_family(&version));
         self.earlier.push(Arc::clone(&version.data));
         self.first = Some(version);
     }
@@ -473,6 +485,11 @@ impl Tally {
                 self.count(*fact);
             }
         }
+        if level >= FeatureLevel::RELEASE_0_3 {
+            for fact in Fact::of_months(person, &whole.homes) {
+                self.count(fact);
+            }
+        }
         if !person.is_test() {
             self.listed += u64::from(!person.is_closed());
             self.closed += u64::from(person.is_closed());
@@ -480,12 +497,13 @@ impl Tally {
                 let key = schema::version_key(person.person, VersionNumber(version));
                 self.events.add(&key, &[]);
             }
-            if let Some(domicile) = expected::domicile_of(person) {
+            if let Some(domicile) = person.domicile() {
                 *self.residents.entry(domicile.locality).or_default() += 1;
             }
         }
         if let Some(Residence::Registered { household, .. }) = person.residence {
-            let place = &person.data.permanent_residence;
+            let place = Some(&person.data.permanent_residence)
+                .filter(|_| !person.has_residence_from_form());
             let gone = person.is_gone();
             self.residents_of_households
                 .add_member(household, person.person, place, gone);

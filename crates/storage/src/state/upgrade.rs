@@ -5,7 +5,9 @@
 //! The step that migrates the last record enables the level. Levels are enabled one at a time, so
 //! each migration starts from a complete state of the level before it.
 
-use banyan_domain::{FeatureLevel, Features, Migration, Position, View as _, ViewFault, migrate};
+use banyan_domain::{
+    FeatureLevel, Features, Migration, Position, View as _, ViewFault, migrate, migrate_families,
+};
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::batch::Changes;
@@ -47,17 +49,17 @@ impl UpgradeStep {
             _ => FeatureLevel(level.0 + 1),
         };
         let (target, done) = migration.map_or((next, 0), |it| (it.target, it.migrated));
-        let mut migration = None;
-        // Level 3 needs no change to existing records, so one step enables it.
-        if target == FeatureLevel::RELEASE_0_2 {
-            let migrated = total.min(done + u64::from(self.records));
-            let first =
-                done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
-            for mutation in migrate(view, position, first..migrated + 1)? {
-                super::decide::stage(changes, &mutation, None);
-            }
-            migration = (migrated < total).then_some(Migration { target, migrated });
+        let migrated = total.min(done + u64::from(self.records));
+        let first =
+            done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
+        let mutations = match target {
+            FeatureLevel::RELEASE_0_2 => migrate(view, position, first..migrated + 1)?,
+            _ => migrate_families(view, position, first..migrated + 1)?,
+        };
+        for mutation in mutations {
+            super::decide::stage(changes, &mutation, None);
         }
+        let migration = (migrated < total).then_some(Migration { target, migrated });
         let level = if migration.is_some() { level } else { target };
         let features = encode_features(Features {
             level,

@@ -139,23 +139,27 @@ impl<S: Records> StateView<S> {
             })
     }
 
-    /// The newest version of the person who has, or ever had, this number.
+    /// The newest version of the person who has, or ever had, this number, unless the record is void.
     ///
     /// # Errors
     /// [`ViewFault`]; an index entry without a person is one.
     pub fn get_by_pin(&self, pin: &Pin) -> Result<Option<PersonVersion>, ViewFault> {
-        self.person_by_pin(pin)?
-            .map(|person| self.existing(person))
-            .transpose()
+        Ok(self
+            .get_by(&PersonRef::Pin(*pin))?
+            .filter(|person| !person.is_voided()))
     }
 
     /// The newest version of the person whom a request names: by record only as long as there is no number, or once the record is closed.
+    /// The record may be void.
     ///
     /// # Errors
     /// [`ViewFault`]; an index entry without a person is one.
     pub fn get_by(&self, whose: &PersonRef) -> Result<Option<PersonVersion>, ViewFault> {
         match whose {
-            PersonRef::Pin(pin) => self.get_by_pin(pin),
+            PersonRef::Pin(pin) => self
+                .person_by_pin(pin)?
+                .map(|person| self.existing(person))
+                .transpose(),
             PersonRef::Record(person) => {
                 let version = self.version(*person)?;
                 Ok(version.filter(|version| version.pin.is_none() || version.is_closed()))

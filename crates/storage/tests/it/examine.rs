@@ -10,8 +10,8 @@ use banyan_domain::{
 use banyan_storage::codec::{self, Kind};
 use banyan_storage::schema::{self, Family};
 use banyan_storage::{
-    GroupBounds, IntegrityReport, Invariant, Records, StateEntry, StateView, Violation, decide,
-    open,
+    Applied, GroupBounds, IntegrityReport, Invariant, Records, StateEntry, StateView, Violation,
+    decide, open,
 };
 use banyan_wire::record;
 
@@ -60,23 +60,26 @@ impl Memory {
     pub(crate) fn after(entries: Vec<StateEntry>) -> Self {
         let mut memory = Self::default();
         let mut applied = None;
+        for entry in entries {
+            memory.apply(&mut applied, entry);
+        }
+        memory
+    }
+
+    pub(crate) fn apply(&mut self, applied: &mut Option<Applied>, entry: StateEntry) {
         let bounds = GroupBounds {
             bytes: usize::MAX,
             commands: usize::MAX,
             conformance: false,
         };
-        for entry in entries {
-            let view = StateView::over(memory.clone());
-            let decided = decide(&view, applied, &[entry], &bounds).unwrap();
-            applied = decided.applied;
-            decided.changes.visit(|_, key, value| {
-                match value {
-                    Some(value) => memory.0.insert(key.to_vec(), value.to_vec()),
-                    None => memory.0.remove(key),
-                };
-            });
-        }
-        memory
+        let decided = decide(&StateView::over(self.clone()), *applied, &[entry], &bounds).unwrap();
+        *applied = decided.applied;
+        decided.changes.visit(|_, key, value| {
+            match value {
+                Some(value) => self.0.insert(key.to_vec(), value.to_vec()),
+                None => self.0.remove(key),
+            };
+        });
     }
 
     fn examine(&self) -> IntegrityReport {
@@ -261,6 +264,7 @@ fn each_breach_is_found_and_told_with_its_promise() {
             let mut person = memory.somebody(|person| person.person == PersonId(id));
             person.links = vec![Link {
                 tie: RelationshipRole::KeptRecord,
+                from_forms: false,
                 person: PersonId(id + 1),
                 pin: None,
                 since: CalendarDate::new(2026, 1, 1).unwrap(),

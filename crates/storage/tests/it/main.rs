@@ -15,6 +15,7 @@ mod households;
 mod identity;
 mod install;
 mod journal;
+mod kinship;
 mod log;
 mod pages;
 mod raw_values;

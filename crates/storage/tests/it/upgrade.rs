@@ -212,7 +212,7 @@ fn level_3_follows_level_2_and_does_not_repeat_its_migration() {
     let (directory, mut log) = (tempfile::tempdir().unwrap(), log());
     for entry in &mut log {
         if let EntryKind::Upgrade(step) = &mut entry.kind {
-            step.target = FeatureLevel::RELEASE_0_3;
+            (step.target, step.records) = (FeatureLevel::RELEASE_0_3, 40);
         }
     }
     let stores = open(directory.path());

@@ -1,12 +1,42 @@
 //! Two records of one person.
 
-use banyan_domain::{Command, Duplicate, DuplicateStep, PersonRef, Pin, Text, VersionNumber};
+use std::collections::BTreeSet;
+
+use banyan_domain::{
+    Command, Duplicate, DuplicateStep, PersonField, PersonRef, Pin, Text, VersionNumber,
+};
 
 use super::Faults;
 use crate::gather::Gather;
 use crate::v1::{self, command::Kind};
 
 pub(super) fn read(step: DuplicateStep, two: &v1::Duplicate) -> Result<Command, Faults> {
+    read_records(step, two).map(|two| Command::Duplicate(Box::new(two)))
+}
+
+pub(super) fn read_choices(merge: &v1::MergeWithChoices) -> Result<Command, Faults> {
+    let mut gather = Gather::default();
+    let records = gather.required("records", merge.records.as_ref(), |two| {
+        read_records(DuplicateStep::Merge, two)
+    });
+    let [take, keep] = [("take", &merge.take), ("keep", &merge.keep)].map(|(list, names)| {
+        let fields: Result<BTreeSet<_>, _> =
+            names.iter().map(|name| PersonField::parse(name)).collect();
+        Vec::from_iter(gather.value(list, fields).unwrap_or_default())
+    });
+    if take.contains(&PersonField::Cmnd) {
+        gather.add(
+            "take",
+            "cannot have cmnd: both numbers will lead to the person",
+        );
+    }
+    if take.iter().any(|field| keep.contains(field)) {
+        gather.add("keep", "must not repeat a field of `take`");
+    }
+    gather.finish(records.map(|two| Command::Duplicate(Box::new(Duplicate { take, keep, ..two }))))
+}
+
+fn read_records(step: DuplicateStep, two: &v1::Duplicate) -> Result<Duplicate, Faults> {
     let mut gather = Gather::default();
     let pin = gather.value("pin", Pin::parse(&two.pin));
     let other = gather.value("other_pin", PersonRef::parse(&two.other_pin));
@@ -23,13 +53,15 @@ pub(super) fn read(step: DuplicateStep, two: &v1::Duplicate) -> Result<Command, 
     }
     let reason = gather.value("reason", Text::new(&two.reason));
     let whole = move || {
-        Some(Command::Duplicate(Box::new(Duplicate {
+        Some(Duplicate {
             step,
             pin: pin?,
             other: other?,
             expected: told.then_some(versions.map(|(_, version)| VersionNumber(version))),
             reason: reason?,
-        })))
+            take: Vec::new(),
+            keep: Vec::new(),
+        })
     };
     gather.finish(whole())
 }
@@ -45,7 +77,16 @@ pub(super) fn to_kind(two: &Duplicate) -> Kind {
         other_version,
         reason: two.reason.as_str().to_owned(),
     });
+    let names =
+        |fields: &[PersonField]| fields.iter().map(|it| it.info().name.to_owned()).collect();
     match two.step {
+        DuplicateStep::Merge if !two.take.is_empty() || !two.keep.is_empty() => {
+            Kind::MergeWithChoices(Box::new(v1::MergeWithChoices {
+                records: Some(*message),
+                take: names(&two.take),
+                keep: names(&two.keep),
+            }))
+        }
         DuplicateStep::Report => Kind::ReportDuplicate(message),
         DuplicateStep::Merge => Kind::MergeRecords(message),
         DuplicateStep::Dismiss => Kind::DismissDuplicate(message),

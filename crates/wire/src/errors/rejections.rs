@@ -38,6 +38,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::CorrectionPending => Code::CorrectionPending,
         Rejection::CorrectionNotOpen => Code::CorrectionNotOpen,
         Rejection::DraftRefused => Code::DraftRefused,
+        Rejection::VoidRefused { .. } => Code::VoidRefused,
         Rejection::NotLinked => Code::NotLinked,
         Rejection::LinksFull => Code::LinksFull,
         Rejection::HeldByLink { .. } => Code::HeldByLink,
@@ -126,6 +127,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::CorrectionPending
         | Rejection::CorrectionNotOpen
         | Rejection::DraftRefused
+        | Rejection::VoidRefused { .. }
         | Rejection::LinksFull
         | Rejection::ResidenceRefused { .. }
         | Rejection::ReformRefused { .. }

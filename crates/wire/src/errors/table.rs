@@ -325,6 +325,9 @@ codes! {
     NotComparable 355 "BNY-0355" "NOT_COMPARABLE" Rejection FailedPrecondition 409
         "the fingerprints cannot be compared"
         => "Scan other fingers, or check the person's identity in another way.";
+    VoidRefused 356 "BNY-0356" "VOID_REFUSED" Rejection FailedPrecondition 409
+        "a rule forbids this step towards voiding the record"
+        => "One officer asks with `banyan person void`, and another one confirms with `--approve`.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry with the same key at the endpoint given in the error.";

@@ -3,7 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Finding, cards, findings};
+use super::effects::Effects;
+use super::{Finding, Person, cards, findings};
 use crate::v1;
 
 /// An accepted write.
@@ -28,6 +29,12 @@ pub struct Accepted {
     #[serde(skip_serializing_if = "Option::is_none")]
     card: Option<cards::Outcome>,
     findings: Vec<Finding>,
+    /// For a registration: the records that are probably of the same person.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    candidates: Vec<Person>,
+    /// For a dry run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    effects: Option<Effects>,
     position: u64,
     term: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -51,6 +58,8 @@ impl Accepted {
             late: accepted.late.then_some(true),
             card: accepted.card.as_ref().map(cards::Outcome::of),
             findings: findings(&accepted.findings),
+            candidates: accepted.candidates.iter().map(Person::of).collect(),
+            effects: accepted.effects.as_ref().map(Effects::of),
             position: outcome.position,
             term: outcome.term,
             token: super::token(&outcome.token),

@@ -90,6 +90,9 @@ struct Member {
     relation: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     relation_text: String,
+    /// Only forms say so; no office has registered the membership.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    from_form: bool,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -174,6 +177,7 @@ impl Together {
             name: member.name.as_ref().map(Name::of),
             relation: word(member.relation().as_str_name(), "RELATION_"),
             relation_text: member.relation_text.clone(),
+            from_form: member.from_form,
         });
         Self {
             household_id: household.household_id,

@@ -123,6 +123,51 @@ row! {
     }
 }
 
+row! {
+    MonthlyFigures from MonthlyFigures {
+        unit: String, name: String, opening: i64, births: i64, deaths: i64, moved_in: i64,
+        moved_out: i64, closing: i64
+    }
+}
+
+/// A month's changes to the population of a unit and its subunits.
+#[derive(Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct MonthlyReport {
+    pub total: MonthlyFigures,
+    pub parts: Vec<MonthlyFigures>,
+    as_of: Option<AsOf>,
+}
+
+impl MonthlyReport {
+    pub fn of(response: &v1::GetMonthlyReportResponse) -> Self {
+        Self {
+            total: response.total.clone().unwrap_or_default().into(),
+            parts: response
+                .parts
+                .iter()
+                .cloned()
+                .map(MonthlyFigures::from)
+                .collect(),
+            as_of: response.as_of.as_ref().map(AsOf::of),
+        }
+    }
+
+    /// The header, a row for each subunit, and the total.
+    pub fn rows(&self) -> Vec<Vec<String>> {
+        let header = MonthlyFigures::HEADER
+            .split_terminator(',')
+            .map(str::to_owned)
+            .collect();
+        let rows = self
+            .parts
+            .iter()
+            .chain([&self.total])
+            .map(MonthlyFigures::cells);
+        [header].into_iter().chain(rows).collect()
+    }
+}
+
 impl Figures {
     /// Whether this is the row of addresses in no subunit, and it has nothing to show.
     pub fn is_empty_remainder(&self) -> bool {
@@ -172,4 +217,4 @@ macro_rules! plain_cells {
         }
     )+};
 }
-plain_cells!(String, u32, u64);
+plain_cells!(String, u32, u64, i64);

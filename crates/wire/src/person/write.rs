@@ -2,8 +2,9 @@
 
 use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, CountryCode, Death, DistrictCode, Finding, Household,
-    Link, Nationalities, PersonName, PersonVersion, Pin, Place, Provenance, ProvinceCode,
-    RelatedPerson, Residence, Role, SourceDocument, TemporaryStay, Text, VersionNumber, WardCode,
+    HouseholdId, Link, Nationalities, PersonName, PersonVersion, Pin, Place, Provenance,
+    ProvinceCode, RelatedPerson, Residence, ResidenceEnding, Role, SourceDocument, TemporaryStay,
+    Text, VersionNumber, WardCode,
 };
 
 use super::person_data_to_wire;
@@ -97,6 +98,7 @@ pub fn death_to_wire(death: &Death) -> v1::Death {
 pub fn link_to_wire(link: &Link) -> v1::Link {
     v1::Link {
         tie: link.tie.code(),
+        from_forms: link.from_forms,
         person_id: link.person.get(),
         pin: pin_to_wire(link.pin.as_ref()),
         since: Some(date_to_wire(link.since)),
@@ -118,14 +120,11 @@ pub fn link_to_wire(link: &Link) -> v1::Link {
 /// How a person stands to the households, for the wire.
 #[must_use]
 pub fn residence_to_wire(residence: &Residence) -> v1::Residence {
-    let (household, since, ended_by) = match residence {
-        Residence::Registered { household, since } => (household.get(), since, 0),
-        Residence::Ended { how, since } => (0, since, how.code()),
-    };
     v1::Residence {
-        household_id: household,
-        since: Some(date_to_wire(*since)),
-        ended_by,
+        household_id: residence.household().map_or(0, HouseholdId::get),
+        since: Some(date_to_wire(residence.since())),
+        ended_by: residence.ending().map_or(0, ResidenceEnding::code),
+        emigrated: matches!(residence, Residence::Emigrated { .. }),
     }
 }
 

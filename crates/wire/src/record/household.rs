@@ -21,6 +21,7 @@ pub fn encode_household(version: &HouseholdVersion) -> Vec<u8> {
         relation: member.to_head.relation().code(),
         relation_text: words(&member.to_head),
         gone: member.gone,
+        from_form: member.from_form,
     };
     let (person, made) = version.made_by;
     StoredHousehold {
@@ -71,6 +72,7 @@ fn read_member(member: &StoredMember) -> Result<Member, Vec<FieldFault>> {
         person: PersonId(member.person_id),
         to_head,
         gone: member.gone,
+        from_form: member.from_form,
     }))
 }
 
@@ -82,6 +84,7 @@ pub(super) fn read_residence(residence: &v1::Residence) -> Result<Residence, Vec
         _ => None,
     };
     let read = since.and_then(|since| match (residence.household_id, how) {
+        (0, _) if residence.emigrated => Some(Residence::Emigrated { since }),
         (0, how) => how.map(|how| Residence::Ended { how, since }),
         (household, _) => Some(Residence::Registered {
             household: HouseholdId(household),

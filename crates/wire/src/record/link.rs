@@ -36,6 +36,7 @@ fn read(link: &v1::Link) -> Result<Link, Vec<banyan_domain::FieldFault>> {
             recorded: VersionNumber(link.recorded),
             findings,
             ended,
+            from_forms: link.from_forms,
         })
     };
     gather.finish(whole())

@@ -6,7 +6,7 @@ use banyan_domain::law::{Item, Rule};
 use banyan_domain::policy::Denial;
 use banyan_domain::{
     AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, FieldFault, LegalBasis,
-    MergeObstacle, PlaceProblem, Rejection, UnitFault, UnitProblem, VersionNumber,
+    MergeObstacle, PlaceProblem, Rejection, UnitFault, UnitProblem, VersionNumber, VoidRule,
 };
 
 use crate::errors::{Code, code_of_rejection};
@@ -138,6 +138,7 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
             stored.card_state = state.map_or(0, CardState::code);
         }
         Rejection::DirectoryRefused { rule } => stored.cause = rule.code().unsigned_abs(),
+        Rejection::VoidRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::VersionConflict { current } => stored.version = current.get(),
         Rejection::BirthPlaceUnknown { reason, field } => {
             stored.cause = place_problem_number(*reason);
@@ -258,6 +259,9 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         },
         Code::DirectoryRefused => Rejection::DirectoryRefused {
             rule: DirectoryRule::from_code(i32::try_from(stored.cause).ok()?)?,
+        },
+        Code::VoidRefused => Rejection::VoidRefused {
+            rule: VoidRule::from_code(i32::try_from(stored.cause).ok()?)?,
         },
         Code::CorrectionPending => Rejection::CorrectionPending,
         Code::CorrectionNotOpen => Rejection::CorrectionNotOpen,

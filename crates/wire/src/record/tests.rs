@@ -30,6 +30,9 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
         Rejection::DirectoryRefused {
             rule: banyan_domain::directory::DirectoryRule::SubjectTaken,
         },
+        Rejection::VoidRefused {
+            rule: banyan_domain::VoidRule::Touched,
+        },
         Rejection::CorrectionPending,
         Rejection::CorrectionNotOpen,
         Rejection::DraftRefused,

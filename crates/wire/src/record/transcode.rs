@@ -1,6 +1,6 @@
 //! Converts a stored version to its API form without decoding the person's data.
 
-use banyan_domain::{DeathKind, LifeStatus, PersonId, VersionNumber};
+use banyan_domain::{DeathKind, FindingCode, LifeStatus, PersonId, VersionNumber};
 use bytes::Bytes;
 use prost::Message as _;
 
@@ -40,6 +40,12 @@ pub fn transcode_version(
         officer,
     } = stored;
     let life_status = match death.as_ref().map(|death| DeathKind::from_code(death.kind)) {
+        _ if findings
+            .iter()
+            .any(|it| it.code == FindingCode::RecordVoided.label()) =>
+        {
+            LifeStatus::Voided
+        }
         None => LifeStatus::Alive,
         Some(Some(DeathKind::Deceased)) => LifeStatus::Deceased,
         Some(Some(DeathKind::Missing)) => LifeStatus::Missing,

@@ -12,6 +12,8 @@ pub const YEARS: RangeInclusive<u32> = 1800..=2399;
 
 const SEPARATORS: [char; 3] = ['-', '/', '.'];
 const NOTATION: &str = "must be a date written dd/mm/yyyy, yyyy-mm-dd, yyyymmdd or yyyy";
+const TIME_OF_DAY: &str =
+    "must be a date without a time of day, which a time zone may have shifted";
 const INCOMPLETE: &str = "lacks the day or the month: if either is unknown, enter only the year";
 
 /// Parses a date or a year. Only the notation is checked, not the calendar.
@@ -23,8 +25,10 @@ pub fn date(text: &str) -> Result<v1::Date, &'static str> {
     // Exports append midnight. Any other time may be the result of a time zone shift.
     if let Some((day, time)) = text.split_once([' ', 'T'])
         && time.contains(':')
-        && time.chars().all(|sign| "0:.Z".contains(sign))
     {
+        if !time.chars().all(|sign| "0:.Z".contains(sign)) {
+            return Err(TIME_OF_DAY);
+        }
         text = day;
     }
     let parts: Vec<&str> = text.split(SEPARATORS).map(str::trim).collect();

@@ -1,6 +1,6 @@
 //! Values from fixed lists, in English or Vietnamese.
 
-use super::{is_digits, same_words};
+use super::{is_one_of, same_words};
 use crate::v1;
 
 /// Sexes and their protocol numbers.
@@ -51,7 +51,6 @@ pub const DEATH_KINDS: [(&str, i32); 2] = [
     ("missing", v1::DeathKind::Missing as i32),
 ];
 
-/// "Cháu" alone is absent because it means both grandchild and nephew or niece.
 const VIETNAMESE: &[(&str, &str)] = &[
     ("male", "nam"),
     ("female", "nữ"),
@@ -75,6 +74,62 @@ const VIETNAMESE: &[(&str, &str)] = &[
     ("missing", "mất tích"),
 ];
 
+/// Everyday words, and the relations of Circulars 55/2021 and 66/2023 of the Ministry of Public
+/// Security. A relation is `other` if no value says exactly the same: "cháu" is a grandchild, a
+/// nephew or a niece.
+const EVERYDAY: &[(&str, &str)] = &[
+    ("male", "trai"),
+    ("female", "gái"),
+    (
+        "never_married",
+        "độc thân|chưa vợ|chưa chồng|chưa có vợ|chưa có chồng|chưa lập gia đình|chưa có gia đình|\
+         single",
+    ),
+    (
+        "married",
+        "kết hôn|có vợ|có chồng|đã có vợ|đã có chồng|có gia đình|đã có gia đình|đã lập gia đình|\
+         tái hôn|ly thân",
+    ),
+    (
+        "divorced_or_widowed",
+        "li hôn|ly dị|đã ly dị|góa vợ|góa chồng|góa bụa|ly hôn/góa|divorced|widowed",
+    ),
+    ("head", "chủ hộ gia đình"),
+    ("spouse", "vợ/chồng|wife|husband"),
+    (
+        "parent",
+        "cha đẻ|bố đẻ|mẹ đẻ|cha ruột|bố ruột|mẹ ruột|ba ruột|má|tía|father|mother",
+    ),
+    ("child", "con ruột|son|daughter"),
+    (
+        "sibling",
+        "anh trai|chị gái|em trai|em gái|anh, chị, em cùng cha khác mẹ|\
+         anh, chị, em cùng mẹ khác cha|brother|sister",
+    ),
+    (
+        "uncle_or_aunt",
+        "bác ruột|chú ruột|cậu ruột|cô ruột|dì ruột",
+    ),
+    (
+        "other",
+        "cha vợ|mẹ vợ|cha chồng|mẹ chồng|cha nuôi|mẹ nuôi|cha dượng|mẹ kế|con dâu|con rể|\
+         con nuôi|con riêng của vợ hoặc chồng|cháu ruột|anh rể|em rể|chị dâu|em dâu|cụ nội|\
+         cụ ngoại|chắt ruột|ở nhờ|ở mượn|ở thuê|cùng ở nhờ|cùng ở mượn|anh chồng|anh họ|anh vợ|\
+         bạn|cháu|cháu dâu|cháu họ|cháu rể|chắt|chít|chị chồng|chị họ|chị vợ|con chồng|con vợ|cụ|\
+         đồng nghiệp - CA|đồng nghiệp - QĐ|em chồng|em họ|em vợ|người được chăm sóc|\
+         người được nuôi dưỡng|người được trợ giúp|người mượn nhà|người ở nhờ|người thuê nhà|\
+         nhân khẩu tập thể|thím|bố vợ|bố chồng|bố nuôi|bố dượng|dượng|mợ|con riêng|cháu trai|\
+         cháu gái|giúp việc|người giúp việc",
+    ),
+];
+
+/// Whether [`word`] knows this text only as an everyday word. Release 0.2 knew none of them.
+#[must_use]
+pub fn is_everyday_word(text: &str) -> bool {
+    let has = |list: &[(&str, &str)]| list.iter().any(|(_, names)| is_one_of(text, names));
+    has(EVERYDAY) && !has(VIETNAMESE)
+}
+
 /// Returns the protocol number of one of `words`, or of its Vietnamese translation.
 ///
 /// # Errors
@@ -88,7 +143,9 @@ pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, String> {
     let is_unclear = text.eq_ignore_ascii_case("ba") || text.contains('-') && text.len() <= 5;
     let translated = VIETNAMESE
         .iter()
-        .find(|(_, names)| super::is_one_of(text, names));
+        .chain(EVERYDAY)
+        .filter(|(english, _)| words.iter().any(|(known, _)| known == english))
+        .find(|(_, names)| is_one_of(text, names));
     let english = translated.map_or(text, |(english, _)| english);
     match words.iter().find(|(known, _)| same_words(english, known)) {
         Some((_, number)) if !is_unclear => Ok(*number),
@@ -96,75 +153,5 @@ pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, String> {
             let known: Vec<&str> = words.iter().map(|(known, _)| *known).collect();
             Err(format!("must be one of {}", known.join(", ")))
         }
-    }
-}
-
-/// Names for consecutive two-digit codes. Codes without a name are still valid.
-#[derive(Debug)]
-pub struct CodeList {
-    first: u8,
-    names: &'static [&'static str],
-}
-
-/// The first 20 groups of the General Statistics Office's list (gso.gov.vn, document 15172). Lists
-/// with another numbering exist, so further names must come from that document.
-pub const ETHNICITIES: CodeList = CodeList {
-    first: 1,
-    names: &[
-        "Kinh",
-        "Tày",
-        "Thái",
-        "Mường",
-        "Khmer",
-        "Hoa",
-        "Nùng",
-        "Mông",
-        "Dao",
-        "Gia Rai",
-        "Ê Đê",
-        "Ba Na",
-        "Sán Chay",
-        "Chăm",
-        "Cơ Ho",
-        "Xơ Đăng",
-        "Sán Dìu",
-        "Hrê",
-        "Raglay",
-        "Mnông",
-    ],
-};
-
-/// The protocol defines 00. Code 01 has not been checked against QCVN 109:2017/BTTTT annex G.
-pub const RELIGIONS: CodeList = CodeList {
-    first: 0,
-    names: &["Không", "Phật giáo"],
-};
-
-impl CodeList {
-    /// Codes and their names.
-    pub fn entries(&self) -> impl Iterator<Item = (String, &'static str)> {
-        (self.first..)
-            .zip(self.names)
-            .map(|(code, name)| (format!("{code:02}"), *name))
-    }
-
-    /// Formats a code with its name, if it has one: `01 (Kinh)`.
-    #[must_use]
-    pub fn describe(&self, code: &str) -> String {
-        let entry = self.entries().find(|(known, _)| known == code);
-        entry.map_or_else(|| code.to_owned(), |(_, name)| format!("{code} ({name})"))
-    }
-
-    /// Returns the code for a name or a number.
-    ///
-    /// # Errors
-    /// The name is not in the list.
-    pub fn code(&self, text: &str) -> Result<String, &'static str> {
-        let text = text.trim();
-        if is_digits(text) {
-            return Ok(format!("{text:0>2}"));
-        }
-        let entry = self.entries().find(|(_, name)| same_words(text, name));
-        entry.map(|(code, _)| code).ok_or("must be a code of two digits, or a name listed by `banyan explain ethnicity` or `religion`")
     }
 }

@@ -218,7 +218,7 @@ fn full_form() -> v1::SubmitRequest {
 fn the_largest_batch_of_full_forms_passes() {
     let batch = v1::SubmitBatchRequest {
         submissions: vec![full_form(); BATCH_COMMANDS_MAX],
-        hint_leader: false,
+        ..Default::default()
     };
     let bytes = batch.encode_to_vec();
     check::<v1::SubmitBatchRequest>(&bytes).unwrap();

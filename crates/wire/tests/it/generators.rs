@@ -357,9 +357,10 @@ fn link() -> BoxedStrategy<Link> {
         date(),
         place(),
     );
-    (whom, 1_u32.., findings, of(ended))
+    (whom, 1_u32.., findings, of(ended), any::<bool>())
         .prop_map(
-            |((tie, person, pin, since, place), version, findings, ended)| Link {
+            |((tie, person, pin, since, place), version, findings, ended, from_forms)| Link {
+                from_forms,
                 tie,
                 person: PersonId(person),
                 pin,

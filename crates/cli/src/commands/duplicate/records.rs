@@ -1,7 +1,8 @@
 //! The parts of person records that a duplicate scan keeps in memory.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
+use banyan_domain::FindingCode;
 use banyan_matching::{Table, person};
 use banyan_wire::json::{date, full_name, word};
 use banyan_wire::v1::{self, LinkEnding, Tie};
@@ -14,6 +15,16 @@ pub(super) struct Identity {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(super) pin: String,
     pub(super) version: u32,
+}
+
+impl Identity {
+    /// The PIN, or the record number of a person who has none.
+    pub(super) fn number(&self) -> String {
+        match self.pin.as_str() {
+            "" => format!("R{}", self.person_id),
+            pin => pin.to_owned(),
+        }
+    }
 }
 
 /// How far the review of a pair has progressed.
@@ -29,16 +40,16 @@ pub(super) struct Records {
     table: Table,
     /// In the order of the table's records.
     identities: Vec<Identity>,
-    seen: HashSet<u64>,
+    record_by_person: HashMap<u64, u32>,
     statuses: HashMap<[u64; 2], Status>,
 }
 
 impl Records {
     pub(super) fn new() -> Self {
         Self {
-            table: Table::new(&person::MODEL),
+            table: Table::new(&person::LINKED_MODEL),
             identities: Vec::new(),
-            seen: HashSet::new(),
+            record_by_person: HashMap::new(),
             statuses: HashMap::new(),
         }
     }
@@ -47,9 +58,20 @@ impl Records {
     pub(super) fn add(&mut self, person: &v1::PersonVersion) {
         let closes = |link: &v1::Link| link.tie() == Tie::KeptRecord && link.ended.is_none();
         let Some(data) = &person.data else { return };
-        if person.links.iter().any(closes) || !self.seen.insert(person.person_id) {
+        // Unidentified persons all have the same placeholder for a name.
+        let is_unidentified = person
+            .findings
+            .iter()
+            .any(|it| it.code == FindingCode::PersonUnidentified.label());
+        if is_unidentified
+            || person.life_status() == v1::LifeStatus::Voided
+            || person.links.iter().any(closes)
+            || self.record_by_person.contains_key(&person.person_id)
+        {
             return;
         }
+        let record = self.table.records();
+        self.record_by_person.insert(person.person_id, record);
         // Links are in the order recorded, so the latest decision wins.
         for link in &person.links {
             let status = match (link.tie(), link.ended.as_ref().map(|end| end.how())) {
@@ -71,8 +93,9 @@ impl Records {
             v1::Sex::Unknown => String::new(),
             sex => word(sex.as_str_name(), "SEX_"),
         };
+        let name = data.name.as_ref().map(full_name).unwrap_or_default();
         self.table.push(&[
-            &data.name.as_ref().map(full_name).unwrap_or_default(),
+            &name,
             &data.birth_date.as_ref().map(date).unwrap_or_default(),
             &sex,
             &data.cmnd,
@@ -83,7 +106,14 @@ impl Records {
             ward(data.native_place.as_ref()),
             ward(home),
             home.map_or("", |place| &place.detail),
+            data.household.as_ref().map_or("", |it| &it.number),
+            "",
+            "",
         ]);
+        self.add_name(record, &person::other_name(&name, &data.other_name));
+        for link in &person.links {
+            self.add_link(record, link);
+        }
         self.identities.push(Identity {
             person_id: person.person_id,
             pin: person.pin.clone(),
@@ -91,12 +121,41 @@ impl Records {
         });
     }
 
+    /// Adds a former or other name. Returns whether it is new to the record.
+    pub(super) fn add_name(&mut self, record: u32, name: &str) -> bool {
+        self.table.add_value(record, person::NAME, name)
+    }
+
+    fn add_link(&mut self, record: u32, link: &v1::Link) {
+        let ending = link.ended.as_ref().map(|end| end.how());
+        let field = match link.tie() {
+            Tie::Unspecified | Tie::MayBeSame | Tie::KeptRecord | Tie::ClosedRecord => return,
+            // The link may have been entered for the wrong person.
+            _ if matches!(ending, Some(LinkEnding::Annulment | LinkEnding::Corrected)) => return,
+            Tie::Parent | Tie::AdoptiveParent => Some(person::PARENT_LINK),
+            Tie::Spouse => Some(person::SPOUSE_LINK),
+            _ => None,
+        };
+        if let Some(field) = field {
+            self.table
+                .add_value(record, field, &format!("R{}", link.person_id));
+        }
+        // Both records hold the link, so the one that is added later finds the other.
+        if let Some(&relative) = self.record_by_person.get(&link.person_id) {
+            self.table.mark_distinct([record, relative]);
+        }
+    }
+
+    pub(super) fn identity(&self, record: u32) -> &Identity {
+        &self.identities[record as usize]
+    }
+
     pub(super) fn table(&self) -> &Table {
         &self.table
     }
 
     pub(super) fn identities(&self, pair: [u32; 2]) -> [&Identity; 2] {
-        pair.map(|record| &self.identities[record as usize])
+        pair.map(|record| self.identity(record))
     }
 
     pub(super) fn status(&self, pair: [u32; 2]) -> Status {
@@ -112,4 +171,36 @@ fn relative_name(relative: Option<&v1::RelatedPerson>) -> String {
 
 fn ward(place: Option<&v1::Place>) -> &str {
     place.map_or("", |place| &place.ward)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_family_link_makes_equal_records_two_persons() {
+        for (tie, pairs) in [(Tie::MayBeSame, 1), (Tie::Spouse, 0), (Tie::Child, 0)] {
+            let mut records = Records::new();
+            for (person_id, other) in [(1, 2), (2, 1)] {
+                let data = v1::PersonData {
+                    name: banyan_wire::text::split_name("Kha Văn Lực"),
+                    birth_date: banyan_wire::text::iso_date("1970-02-03"),
+                    ..Default::default()
+                };
+                let link = v1::Link {
+                    tie: tie.into(),
+                    person_id: other,
+                    ..Default::default()
+                };
+                records.add(&v1::PersonVersion {
+                    person_id,
+                    data: Some(data),
+                    links: vec![link],
+                    ..Default::default()
+                });
+            }
+            let found = banyan_matching::find_duplicates(records.table(), 0.5);
+            assert_eq!(found.pairs.len(), pairs);
+        }
+    }
 }

@@ -4,6 +4,7 @@ use banyan_matching::{Duplicates, Level, Pair};
 use banyan_wire::json::AsOf;
 use serde::Serialize;
 
+use super::former_names::Histories;
 use super::records::{Identity, Records, Status};
 use crate::output::{table, text_of};
 
@@ -15,6 +16,7 @@ pub(super) struct Results<'a> {
     /// The number of dismissed pairs left out of `pairs`.
     dismissed: usize,
     skipped: Vec<SkippedBlocks<'a>>,
+    pub(super) histories: Histories,
     pub(super) as_of: Option<AsOf>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) due_as_of: Option<AsOf>,
@@ -36,6 +38,8 @@ struct ExplainedPair<'a> {
 struct FieldWeight<'a> {
     field: &'static str,
     values: [&'a str; 2],
+    /// Former and other names, or further links.
+    other_values: [Vec<&'a str>; 2],
     agreement: &'static str,
     weight: f64,
 }
@@ -70,6 +74,7 @@ impl<'a> Results<'a> {
             dismissed: found.pairs.len() - pairs.len(),
             pairs,
             skipped: skipped.collect(),
+            histories: Histories::default(),
             as_of: None,
             due_as_of: None,
         }
@@ -87,6 +92,13 @@ impl<'a> Results<'a> {
             lines.push(format!(
                 "Dismissed pairs: {}. List them with --include-dismissed.",
                 self.dismissed
+            ));
+        }
+        if self.histories.unread > 0 {
+            lines.push(format!(
+                "Records whose former names were not compared: {}. They exceed --max-histories, \
+                 or you may not read their histories.",
+                self.histories.unread
             ));
         }
         for skipped in &self.skipped {
@@ -115,6 +127,9 @@ impl<'a> ExplainedPair<'a> {
             .map(|(index, evidence)| FieldWeight {
                 field: evidence.field,
                 values: [left[index], right[index]],
+                other_values: pair
+                    .records
+                    .map(|record| records.table().other_values(record, index)),
                 agreement: evidence.level.map_or("missing", Level::as_str),
                 weight: evidence.weight,
             });
@@ -131,16 +146,23 @@ impl<'a> ExplainedPair<'a> {
     }
 
     fn text(&self) -> String {
-        let [left, right] = self.persons.map(|person| match person.pin.as_str() {
-            "" => format!("R{}", person.person_id),
-            pin => pin.to_owned(),
-        });
+        let [left, right] = self.persons.map(Identity::number);
         let mut table = table(["", &left, &right, "agreement", "weight"]);
         let mut row = |label: &str, [left, right]: [&str; 2], agreement: &str, weight: f64| {
             table.add_row([label, left, right, agreement, &format!("{weight:+6.1}")]);
         };
         for field in self.fields.iter().filter(|field| field.values != ["", ""]) {
-            row(field.field, field.values, field.agreement, field.weight);
+            let cells = [0, 1].map(|side| {
+                [&[field.values[side]], &*field.other_values[side]]
+                    .concat()
+                    .join("\n")
+            });
+            row(
+                field.field,
+                cells.each_ref().map(String::as_str),
+                field.agreement,
+                field.weight,
+            );
         }
         row("prior", ["", ""], "", self.prior_weight);
         row(

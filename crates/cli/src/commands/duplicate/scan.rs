@@ -2,11 +2,11 @@
 
 use std::ops::RangeInclusive;
 
-use banyan_matching::find_duplicates;
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
 use clap::Args;
 
+use super::former_names;
 use super::records::Records;
 use super::results::Results;
 use crate::as_of;
@@ -42,6 +42,9 @@ pub(crate) struct Scan {
     /// Fail if there are more records to compare; all of them are held in memory
     #[arg(long, value_name = "COUNT", default_value_t = 2_000_000)]
     max_records: u32,
+    /// Read at most this many histories to compare former names; each read is logged
+    #[arg(long, value_name = "COUNT", default_value_t = 10_000)]
+    max_histories: usize,
     #[command(flatten)]
     read: ReadHere,
 }
@@ -57,6 +60,11 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
         consistency: Some(arguments.read.freshness.consistency(false)?),
         purpose: arguments.read.purpose.clone(),
         ..v1::ScanPersonsRequest::default()
+    };
+    let history = v1::GetHistoryRequest {
+        consistency: request.consistency.clone(),
+        purpose: request.purpose.clone(),
+        ..v1::GetHistoryRequest::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
     let mut records = Records::new();
@@ -75,8 +83,11 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
     }
     let as_of = arguments.load(&session, request, &mut records).await?;
 
-    let found = find_duplicates(records.table(), arguments.threshold);
+    let (threshold, limit) = (arguments.threshold, arguments.max_histories);
+    let (found, histories) =
+        former_names::search(&session, &history, &mut records, threshold, limit).await?;
     let mut results = Results::new(&records, &found, arguments.include_dismissed);
+    results.histories = histories;
     results.as_of = as_of.as_ref().map(AsOf::of);
     results.due_as_of = due_as_of.as_ref().map(AsOf::of);
     global.output().answer(&results, || {

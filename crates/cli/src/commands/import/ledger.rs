@@ -4,7 +4,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banyan_client::new_key;
-use banyan_import::pipeline::{Progress, Reject};
+use banyan_domain::ImportId;
+use banyan_import::pipeline::{Progress, Reject, import_id};
 
 use super::{Import, Source, from_pipe};
 use crate::checkpoint::{Checkpoint, CheckpointError, State};
@@ -16,6 +17,7 @@ use crate::rejects::RejectsFile;
 
 /// What is kept while rows are sent.
 pub(super) struct Ledger {
+    pub(super) id: ImportId,
     pub(super) start: State,
     pub(super) state: State,
     pub(super) rejects: RejectsFile,
@@ -65,6 +67,7 @@ impl Ledger {
             )
         })?;
         Ok(Self {
+            id: import_id(source.mark().as_bytes(), start.keys_made()),
             state: start.clone(),
             start,
             rejects,

@@ -1,6 +1,6 @@
 //! The rows of an import, from a table or from QCVN 109 XML.
 
-use std::io;
+use std::io::{self, BufRead as _};
 
 use banyan_import::forms::{self, Collection, Format, Reader, Row};
 
@@ -14,34 +14,46 @@ pub(super) enum Rows {
 }
 
 impl Rows {
-    pub(super) fn open(import: &Import, input: Input) -> Result<Self, Failure> {
-        let options = import.table.options();
-        if let (Some(office), Some(document)) = (&import.office, &import.document) {
-            let collection =
-                Collection::open(input, &options, office, document).map_err(unreadable)?;
-            return Ok(Self::Xml(Box::new(collection)));
-        }
-        let format = import
-            .format
-            .map(Format::from)
-            .or_else(|| Format::of_path(&import.file));
-        if format.is_none()
-            && import
+    pub(super) fn open(import: &Import, mut input: Input) -> Result<Self, Failure> {
+        let (options, settings) = (import.table.options(), import.settings()?);
+        let format = import.format.map(Format::from);
+        if format.is_none() && is_xml(import, &mut input)? {
+            if import
                 .file
                 .extension()
-                .is_some_and(|it| it.eq_ignore_ascii_case("xml"))
-        {
-            return Err(Failure::usage(
-                "an XML file does not name its source: give --office and --document",
-            ));
+                .is_some_and(|it| it.eq_ignore_ascii_case("xls"))
+            {
+                return Err(Failure::usage(
+                    "this .xls file holds HTML or XML: open it in a spreadsheet and save it as .xlsx",
+                ));
+            }
+            let (Some(office), Some(document)) = (&import.office, &import.document) else {
+                return Err(Failure::usage(
+                    "an XML file does not name its source: give --office and --document",
+                ));
+            };
+            if !import.map.is_empty() || !import.set.is_empty() || options.sheet.is_some() {
+                return Err(Failure::usage(
+                    "--map, --set and --sheet do not apply to XML",
+                ));
+            }
+            let collection =
+                Collection::open(input, &options, office, document).map_err(unreadable)?;
+            return Ok(Self::Xml(Box::new(
+                collection.with_ethnic_codes(settings.ethnic_codes),
+            )));
         }
-        let reader = Reader::open_with(input, format.unwrap_or(Format::Csv), &options, &import.map);
+        let format = format
+            .or_else(|| Format::of_path(&import.file))
+            .unwrap_or(Format::Csv);
+        let reader = Reader::open_as(input, format, &options, &settings, &|| false);
         reader.map(|it| Self::Table(Box::new(it))).map_err(|error| {
             let failure = Failure::because(Exit::Usage, &error);
             match error {
                 forms::OpenError::Header(_) | forms::OpenError::Empty => failure
                     .with_advice(
-                        "Assign a column with --map 3=full_name, or ignore it with --map 3=-.",
+                        "Assign a column with --map 3=full_name, or ignore it with --map 3=-. Supply a \
+                         missing one with --office, --document or --set COLUMN=VALUE.",
                     )
                     .with_next("banyan synth --citizens 1   # shows the columns"),
                 _ => failure,
@@ -57,10 +69,10 @@ impl Rows {
     }
 
     pub(super) fn notes(&self) -> Vec<String> {
-        self.table().map_or_else(
-            || vec!["a CongDan without QuocTich gets VN".to_owned()],
-            Reader::notes,
-        )
+        match self {
+            Self::Table(reader) => reader.notes(),
+            Self::Xml(collection) => collection.notes(),
+        }
     }
 
     pub(super) fn blank_rows(&self) -> u64 {
@@ -89,6 +101,14 @@ impl Iterator for Rows {
             Self::Xml(collection) => collection.next(),
         }
     }
+}
+
+/// Decides by the file's name, or by its first character in UTF-8 or UTF-16.
+fn is_xml(import: &Import, input: &mut Input) -> Result<bool, Failure> {
+    let mut start = input.fill_buf().map_err(unreadable)?.iter();
+    let extension = import.file.extension();
+    Ok(extension.is_some_and(|it| it.eq_ignore_ascii_case("xml"))
+        || start.find(|it| !b"\xef\xbb\xbf\xff\xfe\0 \t\r\n".contains(it)) == Some(&b'<'))
 }
 
 pub(super) fn unreadable(error: io::Error) -> Failure {

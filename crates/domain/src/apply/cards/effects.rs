@@ -5,8 +5,11 @@
 
 use super::writer::Writer;
 use crate::apply::work::Work;
-use crate::cards::{Card, CardCause, CardState, CardView as _};
-use crate::{CountryCode, FeatureLevel, Mutation, PersonData, PersonVersion, View, ViewFault};
+use crate::cards::{Card, CardCause, CardKey, CardState, CardValue, CardView as _};
+use crate::{
+    CountryCode, FeatureLevel, Mutation, PersonData, PersonId, PersonVersion, VersionNumber, View,
+    ViewFault,
+};
 
 /// Returns the card mutations that follow from the new record versions among `mutations`.
 pub(in crate::apply) fn follow_records<V: View>(
@@ -18,28 +21,122 @@ pub(in crate::apply) fn follow_records<V: View>(
     }
     let mut writer = Writer::new(work);
     for mutation in mutations {
-        if let Mutation::PutVersion(after) = mutation
-            && after.version.get() > 1
-            && let Some(latest) = work.view.latest_card(after.person)?
-            && let Some(cause) = cause(&work.record(after.person)?, after)
+        let Mutation::PutVersion(after) = mutation else {
+            continue;
+        };
+        if after.version.get() == 1 {
+            continue;
+        }
+        let latest = work.view.latest_card(after.person)?;
+        if latest.is_none() && after.closed_records().next().is_none() {
+            continue;
+        }
+        let before = work.record(after.person)?;
+        if let Some(kept) = before
+            .merged_into()
+            .filter(|_| work.has_families() && !after.is_closed())
         {
-            if latest.state.is_open() {
-                let card = application_after(&latest, after, cause);
-                if card != latest {
-                    writer.update(&latest, card, Some(cause));
-                }
-            }
-            if let Some(current) = work.view.delivered_card(after.person)?
-                && current.state.is_current()
-            {
-                let card = card_after(work, &current, after, cause)?;
-                if card != current {
-                    writer.update(&current, card, Some(cause));
-                }
-            }
+            reopen(work, &mut writer, &before, kept)?;
+        } else if let Some(cause) = cause(&before, after) {
+            follow(work, &mut writer, latest, after, cause)?;
         }
     }
     writer.finish()
+}
+
+fn follow<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    latest: Option<Card>,
+    after: &PersonVersion,
+    cause: CardCause,
+) -> Result<(), ViewFault> {
+    // The file's history names the command that voided the record.
+    let stored = Some(cause).filter(|_| !after.is_voided());
+    if let Some(latest) = latest.filter(|card| card.state.is_open()) {
+        let card = application_after(&latest, after, cause);
+        if card != latest {
+            writer.update(&latest, card, stored);
+        }
+    }
+    let is_own = |card: &Card| after.all_records().any(|record| record == card.person);
+    let delivered = work.view.delivered_card(after.person)?;
+    let Some(current) = delivered.filter(|card| card.state.is_current() && is_own(card)) else {
+        return Ok(());
+    };
+    if let Some(kept) = after.merged_into().filter(|_| work.has_families())
+        && work
+            .view
+            .delivered_card(kept)?
+            .is_none_or(|card| !card.state.is_current())
+        && work
+            .record(kept)?
+            .data
+            .nationalities
+            .codes()
+            .contains(&CountryCode::VN)
+    {
+        // The person's only card stays valid: its PIN leads to the kept record.
+        writer.put(CardKey::Inherited(kept), CardValue::Number(current.id.0));
+        return Ok(());
+    }
+    let card = card_after(work, &current, after, cause)?;
+    if card != current {
+        writer.update(&current, card, stored);
+    }
+    Ok(())
+}
+
+/// Gives a record that is parted from `kept` the card and the application that the merge took.
+fn reopen<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    closed: &PersonVersion,
+    kept: PersonId,
+) -> Result<(), ViewFault> {
+    if work
+        .view
+        .delivered_card(kept)?
+        .is_some_and(|card| card.person == closed.person)
+    {
+        writer.remove(CardKey::Inherited(kept));
+    }
+    let application = work
+        .view
+        .latest_card(closed.person)?
+        .filter(|card| !card.state.was_delivered());
+    for card in application
+        .into_iter()
+        .chain(work.view.own_delivered_card(closed.person)?)
+    {
+        let is_by_merge = card.cause.is_some()
+            && work
+                .view
+                .card_event(card.id, card.version)?
+                .provenance
+                .position
+                >= closed.provenance.position;
+        let state = match card.state {
+            _ if !is_by_merge => continue,
+            CardState::Revoked => {
+                work.view
+                    .card_event(card.id, VersionNumber(card.version.get() - 1))?
+                    .state
+            }
+            CardState::Cancelled if card.capture.is_some() => CardState::Captured,
+            CardState::Cancelled => CardState::Received,
+            _ => continue,
+        };
+        writer.update(
+            &card,
+            Card {
+                state,
+                ..card.clone()
+            },
+            None,
+        );
+    }
+    Ok(())
 }
 
 fn cause(before: &PersonVersion, after: &PersonVersion) -> Option<CardCause> {

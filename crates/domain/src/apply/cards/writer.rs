@@ -30,6 +30,10 @@ impl<'a, V: View> Writer<'a, V> {
             .push(Mutation::SetCardEntry(key, Some(value)));
     }
 
+    pub(super) fn remove(&mut self, key: CardKey) {
+        self.mutations.push(Mutation::SetCardEntry(key, None));
+    }
+
     pub(super) fn create(&mut self, card: Card) -> MadeCard {
         self.put(CardKey::Total, CardValue::Number(card.id.0));
         self.put(CardKey::Latest(card.person), CardValue::Number(card.id.0));

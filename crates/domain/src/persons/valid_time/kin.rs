@@ -101,7 +101,9 @@ impl Named<'_> {
             return told;
         }
         let valid = || self.links().filter(|link| !link.is_void());
-        if valid().any(|link| link.since <= self.day) {
+        if valid().any(|link| {
+            link.since <= self.day || link.ended.iter().any(|end| end.date.latest() <= self.day)
+        }) {
             return Some(MaritalStatus::DivorcedOrWidowed);
         }
         // All of them came later. What a form said of a marriage was said of one of those that it can have known.

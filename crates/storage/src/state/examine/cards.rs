@@ -12,7 +12,7 @@ use super::{Invariant, Run, Tally};
 use crate::state::records::Records;
 use crate::state::reservations::Series;
 use crate::state::schema::{Family, cards};
-use crate::state::view::StateView;
+use crate::state::view::{StateView, fault};
 
 impl<S: Records> StateView<S> {
     pub(super) fn examine_cards(
@@ -45,9 +45,12 @@ impl<S: Records> StateView<S> {
             }
             *counts.entry((card.province, card.state)).or_default() += 1;
             let holder = self.version(card.person)?;
-            if let Some(fact) = holder
-                .as_ref()
-                .and_then(|it| Fact::of_card(&it.data, &card))
+            let record = |person| {
+                self.version(person)?
+                    .ok_or_else(|| fault("a merged record is missing"))
+            };
+            if holder.is_some()
+                && let Some(fact) = Fact::of_held_card(&card, record)?
             {
                 tally.count(fact);
             }
@@ -109,16 +112,21 @@ impl<S: Records> StateView<S> {
 
     /// An open file or a current card must be the only one of a living national with that PIN.
     fn may_exist(&self, card: &Card, holder: Option<PersonVersion>) -> Result<bool, ViewFault> {
+        let Some(own) = holder else {
+            return Ok(!card.state.is_open() && !card.state.is_current());
+        };
+        // A merge passes a person's only card on to the kept record.
+        let heir = own.merged_into().filter(|_| card.state.is_current());
         let only = match card.state {
             state if state.is_open() => self.latest_card(card.person)?,
-            state if state.is_current() => self.delivered_card(card.person)?,
+            state if state.is_current() => self.delivered_card(heir.unwrap_or(card.person))?,
             _ => return Ok(true),
         };
+        let has_pin = own.pin == Some(card.pin);
+        let holder = heir.map_or(Ok(Some(own)), |kept| self.version(kept))?;
         let entitled = holder.is_some_and(|person| {
-            !person.is_gone()
-                && person.pin == Some(card.pin)
-                && person.data.nationalities.codes().contains(&CountryCode::VN)
+            !person.is_gone() && person.data.nationalities.codes().contains(&CountryCode::VN)
         });
-        Ok(entitled && only.is_some_and(|only| only.id == card.id))
+        Ok(has_pin && entitled && only.is_some_and(|only| only.id == card.id))
     }
 }

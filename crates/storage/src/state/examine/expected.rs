@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use banyan_domain::indexes::{Measure, SearchKey, Term};
 use banyan_domain::{
-    CountryCode, DistrictCode, Domicile, FeatureLevel, HouseholdId, LifeStatus, Link, NameKey,
-    PersonId, PersonVersion, Place, ProvinceCode, Text, Units, WardCode,
+    CountryCode, DistrictCode, FeatureLevel, HouseholdId, Link, NameKey, PersonId, PersonVersion,
+    Place, ProvinceCode, Text, Units, WardCode,
 };
 
 use serde::{Deserialize, Serialize};
@@ -43,13 +43,15 @@ pub(super) fn entries_of(
     let pins = whole.pins.iter();
     let pins = pins.map(|pin| to(leads_to, &schema::pin_key(pin)));
     let mut entries: Vec<Entry> = pins.collect();
-    entries.push(to_person(&schema::form_key(&whole.first().form_key(units))));
+    if !newest.is_voided() {
+        entries.push(to_person(&schema::form_key(&whole.first().form_key(units))));
+    }
     let officer = newest.officer.as_ref();
     entries.extend(officer.map(|principal| to_person(&schema::officer_key(principal))));
     if level >= FeatureLevel::RELEASE_0_2 {
-        entries.extend(level_two_entries(whole));
+        entries.extend(level_two_entries(whole, level));
     }
-    if newest.is_test() {
+    if newest.is_test() || newest.is_voided() {
         return entries;
     }
     let data = &newest.data;
@@ -68,13 +70,13 @@ pub(super) fn entries_of(
     }
     let tasks = newest.tasks().into_iter();
     entries.extend(tasks.map(|task| listed(&schema::task_key(&task, person))));
-    let domicile = domicile_of(newest);
+    let domicile = newest.domicile();
     entries.extend(domicile.map(|domicile| listed(&schema::domicile_key(&domicile, person))));
     entries
 }
 
 /// Terms and quality counts appear as one entry per person, unlike their stored form.
-fn level_two_entries(whole: &Whole) -> Vec<Entry> {
+fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     let (newest, source) = (&whole.newest, &whole.first().provenance);
     let mut terms = BTreeSet::from([Term::of_document(&source.office, &source.document)]);
     let mut entries = Vec::new();
@@ -90,16 +92,13 @@ fn level_two_entries(whole: &Whole) -> Vec<Entry> {
             add(search::quality_key(&locality), vec![measure.0]);
         }
     }
+    if level >= FeatureLevel::RELEASE_0_3 {
+        terms.extend(&whole.family);
+    }
     for term in terms {
         add(search::term_key(&term, newest.person), Vec::new());
     }
     entries
-}
-
-/// Where somebody is listed: nowhere who is dead, nor under a closed record.
-pub(super) fn domicile_of(newest: &PersonVersion) -> Option<Domicile> {
-    let lives = newest.life_status() != LifeStatus::Deceased;
-    (lives && !newest.is_closed()).then(|| Domicile::of(&newest.data))
 }
 
 /// The promise about an index; none for one that only counts.
@@ -176,6 +175,7 @@ impl Sum {
         }
         hasher.update(&link.tie.code().to_le_bytes());
         hasher.update(link.since.to_string().as_bytes());
+        hasher.update(&[u8::from(link.from_forms)]);
         if let Some(end) = &link.ended {
             hasher.update(&end.how.code().to_le_bytes());
             hasher.update(end.date.to_string().as_bytes());
@@ -183,16 +183,19 @@ impl Sum {
         self.add_hash(&hasher);
     }
 
-    /// Somebody who is registered in a household at a place, or was at the end.
+    /// Somebody who is registered in a household at a place, or was at the end. A member from a form
+    /// has no place: their address need not be written like the household's.
     pub(super) fn add_member(
         &mut self,
         household: HouseholdId,
         whose: PersonId,
-        place: &Place,
+        place: Option<&Place>,
         gone: bool,
     ) {
         let mut hasher = blake3::Hasher::new();
-        hasher.update(&[u8::from(gone)]);
+        hasher.update(&[u8::from(gone), u8::from(place.is_some())]);
+        let unstated = Place::default();
+        let place = place.unwrap_or(&unstated);
         hasher.update(&household.get().to_le_bytes());
         hasher.update(&whose.get().to_le_bytes());
         let detail = place.detail.as_ref().map(Text::as_str);

@@ -72,12 +72,16 @@ impl<S: Records> StateView<S> {
         self.visit_whole(|whole| {
             let person = &whole.newest;
             if let Some(Residence::Registered { household, .. }) = person.residence {
-                let there = self.household(household)?;
+                let (there, is_stated) =
+                    (self.household(household)?, person.has_residence_from_form());
                 let fits = there.is_some_and(|there| {
                     let same = |member: &Member| {
-                        member.person == person.person && member.gone == person.is_gone()
+                        member.person == person.person
+                            && member.gone == person.is_gone()
+                            && member.from_form == is_stated
                     };
-                    there.place == person.data.permanent_residence && there.members.iter().any(same)
+                    (is_stated || there.place == person.data.permanent_residence)
+                        && there.members.iter().any(same)
                 });
                 if !fits {
                     let what = format!("household {household} does not have it, or is elsewhere");
@@ -153,7 +157,10 @@ impl Tally {
         for member in &household.members {
             let is_head = member.to_head.relation() == Relation::Head;
             heads += usize::from(is_head && !member.gone);
-            let (id, place) = (household.household, &household.place);
+            let (id, place) = (
+                household.household,
+                Some(&household.place).filter(|_| !member.from_form),
+            );
             self.members_of_households
                 .add_member(id, member.person, place, member.gone);
         }

@@ -44,6 +44,10 @@ pub enum Invariant {
     CardFilesAreIndexed,
     /// The histories and indexes of the directory match its entries.
     DirectoryIsIndexed,
+    /// A record names the spouse and the parents to whom forms link it.
+    FormLinksAreStated,
+    /// A voided record has no valid link and no household.
+    VoidRecordsAreDetached,
 }
 
 impl Invariant {
@@ -54,6 +58,8 @@ impl Invariant {
             Self::OneValidCard => "one valid card",
             Self::CardFilesAreIndexed => "card files are indexed",
             Self::DirectoryIsIndexed => "the directory is indexed",
+            Self::FormLinksAreStated => "links from forms are stated on them",
+            Self::VoidRecordsAreDetached => "voided records have no family",
             Self::HistoryIsGapless => "history is gapless",
             Self::NumbersLeadHome => "numbers lead to their holders",
             Self::NumbersChangeByDecision => "numbers change by decision",

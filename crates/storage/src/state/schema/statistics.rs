@@ -8,7 +8,7 @@
 //! A scope is 0 and a locality, or 1 and a locality that has only a province.
 
 use banyan_domain::indexes::Measure;
-use banyan_domain::statistics::{Cell, Counts, Period, RowKey, Scope};
+use banyan_domain::statistics::{Cell, Counts, Movement, Period, RowKey, Scope};
 use banyan_domain::{Locality, ProvinceCode, Sex};
 
 use super::places::locality_bytes;
@@ -64,6 +64,7 @@ pub(in crate::state) fn parse_value(value: &[u8]) -> Option<Counts> {
             5 => Cell::Deaths,
             6 => Cell::MovedIn(province()?),
             7 => Cell::MovedOut(province()?),
+            8 => Cell::Monthly(first, Movement::from_code(second.into())?),
             _ => return None,
         };
         counts.push((cell, u32::from_be_bytes(count)));
@@ -84,5 +85,6 @@ pub(in crate::state) fn cell_bytes(cell: Cell) -> [u8; 3] {
         Cell::Deaths => [5, 0, 0],
         Cell::MovedIn(province) => moved(6, province),
         Cell::MovedOut(province) => moved(7, province),
+        Cell::Monthly(month, movement) => [8, month, movement as u8],
     }
 }

@@ -1,8 +1,9 @@
 //! Reads of many records, piece by piece: whoever asks says when it has enough.
 
+use banyan_domain::indexes::Term;
 use banyan_domain::{
-    CalendarDate, Domicile, HouseholdKey, Locality, PersonId, PersonRef, PersonVersion, Pin,
-    ProvinceCode, Timestamp, VersionNumber, ViewFault,
+    CalendarDate, Domicile, HouseholdKey, ImportId, Locality, PersonId, PersonRef, PersonVersion,
+    Pin, ProvinceCode, Timestamp, VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use rocksdb::{DBRawIterator, ReadOptions};
@@ -201,6 +202,34 @@ impl ReadView {
                     schema::parse_due_key(key).ok_or_else(|| fault("a DUE key does not parse"))?;
                 Ok(visit(newest.version(person)?))
             })
+    }
+
+    /// Calls `visit` with the newest version of each record that an import made, by person id and
+    /// after the one given, until it returns false.
+    ///
+    /// # Errors
+    /// [`ViewFault`]; an index entry without a person is one.
+    pub fn visit_import(
+        &self,
+        import: ImportId,
+        after: Option<PersonId>,
+        mut visit: impl FnMut(PersonVersion) -> bool,
+    ) -> Result<(), ViewFault> {
+        let (term, mut newest) = (Term::of_import(import), Newest::of(self.reader(), false));
+        if after.is_none()
+            && let Some(first) = self.first_by_term(&term)?
+            && !visit(newest.version(first)?)
+        {
+            return Ok(());
+        }
+        let next = after.map_or(0, |person| person.get() + 1);
+        let [from, until] =
+            [next, u64::MAX].map(|id| schema::search::term_key(&term, PersonId(id)));
+        self.records.scan(Family::Indexes, &from, &until, |key, _| {
+            Ok(visit(
+                newest.version(decode_person(&key[1 + term.0.len()..])?)?,
+            ))
+        })
     }
 
     /// Calls `visit` with everybody who has the domicile in one of these places, and with the newest version of each, until it returns false. The

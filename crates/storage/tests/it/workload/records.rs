@@ -112,6 +112,8 @@ impl Workload {
         let pair = (known(pair.0), known(pair.1));
         let dismissed = step == DuplicateStep::Merge && self.rng.random_bool(0.2);
         let command = Command::Duplicate(Box::new(Duplicate {
+            take: Vec::new(),
+            keep: Vec::new(),
             step: if dismissed {
                 DuplicateStep::Dismiss
             } else {

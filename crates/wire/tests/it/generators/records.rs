@@ -1,11 +1,15 @@
-//! Commands about records as such: two of one person, and those of officers.
+//! Commands about records as such: duplicates, officers, voiding, and persons without one.
 
-use banyan_domain::{Command, Duplicate, DuplicateStep, NameOfficer, Principal, VersionNumber};
+use banyan_domain::{
+    BirthDate, Command, CountryCode, Duplicate, DuplicateStep, EndNamedMarriage, ImportId,
+    LinkEnding, NameForeigner, NameOfficer, PersonField, Principal, RecordUnidentifiedDeath,
+    RelatedPerson, Sex, VersionNumber, VoidRecord, VoidStep,
+};
 use proptest::option::of;
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use super::{pin, text, whose};
+use super::{birth_date, date, name, pin, place, text, whose};
 
 pub(super) fn principal() -> impl Strategy<Value = Principal> {
     "[a-z]{1,9}@[a-z]{1,9}".prop_map(|name| Principal::new(&name).unwrap())
@@ -31,6 +35,9 @@ pub(super) fn command() -> BoxedStrategy<Command> {
             text()
         )
             .prop_map(|(step, pin, other, read, versions, reason)| {
+                let chosen =
+                    |field| Vec::from_iter((read && step == DuplicateStep::Merge).then_some(field));
+                let (take, keep) = (chosen(PersonField::Religion), chosen(PersonField::Father));
                 let read = read || step == DuplicateStep::Merge;
                 Command::Duplicate(Box::new(Duplicate {
                     step,
@@ -38,8 +45,70 @@ pub(super) fn command() -> BoxedStrategy<Command> {
                     other,
                     expected: read.then_some(versions.map(VersionNumber)),
                     reason,
+                    take,
+                    keep,
                 }))
             }),
+        (select(VoidStep::ALL), whose(), of(1_u64..), text()).prop_map(
+            |(step, whose, import, reason)| {
+                let import = import.map(|id| ImportId(id.try_into().unwrap()));
+                Command::VoidRecord(Box::new(VoidRecord {
+                    step,
+                    whose,
+                    import,
+                    reason,
+                }))
+            }
+        ),
+        (
+            pin(),
+            name(),
+            of(select(&[Sex::Male, Sex::Female])),
+            date(),
+            place()
+        )
+            .prop_map(|(pin, name, parent, date, place)| {
+                let nationality = CountryCode::new("KR").ok();
+                let foreigner = RelatedPerson {
+                    name,
+                    pin: None,
+                    cmnd: None,
+                    nationality,
+                };
+                Command::NameForeigner(Box::new(NameForeigner {
+                    pin,
+                    foreigner,
+                    parent,
+                    date,
+                    place,
+                }))
+            }),
+        (
+            pin(),
+            name(),
+            select(&[LinkEnding::Death, LinkEnding::Divorce]),
+            date()
+        )
+            .prop_map(|(pin, spouse, how, date)| {
+                Command::EndNamedMarriage(Box::new(EndNamedMarriage {
+                    pin,
+                    spouse,
+                    how,
+                    date,
+                }))
+            }),
+        (select(Sex::ALL), birth_date(), place(), text()).prop_map(
+            |(sex, date, place, description)| {
+                let born = BirthDate::YearOnly(1950);
+                Command::RecordUnidentifiedDeath(Box::new(RecordUnidentifiedDeath {
+                    sex,
+                    born,
+                    date,
+                    place,
+                    description,
+                }))
+            }
+        ),
     ]
     .boxed()
 }

@@ -55,7 +55,7 @@ pub(crate) fn short_stay() -> BoxedStrategy<ShortStay> {
 
 pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
     let to_head = prop_oneof![to_head(), Just(RelationToHead::HEAD)];
-    let member = (any::<u64>(), to_head, any::<bool>());
+    let member = (any::<u64>(), to_head, any::<[bool; 2]>());
     let numbers = (any::<u64>(), any::<u32>(), any::<u64>(), any::<u32>());
     (numbers, place(), vec(member, 0..5), any::<i64>())
         .prop_map(|(numbers, place, members, time)| HouseholdVersion {
@@ -64,10 +64,11 @@ pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
             place,
             members: members
                 .into_iter()
-                .map(|(person, to_head, gone)| Member {
+                .map(|(person, to_head, [gone, from_form])| Member {
                     person: PersonId(person),
                     to_head,
                     gone,
+                    from_form,
                 })
                 .collect(),
             made_by: (PersonId(numbers.2), VersionNumber(numbers.3)),

@@ -1,0 +1,118 @@
+//! Rows of text, streamed to a CSV file or a workbook.
+
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+
+use banyan_wire::csv;
+use rust_xlsxwriter::{Format, Workbook, XlsxError};
+use tempfile::NamedTempFile;
+
+/// Excel's limit, including the header.
+const SHEET_ROWS_MAX: u32 = 1_048_576;
+const COLUMN_WIDTH: u8 = 22;
+
+pub(crate) enum Sheet {
+    Csv(BufWriter<NamedTempFile>),
+    Xlsx(Box<Book>, NamedTempFile),
+}
+
+impl Sheet {
+    pub(crate) fn csv(file: NamedTempFile, header: &[String]) -> io::Result<Self> {
+        let mut out = BufWriter::new(file);
+        // Excel reads a file as UTF-8 only if it has a byte order mark.
+        write!(out, "\u{feff}{}", csv::line(header))?;
+        Ok(Self::Csv(out))
+    }
+
+    pub(crate) fn xlsx(file: NamedTempFile, header: &[String]) -> io::Result<Self> {
+        let folder = file.path().parent().unwrap_or(Path::new("."));
+        let book = Book::new(folder, header).map_err(io::Error::other)?;
+        Ok(Self::Xlsx(Box::new(book), file))
+    }
+
+    pub(crate) fn add(&mut self, cells: &[String]) -> io::Result<()> {
+        match self {
+            Self::Csv(out) => out.write_all(csv::line(cells).as_bytes()),
+            Self::Xlsx(book, _) => book.add(cells).map_err(io::Error::other),
+        }
+    }
+
+    /// Adds a row of texts followed by counts, which a workbook stores as numbers.
+    pub(crate) fn add_counts(&mut self, cells: &[String], texts: usize) -> io::Result<()> {
+        let Self::Xlsx(book, _) = self else {
+            return self.add(cells);
+        };
+        book.add(&cells[..texts]).map_err(io::Error::other)?;
+        let sheet = book
+            .workbook
+            .worksheet_from_index(0)
+            .map_err(io::Error::other)?;
+        let whole = Format::new().set_num_format("0");
+        for (column, cell) in (0..).zip(cells).skip(texts) {
+            let count = cell.parse::<f64>().map_err(io::Error::other)?;
+            sheet
+                .write_number_with_format(book.next_row - 1, column, count, &whole)
+                .map_err(io::Error::other)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn finish(self) -> io::Result<NamedTempFile> {
+        match self {
+            Self::Csv(out) => Ok(out.into_inner()?),
+            Self::Xlsx(mut book, mut file) => {
+                let saved = book.workbook.save_to_writer(&mut file);
+                saved.map_err(io::Error::other)?;
+                Ok(file)
+            }
+        }
+    }
+}
+
+/// A workbook that keeps only its last row in memory, and starts a new sheet when one is full.
+pub(crate) struct Book {
+    workbook: Workbook,
+    header: Vec<String>,
+    text: Format,
+    next_row: u32,
+}
+
+impl Book {
+    fn new(scratch: &Path, header: &[String]) -> Result<Self, XlsxError> {
+        let mut book = Self {
+            workbook: Workbook::new(),
+            header: header.to_vec(),
+            text: Format::new().set_num_format("@"),
+            next_row: 0,
+        };
+        book.workbook.set_tempdir(scratch)?;
+        book.start_sheet()?;
+        Ok(book)
+    }
+
+    fn start_sheet(&mut self) -> Result<(), XlsxError> {
+        let sheet = self.workbook.add_worksheet_with_constant_memory()?;
+        sheet.set_freeze_panes(1, 0)?;
+        let bold = self.text.clone().set_bold();
+        for (column, name) in (0..).zip(&self.header) {
+            sheet.set_column_format(column, &self.text)?;
+            sheet.set_column_width(column, COLUMN_WIDTH)?;
+            sheet.write_string_with_format(0, column, name, &bold)?;
+        }
+        self.next_row = 1;
+        Ok(())
+    }
+
+    fn add(&mut self, cells: &[String]) -> Result<(), XlsxError> {
+        if self.next_row == SHEET_ROWS_MAX {
+            self.start_sheet()?;
+        }
+        let last = self.workbook.worksheets().len() - 1;
+        let sheet = self.workbook.worksheet_from_index(last)?;
+        for (column, cell) in (0..).zip(cells).filter(|(_, cell)| !cell.is_empty()) {
+            sheet.write_string_with_format(self.next_row, column, cell, &self.text)?;
+        }
+        self.next_row += 1;
+        Ok(())
+    }
+}

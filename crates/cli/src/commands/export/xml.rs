@@ -1,0 +1,43 @@
+//! Living persons as a QCVN 109 `CongdanCollection`.
+
+use std::io::{self, BufWriter, Seek as _, Write as _};
+use std::time::{Duration, UNIX_EPOCH};
+
+use banyan_qcvn::{Layout, NAMESPACE};
+use banyan_wire::v1;
+use tempfile::NamedTempFile;
+
+pub(super) struct Xml(BufWriter<NamedTempFile>);
+
+impl Xml {
+    pub(super) fn new(file: NamedTempFile) -> io::Result<Self> {
+        let mut out = BufWriter::new(file);
+        out.write_all(header(0, 0).as_bytes())?;
+        Ok(Self(out))
+    }
+
+    pub(super) fn add(&mut self, pin: &str, data: &v1::PersonData) -> io::Result<()> {
+        writeln!(self.0, "{}", Layout::Annex.citizen(pin, data))
+    }
+
+    pub(super) fn finish(mut self, count: u64, time_ms: i64) -> io::Result<NamedTempFile> {
+        writeln!(self.0, "</CongdanCollection>")?;
+        self.0.rewind()?;
+        self.0.write_all(header(count, time_ms).as_bytes())?;
+        Ok(self.0.into_inner()?)
+    }
+}
+
+/// Has a fixed length, so that it can be overwritten once the count is known.
+fn header(count: u64, time_ms: i64) -> String {
+    let local =
+        UNIX_EPOCH + Duration::from_millis(time_ms.unsigned_abs()) + Duration::from_hours(7);
+    let time = humantime::format_rfc3339_seconds(local)
+        .to_string()
+        .replace('Z', "+07:00");
+    let end = format!("SoCongDan=\"{count}\">");
+    format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
+         <CongdanCollection xmlns=\"{NAMESPACE}\" ThoiDiemDuLieu=\"{time}\" {end:33}\n"
+    )
+}

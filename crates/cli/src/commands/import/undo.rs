@@ -1,0 +1,227 @@
+//! `banyan import --undo`: voids the records of an import that no office has used since.
+
+use banyan_client::{CallError, Submission, SubmitOptions, new_key};
+use banyan_domain::{ImportId, VoidRule};
+use banyan_wire::v1;
+use serde::Serialize;
+
+use super::Import;
+use crate::commands::write::check;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::output::{table, text_of};
+use crate::session::{Session, Usual};
+
+const BATCH_ROWS: usize = 200;
+
+#[derive(Default, Serialize)]
+struct Shape {
+    dry_run: bool,
+    import_id: String,
+    step: &'static str,
+    records: usize,
+    /// Records for which this run, or an earlier one, has taken the step.
+    done: usize,
+    kept: Vec<Kept>,
+}
+
+#[derive(Serialize)]
+struct Kept {
+    pin: String,
+    reason: String,
+}
+
+pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Result<Exit, Failure> {
+    check(&command(import, id, "R1"), Vec::new())?;
+    let session = Session::open(global, Usual::Nobody)?;
+    let (step, repeated) = match (import.step.approve, import.step.withdraw) {
+        (true, _) => ("voided", None),
+        (_, true) => ("withdrawn", Some(VoidRule::NotRequested)),
+        _ => ("requested", Some(VoidRule::AlreadyRequested)),
+    };
+    let mut shape = Shape {
+        dry_run: import.dry_run,
+        import_id: id.to_string(),
+        step,
+        ..Shape::default()
+    };
+    let open = list(&session, &mut shape).await?;
+    if shape.records == 0 {
+        return Err(Failure::new(
+            Exit::NotFound,
+            "no record that you may list was made by this import",
+        ));
+    }
+    for pins in open.chunks(BATCH_ROWS) {
+        let commands = pins.iter().map(|pin| command(import, id, pin));
+        for (pin, refusal) in pins
+            .iter()
+            .zip(submit(&session, import.dry_run, commands).await?)
+        {
+            match refusal.filter(|it| repeated.is_none_or(|rule| rule.label() != it.message)) {
+                Some(refusal) => shape.kept.push(Kept {
+                    pin: pin.clone(),
+                    reason: refusal.message,
+                }),
+                None => shape.done += 1,
+            }
+        }
+    }
+    global.output().answer(&shape, || text(import, &shape));
+    Ok(if shape.kept.is_empty() {
+        Exit::Done
+    } else {
+        Exit::Partial
+    })
+}
+
+/// Returns the import's open records, and accounts for the closed ones.
+async fn list(session: &Session, shape: &mut Shape) -> Result<Vec<String>, Failure> {
+    let mut scan = session.client.scan_persons(v1::ScanPersonsRequest {
+        import_id: shape.import_id.clone(),
+        page_size: 1_000,
+        consistency: Some(latest(false)),
+        purpose: "undo of an import".to_owned(),
+        ..Default::default()
+    });
+    let mut open = Vec::new();
+    while let Some(page) = scan.next().await? {
+        shape.records += page.answer.persons.len();
+        for person in page.answer.persons {
+            let is_merged = person
+                .links
+                .iter()
+                .any(|it| it.tie() == v1::Tie::KeptRecord && it.ended.is_none());
+            let is_voided = person.life_status() == v1::LifeStatus::Voided;
+            let pin = if person.pin.is_empty() {
+                format!("R{}", person.person_id)
+            } else {
+                person.pin
+            };
+            if is_voided && shape.step != "withdrawn" {
+                shape.done += 1;
+            } else if is_voided || is_merged {
+                let reason = if is_voided {
+                    "the record is void"
+                } else {
+                    "the record was merged into another"
+                };
+                shape.kept.push(Kept {
+                    pin,
+                    reason: reason.to_owned(),
+                });
+            } else {
+                open.push(pin);
+            }
+        }
+    }
+    Ok(open)
+}
+
+pub(super) fn latest(forward: bool) -> v1::Consistency {
+    let level = v1::consistency::Level::Linearizable(v1::Linearizable {});
+    v1::Consistency {
+        level: Some(level),
+        forward,
+    }
+}
+
+fn command(import: &Import, id: ImportId, pin: &str) -> v1::Command {
+    let text = |flag: &Option<String>| flag.clone().unwrap_or_default();
+    let record = v1::VoidRecord {
+        pin: pin.to_owned(),
+        reason: text(&import.reason),
+        import_id: id.to_string(),
+    };
+    let ((basis, document), kind) = import.step.command(record);
+    v1::Command {
+        office: text(&import.office),
+        legal_basis: basis.into(),
+        document: Some(v1::SourceDocument {
+            kind: document.into(),
+            number: text(&import.document),
+            issued: None,
+        }),
+        kind: Some(kind),
+    }
+}
+
+/// Submits a batch under new keys, and returns why each command was refused, if it was.
+pub(super) async fn submit(
+    session: &Session,
+    dry_run: bool,
+    commands: impl Iterator<Item = v1::Command>,
+) -> Result<Vec<Option<v1::Rejected>>, Failure> {
+    let submissions: Vec<_> = commands
+        .map(|command| Submission {
+            key: new_key(),
+            command,
+        })
+        .collect();
+    if submissions.is_empty() {
+        return Ok(Vec::new());
+    }
+    let stopped = |error| {
+        Failure::from(error)
+            .with_advice("Run the same command again: what is done is not repeated.")
+    };
+    let options = SubmitOptions {
+        dry_run,
+        first: session.node.clone(),
+        deadline: None,
+    };
+    let batch = session
+        .client
+        .submit_batch_with(submissions, &options)
+        .await
+        .map_err(stopped)?;
+    let refusal =
+        |answer: Result<v1::Outcome, CallError>| match answer.map(|outcome| outcome.result) {
+            Ok(Some(v1::outcome::Result::Rejected(rejected))) => Ok(Some(rejected)),
+            Ok(_) => Ok(None),
+            Err(CallError::Refused { detail, .. }) => {
+                let v1::ErrorDetail {
+                    code,
+                    name,
+                    message,
+                    faults,
+                    ..
+                } = *detail;
+                Ok(Some(v1::Rejected {
+                    code,
+                    name,
+                    message,
+                    faults,
+                }))
+            }
+            Err(error) => Err(stopped(error)),
+        };
+    batch.answers.into_iter().map(refusal).collect()
+}
+
+fn text(import: &Import, shape: &Shape) -> String {
+    let Shape {
+        records,
+        done,
+        step,
+        ..
+    } = shape;
+    let mut text = format!(
+        "{records} records: {done} {step}, {} kept.",
+        shape.kept.len()
+    );
+    if shape.dry_run {
+        text += " This was a dry run: nothing was written.";
+    }
+    if !shape.kept.is_empty() {
+        let mut kept = table(["kept", "why"]);
+        kept.add_rows(shape.kept.iter().map(|it| [&it.pin, &it.reason]));
+        text += &format!("\n{}", text_of(&kept));
+    }
+    if import.step.is_request() && *done > 0 {
+        text += "\nThe records stay valid until another officer, of the centre, repeats this with --approve.\n\
+                 Their PINs can then never be registered again. To fix wrong values, use --update instead.";
+    }
+    text
+}

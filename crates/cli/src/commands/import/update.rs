@@ -1,0 +1,372 @@
+//! `banyan import --update`: corrects existing records from the rows of a file.
+
+use std::collections::BTreeSet;
+
+use banyan_domain::{FIELDS, PersonField};
+use banyan_import::forms::Row;
+use banyan_wire::errors::Code;
+use banyan_wire::person::{Slot, person_data_from_wire, person_data_to_wire, slot};
+use banyan_wire::v1::{self, command::Kind};
+use serde::Serialize;
+
+use super::rows::{Rows, unreadable};
+use super::undo::{latest, submit};
+use super::{Import, Listed};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::record::effects::compared;
+use crate::record::{Change, difference};
+use crate::session::{Session, Usual};
+use crate::units::Named;
+
+const BATCH_ROWS: usize = 200;
+/// A correction can change a relative's record, whose own correction must then be made again.
+const ROUNDS_MAX: usize = 8;
+
+#[derive(Default, Serialize)]
+struct Shape {
+    dry_run: bool,
+    rows: u64,
+    unchanged: u64,
+    updated: Vec<Updated>,
+    rejects: Vec<Listed>,
+}
+
+#[derive(Serialize)]
+struct Updated {
+    line: u64,
+    pin: String,
+    changes: Vec<Change>,
+}
+
+/// A valid row, and the registration that an import would make of it.
+struct Update {
+    line: u64,
+    form_number: String,
+    source: v1::Command,
+    person: v1::RegisterPerson,
+}
+
+struct Run<'a> {
+    import: &'a Import,
+    session: Session,
+    /// Fields for which the reader supplies a default, which must not replace a stored value.
+    defaulted: Vec<PersonField>,
+    shape: Shape,
+}
+
+pub(super) async fn run(
+    global: &Global,
+    import: &Import,
+    mut reader: Rows,
+) -> Result<Exit, Failure> {
+    let lacks = |prefix| {
+        reader.table().is_some() && !reader.columns().any(|(_, name)| name.starts_with(prefix))
+    };
+    let defaults = [
+        (PersonField::Nationalities, "nationalities"),
+        (PersonField::BirthRegistrationPlace, "birth_registration"),
+    ];
+    let mut run = Run {
+        import,
+        session: Session::open(global, Usual::Nobody)?,
+        defaulted: defaults
+            .iter()
+            .filter(|it| lacks(it.1))
+            .map(|it| it.0)
+            .collect(),
+        shape: Shape {
+            dry_run: import.dry_run,
+            ..Shape::default()
+        },
+    };
+    let (mut seen, mut batch) = (BTreeSet::new(), Vec::new());
+    for row in &mut reader {
+        batch.extend(run.read(row.map_err(unreadable)?, &mut seen));
+        if batch.len() == BATCH_ROWS {
+            run.correct(std::mem::take(&mut batch)).await?;
+        }
+    }
+    run.correct(batch).await?;
+    let mut shape = run.shape;
+    shape.updated.sort_by_key(|it| it.line);
+    shape.rejects.sort_by_key(|it| it.line);
+    global.output().answer(&shape, || text(&shape));
+    Ok(if shape.rejects.is_empty() {
+        Exit::Done
+    } else {
+        Exit::Partial
+    })
+}
+
+impl Run<'_> {
+    fn read(&mut self, row: Row, seen: &mut BTreeSet<String>) -> Option<Update> {
+        self.shape.rows += 1;
+        let Row {
+            line,
+            form_number,
+            content,
+            ..
+        } = row;
+        let mut source = match content {
+            Ok(command) => command,
+            Err(faults) => {
+                self.shape
+                    .rejects
+                    .extend(faults.into_iter().map(|fault| Listed {
+                        line,
+                        form_number: form_number.clone(),
+                        field: fault.column,
+                        reason: fault.message,
+                        code: String::new(),
+                    }));
+                return None;
+            }
+        };
+        let Some(Kind::RegisterPerson(person)) = source.kind.take() else {
+            return None;
+        };
+        let update = Update {
+            line,
+            form_number,
+            source,
+            person: *person,
+        };
+        let fault = match &update.person.pin {
+            pin if pin.is_empty() => "is required to find the record",
+            pin if !seen.insert(pin.clone()) => "is also in an earlier row",
+            _ => return Some(update),
+        };
+        self.reject(&update, "pin", fault, "");
+        None
+    }
+
+    fn reject(&mut self, update: &Update, field: &str, reason: &str, code: &str) {
+        self.shape.rejects.push(Listed {
+            line: update.line,
+            form_number: update.form_number.clone(),
+            field: field.to_owned(),
+            reason: reason.to_owned(),
+            code: code.to_owned(),
+        });
+    }
+
+    async fn correct(&mut self, mut updates: Vec<Update>) -> Result<(), Failure> {
+        for round in 1..=ROUNDS_MAX {
+            if updates.is_empty() {
+                break;
+            }
+            let request = v1::GetPersonsRequest {
+                pins: updates.iter().map(|it| it.person.pin.clone()).collect(),
+                consistency: Some(latest(true)),
+                purpose: "bulk correction".to_owned(),
+            };
+            let records = self
+                .session
+                .client
+                .get_persons(request)
+                .await?
+                .answer
+                .answers;
+            let (mut commands, mut sent) = (Vec::new(), Vec::new());
+            for (update, record) in updates.drain(..).zip(records) {
+                match self.correction(&update, record.person) {
+                    Ok((_, changes)) if changes.is_empty() => self.shape.unchanged += 1,
+                    Ok((command, changes)) => {
+                        commands.push(command);
+                        sent.push((update, changes));
+                    }
+                    Err((field, reason)) => self.reject(&update, field, &reason, ""),
+                }
+            }
+            let refusals = submit(&self.session, self.import.dry_run, commands.into_iter()).await?;
+            for ((update, changes), refusal) in sent.into_iter().zip(refusals) {
+                match refusal {
+                    None => self.shape.updated.push(Updated {
+                        line: update.line,
+                        pin: update.person.pin,
+                        changes,
+                    }),
+                    Some(it) if it.code == Code::VersionConflict.label() && round < ROUNDS_MAX => {
+                        updates.push(update)
+                    }
+                    Some(it) => self.reject(
+                        &update,
+                        it.faults.first().map_or("", |it| &it.field),
+                        &it.message,
+                        &it.code,
+                    ),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The command that gives a record the row's values, and what it changes.
+    fn correction(
+        &self,
+        update: &Update,
+        record: Option<v1::PersonVersion>,
+    ) -> Result<(v1::Command, Vec<Change>), (&'static str, String)> {
+        let record = record.filter(|it| it.life_status() != v1::LifeStatus::Voided);
+        let record = record.ok_or(("pin", "is not registered".to_owned()))?;
+        if !record.withheld.is_empty() {
+            return Err(("pin", "is of a person outside your area".to_owned()));
+        }
+        let event = |death: &v1::Death| (death.kind, death.date);
+        if update
+            .person
+            .death
+            .as_ref()
+            .is_some_and(|it| Some(event(it)) != record.death.as_ref().map(event))
+        {
+            return Err((
+                "death_date",
+                "differs from the record: use `banyan death register`".to_owned(),
+            ));
+        }
+        let (mut data, mut row) = (
+            record.data.clone().unwrap_or_default(),
+            update.person.data.clone().unwrap_or_default(),
+        );
+        let is_same_year = row
+            .birth_date
+            .zip(data.birth_date)
+            .is_some_and(|(new, old)| new.year == old.year);
+        let name =
+            |data: &v1::PersonData| data.name.as_ref().map(|it| banyan_domain::fold(&it.given));
+        if !is_same_year && name(&row) != name(&data) {
+            return Err((
+                "pin",
+                "is of a person with another given name and birth year".to_owned(),
+            ));
+        }
+        for info in FIELDS
+            .iter()
+            .filter(|info| !self.defaulted.contains(&info.field))
+        {
+            overlay(slot(&mut data, info.field), slot(&mut row, info.field));
+        }
+        // Compare the values as the registry would store them.
+        let data =
+            person_data_from_wire(&data, "").map_err(|faults| ("", faults[0].to_string()))?;
+        let after = v1::PersonVersion {
+            data: Some(person_data_to_wire(&data)),
+            ..record.clone()
+        };
+        let changes = difference(&record, &after, &Named::default());
+        let mut command = update.source.clone();
+        command.set_legal_basis(v1::LegalBasis::Correction);
+        command
+            .document
+            .get_or_insert_default()
+            .set_kind(v1::DocumentKind::UpdateForm);
+        command.kind = Some(Kind::CorrectPerson(Box::new(v1::CorrectPerson {
+            pin: update.person.pin.clone(),
+            expected_version: record.version,
+            data: after.data,
+            reason: self.import.reason.clone().unwrap_or_default(),
+            since: None,
+        })));
+        Ok((command, changes))
+    }
+}
+
+/// Replaces a stored value with the row's, where the row has one.
+fn overlay(stored: Slot<'_>, row: Slot<'_>) {
+    fn set<T: Default + PartialEq>(stored: &mut T, row: &mut T) {
+        if *row != T::default() {
+            *stored = std::mem::take(row);
+        }
+    }
+    fn relative(stored: &mut Option<v1::RelatedPerson>, row: &mut Option<v1::RelatedPerson>) {
+        match (stored, row) {
+            (Some(old), Some(new)) if new.pin.is_empty() || new.pin == old.pin => {
+                set(&mut old.name, &mut new.name);
+                set(&mut old.cmnd, &mut new.cmnd);
+                set(&mut old.nationality, &mut new.nationality);
+            }
+            (stored, row) => set(stored, row),
+        }
+    }
+    match (stored, row) {
+        (Slot::Name(old), Slot::Name(new)) => set(old, new),
+        (Slot::Date(old), Slot::Date(new)) => set(old, new),
+        (Slot::Choice(old, _), Slot::Choice(new, _)) => set(old, new),
+        (Slot::Code(old, _), Slot::Code(new, _))
+        | (Slot::Number(old), Slot::Number(new))
+        | (Slot::Text(old), Slot::Text(new)) => set(old, new),
+        (Slot::Countries(old), Slot::Countries(new)) => set(old, new),
+        (Slot::Place(Some(old)), Slot::Place(Some(new))) if lies_in(old, new) => {
+            set(&mut old.detail, &mut new.detail)
+        }
+        (Slot::Place(old), Slot::Place(new)) => set(old, new),
+        (Slot::Stay(old), Slot::Stay(new)) => set(old, new),
+        (Slot::Relative(old), Slot::Relative(new)) => relative(old, new),
+        (Slot::Household(Some(old)), Slot::Household(Some(new)))
+            if new.head.is_some() == old.head.is_some() =>
+        {
+            (old.relation, old.relation_text) =
+                (new.relation, std::mem::take(&mut new.relation_text));
+            set(&mut old.number, &mut new.number);
+            set(&mut old.members, &mut new.members);
+            relative(&mut old.head, &mut new.head);
+        }
+        (Slot::Household(old), Slot::Household(new)) => set(old, new),
+        (Slot::Contact(old), Slot::Contact(Some(new))) => {
+            let old = old.get_or_insert_default();
+            set(&mut old.mobile, &mut new.mobile);
+            set(&mut old.email, &mut new.email);
+        }
+        _ => {}
+    }
+}
+
+/// Whether the stored place has every unit that the row gives.
+fn lies_in(stored: &v1::Place, row: &v1::Place) -> bool {
+    let units = |it: &v1::Place| {
+        [
+            it.province.clone(),
+            it.district.clone(),
+            it.ward.clone(),
+            it.country.clone(),
+        ]
+    };
+    units(row)
+        .iter()
+        .zip(units(stored))
+        .all(|(new, old)| new.is_empty() || *new == old)
+}
+
+fn text(shape: &Shape) -> String {
+    let refused = BTreeSet::from_iter(shape.rejects.iter().map(|it| it.line)).len();
+    let verb = if shape.dry_run {
+        "would be corrected"
+    } else {
+        "corrected"
+    };
+    let mut text = String::new();
+    for row in &shape.updated {
+        text += &compared(
+            &format!("line {}: PIN {}", row.line, row.pin),
+            ["registry", "file"],
+            &row.changes,
+        );
+    }
+    for reject in &shape.rejects {
+        text += &format!(
+            "\nline {}: {}: {}",
+            reject.line, reject.field, reject.reason
+        );
+    }
+    let Shape {
+        rows, unchanged, ..
+    } = shape;
+    format!(
+        "{text}\n\n{rows} rows: {} {verb}, {unchanged} unchanged, {refused} refused.",
+        shape.updated.len()
+    )
+    .trim_start()
+    .to_owned()
+}

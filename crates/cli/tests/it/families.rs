@@ -1,0 +1,240 @@
+//! Imported families, merges, voiding and bulk corrections, as an office does them.
+
+use serde_json::{Value, json};
+
+use crate::desk::{Desk, Said, cluster};
+
+const CENTRE: &str = "banyan --as centre@central";
+const REVIEWER: &str = "banyan --as reviewer@central";
+const PAPER: &str = "--office HT.40 --document D1";
+const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../import/tests/office");
+
+fn centre(desk: &Desk, command: &str) -> Said {
+    desk.types(&format!(
+        "TODAY=$(date -u -d '+7 hours' +%F); {CENTRE} {command}"
+    ))
+}
+
+fn write(desk: &Desk, command: &str) -> Said {
+    centre(desk, &format!("{command} {PAPER}"))
+}
+
+fn read(desk: &Desk, command: &str) -> Value {
+    let read = centre(
+        desk,
+        &format!("{command} --consistency linearizable --json"),
+    );
+    serde_json::from_str(&read.ends_with(0).out).unwrap()
+}
+
+fn person(desk: &Desk, pin: &str) -> Value {
+    read(desk, &format!("person get {pin}"))["person"].clone()
+}
+
+/// Imports a sample file and returns the import's id.
+fn import(desk: &Desk, file: &str) -> String {
+    let done = desk.types(&format!(
+        "cp {FILES}/{file} . && {CENTRE} import {file} --in-flight 1 --json"
+    ));
+    done.ends_with(0).answer("import")["import_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
+}
+
+fn has(text: impl ToString, part: &str) {
+    let text = text.to_string();
+    assert!(text.contains(part), "no `{part}` in {text}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_office_works_on_imported_families() {
+    let (mut cluster, desk) = cluster().await;
+    hard_duplicates_are_found(&desk);
+    rules_know_the_family(&desk);
+    a_merge_loses_nothing(&desk);
+    an_emigrant_is_in_no_ward(&desk);
+    an_import_is_updated_and_undone(&desk);
+    let verified = desk
+        .types("banyan verify --json")
+        .ends_with(0)
+        .answer("verify");
+    assert_eq!(verified["breaches_total"], 0, "{verified}");
+    cluster
+        .stop(std::time::Duration::from_secs(20))
+        .await
+        .unwrap();
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+/// Form `Fn` becomes record n + 1. Each line of the second file has the forms of one person.
+fn hard_duplicates_are_found(desk: &Desk) {
+    import(desk, "duplicates-2000.csv");
+    let same = std::fs::read_to_string(format!("{FILES}/duplicates-2000.same.txt")).unwrap();
+    let same = Vec::from_iter(same.lines().map(|line| Vec::from_iter(line.split(' '))));
+    let scan = read(desk, "duplicate scan");
+    let pairs = scan["pairs"].as_array().unwrap();
+    let is_right = |pair: &&Value| {
+        let form = |side: usize| {
+            format!(
+                "F{}",
+                pair["persons"][side]["person_id"].as_u64().unwrap() - 1
+            )
+        };
+        same.iter()
+            .any(|forms| [0, 1].iter().all(|side| forms.contains(&&*form(*side))))
+    };
+    let right = pairs.iter().filter(is_right).count();
+    let wanted: usize = same
+        .iter()
+        .map(|forms| forms.len() * (forms.len() - 1) / 2)
+        .sum();
+    assert!(
+        2 * right * 100 >= 80 * (pairs.len() + wanted),
+        "F1 is below 0.8: {right} of {} and {wanted}",
+        pairs.len()
+    );
+}
+
+fn rules_know_the_family(desk: &Desk) {
+    import(desk, "family.csv");
+    let siblings = "marriage register 040090700203 040193700204 --date $TODAY";
+    write(desk, siblings).ends_with(3).next_after("BNY-0322");
+
+    let death = "death register 040060700201 --date 2025-01-10";
+    let preview = write(desk, &format!("{death} --dry-run")).ends_with(0).out;
+    has(&preview, "040162700202 Mai Thị Bính");
+    has(&preview, "would have 3, and no head");
+    write(desk, death).ends_with(0);
+    assert_eq!(
+        person(desk, "040162700202")["data"]["marital_status"],
+        "divorced_or_widowed"
+    );
+    let due = centre(
+        desk,
+        "residence due --unit 16681 --consistency linearizable --json",
+    );
+    has(due.ends_with(0).out, "head_missing");
+    let month = read(desk, "stats 16681 --month 2025-01");
+    has(&month, "\"deaths\"");
+
+    let birth = "birth register --name 'Tạ Văn Nhâm' --birth-date 2026-10-01 --sex male \
+        --birth-registration-place 16681 --native-place 16681 --ethnicity 01 --mother 'Lý Thị Canh' \
+        --mother-pin 040187700206 --office HT.40 --certificate K1 --issued 2026-10-05 --json";
+    let child = centre(desk, birth).ends_with(0).answer("death register");
+    let child = child["pin"].as_str().unwrap();
+    write(
+        desk,
+        &format!("household join {child} 040187700206 --relation child --consented"),
+    )
+    .ends_with(0);
+    let late = write(
+        desk,
+        "death register 040187700206 --date 2025-10-10 --dry-run --json",
+    );
+    has(late.ends_with(0).out, "PARENT_DIED_BEFORE_BIRTH");
+    write(
+        desk,
+        "marriage end 040085700205 040187700206 --date 2026-05-06",
+    )
+    .ends_with(0);
+
+    write(
+        desk,
+        "marriage register 040193700204 'Kim Min Su' --nationality KR --date $TODAY",
+    )
+    .ends_with(0);
+    assert_eq!(
+        person(desk, "040193700204")["data"]["spouse"]["nationality"],
+        "KR"
+    );
+}
+
+fn a_merge_loses_nothing(desk: &Desk) {
+    import(desk, "merge-loses-items.csv");
+    let (kept, two) = ("040070700301", "040070700301 040070700302 --reason twice");
+    let before = person(desk, kept)["data"].clone();
+    write(desk, &format!("duplicate report {two}")).ends_with(0);
+    let merge =
+        format!("{REVIEWER} duplicate merge {two} --expected-version 2 --other-version 2 {PAPER}");
+    let preview = desk.types(&format!("{merge} --dry-run")).ends_with(0).out;
+    has(&preview, "Conflicts");
+    has(&preview, "Số 99");
+    desk.types(&format!("{merge} --take permanent_residence"))
+        .ends_with(0);
+    let data = person(desk, kept)["data"].clone();
+    let filled = json!([
+        data["marital_status"],
+        data["blood_group"],
+        data["permanent_residence"]["ward"]
+    ]);
+    assert_eq!(filled, json!(["married", "O", "16690"]), "{data}");
+    write(
+        desk,
+        &format!("marriage register {kept} 040175700303 --date $TODAY"),
+    )
+    .ends_with(3);
+    write(desk, &format!("duplicate part {two}")).ends_with(0);
+    assert_eq!(person(desk, kept)["data"], before);
+}
+
+fn an_emigrant_is_in_no_ward(desk: &Desk) {
+    import(desk, "emigrant.csv");
+    write(desk, "residence end 001180700501 --how settled-abroad").ends_with(0);
+    for ward in ["00004", "16681"] {
+        let listed = centre(
+            desk,
+            &format!("person scan --unit {ward} --consistency linearizable"),
+        );
+        assert!(!listed.ends_with(0).out.contains("001180700501"));
+    }
+}
+
+fn an_import_is_updated_and_undone(desk: &Desk) {
+    let list = |blood: &str| {
+        let text = format!(
+            "form_number,office,pin,full_name,birth_date,sex,birth_registration_province,blood_group\n\
+             U1,CA.40,040080700601,Ngô Văn Một,1980-01-02,male,40,{blood}\n\
+             U2,CA.40,040080700602,Ngô Văn Hai,1980-03-04,male,40,B\n"
+        );
+        std::fs::write(desk.folder.join("list.csv"), text).unwrap();
+    };
+    list("A");
+    let done = centre(desk, "import list.csv --json")
+        .ends_with(0)
+        .answer("import");
+    let id = done["import_id"].as_str().unwrap();
+    list("O");
+    let update = "import list.csv --update --reason retested --json";
+    for (flag, stored) in [("--dry-run", "A"), ("", "O")] {
+        let done = write(desk, &format!("{update} {flag}"))
+            .ends_with(0)
+            .answer("import --update");
+        assert_eq!(
+            (&done["unchanged"], &done["updated"][0]["pin"]),
+            (&json!(1), &json!("040080700601"))
+        );
+        assert_eq!(person(desk, "040080700601")["data"]["blood_group"], stored);
+    }
+
+    let undo = format!("import --undo {id} --reason 'wrong list' {PAPER} --json");
+    let run = |who: &str, flag: &str| {
+        desk.types(&format!("{who} {undo} {flag}"))
+            .ends_with(8)
+            .answer("import --undo")
+    };
+    assert_eq!(run(CENTRE, "")["kept"][0]["pin"], "040080700601");
+    assert_eq!(
+        run(CENTRE, "--approve")["done"],
+        0,
+        "one officer took both steps"
+    );
+    assert_eq!(run(REVIEWER, "--approve")["done"], 1);
+    assert_eq!(person(desk, "040080700602")["life_status"], "voided");
+
+    let void = format!("person void 040080700601 --reason 'never existed' {PAPER}");
+    desk.types(&format!("{CENTRE} {void} && {REVIEWER} {void} --approve"))
+        .ends_with(0);
+    assert_eq!(person(desk, "040080700601")["life_status"], "voided");
+    centre(desk, "import list.csv").ends_with(8);
+}

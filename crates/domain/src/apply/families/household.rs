@@ -1,0 +1,314 @@
+//! Founds the household that a head's form states, and seats the members whose forms agree.
+
+use std::sync::Arc;
+
+use super::{At, Family};
+use crate::apply::change::Staged;
+use crate::indexes::Term;
+use crate::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
+use crate::{
+    CalendarDate, Command, EventKind, FindingCode, Household, HouseholdId, Locality, PersonData,
+    PersonVersion, Place, RelatedPerson, Relation, RelationToHead, Residence, ResidenceEnding,
+    View, ViewFault, fold,
+};
+
+const HEAD: &str = "household.head";
+const ADDRESS: &str = "permanent_residence";
+
+/// Whether the record's form says that the person heads a household.
+pub(super) fn claims_headship(person: &PersonVersion) -> bool {
+    person
+        .data
+        .household
+        .iter()
+        .any(|it| it.relation() == Relation::Head)
+}
+
+/// Whether two forms of one ward give the same household number. Lists often count households
+/// from 1 in each hamlet, so a short number does not identify one at another address.
+fn is_same_number(one: &PersonData, other: &PersonData) -> bool {
+    let number = one.household.as_ref().and_then(Household::number);
+    let is_short = number.is_some_and(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000));
+    let details = [one, other].map(|it| {
+        it.permanent_residence
+            .detail
+            .as_ref()
+            .map(|it| fold(it.as_str()))
+    });
+    let is_elsewhere = matches!(details, [Some(one), Some(other)] if one != other);
+    Term::of_heads(one) == Term::of_heads(other) && !(is_short && is_elsewhere)
+}
+
+impl<V: View> Family<'_, V> {
+    /// Gives a record the residence that its form states, or flags why it cannot have it.
+    pub(super) fn settle_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let data = Arc::clone(&self.after(at).data);
+        match (self.after(at).residence, &data.household) {
+            (
+                Some(Residence::Ended {
+                    how: ResidenceEnding::SettledAbroad,
+                    since,
+                }),
+                _,
+            ) => {
+                self.after_mut(at).residence = Some(Residence::Emigrated { since });
+            }
+            (None, _) if data.permanent_residence.is_abroad() => {
+                let since = self.address_date(at)?;
+                self.after_mut(at).residence = Some(Residence::Emigrated { since });
+            }
+            (None, Some(_)) if data.permanent_residence.is_empty() => {
+                self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+            }
+            (None, Some(stated)) if let Some(head) = stated.head() => self.join_head(at, head)?,
+            _ if self.headed_by(at)?.is_some() && self.has_rival(at)? => {
+                self.flag(at, FindingCode::TwoHeads, "household");
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// The household that a person heads according to their form. It is founded on first use.
+    fn headed_by(&mut self, at: At) -> Result<Option<HouseholdId>, ViewFault> {
+        let head = self.after(at);
+        let place = &head.data.permanent_residence;
+        if !claims_headship(head) || head.is_closed() || place.is_empty() || place.is_abroad() {
+            return Ok(None);
+        }
+        let person = head.person;
+        if head.residence.is_none() {
+            let place = place.clone();
+            let household = self.change.households.found(self.work, place);
+            self.seat(at, household)?;
+        }
+        let Some(id) = self.after(at).household() else {
+            return Ok(None);
+        };
+        // An office may have named another head since.
+        let mut members = self.change.households.of(self.work, id)?.members.iter();
+        let is_head = members.any(|it| it.person == person && it.to_head == RelationToHead::HEAD);
+        Ok(is_head.then_some(id))
+    }
+
+    /// The other records that claim to head the household with this record's ward and number.
+    fn heads_by_number(&mut self, at: At) -> Result<Vec<At>, ViewFault> {
+        let Some(term) = Term::of_heads(&self.after(at).data) else {
+            return Ok(Vec::new());
+        };
+        // The index does not have this command's records yet.
+        let mut heads = Vec::from_iter(0..self.given);
+        for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+            heads.push(self.stage(person)?);
+        }
+        heads.retain(|other| {
+            let head = self.after(*other);
+            *other != at
+                && claims_headship(head)
+                && !head.is_closed()
+                && is_same_number(&head.data, &self.after(at).data)
+        });
+        Ok(heads)
+    }
+
+    fn has_rival(&mut self, at: At) -> Result<bool, ViewFault> {
+        let heads = self.heads_by_number(at)?;
+        let lives = |at: At| !self.after(at).is_gone();
+        Ok(lives(at) && heads.into_iter().any(lives))
+    }
+
+    /// Seats a member in the household of the head whom their form names.
+    fn join_head(&mut self, at: At, named: &RelatedPerson) -> Result<(), ViewFault> {
+        let candidates = match named.pin {
+            Some(_) => Vec::from_iter(self.named(named)?),
+            None => self.heads_by_number(at)?,
+        };
+        let mut head = None;
+        for candidate in candidates.iter().copied() {
+            if head.is_none() && self.describes(named, candidate)? {
+                head = Some(candidate);
+            }
+        }
+        let Some(head) = head else {
+            if !candidates.is_empty() {
+                self.flag(at, FindingCode::RelativeContradicted, HEAD);
+            }
+            return Ok(());
+        };
+        let (ours, theirs) = (
+            Arc::clone(&self.after(at).data),
+            Arc::clone(&self.after(head).data),
+        );
+        if theirs.household.is_none() && self.after(head).residence.is_none() {
+            // The head's form says nothing of a household: that neither confirms nor contradicts.
+            return Ok(());
+        }
+        let numbers =
+            [&ours, &theirs].map(|it| it.household.as_ref()?.number().map(|it| fold(it.as_str())));
+        let is_other_number = matches!(numbers, [Some(one), Some(other)] if one != other);
+        let household = self.headed_by(head)?.filter(|_| !is_other_number);
+        if household.is_some()
+            && !self.is_same_commune(&ours.permanent_residence, &theirs.permanent_residence)
+        {
+            self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+        } else if let Some(household) = household
+            && self.has_room(household)?
+        {
+            self.seat(at, household)?;
+        } else {
+            self.flag(at, FindingCode::RelativeContradicted, HEAD);
+        }
+        Ok(())
+    }
+
+    fn has_room(&mut self, household: HouseholdId) -> Result<bool, ViewFault> {
+        let household = self.change.households.of(self.work, household)?;
+        Ok(household.living().count() < HOUSEHOLD_MEMBERS_MAX
+            && household.members.len() < 2 * HOUSEHOLD_MEMBERS_MAX)
+    }
+
+    fn seat(&mut self, at: At, household: HouseholdId) -> Result<(), ViewFault> {
+        let since = self.address_date(at)?;
+        let after = &mut self.change.records[at].after;
+        let Some(to_head) = after.data.household.as_ref().map(RelationToHead::stated) else {
+            return Ok(());
+        };
+        after.residence = Some(Residence::Registered { household, since });
+        self.change.households.enter(self.work, after, to_head)
+    }
+
+    fn unseat(&mut self, at: At) -> Result<(), ViewFault> {
+        let after = &mut self.change.records[at].after;
+        self.change.households.leave(self.work, after)?;
+        after.residence = None;
+        self.pending.push(at);
+        Ok(())
+    }
+
+    /// Unseats the members whom only forms put into a head's household, and returns them.
+    fn release(&mut self, head: At, household: HouseholdId) -> Result<Vec<At>, ViewFault> {
+        let mut released = Vec::new();
+        for member in self
+            .change
+            .households
+            .of(self.work, household)?
+            .members
+            .clone()
+        {
+            let at = self.stage(member.person)?;
+            if at != head && member.from_form && !self.after(at).is_closed() {
+                self.unseat(at)?;
+                released.push(at);
+            }
+        }
+        Ok(released)
+    }
+
+    /// Takes back a residence from forms that a changed record no longer supports.
+    pub(super) fn recheck_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let Staged {
+            before: Some(before),
+            after,
+            event,
+        } = &self.change.records[at]
+        else {
+            return Ok(());
+        };
+        if !before.has_residence_from_form() {
+            return Ok(());
+        }
+        let (before, event) = (before.clone(), *event);
+        if after.is_voided() {
+            self.release_if_head(at, &before)?;
+        } else if matches!(self.work.envelope.command, Command::CorrectPerson(_)) {
+            self.follow_correction(at, &before)?;
+        } else if let Some(kept) = after
+            .merged_into()
+            .filter(|_| event == EventKind::RecordsMerged)
+        {
+            let kept = self.stage(kept)?;
+            self.unite(at, kept)?;
+        } else if let Some(kept) = before.merged_into().filter(|_| claims_headship(&before)) {
+            // Parted heads get their own members back.
+            let kept = self.stage(kept)?;
+            self.release_if_head(kept, &self.after(kept).clone())?;
+        }
+        Ok(())
+    }
+
+    /// Releases the members, if the person heads their household both by form and in fact.
+    fn release_if_head(&mut self, at: At, seated: &PersonVersion) -> Result<Vec<At>, ViewFault> {
+        let Some(id) = seated.household().filter(|_| claims_headship(seated)) else {
+            return Ok(Vec::new());
+        };
+        let head = self.change.households.of(self.work, id)?.head();
+        if head.is_some_and(|head| head != seated.person) {
+            return Ok(Vec::new());
+        }
+        self.release(at, id)
+    }
+
+    fn follow_correction(&mut self, at: At, before: &PersonVersion) -> Result<(), ViewFault> {
+        let after = self.after(at);
+        let (old, new) = (
+            &before.data.permanent_residence,
+            after.data.permanent_residence.clone(),
+        );
+        let Some(id) = before.household() else {
+            return if new.is_abroad() {
+                Ok(())
+            } else {
+                self.unseat(at)
+            };
+        };
+        let is_head = claims_headship(before) && claims_headship(after);
+        let statement = |it: &PersonVersion| {
+            let household = it.data.household.as_ref()?;
+            Some((
+                household.number().cloned(),
+                RelationToHead::stated(household),
+                household.head().cloned(),
+            ))
+        };
+        if !self.is_same_commune(old, &new) || !is_head && statement(before) != statement(after) {
+            self.release_if_head(at, before)?;
+            return self.unseat(at);
+        }
+        let household = self.change.households.of(self.work, id)?;
+        if is_head && household.members.iter().all(|member| member.from_form) {
+            household.place = new;
+        }
+        Ok(())
+    }
+
+    /// Moves the members of a closed head's household to the one that the kept record heads.
+    fn unite(&mut self, closed: At, kept: At) -> Result<(), ViewFault> {
+        let seated = self.after(closed).clone();
+        let place = &self.after(kept).data.permanent_residence;
+        if self.is_same_commune(place, &seated.data.permanent_residence)
+            && let Some(household) = self
+                .headed_by(kept)?
+                .filter(|it| Some(*it) != seated.household())
+        {
+            for member in self.release_if_head(closed, &seated)? {
+                if !claims_headship(self.after(member)) && self.has_room(household)? {
+                    self.seat(member, household)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn is_same_commune(&self, one: &Place, other: &Place) -> bool {
+        let units = |place| Locality::of(place, place);
+        !other.is_empty()
+            && !other.is_abroad()
+            && (units(one) == units(other) || self.work.units.is_same_commune(one, other))
+    }
+
+    fn address_date(&self, at: At) -> Result<CalendarDate, ViewFault> {
+        self.stated_on(at, |one, other| {
+            one.permanent_residence == other.permanent_residence
+        })
+    }
+}

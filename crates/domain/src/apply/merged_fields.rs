@@ -1,0 +1,220 @@
+//! What a merge does to the fields and the household of the kept record, and how parting undoes it.
+
+use std::sync::Arc;
+
+use super::households::Households;
+use super::work::Work;
+use super::{correction, kin};
+use crate::{
+    Duplicate, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus, PersonData, PersonField,
+    PersonVersion, Rejection, RelationshipRole, VersionNumber, View, ViewFault,
+};
+
+/// Fields that come from one record together, so that they cannot contradict each other.
+const MARRIAGE: [PersonField; 2] = [PersonField::MaritalStatus, PersonField::Spouse];
+const HOME: [PersonField; 2] = [PersonField::PermanentResidence, PersonField::Household];
+
+/// The officer's choice for a field: whether to take the closed record's value.
+fn choice(command: &Duplicate, field: PersonField) -> Option<bool> {
+    let together = [MARRIAGE, HOME]
+        .into_iter()
+        .find(|group| group.contains(&field));
+    let names = |list: &[PersonField]| {
+        together
+            .unwrap_or([field; 2])
+            .iter()
+            .any(|it| list.contains(it))
+    };
+    names(&command.take)
+        .then_some(true)
+        .or(names(&command.keep).then_some(false))
+}
+
+/// Whether two values can both be true.
+fn agree(one: FieldValue<'_>, other: FieldValue<'_>) -> bool {
+    fn fits<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
+        one.is_none() || other.is_none() || one == other
+    }
+    match (one, other) {
+        (FieldValue::Relative(Some(one)), FieldValue::Relative(Some(other))) => {
+            fits(one.pin, other.pin) && kin::names_agree(&one.name, &other.name)
+        }
+        (FieldValue::Contact(one), FieldValue::Contact(other)) => {
+            fits(one.mobile.as_ref(), other.mobile.as_ref())
+                && fits(one.email.as_ref(), other.email.as_ref())
+        }
+        // The names have been compared, and may differ only in spelling.
+        (FieldValue::Name(_), _) => true,
+        _ => one.is_empty() || other.is_empty() || one == other,
+    }
+}
+
+/// The fields in which the two records disagree, and for which the command makes no choice.
+pub(super) fn conflicts(
+    command: &Duplicate,
+    kept: &PersonVersion,
+    closed: &PersonVersion,
+) -> Vec<Finding> {
+    let differs = |field| match field {
+        // Both numbers go on leading to the person.
+        PersonField::Cmnd => false,
+        PersonField::PermanentResidence if kept.is_emigrant() != closed.is_emigrant() => true,
+        _ => !agree(kept.data.value(field), closed.data.value(field)),
+    };
+    let open = FIELDS
+        .iter()
+        .filter(|info| choice(command, info.field).is_none() && differs(info.field));
+    open.map(|info| Finding::new(FindingCode::MergeConflict, info.name))
+        .collect()
+}
+
+/// Whether the closed record's value replaces the kept one's unless the officer says otherwise.
+fn is_taken(field: PersonField, kept: &PersonVersion, closed: &PersonVersion) -> bool {
+    let (ours, theirs) = (&kept.data, &closed.data);
+    let adds = |field| match (ours.value(field), theirs.value(field)) {
+        (one @ FieldValue::Relative(Some(named)), other @ FieldValue::Relative(Some(fuller))) => {
+            named.pin.is_none() && fuller.pin.is_some() && agree(one, other)
+        }
+        (one, other) => one.is_empty() && !other.is_empty(),
+    };
+    if MARRIAGE.contains(&field) {
+        // "Never married" is overtaken by any marriage.
+        let was_married = theirs.spouse.is_some()
+            || theirs
+                .marital_status
+                .is_some_and(|it| it != MaritalStatus::NeverMarried);
+        return match ours.marital_status {
+            None => ours.spouse.is_none() || adds(PersonField::Spouse),
+            Some(MaritalStatus::NeverMarried) => was_married,
+            status => status == theirs.marital_status && adds(PersonField::Spouse),
+        };
+    }
+    if HOME.contains(&field) {
+        // A registered household outranks one from a form, and any household a mere address.
+        let rank = |person: &PersonVersion| match person.household() {
+            _ if person.official_residence().is_some() => 3,
+            Some(_) => 2,
+            None => u8::from(!person.data.permanent_residence.is_empty()),
+        };
+        let adds_household =
+            ours.permanent_residence == theirs.permanent_residence && adds(PersonField::Household);
+        let keeps_address = closed.household().is_none() && rank(kept) > 0;
+        return rank(closed) > rank(kept) && !keeps_address || rank(kept) < 2 && adds_household;
+    }
+    adds(field)
+}
+
+/// Fills the kept record from the closed one, and gives it the closed one's place in a household
+/// if it takes that address.
+pub(super) fn fill<V: View>(
+    work: &Work<'_, V>,
+    command: &Duplicate,
+    closed: &PersonVersion,
+    ours: &mut PersonVersion,
+    households: &mut Households,
+) -> Result<Result<(), Rejection>, ViewFault> {
+    let kept = ours.clone();
+    let takes = |field| choice(command, field).unwrap_or_else(|| is_taken(field, &kept, closed));
+    let mut data = PersonData::clone(&kept.data);
+    for info in FIELDS
+        .iter()
+        .filter(|info| info.field != PersonField::Cmnd && takes(info.field))
+    {
+        data.copy_field(info.field, &closed.data);
+    }
+    let contact = &closed.data.contact;
+    if choice(command, PersonField::Contact).is_none() {
+        data.contact.mobile = data.contact.mobile.or_else(|| contact.mobile.clone());
+        data.contact.email = data.contact.email.or_else(|| contact.email.clone());
+    }
+    let moves = takes(PersonField::PermanentResidence);
+    let held = match correction::held(work, &kept, &data)? {
+        None if moves && kept.official_residence().is_some() => Some("data.permanent_residence"),
+        held => held,
+    };
+    if let Some(field) = held {
+        return Ok(Err(Rejection::HeldByLink {
+            field: field.to_owned(),
+        }));
+    }
+    ours.data = Arc::new(data);
+    if moves {
+        households.leave(work, &kept)?;
+        ours.residence = closed.residence;
+        if let Some(household) = closed.household() {
+            let members = &households.of(work, household)?.members;
+            let seat = members.iter().find(|member| member.person == closed.person);
+            if let Some(to_head) = seat.map(|member| member.to_head.clone()) {
+                households.enter(work, ours, to_head)?;
+            }
+        }
+    }
+    Ok(Ok(()))
+}
+
+/// A field that the officer chose to keep, but that a link of the closed record has overwritten.
+pub(super) fn overruled(
+    command: &Duplicate,
+    kept: &PersonVersion,
+    ours: &PersonVersion,
+) -> Option<String> {
+    let mut chosen = FIELDS
+        .iter()
+        .filter(|info| choice(command, info.field) == Some(false));
+    let changed = chosen.find(|info| kept.data.value(info.field) != ours.data.value(info.field));
+    changed.map(|info| format!("data.{}", info.name))
+}
+
+/// Takes back what version `merged` filled in, unless it has been changed since.
+pub(super) fn restore<V: View>(
+    work: &Work<'_, V>,
+    merged: VersionNumber,
+    kept: &PersonVersion,
+    ours: &mut PersonVersion,
+    households: &mut Households,
+) -> Result<(), ViewFault> {
+    let then = work.version_at(kept.person, merged)?;
+    let before = work.version_at(kept.person, VersionNumber(merged.get().saturating_sub(1)))?;
+    let same = |one: &PersonVersion, other: &PersonVersion, fields: &[PersonField]| {
+        fields
+            .iter()
+            .all(|field| one.data.value(*field) == other.data.value(*field))
+    };
+    let is_filled =
+        |fields: &[PersonField]| same(kept, &then, fields) && !same(&before, &then, fields);
+    let took_home =
+        !same(&before, &then, &HOME) || before.official_residence() != then.official_residence();
+    let returns = took_home
+        && same(kept, &then, &HOME)
+        && kept.official_residence() == then.official_residence();
+    if returns {
+        households.leave(work, kept)?;
+        // A household from the record's own form is found again.
+        ours.residence = before.official_residence();
+    }
+    for field in FIELDS.iter().map(|info| info.field) {
+        let is_restored = match field {
+            _ if HOME.contains(&field) => returns,
+            _ if MARRIAGE.contains(&field) => is_filled(&MARRIAGE),
+            _ => is_filled(&[field]),
+        };
+        if is_restored {
+            Arc::make_mut(&mut ours.data).copy_field(field, &before.data);
+        }
+    }
+    // A guardianship that has ended since the merge stays ended.
+    for link in &kept.links {
+        if link.tie == RelationshipRole::Guardian
+            && link.ended.iter().any(|end| end.recorded > merged)
+        {
+            kin::forget(work, ours, &work.record(link.person)?, link.tie)?;
+        }
+    }
+    // What an office has registered since the merge stays with this record.
+    for link in &kept.links {
+        if link.holds() && !link.from_forms && link.recorded > merged && !link.tie.is_of_records() {
+            kin::name(ours, &work.record(link.person)?, link.tie);
+        }
+    }
+    Ok(())
+}

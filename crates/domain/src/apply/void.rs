@@ -1,0 +1,187 @@
+//! Voids a registration that was made in error. One officer asks, and another one decides.
+
+use super::change::Change;
+use super::households::Households;
+use super::reciprocal_links::{Others, half_of};
+use super::work::{Decided, Work, history};
+use super::{findings, kin};
+use crate::cards::CardView as _;
+use crate::directory::DirectoryKey;
+use crate::indexes::Term;
+use crate::limits::NAMED_BY_MAX;
+use crate::policy::Denial;
+use crate::{
+    CommandName, EventKind, Finding, FindingCode, ImportId, LinkEnd, LinkEnding, Mutation,
+    PersonVersion, Rejection, VersionNumber, View, ViewFault, VoidRecord, VoidRule, VoidStep,
+};
+
+/// A request's finding names the version that made it: this prefix, then the number.
+const VERSIONS: &str = "versions.";
+
+/// Subscribers to corrections learn of every step, and see the life status `VOIDED` at the last.
+const EVENT: EventKind = EventKind::PersonCorrected;
+
+pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &VoidRecord) -> Decided {
+    let current = match work.on_record(&command.whose)? {
+        Ok(current) => current,
+        Err(rejection) => return Ok(Err(rejection)),
+    };
+    let request = current.findings.iter().find_map(|finding| {
+        finding
+            .field
+            .strip_prefix(VERSIONS)?
+            .parse()
+            .ok()
+            .map(VersionNumber)
+    });
+    let rule = match (command.step, request) {
+        (VoidStep::Request, Some(_)) => Some(VoidRule::AlreadyRequested),
+        (VoidStep::Confirm | VoidStep::Withdraw, None) => Some(VoidRule::NotRequested),
+        (VoidStep::Withdraw, _) => None,
+        _ => obstacle(work, &current, command.import)?,
+    };
+    if let Some(rule) = rule {
+        return Ok(Err(Rejection::VoidRefused { rule }));
+    }
+    let mut version = work.successor(&current);
+    match (command.step, request) {
+        (VoidStep::Confirm, Some(request)) => {
+            let asked_by = work.version_at(current.person, request)?.provenance.actor;
+            if asked_by.principal == work.envelope.actor.principal {
+                return Ok(Err(Rejection::NotAllowed {
+                    denial: Denial::OwnRecord,
+                }));
+            }
+            return void(work, &current, version).map(Ok);
+        }
+        (VoidStep::Request, _) => {
+            let field = format!("{VERSIONS}{}", version.version);
+            version
+                .findings
+                .push(Finding::new(FindingCode::VoidRequested, &field));
+        }
+        _ => version
+            .findings
+            .retain(|it| it.code != FindingCode::VoidRequested),
+    }
+    Ok(Ok(Change::new(Vec::new(), Some(&current), version, EVENT)))
+}
+
+fn obstacle<V: View>(
+    work: &Work<'_, V>,
+    current: &PersonVersion,
+    import: Option<ImportId>,
+) -> Result<Option<VoidRule>, ViewFault> {
+    if import.is_some() {
+        let versions = history(work.view, current.person)?;
+        if versions
+            .last()
+            .and_then(|first| ImportId::of(&first.provenance))
+            != import
+        {
+            return Ok(Some(VoidRule::OtherImport));
+        }
+        if is_touched(work, current, &versions)? {
+            return Ok(Some(VoidRule::Touched));
+        }
+    }
+    let correction = work
+        .view
+        .directory_value(&DirectoryKey::OpenCorrection(current.person))?;
+    let rules = [
+        (
+            VoidRule::HoldsAnother,
+            current.closed_records().next().is_some(),
+        ),
+        (VoidRule::Officer, current.officer.is_some()),
+        (VoidRule::CorrectionOpen, correction.is_some()),
+    ];
+    Ok(rules
+        .into_iter()
+        .find_map(|(rule, applies)| applies.then_some(rule)))
+}
+
+/// Whether an office has changed the record, or relied on it for a card or a household. Links to
+/// other forms and the assignment of a PIN come with an import, and do not count.
+fn is_touched<V: View>(
+    work: &Work<'_, V>,
+    current: &PersonVersion,
+    versions: &[PersonVersion],
+) -> Result<bool, ViewFault> {
+    use CommandName::{AllotPin, RegisterPerson, RequestVoid, VoidRecord, WithdrawVoid};
+    let is_changed = versions.iter().any(|version| {
+        !matches!(
+            version.provenance.command,
+            RegisterPerson | AllotPin | RequestVoid | WithdrawVoid | VoidRecord
+        )
+    });
+    let household = current
+        .household()
+        .map(|it| work.household(it))
+        .transpose()?;
+    let heads_registered = household.is_some_and(|it| {
+        it.head() == Some(current.person) && it.members.iter().any(|member| !member.from_form)
+    });
+    Ok(is_changed || heads_registered || work.view.latest_card(current.person)?.is_some())
+}
+
+/// Closes the record and detaches it from its relatives, its household and its document.
+fn void<V: View>(
+    work: &Work<'_, V>,
+    current: &PersonVersion,
+    mut version: PersonVersion,
+) -> Result<Change, ViewFault> {
+    let mut others = Others::default();
+    let end = |recorded| LinkEnd {
+        how: LinkEnding::Corrected,
+        date: work.today().into(),
+        recorded,
+    };
+    for (at, link) in current
+        .links
+        .iter()
+        .enumerate()
+        .filter(|(_, link)| !link.is_void())
+    {
+        let theirs = others.of(work, link.person)?;
+        version.links[at].ended = Some(end(version.version));
+        if let Some(there) = half_of(current, link, theirs) {
+            theirs.links[there].ended = Some(end(theirs.version));
+        }
+        // What the relative's own form says stays, and is flagged.
+        if !link.from_forms {
+            kin::forget(work, theirs, current, link.tie.reverse())?;
+        }
+    }
+    others.judge_marriages(work)?;
+    let versions = history(work.view, current.person)?;
+    let mut terms: Vec<_> = versions
+        .iter()
+        .flat_map(|it| Term::of_identity(&it.data))
+        .collect();
+    terms.sort_unstable();
+    terms.dedup();
+    for term in terms {
+        for person in work.by_term(&term, NAMED_BY_MAX)? {
+            let person = work.record(person)?.merged_into().unwrap_or(person);
+            if person != current.person {
+                let flags = &mut others.of(work, person)?.findings;
+                flags.retain(|flag| flag.duplicate() != Some(current.person));
+            }
+        }
+    }
+    let mut households = Households::default();
+    households.leave(work, current)?;
+    version.residence = None;
+    version.findings = vec![findings::voided()];
+    let mut change = Change::new(Vec::new(), Some(current), version, EVENT);
+    change.kin(others.changed());
+    change.households = households;
+    let units = work.view.units()?;
+    change.then(versions.last().map(|first| Mutation::UnbindForm {
+        form: first.form_key(units),
+    }));
+    let cmnd = current.data.cmnd.filter(|_| !current.is_test());
+    change.then(cmnd.map(|cmnd| Mutation::UnbindCmnd { cmnd }));
+    Ok(change)
+}

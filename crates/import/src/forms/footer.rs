@@ -1,0 +1,62 @@
+//! Recognises the totals, dates and signatures below a list.
+
+use std::io::{self, BufRead};
+
+use unicode_normalization::UnicodeNormalization as _;
+
+use crate::table::Table;
+use crate::values::{self, Font, SEXES};
+
+/// How the first row of a footer starts. Diacritics count, because "Tống Công" starts a name.
+const OPENINGS: &str = "tổng|cộng|danh sách này|danh sách gồm|danh sách có|ấn định|người lập|\
+    cán bộ lập|xác nhận|ghi chú|lưu ý|nơi nhận|tm.|t/m|thủ trưởng|trưởng công an|trưởng thôn|(ký|\
+    tong cong:|tong so|nguoi lap|total|prepared by";
+const ROWS_MAX: usize = 40;
+
+/// Whether the record opens a footer, and no row from there to the end may be a person.
+pub(super) fn starts<R: BufRead>(table: &mut Table<R>, font: Option<Font>) -> io::Result<bool> {
+    if !is_opening(table, font) {
+        return Ok(false);
+    }
+    let (mut rest, is_all) = table.peek()?;
+    for _ in 0..ROWS_MAX {
+        if !rest.advance()? {
+            return Ok(is_all);
+        }
+        let is_personal = |cell: &str| {
+            let cell = cell.trim();
+            values::date(cell).is_ok()
+                || values::word(cell, &SEXES).is_ok()
+                || cell.len() >= 9 && values::is_digits(cell)
+        };
+        if rest.loose_cells().next().is_none()
+            || !is_opening(&rest, font) && rest.loose_cells().any(is_personal)
+        {
+            break;
+        }
+    }
+    Ok(false)
+}
+
+fn is_opening<R: BufRead>(table: &Table<R>, font: Option<Font>) -> bool {
+    let cells: Vec<&str> = table
+        .loose_cells()
+        .map(str::trim)
+        .filter(|it| !it.is_empty())
+        .collect();
+    let has_date = cells
+        .iter()
+        .any(|it| values::date(it).is_ok_and(|date| date.day > 0));
+    let text = cells.join(" ");
+    let text = font
+        .and_then(|font| font.read(&text, false).ok()?)
+        .unwrap_or(text);
+    let text: String = text
+        .trim_start_matches(['*', ' '])
+        .to_lowercase()
+        .nfc()
+        .collect();
+    let is_dateline =
+        cells.len() <= 3 && ["ngày", "tháng", "năm"].iter().all(|it| text.contains(it));
+    !has_date && (is_dateline || OPENINGS.split('|').any(|it| text.starts_with(it)))
+}

@@ -1,0 +1,127 @@
+//! Reads the names of a table's columns from a header of one or two rows.
+
+use std::io::BufRead;
+
+use super::names::{CONTINUED, Target};
+use super::{Column, Mapping, OpenError, header};
+use crate::table::Table;
+use crate::values::Font;
+
+pub(super) struct Heading {
+    pub(super) names: Vec<String>,
+    /// The header's first and last row in its sheet.
+    pub(super) lines: (u64, u64),
+}
+
+pub(super) fn read<R: BufRead>(
+    table: &mut Table<R>,
+    map: &[Mapping],
+    font: Option<Font>,
+) -> Result<Heading, OpenError> {
+    let is_name = |name: &str| header::target_of(name, map).is_some();
+    let font_of = |name: &str| {
+        Font::ALL
+            .into_iter()
+            .find(|it| !name.is_ascii() && is_name(&it.convert(name)))
+    };
+    let convert = |name: &str| match font {
+        Some(font) if !is_name(name) => font
+            .read(name, false)
+            .ok()
+            .flatten()
+            .unwrap_or_else(|| name.to_owned()),
+        _ => name.to_owned(),
+    };
+    let names = table.read_header(|name| is_name(name) || font_of(name).is_some())?;
+    let mut names: Vec<String> = names.iter().map(|name| convert(name)).collect();
+    if let Some(needed) = names
+        .iter()
+        .filter(|name| !is_name(name))
+        .find_map(|name| font_of(name).filter(|it| Font::detect(name) == Some(*it)))
+    {
+        return Err(OpenError::Malformed(format!(
+            "the header {}",
+            needed.advice()
+        )));
+    }
+    let (first_line, mut spans) = (table.record.line, Vec::from_iter(table.spans()));
+    let mut ahead = table.peek()?.0;
+    for may_have_names in [true, false] {
+        if !ahead.advance()? {
+            break;
+        }
+        let below: Vec<String> = ahead
+            .loose_cells()
+            .map(|cell| convert(cell.trim()))
+            .collect();
+        if let Some(joined) = join(&names, &below, map).filter(|_| may_have_names) {
+            names = joined;
+            spans.extend(ahead.spans());
+        } else if !is_numbering(&below) {
+            break;
+        }
+        table.advance()?;
+    }
+    // A name under a merged header is spread over its columns.
+    for (first, last) in spans {
+        let name = names.get(first).cloned().unwrap_or_default();
+        if matches!(Target::of_name(&name), Some(Target::FullName(_))) {
+            let last = last.min(first + 2);
+            names.resize(names.len().max(last + 1), String::new());
+            for empty in names[first..=last].iter_mut().filter(|it| it.is_empty()) {
+                *empty = format!("{name}{CONTINUED}");
+            }
+        }
+    }
+    table.widen(names.len());
+    Ok(Heading {
+        names,
+        lines: (first_line, table.record.line),
+    })
+}
+
+/// Joins "Thường trú" above "Tỉnh" and "Xã". Returns `None` unless every cell below repeats the
+/// one above it or divides a group, as no row of data does.
+fn join(above: &[String], below: &[String], map: &[Mapping]) -> Option<Vec<String>> {
+    fn at(row: &[String], index: usize) -> &str {
+        row.get(index).map_or("", String::as_str)
+    }
+    let (mut names, mut group, mut is_header) = (Vec::new(), "", false);
+    for index in 0..above.len().max(below.len()) {
+        let (top, part) = (at(above, index), at(below, index));
+        if !top.is_empty() {
+            group = top;
+        }
+        if part.is_empty() || part == top {
+            is_header |= !part.is_empty();
+            names.push(top.to_owned());
+            continue;
+        }
+        let is_divided =
+            top.is_empty() || at(above, index + 1).is_empty() && !at(below, index + 1).is_empty();
+        if !is_divided || part.contains(|sign: char| sign.is_ascii_digit()) {
+            return None;
+        }
+        let joined = format!("{group} {part}");
+        let is_own_name = Target::of_name(group) == Some(Target::FullName(Column::FamilyName));
+        let name = if is_own_name { part.to_owned() } else { joined };
+        is_header |= header::target_of(&name, map).is_some();
+        names.push(name);
+    }
+    is_header.then_some(names)
+}
+
+/// Whether a row only numbers the columns, as in "(1) (2) (3)" or "A B 1 2 3".
+fn is_numbering(cells: &[String]) -> bool {
+    let labels = cells
+        .iter()
+        .map(|it| it.trim_matches(['(', ')', '-']))
+        .filter(|it| !it.is_empty());
+    let numbers: Vec<&str> = labels
+        .skip_while(|it| matches!(it.as_bytes(), [b'A'..=b'Z']))
+        .collect();
+    numbers.len() >= 3
+        && (1..)
+            .zip(numbers)
+            .all(|(number, it)| it.parse() == Ok(number))
+}

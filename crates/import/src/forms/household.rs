@@ -1,0 +1,183 @@
+//! Completes the members of a household from the row of its head.
+
+use std::collections::HashMap;
+use std::io;
+
+use banyan_wire::v1::Relation;
+
+use super::tally::Tally;
+use super::{Column, Form, FormFault};
+use crate::values::{self, RELATIONS, same_words};
+
+/// Bounds the memory for a long file.
+const HEADS_MAX: usize = 100_000;
+const NO_HEAD: &str = "must be given, because no single row marked Chủ hộ belongs to this \
+    member, or that row is refused";
+
+/// What members take from their head.
+#[derive(Clone)]
+pub(super) struct Head {
+    number: String,
+    name: [String; 3],
+    pin: String,
+    place: [String; 5],
+}
+
+impl Head {
+    /// `None` if a fault touches the whole row, or a cell that members would take.
+    pub(super) fn of(form: &Form, faults: &[FormFault]) -> Option<Self> {
+        let is_taken = |name: &str| {
+            [
+                "row",
+                "pin",
+                "family_name",
+                "middle_name",
+                "given_name",
+                "household_number",
+            ]
+            .contains(&name)
+                || name.starts_with("permanent_")
+        };
+        (!faults.iter().any(|it| is_taken(&it.column))).then(|| Self {
+            number: form.get(Column::HouseholdNumber).trim().to_owned(),
+            name: block(form, Column::FamilyName),
+            pin: form.get(Column::Pin).to_owned(),
+            place: block(form, Column::PermanentProvince),
+        })
+    }
+
+    /// Whether the head that a form names, if any, is this one.
+    fn fits(&self, form: &Form) -> bool {
+        let name = block::<3>(form, Column::HeadFamilyName).join(" ");
+        let pin = values::compact(form.get(Column::HeadPin));
+        (name.trim().is_empty() || same_words(&name, &self.name.join(" ")))
+            && (pin.is_empty() || self.pin.is_empty() || pin == values::compact(&self.pin))
+    }
+}
+
+fn block<const N: usize>(form: &Form, first: Column) -> [String; N] {
+    std::array::from_fn(|part| form.get(first.offset(part)).to_owned())
+}
+
+fn is_blank(form: &Form, first: Column, count: usize) -> bool {
+    (0..count).all(|part| form.get(first.offset(part)).trim().is_empty())
+}
+
+fn fill(form: &mut Form, first: Column, values: &[String]) {
+    for (part, value) in values.iter().enumerate() {
+        form.set(first.offset(part), value);
+    }
+}
+
+/// Whether a relation is that of the head; `None` if it is no relation.
+pub(super) fn is_head(relation: &str) -> Option<bool> {
+    let relation = Some(relation.trim()).filter(|it| !it.is_empty())?;
+    Some(values::word(relation, &RELATIONS).ok()? == Relation::Head as i32)
+}
+
+/// The heads of a sheet so far.
+pub(super) struct Households {
+    /// A flag supplies part of the address, so a member may lack only the rest.
+    has_supplied_place: bool,
+    /// The head of the rows directly above.
+    current: Option<Head>,
+    /// By household number; `None` if several heads have it, or the head's row has a fault.
+    known: HashMap<String, Option<Head>>,
+}
+
+impl Households {
+    pub(super) fn new(has_supplied_place: bool) -> Self {
+        Self {
+            has_supplied_place,
+            current: None,
+            known: HashMap::new(),
+        }
+    }
+
+    /// After a row that may be a head, the next members cannot be assigned by their position.
+    pub(super) fn interrupt(&mut self) {
+        self.current = None;
+    }
+
+    /// Records a head or completes a member. `below` finds the head with a number in later rows,
+    /// and stops at another household if it is told to.
+    pub(super) fn complete(
+        &mut self,
+        form: &mut Form,
+        faults: &[FormFault],
+        below: impl FnOnce(&str, bool) -> io::Result<Option<Head>>,
+        tally: &mut Tally,
+    ) -> io::Result<Option<FormFault>> {
+        match is_head(form.get(Column::HouseholdRelation)) {
+            None => self.interrupt(),
+            Some(true) => self.add_head(form, faults),
+            Some(false) => return self.complete_member(form, below, tally),
+        }
+        Ok(None)
+    }
+
+    fn add_head(&mut self, form: &mut Form, faults: &[FormFault]) {
+        self.current = Head::of(form, faults);
+        // Lists repeat the head's name on every row, but a head's own form names none.
+        if self.current.as_ref().is_some_and(|head| head.fits(form)) {
+            (0..6).for_each(|part| form.set(Column::HeadFamilyName.offset(part), ""));
+        }
+        let number = form.get(Column::HouseholdNumber).trim();
+        if let Some(known) = self.known.get_mut(number) {
+            *known = None;
+        } else if !number.is_empty() && self.known.len() < HEADS_MAX {
+            self.known.insert(number.to_owned(), self.current.clone());
+        }
+    }
+
+    fn complete_member(
+        &mut self,
+        form: &mut Form,
+        below: impl FnOnce(&str, bool) -> io::Result<Option<Head>>,
+        tally: &mut Tally,
+    ) -> io::Result<Option<FormFault>> {
+        let number = form.get(Column::HouseholdNumber).trim().to_owned();
+        self.current
+            .take_if(|head| !number.is_empty() && head.number != number);
+        let lacks_head = is_blank(form, Column::HeadFamilyName, 3);
+        let lacks_place = (self.has_supplied_place || is_blank(form, Column::PermanentProvince, 5))
+            && is_blank(form, Column::DeathKind, 2);
+        if !lacks_head && !lacks_place {
+            return Ok(None);
+        }
+        if self.current.is_none() && !number.is_empty() {
+            let above = self.known.get(&number);
+            self.current = below(&number, above.is_some())?.or_else(|| above.cloned().flatten());
+        }
+        let Some(head) = self.current.as_ref().filter(|head| head.fits(form)) else {
+            self.interrupt();
+            if !lacks_head && is_blank(form, Column::PermanentProvince, 5) {
+                tally.count("members without an address whose head was not found");
+            }
+            return Ok(lacks_head.then(|| FormFault::of(Column::HeadFamilyName, NO_HEAD)));
+        };
+        let own: [String; 5] = block(form, Column::PermanentProvince);
+        let agrees = own
+            .iter()
+            .zip(&head.place)
+            .all(|(own, of_head)| own.trim().is_empty() || own == of_head);
+        let takes_place = lacks_place && agrees && own != head.place;
+        if takes_place {
+            tally.count("members given the address of their head");
+            fill(form, Column::PermanentProvince, &head.place);
+        }
+        if lacks_head {
+            tally.count("members given the head from the row marked Chủ hộ");
+            fill(form, Column::HeadFamilyName, &head.name);
+        }
+        for (column, value) in [
+            (Column::HeadPin, &head.pin),
+            (Column::HouseholdNumber, &head.number),
+        ] {
+            if (lacks_head || takes_place) && is_blank(form, column, 1) {
+                form.set(column, value);
+            }
+        }
+        Ok(None)
+    }
+}

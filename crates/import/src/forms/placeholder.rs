@@ -1,0 +1,163 @@
+//! Words and signs that stand for no value, or for the value above.
+
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::is_combining_mark;
+
+use super::tally::Tally;
+use super::{COLUMNS, Column, Form, FormFault};
+
+/// These are compared with their diacritics, because "Khổng" and "Na" are names.
+const NOTHING: &str = "không|không có|khong co|ko|ko có|chưa có|chua co|n/a|#n/a|null|none";
+const UNKNOWN: &str = "không rõ|khong ro|ko rõ|ko ro|k rõ|k.rõ|chưa rõ|chua ro|không biết|khong biet|\
+    không nhớ|khong nho|không xác định|khong xac dinh|chưa xác định|chua xac dinh|kxđ|\
+    không có thông tin|chưa có thông tin|không khai|không rõ tên|không rõ họ tên|unknown";
+const NO_NAME: &str = "đã chết|đã mất|da chet|chết|x";
+const DITTO: &str = "nt|n.t|n/t|như trên|nhu tren|\"|''|“|”|〃|//|ditto";
+/// Longer cells are not looked at.
+const BYTES_MAX: usize = 40;
+
+const RELATIVES: [Column; 5] = [
+    Column::FatherFamilyName,
+    Column::MotherFamilyName,
+    Column::SpouseFamilyName,
+    Column::RepresentativeFamilyName,
+    Column::HeadFamilyName,
+];
+
+/// Rules out nearly every real value at little cost.
+pub(super) fn may_be_mark(text: &str) -> bool {
+    let starts = |openings: &[&str]| {
+        let start: String = text.chars().take(6).flat_map(char::to_lowercase).collect();
+        let is_decomposed = start.contains(is_combining_mark);
+        is_decomposed || openings.iter().any(|it| start.starts_with(it))
+    };
+    match text.as_bytes() {
+        [] | [b'0', b'1'..=b'9', ..] | [b'1'..=b'9', ..] => false,
+        [b'0'] | [b'0', b' ', ..] | [b'x' | b'X'] | [b'x' | b'X', b' ', ..] => true,
+        [b'0', ..] => text.len() >= 9 && text.bytes().all(|byte| matches!(byte, b'0' | b' ')),
+        _ if text.len() > BYTES_MAX => false,
+        [
+            b'c' | b'C',
+            b'h' | b'H',
+            b'e' | b'E' | b'u' | b'U' | 0x80..,
+            ..,
+        ] => starts(&["chưa", "chua", "chết"]),
+        [b'k' | b'K', b'h' | b'H', b'o' | b'O' | 0xc3, ..] => starts(&["không", "khong"]),
+        [b'n' | b'N', b'h' | b'H', b'u' | b'U' | 0xc6, ..] => starts(&["như ", "nhu "]),
+        [b'd' | b'D', b'a' | b'A' | b'i' | b'I', ..]
+        | [0xc4, 0x90 | 0x91, b'a' | b'A' | 0xc3, ..] => starts(&["da", "đã", "ditto"]),
+        [b'k' | b'K' | b'n' | b'N' | b'u' | b'U', second, ..] => {
+            b" ./notux".contains(&second.to_ascii_lowercase())
+        }
+        [b'a'..=b'z' | b'A'..=b'Z', ..] => false,
+        _ => !text.starts_with(char::is_alphanumeric),
+    }
+}
+
+fn simplified(text: &str) -> String {
+    let lower: String = text.to_lowercase().nfc().collect();
+    let words = lower
+        .trim_matches(['(', ')', '-', '.', ' '])
+        .split_whitespace();
+    Vec::from_iter(words).join(" ")
+}
+
+fn is_in(list: &str, simple: &str) -> bool {
+    list.split('|').any(|known| known == simple)
+}
+
+pub(super) fn is_ditto(text: &str) -> bool {
+    let text = text.trim();
+    !text.is_empty() && may_be_mark(text) && is_in(DITTO, &simplified(text))
+}
+
+/// Whether a text says that a column has no value.
+pub(super) fn is_placeholder(column: Column, text: &str) -> bool {
+    let text = text.trim();
+    if text.is_empty() || !may_be_mark(text) {
+        return false;
+    }
+    let simple = simplified(text);
+    let is_sign = simple.chars().all(|sign| "-–—_.…?/* ".contains(sign));
+    let (is_nothing, is_unknown) = (is_in(NOTHING, &simple), is_in(UNKNOWN, &simple));
+    let is_number = [".pin", ".cmnd", ".mobile"]
+        .iter()
+        .any(|it| column.path().ends_with(it))
+        || column == Column::Pin;
+    let is_zero = text == "0" || is_number && text.starts_with('0');
+    match column {
+        // "Không rõ" is a sex.
+        Column::FormNumber | Column::Office | Column::Sex => false,
+        // "Không" and 0 are the religion 00, and 0 may be meant as the blood group O.
+        Column::Religion => is_sign || is_unknown,
+        Column::BloodGroup => is_sign || is_unknown || is_nothing,
+        // An unknown date of death still says that the person is dead.
+        Column::DeathKind | Column::DeathDate => is_sign || is_zero || is_nothing,
+        _ => is_sign || is_zero || is_nothing || is_unknown,
+    }
+}
+
+/// Empties the placeholders of a form, and refuses the ditto marks that remain in it.
+pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFault>) {
+    const CLEARED: &str = "placeholders such as “không rõ”, “-” and 0 read as empty";
+    for family in [Column::FamilyName].into_iter().chain(RELATIVES) {
+        let parts = [0, 1, 2].map(|part| form.get(family.offset(part)).trim());
+        if !parts
+            .iter()
+            .find(|it| !it.is_empty())
+            .is_some_and(|it| may_be_mark(it))
+        {
+            continue;
+        }
+        let name = parts.join(" ");
+        if is_placeholder(family, &name)
+            || family != Column::FamilyName && is_in(NO_NAME, &simplified(&name))
+        {
+            tally.count(CLEARED);
+            (0..3).for_each(|part| form.set(family.offset(part), ""));
+            if family != Column::FamilyName {
+                form.set(family.offset(5), "");
+            }
+        }
+    }
+    for column in COLUMNS {
+        let text = form.get(*column).trim();
+        if text.is_empty() || !may_be_mark(text) {
+            continue;
+        }
+        // Within a name, "Không" can be a word of it.
+        let is_name = column.path().contains(".name.") && simplified(text) == "không";
+        if is_ditto(text) {
+            faults.push(FormFault::of(*column, DITTO_REFUSED));
+        } else if !is_name && is_placeholder(*column, text) {
+            tally.count(CLEARED);
+            form.set(*column, "");
+        }
+    }
+}
+
+pub(super) const DITTO_REFUSED: &str = "is a ditto mark that cannot be resolved: write the value";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_quick_check_passes_every_listed_word_in_any_case() {
+        for word in [NOTHING, UNKNOWN, NO_NAME, DITTO]
+            .iter()
+            .flat_map(|it| it.split('|'))
+        {
+            for typed in [word.to_owned(), word.to_uppercase(), word.nfd().collect()] {
+                assert!(may_be_mark(&typed) && simplified(&typed) == word, "{typed}");
+            }
+        }
+    }
+
+    #[test]
+    fn names_that_resemble_placeholders_stay() {
+        for name in ["Khổng", "Khong", "Na", "Nô", "Chưa", "Không Lộ"] {
+            assert!(!is_placeholder(Column::FamilyName, name), "{name}");
+        }
+    }
+}

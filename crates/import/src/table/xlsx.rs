@@ -1,0 +1,83 @@
+//! Reads a sheet of an `.xlsx` workbook.
+
+use std::io::Cursor;
+
+use calamine::Xlsx;
+
+use super::package::{self, Archive, attribute, elements};
+use super::sheet::Grid;
+use super::workbook::ReadError;
+
+pub(super) type Book<'a> = Xlsx<Cursor<&'a [u8]>>;
+
+pub(super) fn read(
+    book: &mut Book<'_>,
+    file: &[u8],
+    name: &str,
+    grid: &mut Grid<'_>,
+) -> Result<(), ReadError> {
+    grid.merged = book
+        .merge_cells_by_sheet_name(name)
+        .or(Err(ReadError::Damaged))?;
+    let mut reader = book
+        .worksheet_cells_reader(name)
+        .or(Err(ReadError::Damaged))?;
+    while let Some((cell, style)) = reader
+        .next_cell_with_style_id()
+        .or(Err(ReadError::Damaged))?
+    {
+        let (at, style) = (cell.get_position(), reader.styles().get(style));
+        let value: calamine::Data = cell.get_value().clone().into();
+        let format = style.and_then(|it| it.number_format.as_ref());
+        grid.value(at, &value, format.map_or("", |it| &it.format_code))?;
+        let font = style.and_then(|it| it.font.as_ref());
+        if value != calamine::Data::Empty && font.is_some_and(|it| it.strikethrough) {
+            grid.hide(at.0..at.0.saturating_add(1));
+        }
+    }
+    if grid.is_empty() {
+        return Ok(());
+    }
+    // The library does not report hidden rows.
+    let mut archive = package::open(file)?;
+    let (part, mut number) = (part_of(&mut archive, name)?, 0_u32);
+    elements(&mut archive, &part, "row", |row| {
+        number = attribute(row, "r")
+            .parse()
+            .unwrap_or(number.saturating_add(1));
+        if matches!(attribute(row, "hidden").as_str(), "1" | "true")
+            || attribute(row, "ht").parse() == Ok(0.0_f64)
+        {
+            grid.hide(number.saturating_sub(1)..number);
+        }
+    })
+}
+
+/// The path of a sheet in the archive.
+fn part_of(archive: &mut Archive<'_>, sheet: &str) -> Result<String, ReadError> {
+    let (mut book, mut id, mut target) = ("xl/workbook.xml".to_owned(), None, String::new());
+    elements(archive, "_rels/.rels", "Relationship", |tag| {
+        if attribute(tag, "Type").ends_with("/officeDocument") {
+            book = attribute(tag, "Target").trim_start_matches('/').to_owned();
+        }
+    })?;
+    elements(archive, &book, "sheet", |tag| {
+        if id.is_none() && attribute(tag, "name") == sheet {
+            id = Some(attribute(tag, "id"));
+        }
+    })?;
+    let (folder, name) = book.split_at(book.rfind('/').map_or(0, |at| at + 1));
+    elements(
+        archive,
+        &format!("{folder}_rels/{name}.rels"),
+        "Relationship",
+        |tag| {
+            if Some(attribute(tag, "Id")) == id {
+                target = attribute(tag, "Target");
+            }
+        },
+    )?;
+    Ok(target
+        .strip_prefix('/')
+        .map_or_else(|| format!("{folder}{target}"), str::to_owned))
+}

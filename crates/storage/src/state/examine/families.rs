@@ -1,0 +1,60 @@
+//! Links from forms held against the forms, and voided records against what still refers to them.
+
+use banyan_domain::{PersonVersion, RelationshipRole, View as _, ViewFault};
+
+use super::{IntegrityReport, Invariant};
+use crate::state::records::Records;
+use crate::state::view::StateView;
+
+impl<S: Records> StateView<S> {
+    pub(super) fn examine_family(
+        &self,
+        person: &PersonVersion,
+        found: &mut IntegrityReport,
+    ) -> Result<(), ViewFault> {
+        let (data, whose) = (&person.data, Some(person.person));
+        if person.is_voided()
+            && (person.residence.is_some() || person.links.iter().any(|link| !link.is_void()))
+        {
+            found.breach(
+                Invariant::VoidRecordsAreDetached,
+                whose,
+                "it has a link or a household",
+            );
+        }
+        let links = person.links.iter();
+        let spouses = links
+            .filter(|it| it.tie == RelationshipRole::Spouse && it.holds())
+            .count();
+        for link in person
+            .links
+            .iter()
+            .filter(|link| link.from_forms && link.holds())
+        {
+            let items = match link.tie {
+                // A merge can bring two marriages together, and the record names only one.
+                RelationshipRole::Spouse if spouses > 1 => continue,
+                RelationshipRole::Spouse => [&data.spouse, &None],
+                RelationshipRole::Parent => [&data.father, &data.mother],
+                _ => continue,
+            };
+            let pins: Vec<_> = items
+                .into_iter()
+                .flatten()
+                .filter_map(|item| item.pin)
+                .collect();
+            let mut is_named = link.pin.is_some_and(|pin| pins.contains(&pin));
+            // One of two spouses may name the other without a PIN.
+            is_named |=
+                link.tie == RelationshipRole::Spouse && data.spouse.is_some() && pins.is_empty();
+            for pin in &pins {
+                is_named = is_named || self.person_by_pin(pin)? == Some(link.person);
+            }
+            if !is_named {
+                let what = format!("the record does not name its {}", link.tie.label());
+                found.breach(Invariant::FormLinksAreStated, whose, what);
+            }
+        }
+        Ok(())
+    }
+}

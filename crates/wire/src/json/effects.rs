@@ -1,0 +1,74 @@
+//! The effects of a dry run as JSON.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::{Person, cards};
+use crate::v1;
+
+/// What a command would change, as far as the caller may read it.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Effects {
+    records: Vec<RecordEffect>,
+    households: Vec<HouseholdEffect>,
+    cards: Vec<CardEffect>,
+    /// `records` was truncated.
+    more: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RecordEffect {
+    before: Person,
+    after: Person,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct HouseholdEffect {
+    /// Left out for a new household.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    household_id: Option<u64>,
+    members_before: u32,
+    members_after: u32,
+    head_changes: bool,
+    head_missing: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct CardEffect {
+    card: u64,
+    pin: String,
+    before: String,
+    after: String,
+    outdated: bool,
+}
+
+impl Effects {
+    pub(super) fn of(effects: &v1::Effects) -> Self {
+        let record = |it: &v1::RecordEffect| {
+            Some(RecordEffect {
+                before: Person::of(it.before.as_ref()?),
+                after: Person::of(it.after.as_ref()?),
+            })
+        };
+        let household = |it: &v1::HouseholdEffect| HouseholdEffect {
+            household_id: (it.household_id != 0).then_some(it.household_id),
+            members_before: it.members_before,
+            members_after: it.members_after,
+            head_changes: it.head_changes,
+            head_missing: it.head_missing,
+        };
+        let card = |it: &v1::CardEffect| CardEffect {
+            card: it.card,
+            pin: it.pin.clone(),
+            before: cards::state(it.before()),
+            after: cards::state(it.after()),
+            outdated: it.outdated,
+        };
+        Self {
+            records: effects.records.iter().filter_map(record).collect(),
+            households: effects.households.iter().map(household).collect(),
+            cards: effects.cards.iter().map(card).collect(),
+            more: effects.more,
+        }
+    }
+}
