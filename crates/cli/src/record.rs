@@ -67,9 +67,11 @@ pub(crate) fn difference(
         }
     }
     let only_in = |these: &[(String, String)], those: &[(String, String)], label: &str| {
+        // Links keep their positions, and two of them can read the same.
+        let mut there = those.iter().filter(|row| row.0 == label);
         let here = these
             .iter()
-            .filter(|row| row.0 == label && !those.contains(row));
+            .filter(|row| row.0 == label && there.next() != Some(row));
         let values: Vec<&str> = here.map(|(_, value)| value.as_str()).collect();
         values.join("\n")
     };

@@ -77,8 +77,8 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
     };
     let session = Session::open(global, Usual::Nobody)?;
     let mut scan = match &session.node {
-        Some(node) => session.client.scan_persons_from(node, request),
-        None => session.client.scan_persons(request),
+        Some(node) => session.client.scan_persons_from(node, request.clone()),
+        None => session.client.scan_persons(request.clone()),
     };
     let cannot =
         |error: io::Error| Failure::new(Exit::Fault, format!("cannot write {name}: {error}"));
@@ -94,6 +94,9 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
             list.units
                 .learn(&session, data.flat_map(row::places))
                 .await?;
+            for person in persons.iter().filter(|it| can_hold(format, it)) {
+                list.learn(&session, person, &request).await?;
+            }
         }
         for person in persons {
             if let Some(data) = person.data.as_ref().filter(|_| can_hold(format, person)) {

@@ -92,7 +92,9 @@ pub(super) async fn run(global: &Global, arguments: Find) -> Result<Exit, Failur
         );
         let advice = match (answer.more, answer.approximate) {
             (true, _) => "The search was too broad to finish. Add the birth date or the full name.",
-            (_, true) => "Outside your area, a search needs the exact full name and birth date.",
+            (_, true) => {
+                "Try fewer words, or no birth date. A registrar needs the exact full name and birth date for a person of another area."
+            }
             _ => {
                 "Only exact matches were searched for. Check the number, or the full name and birth date, against the document."
             }

@@ -316,9 +316,7 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
 /// Takes the migration's additions out of `new`, and returns how many records had any. Fields,
 /// earlier versions and earlier links stay to be compared.
 fn remove_linking(old: &Value, new: &mut Value) -> usize {
-    let is_linking = |it: &Value| {
-        it["provenance"]["reason"] == "linked the relatives and household that forms name"
-    };
+    let is_linking = |it: &Value| it["provenance"]["document"]["number"] == "feature level 3";
     if let Some(versions) = new.get_mut("versions").and_then(Value::as_array_mut) {
         versions.retain(|it| !is_linking(it));
     }

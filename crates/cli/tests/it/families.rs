@@ -148,6 +148,17 @@ fn rules_know_the_family(desk: &Desk) {
         person(desk, "040193700204")["data"]["spouse"]["nationality"],
         "KR"
     );
+
+    // The file still says that the widow and the divorced are married.
+    let again = centre(desk, "import family.csv --update --reason again --json");
+    assert_eq!(again.ends_with(0).answer("import --update")["unchanged"], 7);
+    let list = centre(
+        desk,
+        &format!(
+            "person export l.csv --unit 16681 --consistency linearizable && grep {child} l.csv"
+        ),
+    );
+    has(list.ends_with(0).out, "HK2,child,");
 }
 
 fn a_merge_loses_nothing(desk: &Desk) {

@@ -4,8 +4,8 @@ use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::change::Change;
 use super::duplicate::card_of_closed;
-use super::findings;
 use super::work::{Decided, Work};
+use super::{findings, kin};
 use crate::command::CorrectPerson;
 use crate::command::provenance::DocumentKind;
 use crate::command::rejection::Rejection;
@@ -17,6 +17,7 @@ use crate::persons::version::PersonVersion;
 use crate::policy::{self, Denial, Resource};
 use crate::state::event::EventKind;
 use crate::state::view::{View, ViewFault};
+use crate::{LinkEnding, MaritalStatus};
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> Decided {
     let Some(current) = work.named(&command.whose)? else {
@@ -40,6 +41,12 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         return Ok(Err(Rejection::DocumentInsufficient { document, command }));
     }
     if let Some(field) = held(work, &current, &command.data)? {
+        let field = field.to_owned();
+        return Ok(Err(Rejection::HeldByLink { field }));
+    }
+    if work.has_families()
+        && let Some(field) = revived(work, &current, &command.data)?
+    {
         let field = field.to_owned();
         return Ok(Err(Rejection::HeldByLink { field }));
     }
@@ -202,6 +209,42 @@ pub(super) fn held<V: View>(
         let linked = links().any(|link| link.tie == tie && Some(link.person) == who);
         if linked && named(after)? != who {
             return Ok(Some(field));
+        }
+    }
+    Ok(None)
+}
+
+/// The field in which a correction would deny that a divorce or a death has ended a marriage.
+fn revived<V: View>(
+    work: &Work<'_, V>,
+    current: &PersonVersion,
+    after: &PersonData,
+) -> Result<Option<&'static str>, ViewFault> {
+    if current.data.marital_status != Some(MaritalStatus::DivorcedOrWidowed)
+        || after.marital_status == current.data.marital_status
+    {
+        return Ok(None);
+    }
+    for link in current
+        .links
+        .iter()
+        .filter(|link| link.tie == RelationshipRole::Spouse)
+    {
+        if link
+            .ended
+            .iter()
+            .any(|end| matches!(end.how, LinkEnding::Divorce | LinkEnding::Death))
+        {
+            // The only other truth is a later marriage with somebody else.
+            let is_later = match (after.marital_status, &after.spouse) {
+                (Some(MaritalStatus::Married), Some(spouse)) => {
+                    !kin::means(work, spouse, &work.record(link.person)?)?
+                }
+                _ => false,
+            };
+            if !is_later {
+                return Ok(Some("data.marital_status"));
+            }
         }
     }
     Ok(None)

@@ -232,7 +232,7 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
     name_as_before(work, merged, &mut ours)?;
     let mut households = Households::default();
     if work.has_families() {
-        merged_fields::restore(work, merged, kept, &mut ours, &mut households)?;
+        merged_fields::restore(work, merged, (kept, closed), &mut ours, &mut households)?;
     }
     let person = theirs.person;
     let mut change = with_kin(

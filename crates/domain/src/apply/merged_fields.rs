@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
+use super::change::Change;
 use super::households::Households;
-use super::work::Work;
+use super::work::{Work, history};
 use super::{correction, kin};
+use crate::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
-    Duplicate, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus, PersonData, PersonField,
-    PersonVersion, Rejection, RelationshipRole, VersionNumber, View, ViewFault,
+    Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
+    PersonData, PersonField, PersonVersion, Rejection, RelationToHead, RelationshipRole,
+    VersionNumber, View, ViewFault,
 };
 
 /// Fields that come from one record together, so that they cannot contradict each other.
@@ -152,6 +155,61 @@ pub(super) fn fill<V: View>(
     Ok(Ok(()))
 }
 
+/// The reason of the version by which the migration completes an earlier merge.
+pub(super) fn completion_reason(closed: &PersonVersion) -> String {
+    format!(
+        "filled from R{}, which was merged into this record",
+        closed.person
+    )
+}
+
+/// Fills a record that a merge below feature level 3 left as it was. What has changed since the
+/// merge stays, and so does an address: no officer is there to choose.
+pub(super) fn complete<V: View>(
+    work: &Work<'_, V>,
+    merged: VersionNumber,
+    kept: &PersonVersion,
+    closed: &PersonVersion,
+) -> Result<Option<Change>, ViewFault> {
+    let (Some(pin), Some(reason)) = (kept.pin, work.provenance().reason) else {
+        return Ok(None);
+    };
+    let then = work.version_at(kept.person, merged)?;
+    let fields = FIELDS.iter().map(|info| info.field);
+    let mut keep = Vec::from_iter(fields.filter(|it| then.data.value(*it) != kept.data.value(*it)));
+    if closed.residence.is_some() || kept.residence.is_some() {
+        keep.extend(HOME);
+    }
+    if kept
+        .links
+        .iter()
+        .any(|link| link.tie == RelationshipRole::Spouse)
+    {
+        keep.extend(MARRIAGE);
+    }
+    let (step, other) = (DuplicateStep::Merge, closed.whose());
+    let command = Duplicate {
+        step,
+        pin,
+        other,
+        expected: None,
+        reason,
+        take: Vec::new(),
+        keep,
+    };
+    let mut ours = work.successor(kept);
+    let is_filled = fill(
+        work,
+        &command,
+        closed,
+        &mut ours,
+        &mut Households::default(),
+    )?
+    .is_ok();
+    let changes = is_filled && ours.data != kept.data;
+    Ok(changes.then(|| Change::new(Vec::new(), Some(kept), ours, EventKind::PersonCorrected)))
+}
+
 /// A field that the officer chose to keep, but that a link of the closed record has overwritten.
 pub(super) fn overruled(
     command: &Duplicate,
@@ -165,8 +223,31 @@ pub(super) fn overruled(
     changed.map(|info| format!("data.{}", info.name))
 }
 
-/// Takes back what version `merged` filled in, unless it has been changed since.
+/// Takes back what a merge, or its completion, filled in, unless it has been changed since.
 pub(super) fn restore<V: View>(
+    work: &Work<'_, V>,
+    merged: VersionNumber,
+    (kept, closed): (&PersonVersion, &PersonVersion),
+    ours: &mut PersonVersion,
+    households: &mut Households,
+) -> Result<(), ViewFault> {
+    let reason = completion_reason(closed);
+    let completed = history(work.view, kept.person)?.into_iter().find(|it| {
+        let source = &it.provenance;
+        it.version > merged
+            && source.actor.principal.as_str() == super::migration::PRINCIPAL
+            && source.reason.iter().any(|it| it.as_str() == reason)
+    });
+    take_back(
+        work,
+        completed.map_or(merged, |it| it.version),
+        kept,
+        ours,
+        households,
+    )
+}
+
+fn take_back<V: View>(
     work: &Work<'_, V>,
     merged: VersionNumber,
     kept: &PersonVersion,
@@ -189,7 +270,6 @@ pub(super) fn restore<V: View>(
         && kept.official_residence() == then.official_residence();
     if returns {
         households.leave(work, kept)?;
-        // A household from the record's own form is found again.
         ours.residence = before.official_residence();
     }
     for field in FIELDS.iter().map(|info| info.field) {
@@ -200,6 +280,16 @@ pub(super) fn restore<V: View>(
         };
         if is_restored {
             Arc::make_mut(&mut ours.data).copy_field(field, &before.data);
+        }
+    }
+    // The seat from the record's own form. If it is taken, the form is matched anew.
+    if let (true, Some(id), Some(stated)) = (returns, before.household(), &before.data.household) {
+        let (household, to_head) = (households.of(work, id)?, RelationToHead::stated(stated));
+        if household.head().is_none() == (to_head == RelationToHead::HEAD)
+            && household.members.len() < HOUSEHOLD_MEMBERS_MAX
+        {
+            ours.residence = before.residence;
+            households.enter(work, ours, to_head)?;
         }
     }
     // A guardianship that has ended since the merge stays ended.

@@ -9,7 +9,7 @@ use super::households::Households;
 use super::indexer::Indexer;
 use super::statistics::Deltas;
 use super::work::{Work, history};
-use super::{ApplyContext, audit, families, outcome};
+use super::{ApplyContext, audit, families, merged_fields, outcome};
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
@@ -17,6 +17,10 @@ use crate::{
     Place, Position, Principal, Reason, Role, SourceDocument, Timestamp, Units, UnitsOn,
     ValueFault, View, ViewFault,
 };
+
+/// The principal of the versions that a migration makes.
+pub(super) const PRINCIPAL: &str = "upgrade";
+const LINKED: &str = "linked the relatives and household that forms name";
 
 /// Builds the new index entries of a range of records, and corrects their misread wards.
 ///
@@ -102,19 +106,34 @@ pub fn migrate_families(
     view.absorb(mutations.clone());
     let (time, mut ordinal) = (view.counters()?.last_time, 0);
     for record in open {
-        let envelope = envelope(
-            &record,
-            time,
-            features,
-            "linked the relatives and household that forms name",
-        )?;
-        let work = &work(&view, &envelope, position, features)?;
-        let change = families::migrate(work, record.person)?;
-        if let Some(first) = change.records.first().map(|it| it.after.person) {
-            let linked = commit(work, ordinal, change, first)?;
-            view.absorb(linked.clone());
-            mutations.extend(linked);
-            ordinal += 1;
+        // First each earlier merge is completed, and then the family is linked.
+        for merge in record.closed_records().map(Some).chain([None]) {
+            let closed = merge
+                .map(|link| view.version(link.person))
+                .transpose()?
+                .flatten();
+            let reason = closed
+                .as_ref()
+                .map_or_else(|| LINKED.to_owned(), merged_fields::completion_reason);
+            let envelope = envelope(&record, time, features, &reason)?;
+            let work = &work(&view, &envelope, position, features)?;
+            let change = match merge.zip(closed) {
+                Some((link, closed)) => merged_fields::complete(
+                    work,
+                    link.recorded,
+                    &work.record(record.person)?,
+                    &closed,
+                )?,
+                None => Some(families::migrate(work, record.person)?),
+            };
+            if let Some(change) = change
+                && let Some(first) = change.records.first().map(|it| it.after.person)
+            {
+                let made = commit(work, ordinal, change, first)?;
+                view.absorb(made.clone());
+                mutations.extend(made);
+                ordinal += 1;
+            }
         }
     }
     Ok(mutations)
@@ -279,7 +298,7 @@ fn envelope(
     let number = format!("feature level {}", features.required());
     Ok(Envelope {
         actor: Actor {
-            principal: Principal::new("upgrade").map_err(unreadable)?,
+            principal: Principal::new(PRINCIPAL).map_err(unreadable)?,
             role: Role::Centre,
             admitted_by: current.provenance.actor.admitted_by,
         },

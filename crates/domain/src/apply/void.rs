@@ -36,7 +36,10 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &VoidRecord) -> Decid
     });
     let rule = match (command.step, request) {
         (VoidStep::Request, Some(_)) => Some(VoidRule::AlreadyRequested),
-        (VoidStep::Confirm | VoidStep::Withdraw, None) => Some(VoidRule::NotRequested),
+        (VoidStep::Confirm, None) => {
+            obstacle(work, &current, command.import)?.or(Some(VoidRule::NotRequested))
+        }
+        (VoidStep::Withdraw, None) => Some(VoidRule::NotRequested),
         (VoidStep::Withdraw, _) => None,
         _ => obstacle(work, &current, command.import)?,
     };

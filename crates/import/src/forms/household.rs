@@ -5,6 +5,7 @@ use std::io;
 
 use banyan_wire::v1::Relation;
 
+use super::layout::Layout;
 use super::tally::Tally;
 use super::{Column, Form, FormFault};
 use crate::values::{self, RELATIONS, same_words};
@@ -79,6 +80,8 @@ pub(super) fn is_head(relation: &str) -> Option<bool> {
 pub(super) struct Households {
     /// A flag supplies part of the address, so a member may lack only the rest.
     has_supplied_place: bool,
+    /// Only the order of rows shows who belongs to a household.
+    is_by_position: bool,
     /// The head of the rows directly above.
     current: Option<Head>,
     /// By household number; `None` if several heads have it, or the head's row has a fault.
@@ -86,9 +89,11 @@ pub(super) struct Households {
 }
 
 impl Households {
-    pub(super) fn new(has_supplied_place: bool) -> Self {
+    pub(super) fn new(layout: &Layout) -> Self {
+        let lacks = |column| layout.position(column).is_none();
         Self {
-            has_supplied_place,
+            has_supplied_place: layout.supplies_residence(),
+            is_by_position: lacks(Column::HeadFamilyName),
             current: None,
             known: HashMap::new(),
         }
@@ -110,13 +115,40 @@ impl Households {
     ) -> io::Result<Option<FormFault>> {
         match is_head(form.get(Column::HouseholdRelation)) {
             None => self.interrupt(),
-            Some(true) => self.add_head(form, faults),
-            Some(false) => return self.complete_member(form, below, tally),
+            Some(true) => self.add_head(form, faults, tally),
+            Some(false) => {
+                let fault = self.complete_member(form, below, tally)?;
+                if fault.is_none()
+                    && is_blank(form, Column::HeadPin, 1)
+                    && is_blank(form, Column::HouseholdNumber, 1)
+                {
+                    tally.count(
+                        "members who join no household without its number or the head's PIN",
+                    );
+                }
+                return Ok(fault);
+            }
         }
         Ok(None)
     }
 
-    fn add_head(&mut self, form: &mut Form, faults: &[FormFault]) {
+    fn add_head(&mut self, form: &mut Form, faults: &[FormFault], tally: &mut Tally) {
+        if self.is_by_position
+            && is_blank(form, Column::Pin, 1)
+            && is_blank(form, Column::HouseholdNumber, 1)
+        {
+            // Nothing else would lead the members to their head.
+            let source = [
+                Column::Office,
+                Column::FormNumber,
+                Column::GivenName,
+                Column::BirthDate,
+            ]
+            .map(|it| form.get(it));
+            let hash = blake3::hash(source.join("\n").as_bytes()).to_hex();
+            form.set(Column::HouseholdNumber, &format!("L-{}", &hash[..10]));
+            tally.count("households given a number, because the list has neither numbers nor PINs");
+        }
         self.current = Head::of(form, faults);
         // Lists repeat the head's name on every row, but a head's own form names none.
         if self.current.as_ref().is_some_and(|head| head.fits(form)) {

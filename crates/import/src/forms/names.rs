@@ -34,7 +34,7 @@ const SINGLE: &[(Column, &str)] = &[
     ),
     (
         Column::HouseholdRelation,
-        "quan hệ với chủ hộ|quan hệ chủ hộ",
+        "quan hệ với chủ hộ|quan hệ chủ hộ|quan hệ",
     ),
     (Column::TemporaryFrom, "tạm trú từ ngày"),
     (Column::TemporaryUntil, "tạm trú đến ngày"),

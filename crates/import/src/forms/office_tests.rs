@@ -311,7 +311,17 @@ fn members_take_the_head_and_address_from_the_heads_row() {
     )
     .has(
         head,
-        &[of_b, "H1", of_b, "", "D", of_b, none, "!ditto", none],
+        &[
+            of_b,
+            "H1",
+            of_b,
+            "L-7ffc077e97",
+            "L-7ffc077e97 D",
+            of_b,
+            none,
+            "!ditto",
+            none,
+        ],
     )
     .has(
         home,
@@ -529,4 +539,15 @@ fn a_number_format_changes_neither_the_key_nor_the_form_number() {
         reader::key_bits(0, r#""7","C","Lò An","1990","Nam","40""#.as_bytes())
     );
     assert_eq!(padded.content.unwrap(), plain.content.unwrap());
+}
+
+#[test]
+fn a_list_without_numbers_or_pins_still_makes_households() {
+    let rows = ["Lò A;CH;", "Lò B;Con;Lò Văn Lầu (đã chết)"];
+    let read = list("Quan hệ;Họ tên cha", &rows, &[]);
+    let father =
+        |data: v1::PersonData| data.father.and_then(|it| it.name).unwrap_or_default().given;
+    read.has(father, &["", "Lầu"])
+        .notes("households given a number");
+    read.has(head, &["L-38ed82e22d", "L-38ed82e22d A"]);
 }

@@ -100,6 +100,9 @@ pub(super) fn is_placeholder(column: Column, text: &str) -> bool {
 /// Empties the placeholders of a form, and refuses the ditto marks that remain in it.
 pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFault>) {
     const CLEARED: &str = "placeholders such as “không rõ”, “-” and 0 read as empty";
+    for family in RELATIVES {
+        drop_remark(form, family, tally);
+    }
     for family in [Column::FamilyName].into_iter().chain(RELATIVES) {
         let parts = [0, 1, 2].map(|part| form.get(family.offset(part)).trim());
         if !parts
@@ -133,6 +136,31 @@ pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFau
             tally.count(CLEARED);
             form.set(*column, "");
         }
+    }
+}
+
+/// Removes a closing remark such as "(đã chết)" from a relative's name.
+fn drop_remark(form: &mut Form, family: Column, tally: &mut Tally) {
+    if !form.get(family.offset(2)).trim_end().ends_with(')') {
+        return;
+    }
+    let whole = [0, 1, 2]
+        .map(|part| form.get(family.offset(part)))
+        .join(" ");
+    if let Some((name, remark)) = whole.rsplit_once('(')
+        && is_in(
+            "đã chết|đã mất|chết|mất|liệt sĩ|liệt sỹ",
+            &simplified(remark),
+        )
+        && let Ok(name) = banyan_domain::PersonName::parse(name.trim())
+    {
+        for (part, text) in [name.family(), name.middle(), name.given()]
+            .into_iter()
+            .enumerate()
+        {
+            form.set(family.offset(part), text);
+        }
+        tally.count("remarks such as “(đã chết)” removed from relatives' names");
     }
 }
 

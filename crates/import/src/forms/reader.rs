@@ -82,7 +82,7 @@ impl Context {
     fn new(layout: &Layout) -> Self {
         Self {
             above: None,
-            households: Households::new(layout.supplies_residence()),
+            households: Households::new(layout),
         }
     }
 }

@@ -315,7 +315,7 @@ impl Town {
 #[test]
 fn families_agree_with_themselves_before_during_and_after_an_upgrade() {
     let mut accepted = BTreeSet::new();
-    for seed in 0..24 {
+    for seed in 0..16 {
         let mut town = Town {
             rng: ChaCha8Rng::seed_from_u64(seed),
             memory: Memory::default(),

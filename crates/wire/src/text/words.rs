@@ -94,7 +94,7 @@ const EVERYDAY: &[(&str, &str)] = &[
         "divorced_or_widowed",
         "li hôn|ly dị|đã ly dị|góa vợ|góa chồng|góa bụa|ly hôn/góa|divorced|widowed",
     ),
-    ("head", "chủ hộ gia đình"),
+    ("head", "chủ hộ gia đình|ch"),
     ("spouse", "vợ/chồng|wife|husband"),
     (
         "parent",

@@ -22,6 +22,33 @@ pub(super) fn places(data: &v1::PersonData) -> impl Iterator<Item = &v1::Place> 
         .flatten()
 }
 
+/// The household columns of a member, as the registry has them.
+pub(super) fn membership(
+    member: &v1::HouseholdMember,
+    all: &[v1::HouseholdMember],
+) -> [(&'static str, String); 4] {
+    let head = all
+        .iter()
+        .find(|it| it.relation() == v1::Relation::Head && *it != member);
+    [
+        (
+            "household_relation",
+            word(&RELATIONS, member.relation).to_owned(),
+        ),
+        ("household_relation_text", member.relation_text.clone()),
+        (
+            "head_full_name",
+            head.and_then(|it| it.name.as_ref())
+                .map(full_name)
+                .unwrap_or_default(),
+        ),
+        (
+            "head_pin",
+            head.map(|it| it.pin.clone()).unwrap_or_default(),
+        ),
+    ]
+}
+
 impl Row {
     pub(super) fn of(person: &v1::PersonVersion, units: &UnitNames) -> Self {
         let data = person.data.clone().unwrap_or_default();

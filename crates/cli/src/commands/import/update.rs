@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::{FIELDS, PersonField};
+use banyan_domain::{CommandName, FIELDS, PersonData, PersonField};
 use banyan_import::forms::Row;
 use banyan_wire::errors::Code;
 use banyan_wire::person::{Slot, person_data_from_wire, person_data_to_wire, slot};
@@ -20,6 +20,7 @@ use crate::record::{Change, difference};
 use crate::session::{Session, Usual};
 use crate::units::Named;
 
+const PURPOSE: &str = "bulk correction";
 const BATCH_ROWS: usize = 200;
 /// A correction can change a relative's record, whose own correction must then be made again.
 const ROUNDS_MAX: usize = 8;
@@ -160,7 +161,7 @@ impl Run<'_> {
             let request = v1::GetPersonsRequest {
                 pins: updates.iter().map(|it| it.person.pin.clone()).collect(),
                 consistency: Some(latest(true)),
-                purpose: "bulk correction".to_owned(),
+                purpose: PURPOSE.to_owned(),
             };
             let records = self
                 .session
@@ -171,7 +172,15 @@ impl Run<'_> {
                 .answers;
             let (mut commands, mut sent) = (Vec::new(), Vec::new());
             for (update, record) in updates.drain(..).zip(records) {
-                match self.correction(&update, record.person) {
+                let mut correction = self.correction(&update, record.person.as_ref(), &[]);
+                let differs = correction
+                    .as_ref()
+                    .is_ok_and(|(_, changes)| !changes.is_empty());
+                if differs && record.person.as_ref().is_some_and(|it| it.version > 1) {
+                    let history = self.history(&update.person.pin).await?;
+                    correction = self.correction(&update, record.person.as_ref(), &history);
+                }
+                match correction {
                     Ok((_, changes)) if changes.is_empty() => self.shape.unchanged += 1,
                     Ok((command, changes)) => {
                         commands.push(command);
@@ -203,14 +212,27 @@ impl Run<'_> {
         Ok(())
     }
 
+    async fn history(&self, pin: &str) -> Result<Vec<v1::PersonVersion>, Failure> {
+        let request = v1::GetHistoryRequest {
+            pin: pin.to_owned(),
+            consistency: Some(latest(true)),
+            purpose: PURPOSE.to_owned(),
+            ..Default::default()
+        };
+        Ok(self.session.client.history(request).await?.answer.versions)
+    }
+
     /// The command that gives a record the row's values, and what it changes.
     fn correction(
         &self,
         update: &Update,
-        record: Option<v1::PersonVersion>,
+        record: Option<&v1::PersonVersion>,
+        history: &[v1::PersonVersion],
     ) -> Result<(v1::Command, Vec<Change>), (&'static str, String)> {
-        let record = record.filter(|it| it.life_status() != v1::LifeStatus::Voided);
         let record = record.ok_or(("pin", "is not registered".to_owned()))?;
+        if record.life_status() == v1::LifeStatus::Voided {
+            return Err(("pin", "is of a voided record".to_owned()));
+        }
         if !record.withheld.is_empty() {
             return Err(("pin", "is of a person outside your area".to_owned()));
         }
@@ -249,13 +271,25 @@ impl Run<'_> {
             overlay(slot(&mut data, info.field), slot(&mut row, info.field));
         }
         // Compare the values as the registry would store them.
-        let data =
-            person_data_from_wire(&data, "").map_err(|faults| ("", faults[0].to_string()))?;
+        let read =
+            |data| person_data_from_wire(data, "").map_err(|faults| ("", faults[0].to_string()));
+        let mut data = read(&data)?;
+        let stored = record
+            .data
+            .as_ref()
+            .map_or_else(|| Ok(data.clone()), read)?;
+        for field in outdated(&data, history) {
+            data.copy_field(field, &stored);
+        }
+        if record.residence.is_some() && stored.household.is_none() {
+            // An exported list shows the household that an office has registered.
+            data.household = None;
+        }
         let after = v1::PersonVersion {
             data: Some(person_data_to_wire(&data)),
             ..record.clone()
         };
-        let changes = difference(&record, &after, &Named::default());
+        let changes = difference(record, &after, &Named::default());
         let mut command = update.source.clone();
         command.set_legal_basis(v1::LegalBasis::Correction);
         command
@@ -271,6 +305,24 @@ impl Run<'_> {
         })));
         Ok((command, changes))
     }
+}
+
+/// The fields in which a row has a value that an event, such as a divorce or a move, has replaced.
+fn outdated(row: &PersonData, history: &[v1::PersonVersion]) -> Vec<PersonField> {
+    let data = |it: &v1::PersonVersion| person_data_from_wire(it.data.as_ref()?, "").ok();
+    let mut fields = Vec::new();
+    for (before, after) in history.iter().zip(history.iter().skip(1)) {
+        let is_correction = after.provenance.iter().any(|it| {
+            it.command == CommandName::CorrectPerson.label() && it.principal != "upgrade"
+        });
+        if let (false, Some(before), Some(after)) = (is_correction, data(before), data(after)) {
+            fields.extend(FIELDS.iter().map(|info| info.field).filter(|field| {
+                let old = before.value(*field);
+                old == row.value(*field) && old != after.value(*field)
+            }));
+        }
+    }
+    fields
 }
 
 /// Replaces a stored value with the row's, where the row has one.

@@ -228,6 +228,8 @@ impl<V: View> Family<'_, V> {
         {
             let kept = self.stage(kept)?;
             self.unite(at, kept)?;
+        } else if event == EventKind::RecordsParted && after.household() != before.household() {
+            self.release_if_head(at, &before)?;
         } else if let Some(kept) = before.merged_into().filter(|_| claims_headship(&before)) {
             // Parted heads get their own members back.
             let kept = self.stage(kept)?;
