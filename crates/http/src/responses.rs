@@ -75,7 +75,7 @@ impl Sent {
         };
         result.map_or_else(
             |detail| BatchResult::Error(Problem::of(&detail)),
-            BatchResult::Accepted,
+            |it| BatchResult::Accepted(Box::new(it)),
         )
     }
 }
@@ -236,7 +236,7 @@ shapes! {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum BatchResult {
-    Accepted(Accepted),
+    Accepted(Box<Accepted>),
     Error(Problem),
 }
 

@@ -146,7 +146,7 @@ impl Households {
             ]
             .map(|it| form.get(it));
             let hash = blake3::hash(source.join("\n").as_bytes()).to_hex();
-            form.set(Column::HouseholdNumber, &format!("L-{}", &hash[..10]));
+            form.set(Column::HouseholdNumber, format!("L-{}", &hash[..10]));
             tally.count("households given a number, because the list has neither numbers nor PINs");
         }
         self.current = Head::of(form, faults);

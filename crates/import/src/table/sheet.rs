@@ -228,10 +228,11 @@ impl<'a> Grid<'a> {
             };
             csv.extend(std::iter::repeat_n(b'\n', (row - last.0) as usize));
             csv.extend(std::iter::repeat_n(b',', commas as usize));
-            let text = text
-                .replace('"', "\"\"")
-                .replace('\r', " ")
-                .replace('\n', " ");
+            let mut text = text.replace('"', "\"\"");
+            // Searching for one character is much faster than for a set.
+            if text.contains('\r') || text.contains('\n') {
+                text = text.replace(['\r', '\n'], " ");
+            }
             csv.extend_from_slice(format!("\"{text}\"").as_bytes());
             last = (row, column);
         }
