@@ -80,7 +80,18 @@ async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
         PowerCut::DropUnsynced,
         PowerCut::TornTails { seed: seed ^ 1 },
     ] {
+        let aim = history.acknowledged() + 30;
         tokio::time::sleep(Duration::from_secs(3)).await;
+        wait_for::condition(
+            "acknowledging writes",
+            harness::CAUGHT_UP_WITHIN,
+            async || match history.acknowledged() {
+                count if count >= aim => Ok(()),
+                count => Err(format!("{count} of {aim}")),
+            },
+        )
+        .await
+        .unwrap();
         lost += power_cut(&mut fs, &mut cluster, cut).await.unwrap().bytes;
     }
     tokio::time::sleep(Duration::from_secs(1)).await;
