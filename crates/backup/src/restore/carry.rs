@@ -64,6 +64,7 @@ impl Restrictions {
             if !matches!(
                 state,
                 CardState::Held
+                    | CardState::Replaced
                     | CardState::Lost
                     | CardState::Revoked
                     | CardState::Rejected
@@ -81,14 +82,26 @@ impl Restrictions {
                 if before.as_ref().is_some_and(|it| it.state == state) {
                     continue;
                 }
-                let card = later.referenced_card(id)?;
+                let mut card = later.referenced_card(id)?;
                 if later.card_event(id, card.version)?.provenance.time < since {
                     continue;
                 }
                 let on_hold = later.is_on_hold(&card)?;
+                let report = later.invalidation(&card)?;
+                // A loss or revocation outlasts the removal of its import.
+                if let Some(report) = report.as_ref().filter(|_| card.is_removed()) {
+                    found.imports.consider(own, card.clone(), false)?;
+                    card.state = report.state;
+                }
+                let was = before.as_ref().map(|it| it.state);
+                // The removal of its successor passes that report on again.
+                let is_passed_on = was == Some(CardState::Replaced)
+                    && matches!(state, CardState::Lost | CardState::Revoked)
+                    && report.is_none()
+                    && card.cause.is_none();
                 if before.is_some_and(|it| !steps(&it, &card, on_hold).is_empty()) {
                     found.cards.push((card, on_hold));
-                } else {
+                } else if !is_passed_on {
                     found.imports.consider(own, card, on_hold)?;
                 }
             }
@@ -150,7 +163,6 @@ impl Restrictions {
                 });
             }
         }
-        commands.extend(self.imports.commands(&view)?);
         for (later, on_hold) in &self.cards {
             let own = view.referenced_card(later.id).map_err(local)?;
             for (step, effect) in steps(&own, later, *on_hold) {
@@ -168,6 +180,8 @@ impl Restrictions {
                 ));
             }
         }
+        // Imports and removals change which card the steps above would apply to.
+        commands.extend(self.imports.commands(&view)?);
         commands.extend(deletions::commands(&view, self.deletions)?);
         if self.requires_matching
             && view.matching_mode().map_err(local)? != Some(MatchingMode::Required)
@@ -286,19 +300,22 @@ fn former_customers(
 
 /// The steps that make the restored file `own` at least as restricted as `later`.
 fn steps(own: &Card, later: &Card, on_hold: bool) -> Vec<(CardStep, &'static str)> {
-    use CardState::{Active, Held, Lost, Printing, Produced, Rejected, Revoked};
+    use CardState::{Active, Held, Lost, Printing, Produced, Rejected, Replaced, Revoked};
 
     match (own.state, later.state) {
-        (Active, Lost) => vec![(CardStep::ReportLost, "lost")],
-        (Held, Lost) => vec![
+        (Active, Lost) if !on_hold => vec![(CardStep::ReportLost, "lost")],
+        (Held, Lost) if !on_hold => vec![
             (CardStep::Release, "released"),
             (CardStep::ReportLost, "lost"),
         ],
-        (Active, Held) => vec![(CardStep::Hold, "held")],
-        (Active, Revoked) if later.cause.is_none() && on_hold => {
+        (Active, Held | Replaced) if on_hold => vec![(CardStep::Hold, "held")],
+        // A held card cannot be reported lost.
+        (Active, Lost | Revoked) if later.cause.is_none() && on_hold => {
             vec![(CardStep::Hold, "held"), (CardStep::Revoke, "revoked")]
         }
-        (Active | Held, Revoked) if later.cause.is_none() => vec![(CardStep::Revoke, "revoked")],
+        (Active | Held, Lost | Revoked) if later.cause.is_none() => {
+            vec![(CardStep::Revoke, "revoked")]
+        }
         // The change to the person's record may be what the restore undoes, and a hold can end.
         (Active, Revoked) => vec![(
             CardStep::Hold,

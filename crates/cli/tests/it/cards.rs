@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use banyan_drill::cluster::{LocalCluster, wait_for};
 use banyan_drill::load::cards::CardOffice;
+use banyan_issuance::{images, requests};
+use banyan_wire::v1;
 use serde_json::Value;
 
 use crate::desk::{self, Desk, Said};
@@ -171,11 +173,17 @@ async fn existing_cards_are_imported_checked_corrected_and_lost() {
     assert_eq!(status("15042025", 0), "valid");
     assert_eq!(status("15042025||Lô Văn Cha|Vi Thị Mẹ|", 0), "valid");
     assert_eq!(status("20082024", 3), "replaced");
-    let known = ["LO THI ANH", "Vi Thị Khác"].map(|name| {
-        let line = format!("status '{pin}||{name}|29022024|Nữ|Xã Ví Dụ|15042025'");
-        read(&desk, OFFICE, &line, 0)["name_matches"].as_bool()
-    });
-    assert_eq!(known, [Some(true), Some(false)]);
+    for (holder, exit) in [
+        ("LO THI ANH|29022024", 0),
+        ("Vi Thị Khác|29022024", 3),
+        ("Lô Thị Ánh|28022004", 3),
+    ] {
+        let line = format!("status '{pin}||{holder}|Nữ|Xã Ví Dụ|15042025'");
+        assert_eq!(
+            read(&desk, OFFICE, &line, exit)["holder_matches"],
+            exit == 0
+        );
+    }
     assert_eq!(
         read(&desk, OFFICE, "list --expiring 9000", 0)["cards"][0]["expires"],
         "2038-02-28"
@@ -268,6 +276,11 @@ fn look_up(desk: &Desk, pin: &str) {
         assert_eq!(status["expires"], "2038-02-28");
         assert!(status["as_of"]["staleness_ms"].is_u64());
     }
+    let qr = fs::read_to_string(desk.folder.join("out/102/qr.txt")).unwrap();
+    for (from, to, exit) in [("|SN:00000000102", "", 4), ("|29022024|", "|28022004|", 3)] {
+        fs::write(desk.folder.join("altered.txt"), qr.replace(from, to)).unwrap();
+        read(desk, OFFICE, "status - < altered.txt", exit);
+    }
     read(desk, OFFICE, "status 040190000001 --serial 102", 4);
     assert_eq!(
         read(desk, OFFICE, "list --expiring 9000", 0)["cards"][0]["serial"],
@@ -281,6 +294,43 @@ fn look_up(desk: &Desk, pin: &str) {
     let mut provinces = stats["provinces"].as_array().unwrap().iter();
     let stats = provinces.find(|it| it["province"] == "40").unwrap();
     assert_eq!([&stats["holders"], &stats["target"]], [1, 4]);
+}
+
+/// Clients of 0.2.0 upload a photo as it is, and name it by that file's hash.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_capture_of_an_unconverted_portrait_is_retried_and_produced() {
+    let (cluster, desk) = desk::cluster().await;
+    let pin = register(&desk, 1);
+    let step = |who, line: &str| run(&desk, who, &format!("{line} {pin}"), 0);
+    step(OFFICE, "apply --document CC01-1");
+    desk.types("banyan card sample-images scans --subject 1 && echo video >>scans/portrait.jpg")
+        .ends_with(0);
+    let mut files = images::generated(1);
+    files[13].content = fs::read(desk.folder.join("scans/portrait.jpg"))
+        .unwrap()
+        .into();
+    let client = cluster.client("registrar@nghe-an").unwrap();
+    Box::pin(images::upload(&client, None, 1, 1, &files))
+        .await
+        .unwrap();
+    let capture = v1::CardCommand {
+        card: 1,
+        capture: Some(images::capture(1, &files)),
+        ..requests::step(&pin, v1::CardStep::Capture)
+    };
+    let key = banyan_client::new_key();
+    let command = requests::command("CA.40", requests::CARD_FILE, capture);
+    Box::pin(client.submit(key, command)).await.unwrap();
+
+    let retry = step(OFFICE, &format!("capture --images scans --key {key}"));
+    assert_eq!(retry.answer("card apply")["replayed"], true);
+    step(OFFICE, "check");
+    step(CENTRE, "approve");
+    run(&desk, CENTRE, "collect --verify", 0);
+    run(&desk, CENTRE, "new-signer ds --dir keys", 0);
+    let report = run(&desk, CENTRE, &format!("{PRODUCE} --out out"), 0);
+    assert_eq!(report.answer("card produce")["produced"], 1);
+    finish(cluster, desk).await;
 }
 
 /// A worker that is killed when the test ends.
@@ -376,5 +426,54 @@ async fn killed_and_paused_workers_leave_exactly_one_package_per_card() {
         0,
     );
     assert_eq!(produce("b", 0).answer("card produce")["discarded"], 1);
+    finish(cluster, desk).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs SoftHSM"]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the Makefile says where the tools are"
+)]
+async fn interop_softhsm_worker_waits_for_its_token_and_never_repeats_a_wrong_pin() {
+    let (cluster, desk) = desk::cluster().await;
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../card/tests/tools.sh");
+    let tools = std::env::var("BANYAN_TOOLS").expect("make test-interop sets BANYAN_TOOLS");
+    let tools = format!("env SOFTHSM2_CONF=hsm.conf '{script}' '{tools}'");
+    let shell = |line: &str| desk.types(line).ends_with(0).out;
+    let wait_until = |test: &str| shell(&format!("until {test}; do sleep 0.1; done"));
+    let module = shell(&format!("{tools} sh -c 'printf %s $BANYAN_SOFTHSM'"));
+    let hsm = format!("--pkcs11 {module} --token-label cards --token-pin-file pin");
+    shell(&format!(
+        "mkdir tokens && echo directories.tokendir = $PWD/tokens >hsm.conf && echo 123456 >pin && \
+         {tools} softhsm2-util --module {module} --init-token --free --label cards \
+         --pin 123456 --so-pin 654321 && {tools} {CENTRE} new-signer ds --dir keys {hsm}"
+    ));
+    let watch = format!("exec {tools} {CENTRE} {PRODUCE} --out out --watch {hsm}");
+
+    shell("echo 000000 >pin");
+    run(
+        &desk,
+        &tools,
+        &format!("{CENTRE} new-signer other --dir keys {hsm}"),
+        2,
+    );
+    for expected in ["rejected the PIN", "not tried again"] {
+        let failure = desk.types(&watch).ends_with(2).failure().to_string();
+        assert!(failure.contains(expected), "{failure}");
+    }
+
+    shell("echo 123456 >pin");
+    let (mut sh, line) = (desk.at(Command::new("sh")), format!("{watch} >log 2>&1"));
+    let worker = Running(sh.args(["-c", &line]).spawn().unwrap());
+    wait_until("grep -q Waiting log");
+    shell("mv tokens away");
+    let office = CardOffice::of(&cluster).unwrap();
+    assert!(office.enrol(&register(&desk, 1)).await.unwrap());
+    wait_until("grep -q 'will retry.*PKCS' log");
+    shell("mv away tokens");
+    // The first serial: the outage spoiled none.
+    wait_until("test -e out/101");
+    drop(worker);
     finish(cluster, desk).await;
 }

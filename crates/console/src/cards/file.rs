@@ -88,7 +88,9 @@ pub(crate) fn tags(page: &Page, card: &v1::Card) -> Markup {
     html! {
         @if active && card.expired {
             span.tag.bad { (page.t("cards.expired")) }
-        } @else {
+        } @else if card.imported && state == State::Cancelled {
+            span.tag { (page.t("card_event.RemoveImportedCard")) }
+        } @else if !(active && card.on_hold) {
             span.tag.good[active].warn[matches!(state, State::Returned | State::Held)]
                 .bad[matches!(state, State::Lost | State::Revoked | State::Rejected)] { (page.t(state.as_str_name())) }
         }
@@ -184,6 +186,8 @@ pub(super) fn event(page: &Page, event: &v1::CardEvent) -> Markup {
     let title = event
         .provenance
         .as_ref()
+        // A removal also changes the state of the card that the import had displaced.
+        .filter(|it| it.command != "RemoveImportedCard" || event.state() == State::Cancelled)
         .and_then(|it| page.language.find(&format!("card_event.{}", it.command)));
     html! {
         li {

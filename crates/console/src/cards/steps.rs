@@ -29,7 +29,7 @@ fn offered(card: &v1::Card) -> &'static [Step] {
         State::Produced => &[Deliver, Spoil, Return, Withdraw, Reject],
         State::Active => &[ReportLost, Hold, Revoke],
         State::Held => &[Release, Revoke],
-        State::Revoked if card.on_hold => &[Release],
+        _ if card.on_hold => &[Release],
         _ => &[],
     }
 }

@@ -259,9 +259,7 @@ async fn cards(page: &Page, subject: &v1::PersonVersion) -> Markup {
         @for card in &cards {
             p {
                 a href={ "/console/cards/" (card.card) } { (page.tf("counter.card_file", &[&card.card])) } " "
-                span.tag.good[card.state() == v1::CardState::Active && !card.expired] {
-                    (page.t(if card.expired { "counter.card_expired" } else { card.state().as_str_name() }))
-                }
+                (crate::cards::file::tags(page, card))
                 br; small.muted { (person::period(page, card.issued.as_ref().or(card.applied.as_ref()), card.expires.as_ref())) }
             }
         }

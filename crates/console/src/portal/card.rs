@@ -24,6 +24,12 @@ pub(super) async fn show(page: Page) -> Reply {
     found
         .cards
         .retain(|it| !it.imported || it.state() != CardState::Cancelled);
+    // The card in use may be under a merged record, whose files come last.
+    found.cards.sort_by_key(|it| {
+        let applied = it.applied.map(|day| (day.year, day.month, day.day));
+        let has_ended = it.state() > CardState::Held;
+        (has_ended, std::cmp::Reverse(applied))
+    });
     let body = html! {
         @match found.cards.first().map(v1::Card::state) {
             None => p.empty.narrow { (page.t("portal.no_card")) },

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFile, readdir } from "node:fs/promises";
+import { readFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -179,5 +179,29 @@ test("a card and its holder", async (t) => {
     assert.doesNotMatch(await auditor.innerText("tbody"), /VerifyConfirmation|centre@central/);
     await visit(auditor, "Changes", "audit-changes");
     await shows(auditor, RegExp(`citizen-1\\s+Citizen\\s+ReportCardLost\\s+${pin}`));
+  });
+
+  await t.test("imported cards show their hold, first renewal day and removal", async () => {
+    const rows = `pin,issued,state\n${sister},2022-04-15,held\n${sister},2024-08-20,active\n`;
+    await writeFile(join(cluster.scratch, "old.csv"), rows);
+    await decide("card import old.csv");
+    const holder = await cluster.open("citizen-2");
+    await follow(holder, "My card");
+    await showsSoon(holder, /Card file 3\s+Hold not released\s+Issued by the earlier system/);
+    await inspectBoth(holder, "portal-card-imported");
+    await centre.goto("/console/cards/2");
+    await showsSoon(centre, /Hold not released/);
+    await inspectBoth(centre, "card-imported");
+    await follow(centre, await centre.innerText("a[href$='steps/release']"));
+    await save(centre, { document: "QD-9" });
+
+    await decide(`card remove-import ${sister} --issued 2024-08-20 --reason typo`);
+    await showsSoon(holder, /^(?![^]*(Card file 3|Hold not))[^]*Card file 2/);
+    await centre.reload();
+    assert.doesNotMatch(await centre.innerText("main"), /Import removed/);
+    await centre.goto("/console/cards/apply?person=2&ground=2");
+    await fill(centre, { document: "CC01-2" });
+    await follow(centre, "Continue");
+    await shows(centre, /renewed from 2036-03-02/);
   });
 });

@@ -18,8 +18,8 @@ use crate::cards::{
 };
 use crate::policy::Resource;
 use crate::{
-    Accepted, AreaCode, CalendarDate, Domicile, PersonVersion, Pin, ProvinceCode, Rejection,
-    Timestamp, VersionNumber, View, ViewFault,
+    Accepted, AreaCode, CalendarDate, Domicile, FeatureLevel, PersonVersion, Pin, ProvinceCode,
+    Rejection, Timestamp, VersionNumber, View, ViewFault,
 };
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Decided {
@@ -200,6 +200,12 @@ fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround)
         return refuse(CardRule::CardHeld, None);
     }
     if !ground.fits(last.as_ref(), today) {
+        if ground == CardGround::RenewalAge
+            && work.features.level >= FeatureLevel::RELEASE_0_3
+            && let Some(first) = last.as_ref().and_then(Card::renewable_from)
+        {
+            return Ok(Err(Rejection::RenewalTooEarly { first }));
+        }
         return refuse(CardRule::Ground, None);
     }
     let calendar = Calendar::from_year(work.view, today.year())?;
@@ -333,7 +339,7 @@ fn advance<V: View>(
         (CardStep::ReportLost, Active) => CardState::Lost,
         (CardStep::Hold, Active) => Held,
         (CardStep::Release, Held) => Active,
-        (CardStep::Release, CardState::Revoked) if on_hold => CardState::Revoked,
+        (CardStep::Release, state) if on_hold => state,
         (CardStep::Revoke, Active | Held) => CardState::Revoked,
         (CardStep::RecordScreening(result), _) => {
             biometrics::record_screening(work, person, card, result)?

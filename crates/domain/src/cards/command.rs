@@ -232,6 +232,7 @@ rules! {
     IssueDate = 34 "the issue date is in the future, before the holder's birth or before 2012",
     ExpiryDate = 35 "the expiry is not after the issue date, or is too late for the holder's age",
     NotImported = 36 "no imported card has this PIN and issue date",
-    ReportedLost = 37 "the card was reported lost or revoked after its import, so it cannot be removed",
+    IssuedAfterDeath = 37 "the issue date is after the holder's death or disappearance; correct it, or import the card as revoked",
     ImportsExhausted = 38 "the person already has 50 imported card files",
+    NotExpired = 39 "the card is listed as expired, but by law it has not expired; give its expiry date",
 }

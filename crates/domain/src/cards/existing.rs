@@ -17,6 +17,8 @@ pub struct ExistingCard {
     pub expiry: StatedExpiry,
     /// Its state in the earlier system: one of those after delivery.
     pub state: CardState,
+    /// A card that is replaced, lost or revoked has a hold that was never released.
+    pub on_hold: bool,
     /// The printed name, which guards against a mistyped PIN.
     pub name: Option<PersonName>,
     /// The printed birth date, which does too.
@@ -29,6 +31,8 @@ pub struct ExistingCard {
 pub enum StatedExpiry {
     /// Nothing: the law on the issue date decides.
     ByLaw,
+    /// Only that it has passed: the law gives the date, and must agree.
+    Passed,
     /// The card never expires.
     Never,
     /// The last day of validity.
@@ -36,9 +40,14 @@ pub enum StatedExpiry {
 }
 
 impl StatedExpiry {
-    pub(crate) const fn or(self, by_law: Option<CalendarDate>) -> Option<CalendarDate> {
+    /// Whether this can be said of a card with that last day.
+    pub(crate) fn fits(self, last: Option<CalendarDate>, today: CalendarDate) -> bool {
+        self.or(last) == last && (self != Self::Passed || last.is_some_and(|it| it < today))
+    }
+
+    const fn or(self, by_law: Option<CalendarDate>) -> Option<CalendarDate> {
         match self {
-            Self::ByLaw => by_law,
+            Self::ByLaw | Self::Passed => by_law,
             Self::Never => None,
             Self::On(day) => Some(day),
         }
@@ -53,6 +62,7 @@ impl ExistingCard {
             issued,
             expiry: StatedExpiry::ByLaw,
             state: CardState::Active,
+            on_hold: false,
             name: None,
             birth_date: None,
         }
@@ -88,6 +98,7 @@ impl ExistingCard {
             (Some(last), Some(legal)) if last.year() > legal.year().max(issued.year() + 15) => {
                 Err(CardRule::ExpiryDate)
             }
+            (last, _) if !self.expiry.fits(last, today) => Err(CardRule::NotExpired),
             (last, _) => Ok(last),
         }
     }

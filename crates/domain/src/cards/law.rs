@@ -55,12 +55,7 @@ impl CardGround {
         let active = last.state == CardState::Active;
         match self {
             Self::FirstIssue => false,
-            Self::RenewalAge => {
-                active
-                    && last
-                        .expires()
-                        .is_some_and(|expires| expires.years_earlier(2) <= day)
-            }
+            Self::RenewalAge => last.renewable_from().is_some_and(|first| first <= day),
             Self::Damaged
             | Self::IdentityChanged
             | Self::FeaturesChanged
@@ -73,6 +68,14 @@ impl CardGround {
             // The successor of a replaced card may not be imported, or belong to a parted record.
             Self::AfterRevocation => matches!(last.state, CardState::Revoked | CardState::Replaced),
         }
+    }
+}
+
+impl Card {
+    /// The first day on which an active card can be renewed for age.
+    pub(crate) fn renewable_from(&self) -> Option<CalendarDate> {
+        let last = self.expires().filter(|_| self.state == CardState::Active)?;
+        Some(last.years_earlier(2))
     }
 }
 

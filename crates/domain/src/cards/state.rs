@@ -253,32 +253,69 @@ pub trait CardView: View {
         Ok(None)
     }
 
+    /// The loss report or the officer's revocation in a file's history.
+    fn invalidation(&self, card: &Card) -> Result<Option<CardEvent>, ViewFault> {
+        for version in (2..=card.version.get()).rev() {
+            let event = self.card_event(card.id, VersionNumber(version))?;
+            if matches!(
+                event.provenance.command,
+                CommandName::ReportCardLost | CommandName::RevokeCard
+            ) {
+                return Ok(Some(event));
+            }
+        }
+        Ok(None)
+    }
+
     /// Whether a card has a hold that nobody has released. From feature level 3, a hold outlasts
-    /// the card's revocation, unless an earlier level has since delivered another card.
+    /// the card, unless an earlier level has since delivered another one.
     fn is_on_hold(&self, card: &Card) -> Result<bool, ViewFault> {
-        Ok(card.state == CardState::Held
-            || card.state == CardState::Revoked
-                && self.features()?.level >= FeatureLevel::RELEASE_0_3
-                && self.last_current_state(card)? == Some(CardState::Held)
-                && self
-                    .own_delivered_card(card.person)?
-                    .is_some_and(|it| it.id == card.id))
+        let outlasts = match card.state {
+            CardState::Held => return Ok(true),
+            CardState::Replaced | CardState::Lost | CardState::Revoked if card.imported => true,
+            CardState::Revoked => {
+                self.features()?.level >= FeatureLevel::RELEASE_0_3
+                    && self
+                        .own_delivered_card(card.person)?
+                        .is_some_and(|it| it.id == card.id)
+            }
+            _ => false,
+        };
+        Ok(outlasts && self.last_current_state(card)? == Some(CardState::Held))
     }
 
     /// The cards on hold of a person and of the records merged into theirs.
     fn holds(&self, person: &PersonVersion) -> Result<Vec<Card>, ViewFault> {
         let mut holds = Vec::new();
         for record in person.all_records() {
-            if let Some(card) = self.own_delivered_card(record)?
-                && self.is_on_hold(&card)?
-            {
-                holds.push(card);
+            let mut next = self.own_delivered_card(record)?;
+            while let Some(card) = next {
+                next = card
+                    .replaces
+                    .map(|id| self.referenced_card(id))
+                    .transpose()?;
+                if self.is_on_hold(&card)? {
+                    holds.push(card);
+                }
             }
         }
         Ok(holds)
     }
 
-    /// Like [`Card::validity`], but a hold under any of the holder's merged records also counts.
+    /// The person's delivered card with an issue date. The date cannot show which of two cards of
+    /// one day is in hand, so an active card answers only if it is the only one.
+    fn card_issued_on(
+        &self,
+        person: &PersonVersion,
+        issued: CalendarDate,
+    ) -> Result<Option<Card>, ViewFault> {
+        let files = self.files_of(person)?.into_iter();
+        Ok(files
+            .filter(|it| it.state.was_delivered() && it.issued() == Some(issued))
+            .min_by_key(|it| it.state == CardState::Active))
+    }
+
+    /// Like [`Card::validity`], but a hold on any other card of the holder also counts.
     fn card_validity(
         &self,
         card: &Card,

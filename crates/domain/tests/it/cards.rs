@@ -252,6 +252,7 @@ fn nationality(code: &str) -> Nationalities {
 fn rule(rejection: Rejection) -> CardRule {
     match rejection {
         Rejection::CardRefused { rule, .. } => rule,
+        Rejection::RenewalTooEarly { .. } => CardRule::Ground,
         other => panic!("{other}"),
     }
 }
@@ -354,6 +355,20 @@ fn the_chip_size_can_be_set_from_level_three() {
             (result.is_ok(), registry.view.chip_bytes().unwrap()),
             (level == 3, bytes)
         );
+    }
+}
+
+#[test]
+fn an_early_renewal_is_told_its_first_day_from_level_three() {
+    for level in [2, 3] {
+        let mut registry = Registry::with(FeatureLevel(level), "1990-05-17", NOON);
+        registry.steps(&life_cycle(CardGround::FirstIssue));
+        let renew = CardStep::Apply(CardGround::RenewalAge);
+        registry.now = day("2028-05-16").midnight_in_viet_nam();
+        let error = registry.step_as(centre(), None, renew.clone()).unwrap_err();
+        assert_eq!(error.to_string().ends_with("from 2028-05-17"), level == 3);
+        registry.now = day("2028-05-17").midnight_in_viet_nam();
+        registry.steps(&[renew]);
     }
 }
 

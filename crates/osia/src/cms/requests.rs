@@ -135,10 +135,9 @@ fn ground_of(data: &Value) -> Result<Option<CardGround>> {
 async fn replacement_ground(request: &Request, pin: &str) -> Result<CardGround> {
     let query = v1::GetCardStatusRequest {
         pin: pin.into(),
-        serial: 0,
-        issued: None,
         consistency: request.consistency(),
         purpose: request.purpose(),
+        ..Default::default()
     };
     Ok(match request.call(query).await?.validity() {
         v1::CardValidity::Lost => CardGround::Lost,

@@ -2,12 +2,14 @@
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::{
-    CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonId, Pin, Place, RelatedPerson,
-    Religion, Role, Text, UnitsOn, VersionNumber, View as _, ViewFault,
+    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonId, Pin, Place,
+    RelatedPerson, Religion, Role, Text, UnitsOn, VersionNumber, View as _, ViewFault, fold,
 };
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
-use banyan_wire::person::{birth_date_to_wire, date_from_wire, date_to_wire, name_to_wire};
+use banyan_wire::person::{
+    birth_date_from_wire, birth_date_to_wire, date_from_wire, date_to_wire, name_to_wire,
+};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::viewer::Viewer;
@@ -20,6 +22,7 @@ use crate::{CallContext, Service};
 /// The most files, and history entries of each, in one response.
 const FILES_MAX: usize = 20;
 const EVENTS_MAX: u32 = 100;
+const NAME_BYTES_MAX: usize = 2_048;
 
 fn parse(pin: &str, number: u64, purpose: &str) -> Result<(Option<Pin>, Purpose), ErrorDetail> {
     if pin.is_empty() && number == 0 {
@@ -179,12 +182,39 @@ pub(crate) fn address(units: UnitsOn<'_>, place: &Place) -> String {
     parts.join(", ")
 }
 
-/// The card that a QR code without a serial names. Of two cards of one day, the date cannot show
-/// which is in hand, so the older one answers.
+/// The card that a QR code without a serial names. The registry's own cards all bear a serial,
+/// and only that tells them from a spoiled print or a lost card of the same day.
 fn issued_on(view: &ReadView, pin: Pin, issued: CalendarDate) -> Result<Option<Card>, ViewFault> {
     let person = view.get_by_pin(&pin)?;
     let files = person.map_or(Ok(Vec::new()), |it| view.files_of(&it))?;
-    Ok(files.into_iter().find(|it| it.bears(pin, issued)))
+    Ok(files
+        .into_iter()
+        .find(|it| it.imported && it.bears(pin, issued)))
+}
+
+/// Whether some version of the holder's records has the scanned name and birth date, where given.
+fn is_holder(
+    view: &ReadView,
+    card: &Card,
+    name: &str,
+    born: Option<BirthDate>,
+) -> Result<bool, ViewFault> {
+    if name.is_empty() && born.is_none() {
+        return Ok(true);
+    }
+    let (name, mut found) = (given(name).map(fold), false);
+    let holder = view.get_by_pin(&card.pin)?;
+    for record in holder.iter().flat_map(|it| it.all_records()) {
+        view.visit_history(record, VersionNumber(0), |version| {
+            let recorded = version.data.birth_date;
+            found |= name.iter().all(|it| *it == fold(&version.data.name.full()))
+                && born.is_none_or(|it| {
+                    !it.certainly_before(recorded) && !recorded.certainly_before(it)
+                });
+            !found
+        })?;
+    }
+    Ok(found)
 }
 
 pub(crate) async fn get_card_status(
@@ -202,6 +232,13 @@ pub(crate) async fn get_card_status(
             "issued",
             "cannot be combined with `serial`",
         ));
+    }
+    let born = request
+        .birth_date
+        .and_then(|day| faults.take_all(birth_date_from_wire(&day, "birth_date")));
+    if request.full_name.len() > NAME_BYTES_MAX {
+        let rule = format!("must have at most {NAME_BYTES_MAX} bytes");
+        faults.0.push(FieldFault::new("full_name", rule));
     }
     faults.none(())?;
     let reading = service
@@ -233,7 +270,15 @@ pub(crate) async fn get_card_status(
         let validity = viewer
             .reading
             .read(|view| view.card_validity(&card, serial, viewer.today))?;
+        if validity == CardValidity::Valid {
+            let agrees = viewer
+                .reading
+                .read(|view| is_holder(view, &card, &request.full_name, born))?;
+            status.holder_matches = agrees && !request.full_name.is_empty();
+            status.holder_differs = !agrees;
+        }
         let validity = match validity {
+            _ if status.holder_differs => CardValidity::NotValid,
             // A hold would reveal that the person is in custody.
             CardValidity::Held | CardValidity::Revoked | CardValidity::Lost if !in_area => {
                 CardValidity::NotValid

@@ -1,6 +1,6 @@
 //! Decides which card files a caller may see, and how they appear today.
 
-use banyan_domain::cards::{Card, CardView as _, MatchingMode};
+use banyan_domain::cards::{Card, CardState, CardValidity, CardView as _, MatchingMode};
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
 use banyan_wire::cards::card_to_wire;
@@ -75,11 +75,17 @@ impl Viewer {
             .open()
             .map(|it| it.kind)
             .filter(|it| it.is_quality());
+        let on_hold = self.reading.read(|view| match card.serial() {
+            Some(serial) if card.state == CardState::Active => {
+                Ok(view.card_validity(card, serial, self.today)? == CardValidity::Held)
+            }
+            _ => view.is_on_hold(card),
+        });
         v1::Card {
             screening: screening(card, required).into(),
             retake: retake.map(|it| it.code()).collect(),
             needs_holder_check: required && card.awaits_holder(self.now),
-            on_hold: matches!(self.reading.read(|view| view.is_on_hold(card)), Ok(true)),
+            on_hold: matches!(on_hold, Ok(true)),
             overdue: card.state.is_open() && card.due < self.today,
             expired: card.expires().is_some_and(|last| last < self.today),
             ..card_to_wire(card)

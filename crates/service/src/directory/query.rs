@@ -237,16 +237,14 @@ fn card(
     today: CalendarDate,
 ) -> Result<(CardValidity, Option<CalendarDate>), ViewFault> {
     let serial = banyan_wire::cards::given(serial).map(Serial);
-    let mut files = match (serial, issued) {
-        (None, None) => Vec::from_iter(view.delivered_card(person.person)?),
-        _ => view.files_of(person)?,
+    let file = match (serial, issued) {
+        (None, None) => view.delivered_card(person.person)?,
+        (None, Some(issued)) => view.card_issued_on(person, issued)?,
+        (Some(serial), _) => view
+            .files_of(person)?
+            .into_iter()
+            .find(|it| serial.card() == it.id && (issued.is_none() || issued == it.issued())),
     };
-    files.retain(|it| {
-        serial.map_or(it.state.was_delivered(), |serial| serial.card() == it.id)
-            && (issued.is_none() || issued == it.approval.map(|it| it.issued))
-    });
-    // Of two cards of one day, the date cannot show which is in hand.
-    let file = files.into_iter().min_by_key(|it| it.id);
     let status = match file.and_then(|it| Some((serial.or(it.serial())?, it))) {
         Some((serial, it)) => Some((view.card_validity(&it, serial, today)?, it)),
         None => None,

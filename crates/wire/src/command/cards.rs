@@ -104,11 +104,24 @@ fn read_existing(message: &v1::ExistingCard) -> Result<ExistingCard, Faults> {
         (None, true) => card.expiry = StatedExpiry::Never,
         (None, false) => {}
     }
+    if message.expired {
+        if card.expiry != StatedExpiry::ByLaw {
+            gather.add(
+                "expired",
+                "cannot be combined with `expires` or `never_expires`",
+            );
+        }
+        card.expiry = StatedExpiry::Passed;
+    }
     card.state = gather
         .maybe_code("state", message.state, CardState::from_code)
         .unwrap_or(card.state);
     if !card.state.was_delivered() {
         gather.add("state", "must be active, held, replaced, lost or revoked");
+    }
+    card.on_hold = message.on_hold;
+    if card.on_hold && card.state.is_current() {
+        gather.add("on_hold", "needs the state replaced, lost or revoked");
     }
     card.name = gather.maybe("name", message.name.as_ref(), read_name);
     card.birth_date = gather.maybe("birth_date", message.birth_date.as_ref(), read_birth_date);
@@ -123,6 +136,8 @@ fn existing_to_wire(card: &ExistingCard) -> v1::ExistingCard {
             _ => None,
         },
         never_expires: card.expiry == StatedExpiry::Never,
+        expired: card.expiry == StatedExpiry::Passed,
+        on_hold: card.on_hold,
         state: match card.state {
             CardState::Active => 0,
             state => state.code(),

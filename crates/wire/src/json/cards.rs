@@ -53,7 +53,7 @@ pub struct Card {
     /// Present if the card was issued before the registry. Its `ground` is then a placeholder.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub imported: Option<bool>,
-    /// Present if the card was revoked while held, and the hold awaits its release.
+    /// Present if the state is not `held`, but a hold that awaits its release applies to the card.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub still_held: Option<bool>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -231,6 +231,9 @@ pub struct Status {
     serial: Option<u64>,
     expires: Option<String>,
     outdated: bool,
+    /// Present if a scanned name or birth date was compared with the record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    holder_matches: Option<bool>,
     as_of: Option<AsOf>,
 }
 
@@ -242,6 +245,8 @@ impl Status {
             serial: given(status.serial),
             expires: status.expires.as_ref().map(date),
             outdated: status.outdated,
+            holder_matches: (status.holder_matches || status.holder_differs)
+                .then_some(status.holder_matches),
             as_of: status.as_of.as_ref().map(AsOf::of),
         }
     }

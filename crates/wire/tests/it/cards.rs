@@ -35,6 +35,7 @@ fn existing(in_full: bool) -> v1::ExistingCard {
         expires: date(2030),
         birth_date: date(1990),
         state: v1::CardState::Lost.into(),
+        on_hold: true,
         name: Some(v1::PersonName {
             given: "An".into(),
             ..Default::default()

@@ -1,8 +1,10 @@
 //! Carries forward the removal of imported cards, and restrictions on cards whose import is
 //! discarded. Importing their list again would otherwise make them valid.
 
+use std::cmp::Reverse;
+
 use banyan_domain::cards::{
-    Card, CardCommand, CardState, CardStep, CardView as _, ExistingCard, StatedExpiry,
+    Card, CardCommand, CardKey, CardState, CardStep, CardView as _, ExistingCard, StatedExpiry,
 };
 use banyan_domain::{Command, Reason, ViewFault};
 use banyan_storage::ReadView;
@@ -32,8 +34,21 @@ impl Imports {
     }
 
     pub(super) fn commands(mut self, own: &ReadView) -> Result<Vec<(String, Command)>> {
-        // A corrected row follows the removal of the mistaken one.
-        self.0.sort_by_key(|(later, _)| !later.is_removed());
+        // Newest first: each removal makes the card before it current, for its own steps. A
+        // corrected row follows the removal of the mistaken one.
+        let known = own.card_number(&CardKey::Total).map_err(local)?;
+        self.0.sort_by_key(|(it, on_hold)| {
+            (
+                it.id.get() > known,
+                Reverse(it.applied),
+                it.pin,
+                it.is_removed(),
+                !on_hold,
+            )
+        });
+        // A card that was removed and imported again has several files.
+        self.0
+            .dedup_by_key(|(it, _)| (it.id.get() > known, it.applied, it.pin, it.is_removed()));
         let mut commands = Vec::new();
         for (later, on_hold) in &self.0 {
             if let Some((step, effect)) = step(own, later, *on_hold).map_err(local)? {
@@ -66,7 +81,8 @@ fn step(
     }
     if let Some(before) = own.card(later.id)? {
         return Ok(match (before.state, later.state) {
-            (CardState::Active | CardState::Replaced, CardState::Cancelled) => {
+            (_, state) if state != CardState::Lost && own.is_on_hold(&before)? => None,
+            (state, CardState::Cancelled) if state.was_delivered() => {
                 Some((CardStep::RemoveImport(later.applied), "import removed"))
             }
             // The removal of its successor has made this card current again.
@@ -78,20 +94,26 @@ fn step(
         });
     }
     let mut card = ExistingCard::new(later.applied);
-    card.expiry = later
-        .expires()
-        .map_or(StatedExpiry::Never, StatedExpiry::On);
+    if let Some(approval) = later.approval {
+        card.expiry = approval
+            .expires
+            .map_or(StatedExpiry::Never, StatedExpiry::On);
+    }
     card.state = match later.state {
         CardState::Lost | CardState::Revoked if later.cause.is_none() => later.state,
         _ if on_hold => CardState::Held,
         _ => return Ok(None),
     };
+    card.on_hold = on_hold && card.state != CardState::Held;
     let Some(person) = own.get_by_pin(&later.pin)? else {
         return Ok(None);
     };
-    let is_carried = |it: &Card| it.bears(later.pin, card.issued) && it.state == card.state;
-    if own.files_of(&person)?.iter().any(is_carried) {
-        return Ok(None);
+    for file in own.files_of(&person)? {
+        if file.bears(later.pin, card.issued)
+            && (file.state == card.state || own.is_on_hold(&file)?)
+        {
+            return Ok(None);
+        }
     }
     Ok(Some((
         CardStep::Import(Box::new(card)),

@@ -4,7 +4,6 @@ use std::io::{self, Read as _};
 use std::path::PathBuf;
 
 use banyan_card::{Trust, TrustError, VerifyError, scan};
-use banyan_domain::fold;
 use banyan_wire::cards::given;
 use banyan_wire::json::{self, AsOf, cards};
 use banyan_wire::v1::{self, CardValidity};
@@ -65,7 +64,7 @@ pub(crate) struct Verify {
 }
 
 impl Status {
-    /// Returns the PIN, and the serial or else the QR details. Any of them may be unset.
+    /// Returns the PIN, the serial and the QR details. Any of them may be unset.
     fn identify(
         &self,
         scan_needs_serial: bool,
@@ -74,12 +73,14 @@ impl Status {
             return Ok((String::new(), self.serial.unwrap_or_default(), None));
         };
         let invalid = |rule: &str| input::wrong_pin("PIN_OR_SCAN", rule);
+        let mut is_utf8 = true;
         if text == "-" {
             let mut bytes = Vec::new();
             io::stdin()
                 .take(SCAN_BYTES_MAX)
                 .read_to_end(&mut bytes)
                 .map_err(|error| invalid(&error.to_string()))?;
+            is_utf8 = !bytes.contains(&0) && str::from_utf8(&bytes).is_ok();
             // The PIN and the serial are ASCII, so this also reads UTF-16 and legacy code pages.
             text = String::from_utf8_lossy(&bytes).replace(['\0', '\u{fffd}', '\u{feff}'], "");
         }
@@ -91,16 +92,18 @@ impl Status {
                 None,
             ));
         }
-        let scan = scan::parse(text).map_err(|error| invalid(&error.to_string()))?;
+        let mut scan = scan::parse(text).map_err(|error| invalid(&error.to_string()))?;
+        if !is_utf8 && let Some(holder) = &mut scan.holder {
+            holder.name.clear();
+        }
         match (scan.serial.and_then(given), self.serial) {
             (Some(scanned), Some(typed)) if scanned != typed => {
                 Err(invalid("has a serial other than --serial"))
             }
-            (None, None) if scan.holder.is_some() => Ok((scan.pin, 0, scan.holder)),
-            (None, None) if scan_needs_serial => Err(invalid(
+            (None, None) if scan_needs_serial && scan.holder.is_none() => Err(invalid(
                 "is an MRZ without a serial, which does not identify a card; scan the QR code",
             )),
-            (scanned, typed) => Ok((scan.pin, scanned.or(typed).unwrap_or_default(), None)),
+            (scanned, typed) => Ok((scan.pin, scanned.or(typed).unwrap_or_default(), scan.holder)),
         }
     }
 }
@@ -242,12 +245,27 @@ async fn read_status(
     read: &Read,
     pin: String,
     serial: u64,
-    issued: Option<v1::Date>,
+    holder: Option<&scan::Holder>,
 ) -> Result<v1::GetCardStatusResponse, Failure> {
+    let issued = holder.filter(|_| serial == 0).map(|it| v1::Date {
+        year: it.issued.year().unsigned_abs(),
+        month: u8::from(it.issued.month()).into(),
+        day: it.issued.day().into(),
+    });
+    let birth_date = holder.and_then(|it| it.birth).map(|born| {
+        let (month, day) = born.month.zip(born.day).unwrap_or_default();
+        v1::Date {
+            year: born.year.into(),
+            month: month.into(),
+            day: day.into(),
+        }
+    });
     let request = v1::GetCardStatusRequest {
         pin,
         serial,
         issued,
+        full_name: holder.map(|it| it.name.clone()).unwrap_or_default(),
+        birth_date,
         consistency: Some(read.consistency()?),
         purpose: read.here.purpose.clone(),
     };
@@ -273,6 +291,10 @@ fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
             format!("Card {serial} awaits delivery and is not valid until then."),
             Exit::Rejected,
         ),
+        _ if status.holder_differs => (
+            "The card is NOT valid: the scanned name or birth date is not its holder's.".to_owned(),
+            Exit::Rejected,
+        ),
         CardValidity::NotValid => (format!("Card {serial} is NOT valid."), Exit::Rejected),
         _ => (
             format!(
@@ -296,60 +318,18 @@ fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
 
 pub(super) async fn status(global: &Global, arguments: &Status) -> Result<Exit, Failure> {
     let (pin, serial, holder) = arguments.identify(true)?;
-    let issued = holder.as_ref().map(|it| v1::Date {
-        year: it.issued.year().unsigned_abs(),
-        month: u8::from(it.issued.month()).into(),
-        day: it.issued.day().into(),
-    });
-    let status = read_status(global, &arguments.read, pin.clone(), serial, issued).await?;
-    if status.issued != issued {
+    let status = read_status(global, &arguments.read, pin, serial, holder.as_ref()).await?;
+    if serial == 0 && holder.is_some() && status.issued.is_none() {
         return Err(Failure::usage(
             "this node's release cannot check a card that has no serial",
         ));
     }
-    let (mut shape, mut text, exit) = render(&status);
-    if let Some(holder) = holder.filter(|_| status.validity() == CardValidity::Valid) {
-        let known = Box::pin(has_had_name(global, &arguments.read, pin, &holder.name)).await?;
-        shape["name_matches"] = json!(known);
-        let warning = match known {
-            Some(true) => "",
-            Some(false) => {
-                "WARNING: the scanned name differs from the record. Ask for proof of a name change.\n"
-            }
-            None => "WARNING: the record could not be read, so the name was not checked.\n",
-        };
-        text.insert_str(0, warning);
+    let (shape, mut text, exit) = render(&status);
+    if holder.is_some() && status.validity() == CardValidity::Valid && !status.holder_matches {
+        text.push_str("\nWARNING: the scanned name could not be compared with the record.");
     }
     global.output().answer(&shape, || text);
     Ok(exit)
-}
-
-/// Whether a version of the record that the caller may see has this name, ignoring diacritics;
-/// `None` if the record cannot be read.
-async fn has_had_name(
-    global: &Global,
-    read: &Read,
-    pin: String,
-    name: &str,
-) -> Result<Option<bool>, Failure> {
-    let request = v1::GetHistoryRequest {
-        pin,
-        consistency: Some(read.consistency()?),
-        purpose: read.here.purpose.clone(),
-        ..Default::default()
-    };
-    let session = Session::open(global, Usual::Nobody)?;
-    let history = match &session.node {
-        Some(node) => session.client.history_from(node, request).await,
-        None => session.client.history(request).await,
-    };
-    let versions = history.map(|it| it.answer.versions).unwrap_or_default();
-    let names: Vec<String> = versions
-        .iter()
-        .filter_map(|it| it.data.as_ref()?.name.as_ref())
-        .map(|it| fold(&format!("{} {} {}", it.family, it.middle, it.given)))
-        .collect();
-    Ok((!names.is_empty()).then(|| names.contains(&fold(name))))
 }
 
 pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failure> {

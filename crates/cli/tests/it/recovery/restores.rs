@@ -9,20 +9,29 @@ use crate::desk;
 use crate::http::{client, send};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restore_keeps_the_loss_and_the_removal_of_imported_cards() {
+async fn a_restore_keeps_the_loss_the_hold_and_the_removal_of_imported_cards() {
     let (mut cluster, desk) = desk::cluster().await;
-    let [removed, lost] = [1, 2].map(|it| register(&desk, it));
+    let [removed, lost, revoked, replaced, both] = [1, 2, 3, 4, 5].map(|it| register(&desk, it));
     let import =
         |pin: &str| format!("printf 'pin,issued\\n{pin},2025-04-15\\n' | {CENTRE} import -");
-    shell(&desk, &import(&removed));
+    for pin in [&removed, &replaced, &both] {
+        shell(&desk, &import(pin));
+    }
     json(&desk, "backup create --to repo", 0);
     let point = now(&desk);
     shell(&desk, &import(&lost));
-    shell(&desk, &format!("{CENTRE} report-lost {lost}"));
-    shell(
-        &desk,
-        &format!("{CENTRE} remove-import {removed} --issued 2025-04-15 --reason test"),
-    );
+    shell(&desk, &import(&revoked));
+    for (step, pins) in [
+        ("report-lost", &[&lost, &both][..]),
+        ("hold --document QD-1", &[&revoked, &replaced]),
+        ("revoke --document QD-2", &[&revoked]),
+        ("remove-import --issued 2025-04-15", &[&removed, &both]),
+    ] {
+        for pin in pins {
+            shell(&desk, &format!("{CENTRE} {step} {pin} --reason test"));
+        }
+    }
+    shell(&desk, &import(&replaced).replace("04-15", "05-15"));
     archived(&desk).await;
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);
@@ -34,7 +43,18 @@ async fn a_restore_keeps_the_loss_and_the_removal_of_imported_cards() {
     );
     let cluster = start(&desk, &[]).await;
     desk.types(&import(&lost)).ends_with(8);
-    for (pin, validity) in [(removed, "unknown"), (lost, "lost")] {
+    shell(&desk, &import(&both));
+    shell(
+        &desk,
+        &format!("{CENTRE} release {revoked} --document QD-3"),
+    );
+    for (pin, validity) in [
+        (removed, "unknown"),
+        (lost, "lost"),
+        (revoked, "revoked"),
+        (replaced, "held"),
+        (both, "lost"),
+    ] {
         let status = desk.types(&format!("{CENTRE} status {pin} --consistency linearizable"));
         assert_eq!(status.answer("card status")["validity"], validity);
     }

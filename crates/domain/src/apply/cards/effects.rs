@@ -53,30 +53,32 @@ pub(in crate::apply) fn follow_records<V: View>(
     writer.finish()
 }
 
-/// The kept record's card, if a merge brings an unexpired card that supersedes it.
+/// The kept record's card, if a merge brings a card that takes its place.
 fn displaced_card<V: View>(
     work: &Work<'_, V>,
     mutations: &[Mutation],
 ) -> Result<Option<Card>, ViewFault> {
-    let current = |person| -> Result<Option<Card>, ViewFault> {
-        Ok(work
-            .view
-            .delivered_card(person)?
-            .filter(|card| card.state.is_current()))
-    };
     for mutation in mutations {
         if let Mutation::PutVersion(closed) = mutation
             && let Some(kept) = closed.merged_into().filter(|_| work.has_families())
-            && let Some(other) = current(closed.person)?
+            && let Some(other) = work.view.delivered_card(closed.person)?
             && closed.all_records().any(|record| record == other.person)
-            && let Some(own) = current(kept)?
-            && !has_expired(work, &other)
-            && (has_expired(work, &own) || own.imported && own.issued() < other.issued())
+            && let Some(own) = work.view.delivered_card(kept)?
+            && own.state.is_current()
         {
-            return Ok(Some(own));
+            let is_usable =
+                other.state.is_current() && !has_expired(work, &other) && !supersedes(&own, &other);
+            if supersedes(&other, &own) || is_usable && has_expired(work, &own) {
+                return Ok(Some(own));
+            }
         }
     }
     Ok(None)
+}
+
+/// An imported card gives way to a newer card in any state, as it does at its import.
+fn supersedes(newer: &Card, card: &Card) -> bool {
+    card.imported && newer.state.was_delivered() && card.issued() < newer.issued()
 }
 
 fn has_expired<V: View>(work: &Work<'_, V>, card: &Card) -> bool {
@@ -101,30 +103,42 @@ fn follow<V: View>(
     }
     let is_own = |card: &Card| after.all_records().any(|record| record == card.person);
     let delivered = work.view.delivered_card(after.person)?;
-    let Some(current) = delivered.filter(|card| is_current(card) && is_own(card)) else {
+    let Some(last) = delivered.filter(is_own) else {
         return Ok(());
     };
     if let Some(kept) = after.merged_into().filter(|_| work.has_families())
-        && work
-            .view
-            .delivered_card(kept)?
-            .is_none_or(|card| !is_current(&card))
-        && work
-            .record(kept)?
-            .data
-            .nationalities
-            .codes()
-            .contains(&CountryCode::VN)
+        && inherits(work, kept, &last, &is_current)?
     {
-        // The person's only card stays valid: its PIN leads to the kept record.
-        writer.put(CardKey::Inherited(kept), CardValue::Number(current.id.0));
-        return Ok(());
-    }
-    let card = card_after(work, &current, after, cause)?;
-    if card != current {
-        writer.update(&current, card, stored);
+        // The card keeps its state: its PIN leads to the kept record.
+        writer.put(CardKey::Inherited(kept), CardValue::Number(last.id.0));
+    } else if is_current(&last) {
+        let card = card_after(work, &last, after, cause)?;
+        if card != last {
+            writer.update(&last, card, stored);
+        }
     }
     Ok(())
+}
+
+/// Whether the last card of a record that is merged into `kept` becomes the person's last card.
+fn inherits<V: View>(
+    work: &Work<'_, V>,
+    kept: PersonId,
+    card: &Card,
+    is_current: impl Fn(&Card) -> bool,
+) -> Result<bool, ViewFault> {
+    let own = work.view.delivered_card(kept)?;
+    if !is_current(card) {
+        return Ok(own.map_or(card.imported, |own| supersedes(card, &own)));
+    }
+    let record = work.record(kept)?;
+    Ok(own.is_none_or(|own| !is_current(&own))
+        && record.data.nationalities.codes().contains(&CountryCode::VN)
+        && !work
+            .view
+            .files_of(&record)?
+            .iter()
+            .any(|it| supersedes(it, card)))
 }
 
 /// Gives a record that is parted from `kept` the card and the application that the merge took.
@@ -144,18 +158,18 @@ fn reopen<V: View>(
         if let Some(card) = work.view.own_delivered_card(kept)?
             && (card.imported || has_expired(work, &card))
             && card.cause == Some(CardCause::Merged)
-            && let record = work.record(kept)?
-            && revocation(&card, &record, &record).is_none()
-            && let Some(state) = work.view.last_current_state(&card)?
         {
-            writer.update(
-                &card,
-                Card {
-                    state,
-                    ..card.clone()
-                },
-                None,
-            );
+            // A third record may still have a newer card that was lost or revoked.
+            let record = work.record(kept)?;
+            let newer = work.view.files_of(&record)?.into_iter().filter(|it| {
+                it.person != closed.person
+                    && it.cause != Some(CardCause::Merged)
+                    && supersedes(it, &card)
+            });
+            match newer.max_by_key(Card::issued) {
+                Some(it) => writer.put(CardKey::Inherited(kept), CardValue::Number(it.id.0)),
+                None => give_back(work, writer, &card, &record)?,
+            }
         }
     }
     let application = work
@@ -166,26 +180,38 @@ fn reopen<V: View>(
         .into_iter()
         .chain(work.view.own_delivered_card(closed.person)?)
     {
-        let is_by_merge = card.cause.is_some()
-            && entered_state(work, &card)?.provenance.position >= closed.provenance.position;
-        let state = match card.state {
-            _ if !is_by_merge => continue,
-            CardState::Revoked if revocation(&card, closed, closed).is_none() => {
-                work.view.last_current_state(&card)?.unwrap_or(card.state)
-            }
-            CardState::Cancelled if card.capture.is_some() => CardState::Captured,
-            CardState::Cancelled => CardState::Received,
-            _ => continue,
-        };
-        writer.update(
-            &card,
-            Card {
-                state,
-                ..card.clone()
-            },
-            None,
-        );
+        if card.cause.is_some()
+            && entered_state(work, &card)?.provenance.position >= closed.provenance.position
+        {
+            give_back(work, writer, &card, closed)?;
+        }
     }
+    Ok(())
+}
+
+/// Undoes a merge's effect on one file of `record`.
+fn give_back<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    card: &Card,
+    record: &PersonVersion,
+) -> Result<(), ViewFault> {
+    let state = match card.state {
+        CardState::Revoked if revocation(card, record, record).is_none() => {
+            work.view.last_current_state(card)?.unwrap_or(card.state)
+        }
+        CardState::Cancelled if card.capture.is_some() => CardState::Captured,
+        CardState::Cancelled => CardState::Received,
+        _ => return Ok(()),
+    };
+    writer.update(
+        card,
+        Card {
+            state,
+            ..card.clone()
+        },
+        None,
+    );
     Ok(())
 }
 

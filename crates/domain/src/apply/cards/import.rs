@@ -39,7 +39,11 @@ pub(super) fn add<V: View>(
     };
     let card = Card {
         person: printed.person,
-        state: existing.state,
+        state: if existing.on_hold {
+            CardState::Held
+        } else {
+            existing.state
+        },
         approval: Some(Approval {
             issued: existing.issued,
             expires,
@@ -53,21 +57,24 @@ pub(super) fn add<V: View>(
     let mut writer = Writer::new(work);
     // The first version records the row as it was given.
     let made = writer.create(card.clone());
-    stored.push(card);
+    stored.push(card.clone());
     let mut files = Files::new(work, person, stored);
+    if existing.state.is_current() {
+        files.set_unless_invalidated(card)?;
+    } else {
+        files.set(Card {
+            state: existing.state,
+            ..card
+        });
+    }
     if files
         .newest(made.person)
         .is_some_and(|it| it.id == made.card)
     {
-        for held in work.view.holds(person)? {
-            if held.issued() <= Some(existing.issued)
-                && has_step(work, &held, CommandName::HoldCard)?
-            {
-                return refuse(CardRule::CardHeld, None);
-            }
-        }
-        let last = work.view.delivered_card(person.person)?;
-        let records = Vec::from_iter(last.map(|it| it.person).into_iter().chain([made.person]));
+        let records = match work.view.delivered_card(person.person)? {
+            Some(last) if !last.imported => vec![last.person, made.person],
+            _ => person.all_records().collect(),
+        };
         files.choose_current(&mut writer, &records)?;
     }
     files.write(writer, made.person, made.card)
@@ -87,13 +94,8 @@ pub(super) fn remove<V: View>(
     else {
         return refuse(CardRule::NotImported, None);
     };
-    // Importing the row again would otherwise undo an officer's restriction.
-    if has_step(work, &card, CommandName::ReportCardLost)?
-        || has_step(work, &card, CommandName::RevokeCard)?
-    {
-        return refuse(CardRule::ReportedLost, None);
-    }
-    if work.view.is_on_hold(&card)? && has_step(work, &card, CommandName::HoldCard)? {
+    // A loss or revocation outlasts the file, but a hold would end with it.
+    if work.view.is_on_hold(&card)? && was_held_by_officer(work, &card)? {
         return refuse(CardRule::CardHeld, None);
     }
     let (mut files, mut writer) = (Files::new(work, person, stored), Writer::new(work));
@@ -153,7 +155,8 @@ fn conflict<V: View>(
     {
         let first = work.view.card_event(same.id, VersionNumber(1))?;
         let agrees = [first.state, same.state].contains(&existing.state)
-            && existing.expiry.or(same.expires()) == same.expires();
+            && (!existing.on_hold || first.state == CardState::Held)
+            && existing.expiry.fits(same.expires(), work.today());
         return Ok(Some(if agrees {
             CardRule::AlreadyImported
         } else {
@@ -163,9 +166,17 @@ fn conflict<V: View>(
     let is_earlier = |it: &Card| {
         !it.imported && it.state.was_delivered() && it.issued() <= Some(existing.issued)
     };
+    let is_posthumous = person
+        .death
+        .iter()
+        .any(|it| it.date.latest() < existing.issued);
     let rules = [
         (CardRule::State, !existing.state.was_delivered()),
         (CardRule::TestPerson, person.is_test()),
+        (
+            CardRule::IssuedAfterDeath,
+            is_posthumous && existing.state.is_current(),
+        ),
         (CardRule::IssuedHere, files.iter().any(is_earlier)),
         (
             CardRule::ImportsExhausted,
@@ -177,13 +188,9 @@ fn conflict<V: View>(
         .find_map(|(rule, broken)| broken.then_some(rule)))
 }
 
-fn has_step<V: View>(
-    work: &Work<'_, V>,
-    card: &Card,
-    step: CommandName,
-) -> Result<bool, ViewFault> {
+fn was_held_by_officer<V: View>(work: &Work<'_, V>, card: &Card) -> Result<bool, ViewFault> {
     for version in (2..=card.version.get()).map(VersionNumber) {
-        if work.view.card_event(card.id, version)?.provenance.command == step {
+        if work.view.card_event(card.id, version)?.provenance.command == CommandName::HoldCard {
             return Ok(true);
         }
     }
@@ -202,7 +209,7 @@ impl<'a, V: View> Files<'a, V> {
     fn new(work: &'a Work<'a, V>, person: &'a PersonVersion, mut stored: Vec<Card>) -> Self {
         // Of two imports of one day, the card with the person's present PIN is the newer.
         stored.sort_by_key(|it| {
-            let import = (it.applied, Some(it.pin) == person.pin);
+            let import = (it.applied, Some(it.pin) == person.pin, it.pin);
             (!it.imported, it.imported.then_some(import), it.id)
         });
         Self {
@@ -226,6 +233,21 @@ impl<'a, V: View> Files<'a, V> {
         }
     }
 
+    /// Sets a current card. A loss report or revocation means the card in the person's hands, so
+    /// one that was entered on an older or a removed import since this card's issue applies to it.
+    fn set_unless_invalidated(&mut self, mut card: Card) -> Result<(), ViewFault> {
+        for file in self.after.iter().filter(|it| it.imported && card.imported) {
+            if (file.is_removed() || file.applied <= card.applied)
+                && let Some(event) = self.work.view.invalidation(file)?
+                && card.applied <= CalendarDate::in_viet_nam(event.provenance.time)
+            {
+                card.state = event.state;
+            }
+        }
+        self.set(card);
+        Ok(())
+    }
+
     /// Makes a record's newest card current again if it only gave way to another card.
     fn reinstate(&mut self, record: PersonId) -> Result<(), ViewFault> {
         let Some(card) = self.newest(record) else {
@@ -239,11 +261,11 @@ impl<'a, V: View> Files<'a, V> {
         };
         if gave_way && let Some(state) = self.work.view.last_current_state(card)? {
             let card = card_after(self.work, card, self.person, CardCause::DataChanged)?;
-            self.set(Card {
+            self.set_unless_invalidated(Card {
                 state,
                 cause: None,
                 ..card
-            });
+            })?;
         }
         Ok(())
     }

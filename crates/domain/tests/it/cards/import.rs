@@ -5,6 +5,14 @@ use CardState::{Active, Held, Lost, Replaced, Revoked};
 use super::*;
 
 const DAYS: [&str; 3] = ["2016-03-01", "2021-04-15", "2024-08-20"];
+const ORDERS: [[usize; 3]; 6] = [
+    [0, 1, 2],
+    [0, 2, 1],
+    [1, 0, 2],
+    [1, 2, 0],
+    [2, 0, 1],
+    [2, 1, 0],
+];
 
 pub(super) fn row(issued: &str, state: CardState) -> CardStep {
     row_with(issued, |it| it.state = state)
@@ -36,6 +44,17 @@ impl Registry {
             .map(|it| it.state)
             .filter(|it| it.was_delivered())
             .collect()
+    }
+
+    /// Today's status of the card with an issue date.
+    fn status(&self, issued: &str) -> CardValidity {
+        let card = self
+            .view
+            .card_issued_on(&self.record(), day(issued))
+            .unwrap()
+            .unwrap();
+        let (serial, today) = (card.serial().unwrap(), CalendarDate::in_viet_nam(self.now));
+        self.view.card_validity(&card, serial, today).unwrap()
     }
 
     /// A current card is its holder's only one, and every file is linked, queued and counted.
@@ -76,21 +95,16 @@ impl Registry {
                 );
             }
         }
-        let current = files.iter().filter(|it| it.state.is_current());
+        let current = files.iter().filter(|it| {
+            it.state.is_current() && it.expires().is_none_or(|last| last.year() > 2026)
+        });
         assert_eq!(self.holders(2026), [current.count() as i64, 0]);
     }
 }
 
 #[test]
 fn only_the_newest_card_counts_in_any_order_and_removal_restores_the_one_before() {
-    for order in [
-        [0, 1, 2],
-        [0, 2, 1],
-        [1, 0, 2],
-        [1, 2, 0],
-        [2, 0, 1],
-        [2, 1, 0],
-    ] {
+    for order in ORDERS {
         for last in [Active, Held, Lost, Replaced, Revoked] {
             let mut registry = Registry::new();
             let rows = order.map(|at| row(DAYS[at], [Held, Active, last][at]));
@@ -129,27 +143,100 @@ fn an_import_never_displaces_the_registrys_own_card() {
 }
 
 #[test]
-fn no_import_or_removal_undoes_an_officers_hold_or_a_loss() {
-    let mut registry = Registry::new();
-    registry.steps(&[row(DAYS[1], Active), CardStep::Hold, row(DAYS[0], Active)]);
-    for step in [row(DAYS[2], Active), removal(DAYS[1])] {
-        assert_eq!(registry.step(step), Err(CardRule::CardHeld));
+fn a_hold_outlasts_a_newer_import_until_its_release() {
+    let newer = || row(DAYS[2], Active);
+    let revoked = row_with(DAYS[1], |it| (it.state, it.on_hold) = (Revoked, true));
+    for steps in [
+        vec![row(DAYS[1], Held), newer()],
+        vec![newer(), row(DAYS[1], Held)],
+        vec![row(DAYS[1], Active), CardStep::Hold, newer()],
+        vec![revoked, newer()],
+    ] {
+        let mut registry = Registry::new();
+        registry.steps(&steps);
+        assert_eq!(registry.status(DAYS[2]), CardValidity::Held);
+        let apply = CardStep::Apply(CardGround::Damaged);
+        assert_eq!(registry.step(apply.clone()), Err(CardRule::CardHeld));
+        if steps.contains(&CardStep::Hold) {
+            assert_eq!(registry.step(removal(DAYS[1])), Err(CardRule::CardHeld));
+        }
+        registry.steps(&[CardStep::Release, apply]);
+        assert_eq!(registry.status(DAYS[2]), CardValidity::Valid);
+        assert!(!registry.states()[0].is_current());
     }
-    registry.steps(&[CardStep::Release, CardStep::ReportLost]);
-    assert_eq!(
-        registry.step(row(DAYS[1], Active)),
-        Err(CardRule::AlreadyImported)
-    );
-    assert_eq!(registry.step(removal(DAYS[1])), Err(CardRule::ReportedLost));
-    registry.steps(&life_cycle(CardGround::Lost));
-    assert_eq!(registry.states(), [Replaced, Lost, Active]);
 }
 
 #[test]
-fn a_revoked_card_cannot_be_removed_and_imported_as_valid() {
+fn a_loss_or_revocation_reaches_the_cards_issued_before_it() {
+    for (step, state) in [(CardStep::ReportLost, Lost), (CardStep::Revoke, Revoked)] {
+        for order in [[1, 2], [2, 1]] {
+            let mut registry = Registry::new();
+            registry.steps(&[row(DAYS[0], Active), step.clone()]);
+            registry.steps(&order.map(|at| row(DAYS[at], Active)));
+            assert_eq!(
+                registry.step(row(DAYS[2], Active)),
+                Err(CardRule::AlreadyImported)
+            );
+            let later = CalendarDate::in_viet_nam(NOON).next();
+            registry.now = later.midnight_in_viet_nam();
+            registry.steps(&[row(&later.to_string(), Active)]);
+            assert_eq!(registry.states(), [state, state, state, Active]);
+        }
+    }
+}
+
+#[test]
+fn a_lost_or_revoked_import_can_be_removed_but_no_card_becomes_valid() {
+    for (step, state) in [(CardStep::ReportLost, Lost), (CardStep::Revoke, Revoked)] {
+        let mut registry = Registry::new();
+        registry.steps(&[row(DAYS[0], Active), row(DAYS[2], Active), step]);
+        registry.steps(&[removal(DAYS[2])]);
+        for issued in &DAYS[1..] {
+            registry.steps(&[row(issued, Active)]);
+            assert_eq!(registry.states(), [state, state]);
+            registry.steps(&[removal(issued)]);
+        }
+        registry.steps(&[removal(DAYS[0])]);
+        registry.steps(&life_cycle(CardGround::FirstIssue));
+        assert_eq!(registry.states(), [Active]);
+    }
+}
+
+#[test]
+fn a_card_issued_after_a_death_is_imported_only_as_not_valid() {
     let mut registry = Registry::new();
-    registry.steps(&[row(DAYS[1], Active), CardStep::Revoke]);
-    assert_eq!(registry.step(removal(DAYS[1])), Err(CardRule::ReportedLost));
+    registry.cause(CardCause::Death);
+    assert_eq!(
+        registry.step(row("2026-11-02", Active)),
+        Err(CardRule::IssuedAfterDeath)
+    );
+    registry.steps(&[row("2026-11-01", Active), row("2026-11-02", Revoked)]);
+}
+
+#[test]
+fn the_law_dates_a_card_that_is_listed_as_expired() {
+    let mut registry = Registry::with(FeatureLevel::LATEST, "1999-05-17", NOON);
+    let expired = |at: usize| row_with(DAYS[at], |it| it.expiry = StatedExpiry::Passed);
+    registry.steps(&[expired(1)]);
+    assert_eq!(registry.card(1).expires(), Some(day("2024-05-17")));
+    assert_eq!(registry.step(expired(1)), Err(CardRule::AlreadyImported));
+    assert_eq!(registry.step(expired(2)), Err(CardRule::NotExpired));
+    registry.steps(&[row(DAYS[2], Active)]);
+    assert_eq!(registry.step(expired(2)), Err(CardRule::ImportDiffers));
+}
+
+#[test]
+fn a_date_that_a_lost_card_shares_is_never_valid() {
+    for states in [[Active, Lost], [Lost, Active]] {
+        let mut registry = Registry::new();
+        let pins = [registry.pin, registry.register("1990-05-17")];
+        for (pin, state) in pins.into_iter().zip(states) {
+            registry.pin = pin;
+            registry.steps(&[row(DAYS[1], state)]);
+        }
+        registry.merge(pins[0], pins[1]).unwrap();
+        assert_eq!(registry.status(DAYS[1]), CardValidity::Lost);
+    }
 }
 
 #[test]
@@ -158,7 +245,11 @@ fn the_same_row_under_a_new_pin_does_not_end_a_hold() {
     registry.steps(&[row(DAYS[1], Active), CardStep::Hold]);
     registry.cause(CardCause::NewPin);
     registry.pin = registry.record().pin.unwrap();
-    assert_eq!(registry.step(row(DAYS[1], Active)), Err(CardRule::CardHeld));
+    registry.steps(&[row(DAYS[1], Active)]);
+    let status = registry
+        .view
+        .card_validity(&registry.card(2), Serial(201), day(DAYS[2]));
+    assert_eq!(status.unwrap(), CardValidity::Held);
 }
 
 #[test]
@@ -189,51 +280,51 @@ fn a_record_change_has_the_same_effect_before_and_after_the_import() {
 }
 
 #[test]
-fn merged_records_have_one_card_and_parting_returns_both() {
-    for (records, days) in [
-        ([0, 1], [0, 1]),
-        ([0, 1], [1, 0]),
-        ([1, 0], [0, 1]),
-        ([1, 0], [1, 0]),
-    ] {
-        let mut registry = Registry::new();
-        let pins = [registry.pin, registry.register("1990-05-17")];
-        registry.merge(pins[0], pins[1]).unwrap();
-        for (record, at) in records.into_iter().zip(days) {
-            registry.pin = pins[record];
-            registry.steps(&[row(DAYS[at], Active)]);
+fn the_newer_card_of_merged_records_counts_in_any_order_and_parting_returns_both() {
+    let expired = row_with(DAYS[2], |it| {
+        it.expiry = StatedExpiry::On(day("2025-05-17"))
+    });
+    let rows = [Active, Held, Lost, Replaced, Revoked].map(|it| (row(DAYS[2], it), it));
+    for (newer, state) in rows.into_iter().chain([(expired, Active)]) {
+        for (order, kept) in ORDERS.into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
+            let mut registry = Registry::new();
+            let pins = [registry.pin, registry.register("1990-05-17")];
+            let rows = [row(DAYS[1], Active), newer.clone()];
+            for at in order {
+                if at == 2 {
+                    registry.merge(pins[kept], pins[1 - kept]).unwrap();
+                } else {
+                    registry.pin = pins[at];
+                    registry.steps(&rows[at..=at]);
+                }
+            }
+            assert_eq!(registry.states(), [Revoked, state], "{order:?} {kept}");
+            let last = registry.view.delivered_card(PersonId(kept as u64 + 1));
+            assert_eq!(last.unwrap().unwrap().pin, pins[1]);
+            registry
+                .duplicate(DuplicateStep::Part, pins[kept], pins[1 - kept].into())
+                .unwrap();
+            assert_eq!(registry.states(), [Active, state], "{order:?} {kept}");
         }
-        assert_eq!(registry.states(), [Revoked, Active]);
-        registry
-            .duplicate(DuplicateStep::Part, pins[0], pins[1].into())
-            .unwrap();
-        assert_eq!(registry.states(), [Active, Active]);
     }
 }
 
 #[test]
-fn a_merge_keeps_the_newer_of_two_imported_cards_unless_it_has_expired() {
-    for (kept, expired) in [(0, false), (1, false), (0, true), (1, true)] {
-        let mut registry = Registry::new();
-        let pins = [registry.pin, registry.register("1990-05-17")];
-        registry.pin = pins[0];
-        registry.steps(&[row(DAYS[1], Active)]);
-        registry.pin = pins[1];
-        let last = day(if expired { "2025-05-17" } else { "2030-05-17" });
-        registry.steps(&[row_with(DAYS[2], |it| it.expiry = StatedExpiry::On(last))]);
-        registry.merge(pins[kept], pins[1 - kept]).unwrap();
-        assert_eq!(
-            registry.states(),
-            if expired {
-                [Active, Revoked]
-            } else {
-                [Revoked, Active]
-            }
-        );
+fn parting_one_record_does_not_revive_a_card_older_than_anothers_lost_one() {
+    let mut registry = Registry::new();
+    let kept = registry.pin;
+    registry.steps(&[row(DAYS[0], Active)]);
+    let [second, third] = [1, 2].map(|at| {
+        registry.pin = registry.register("1990-05-17");
+        registry.steps(&[row(DAYS[at], Lost)]);
+        registry.merge(kept, registry.pin).unwrap();
+        registry.pin
+    });
+    for (pin, state) in [(third, Revoked), (second, Active)] {
         registry
-            .duplicate(DuplicateStep::Part, pins[kept], pins[1 - kept].into())
+            .duplicate(DuplicateStep::Part, kept, pin.into())
             .unwrap();
-        assert_eq!([1, 2].map(|id| registry.card(id).state), [Active, Active]);
+        assert_eq!(registry.states(), [state, Lost, Lost]);
     }
 }
 

@@ -91,7 +91,7 @@ impl Values {
                 birth_date_from_wire(date, "").map_err(cause)?;
             }
             Field::Name(_) => self.name.extend([text, " "]),
-            Field::State => card.state = state(text, card.expires)?.into(),
+            Field::State => card.state = state(text, card)?.into(),
             // No list of words could cover the ways of saying that a card is not valid.
             Field::Remark if card.state == 0 && text.contains(char::is_alphabetic) => {
                 let cause = "a remark may affect the card's validity: give its state, or ignore \
@@ -117,11 +117,15 @@ fn day(text: &str) -> Result<v1::Date, String> {
     date_from_wire(&date, "").map(|_| date).map_err(cause)
 }
 
-fn state(text: &str, expires: Option<v1::Date>) -> Result<CardState, &'static str> {
+fn state(text: &str, card: &mut v1::ExistingCard) -> Result<CardState, &'static str> {
     if is_one_of(text, EXPIRED) {
+        if card.expires.is_none() && !card.never_expires {
+            card.expired = true;
+            return Ok(CardState::Active);
+        }
         // Expiry is not a state, so only the date keeps such a card from being valid.
         let today = CalendarDate::in_viet_nam(banyan_client::new_key().made());
-        let last = expires.and_then(|it| date_from_wire(&it, "").ok());
+        let last = card.expires.and_then(|it| date_from_wire(&it, "").ok());
         return last
             .filter(|it| *it < today)
             .map(|_| CardState::Active)

@@ -15,6 +15,7 @@ fn read(input: &[u8], format: Format, settings: &Settings) -> Result<Vec<String>
             let card = step.existing.unwrap();
             let mut parts = Vec::from_iter(card.issued.iter().chain(&card.expires).map(date));
             parts.extend(card.never_expires.then(|| "never".to_owned()));
+            parts.extend(card.expired.then(|| "passed".to_owned()));
             parts.extend((card.state != 0).then(|| state(card.state())));
             parts.extend(card.name.map(|it| it.given));
             parts.join(" ")
@@ -61,7 +62,8 @@ fn a_doubtful_cell_refuses_only_its_row() {
         ("#,31/4/2021,,,", "issued: "),
         ("#,15/4/2021,2030,,", "expires: "),
         ("#,15/4/2021,,stolen,", "state: must be one of"),
-        ("#,15/4/2021,,expired,", "state: an expired card"),
+        ("#,15/4/2021,1/1/2099,expired,", "state: an expired card"),
+        ("#,15/4/2021,never,expired,", "state: an expired card"),
         ("#,15/4/2021,,,đã thu hồi năm 2023", "row: a remark"),
         ("#,15/4/2021,,,bị đánh cắp", "row: a remark"),
         ("#,15/4/2021,,,đã cắt góc", "row: a remark"),
@@ -73,6 +75,14 @@ fn a_doubtful_cell_refuses_only_its_row() {
         assert!(rows[0].starts_with(fault), "{row}: {rows:?}");
         assert_eq!(rows[1], "2016-02-01 2020-01-01 active");
     }
+}
+
+#[test]
+fn an_expired_card_needs_no_date() {
+    assert_eq!(
+        csv("pin,issued,state\n#,15/4/2021,Hết hạn"),
+        ["2021-04-15 passed active"]
+    );
 }
 
 #[test]

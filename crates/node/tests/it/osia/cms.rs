@@ -79,6 +79,47 @@ fn credentials_follow_the_card_life_cycle() {
     });
 }
 
+#[test]
+fn an_imported_card_is_suspended_while_an_older_one_is_on_hold() {
+    let cluster = TestCluster::start_unformed(1, "").formed();
+    cluster.run(async {
+        let osia = Osia::new(&cluster, HOME);
+        let (_, pin) = enroll(&osia, "An").await;
+        let mut registry = cluster.centre(0).await;
+        let mut submit = async |key, kind, day, state: CardState| {
+            let step = v1::CardCommand {
+                existing: Some(v1::ExistingCard {
+                    issued: Some(v1::Date {
+                        year: 2025,
+                        month: 4,
+                        day,
+                    }),
+                    state: state.into(),
+                    ..Default::default()
+                }),
+                reason: "list".into(),
+                ..step(&pin, kind)
+            };
+            let response = registry
+                .submit(people::submission(key, command("C06", "1", step)))
+                .await;
+            accepted(response.unwrap().into_inner().outcome.unwrap()).unwrap();
+        };
+        submit(1, CardStep::Import, 1, CardState::Held).await;
+        submit(2, CardStep::Import, 2, CardState::Active).await;
+        let read = credential("GET", "/201");
+        let shown = osia.ok(&read, Value::Null).await;
+        assert_eq!(shown["status"], "SUSPENDED");
+        assert_eq!(shown["issuedDate"], "2025-04-02T00:00:00+07:00");
+        osia.with(DOCUMENT, DECISION)
+            .ok(&credential("POST", "/101/unsuspend"), Value::Null)
+            .await;
+        assert_eq!(osia.ok(&read, Value::Null).await["status"], "ACTIVE");
+        submit(3, CardStep::RemoveImport, 2, CardState::Unspecified).await;
+        assert_eq!(osia.send(&read, Value::Null).await.status, 404);
+    });
+}
+
 impl Office<'_> {
     async fn file(&self) -> v1::Card {
         let query = v1::GetCardsRequest {
