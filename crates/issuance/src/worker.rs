@@ -3,6 +3,7 @@
 //! Each lease has a new serial, and the registry accepts a package only for the latest. The worker
 //! can therefore be killed or paused at any point without causing a second valid card.
 
+use std::error::Error as _;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -356,8 +357,29 @@ fn write_package(
         }
         Err(error) if error.is_signer() => Err(WorkerError::Signer(error)),
         Err(error) => Ok(v1::CardCommand {
-            reason: format!("returned by production: {error}"),
+            reason: return_reason(&error),
             ..step(&job.card, CardStep::Return, serial)
         }),
+    }
+}
+
+/// Includes the cause, which tells the office what to capture again.
+fn return_reason(error: &ProduceError) -> String {
+    match error.source() {
+        Some(cause) => format!("returned by production: {error}: {cause}"),
+        None => format!("returned by production: {error}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_card::image::ImageError;
+
+    use super::*;
+
+    #[test]
+    fn a_returned_file_says_what_is_wrong_with_its_image() {
+        let reason = return_reason(&ProduceError::Portrait(ImageError::BlankPortrait));
+        assert!(reason.contains("portrait is blank"), "{reason}");
     }
 }

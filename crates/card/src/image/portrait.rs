@@ -45,10 +45,8 @@ pub(super) fn accept(photo: Decoded, file: &[u8]) -> Result<Portrait, ImageError
     if portrait.image.height < HEIGHT_MIN {
         let [width, height] = turned(size, orientation(file));
         Err(ImageError::TinyPortrait(width, height))
-    } else if is_blank(&portrait.image) {
-        Err(ImageError::BlankPortrait)
     } else {
-        Ok(portrait)
+        portrait.unless_blank()
     }
 }
 
@@ -59,9 +57,16 @@ pub(crate) struct Portrait {
 }
 
 impl Portrait {
-    /// Converts a stored image without judging it again: earlier releases accepted more.
+    /// Converts a stored image of any size. Release 0.2.0 also stored small and blank ones.
     pub(crate) fn new(file: &[u8]) -> Result<Self, ImageError> {
-        Self::crop(decode(Kind::Portrait, file)?, file)
+        Self::crop(decode(Kind::Portrait, file)?, file)?.unless_blank()
+    }
+
+    fn unless_blank(self) -> Result<Self, ImageError> {
+        if is_blank(&self.image) {
+            return Err(ImageError::BlankPortrait);
+        }
+        Ok(self)
     }
 
     /// Lowers the quality, then the size, until the file fits.

@@ -14,7 +14,10 @@ fn png(width: u32, height: u32, colour: ColorType) -> Vec<u8> {
     let mut encoder = png::Encoder::new(&mut file, width, height);
     encoder.set_color(colour);
     encoder.set_depth(png::BitDepth::Sixteen);
-    let samples = vec![99; (2 * width * height) as usize * colour.samples()];
+    // Two shades, so that it is not a blank portrait.
+    let shades = (0..width * height).map(|i| if i % width < width / 2 { 99 } else { 255 });
+    let samples =
+        Vec::from_iter(shades.flat_map(|it| std::iter::repeat_n(it, 2 * colour.samples())));
     encoder
         .write_header()
         .unwrap()
@@ -27,7 +30,7 @@ fn jpeg(progressive: bool) -> Vec<u8> {
     let mut file = Vec::new();
     let mut encoder = jpeg_encoder::Encoder::new(&mut file, 50);
     encoder.set_progressive(progressive);
-    let pixels: Vec<_> = (0..65 * 67 * 3).map(|i| i as u8).collect();
+    let pixels: Vec<_> = (0..65 * 67 * 3).map(|i| (i % 195 * 3) as u8).collect();
     encoder
         .encode(&pixels, 65, 67, jpeg_encoder::ColorType::Rgb)
         .unwrap();
@@ -111,10 +114,7 @@ fn a_palette_of_partial_or_too_many_colours_is_refused() {
 fn portraits_that_earlier_releases_stored_become_a_jpeg_in_dg2() {
     let mut f = Fixture::new();
     f.images.fingers = vec![(10, wsq())];
-    let mut grey_jpeg = Vec::new();
-    jpeg_encoder::Encoder::new(&mut grey_jpeg, 50)
-        .encode(&[9; 64 * 64], 64, 64, jpeg_encoder::ColorType::Luma)
-        .unwrap();
+    let grey_jpeg = crate::portraits::photo(64, 64, |x, _| if x < 9 { 0 } else { 200 });
     for portrait in [
         png(129, 641, ColorType::GrayscaleAlpha),
         png(64, 64, ColorType::Rgba),

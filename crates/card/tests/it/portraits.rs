@@ -1,5 +1,6 @@
 //! From a photo to a portrait.
 
+use banyan_card::ProduceError;
 use banyan_card::image::{ImageError, portrait_rgb, prepare_portrait, synthetic};
 use jpeg_encoder::{ColorType, Encoder};
 use rand::{Rng, SeedableRng, rngs::StdRng};
@@ -57,7 +58,15 @@ fn photos_are_cropped_and_scaled_without_distortion() {
 
 #[test]
 fn blank_and_tiny_photos_are_refused() {
-    let mut rng = StdRng::seed_from_u64(1);
+    let (mut f, mut rng) = (Fixture::new(), StdRng::seed_from_u64(1));
+    // Release 0.2.0 stored such files, so production must refuse them too.
+    let mut is_never_signed = |file| {
+        f.images.portrait = file;
+        matches!(
+            f.produce(&person()),
+            Err(ProduceError::Portrait(ImageError::BlankPortrait))
+        )
+    };
     for file in [
         photo(480, 640, |_, _| 0),
         photo(480, 640, |_, _| 255),
@@ -71,6 +80,7 @@ fn blank_and_tiny_photos_are_refused() {
             prepare_portrait(&file).err(),
             Some(ImageError::BlankPortrait)
         );
+        assert!(is_never_signed(file));
     }
     for (width, height) in [(64, 64), (239, 900), (900, 319)] {
         let refusal = prepare_portrait(&photo(width, height, |x, _| x as u8)).unwrap_err();
@@ -78,6 +88,7 @@ fn blank_and_tiny_photos_are_refused() {
             refusal,
             ImageError::TinyPortrait(width.into(), height.into())
         );
+        assert!(is_never_signed(photo(width, height, |_, _| 0)));
     }
 }
 

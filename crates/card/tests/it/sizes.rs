@@ -11,7 +11,7 @@ use crate::portraits::photo;
 #[test]
 fn noise_and_long_texts_fit_every_chip() {
     let (mut f, mut rng) = (Fixture::new(), StdRng::seed_from_u64(1));
-    f.images.portrait = photo(480, 640, |_, _| rng.random());
+    f.images.portrait = photo(480, 640, |x, _| if x < 16 { 0 } else { rng.random() });
     f.images.fingers = [2, 7]
         .map(|at| (at, photo(800, 750, |_, _| rng.random())))
         .into();
