@@ -102,13 +102,25 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let session = Session::open(global, Usual::Nobody)?;
     let card = file_of(&session, &pin, 0, "card capture").await?;
     let latest = card.capture.unwrap_or_default();
+    let mut earlier = capture.clone();
+    if entry.write.is_retry()
+        && let Some(portrait) = unconverted_portrait(&arguments.images)
+        && latest.images.contains(&portrait)
+        && let Some(image) = earlier
+            .images
+            .iter_mut()
+            .find(|it| it.position == portrait.position)
+    {
+        *image = portrait;
+    }
     // If the earlier attempt took effect, repeat its command exactly to get its outcome.
     let repeats = entry.write.is_retry()
         && Text::<200>::optional(&capture.features) == Text::optional(&latest.features)
-        && capture
+        && earlier
             .images
             .iter()
             .all(|image| latest.images.contains(image));
+    let capture = if repeats { earlier } else { capture };
     let round = latest.round + u32::from(!repeats);
     let command = entry.command(v1::CardCommand {
         card: card.card,
@@ -132,6 +144,21 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
 /// may contain a person's name.
 pub(crate) fn read_images(directory: &Path, faults: &mut Faults) -> io::Result<Vec<v1::CardImage>> {
     let mut images = Vec::new();
+    for (position, path) in image_files(directory)? {
+        match read_image(&path, position) {
+            Ok(content) => images.push(v1::CardImage {
+                position: position.code(),
+                content: content.into(),
+            }),
+            Err(error) => faults.add(&position.word(), error.to_string()),
+        }
+    }
+    images.sort_by_key(|image| image.position);
+    Ok(images)
+}
+
+fn image_files(directory: &Path) -> io::Result<Vec<(ImagePosition, PathBuf)>> {
+    let mut files = Vec::new();
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         let name = path
@@ -150,16 +177,19 @@ pub(crate) fn read_images(directory: &Path, faults: &mut Faults) -> io::Result<V
         let Ok(position) = find(ImagePosition::ALL, ImagePosition::label, stem) else {
             continue;
         };
-        match read_image(&path, position) {
-            Ok(content) => images.push(v1::CardImage {
-                position: position.code(),
-                content: content.into(),
-            }),
-            Err(error) => faults.add(&position.word(), error.to_string()),
-        }
+        files.push((position, path));
     }
-    images.sort_by_key(|image| image.position);
-    Ok(images)
+    Ok(files)
+}
+
+/// The portrait as release 0.2.0 names it: by the hash of the file before conversion.
+fn unconverted_portrait(directory: &Path) -> Option<v1::CapturedImage> {
+    let mut files = image_files(directory).ok()?.into_iter();
+    let (position, path) = files.find(|file| file.0 == ImagePosition::Portrait)?;
+    let (position, content) = (position.code(), fs::read(path).ok()?.into());
+    images::capture(1, &[v1::CardImage { position, content }])
+        .images
+        .pop()
 }
 
 pub(crate) fn read_image(path: &Path, position: ImagePosition) -> io::Result<Vec<u8>> {
