@@ -26,8 +26,6 @@ pub(crate) enum Exit {
     Partial = 8,
     /// The key of an encrypted data directory is missing or wrong.
     EncryptionKey = 9,
-    /// An HSM rejected its PIN, or would lock on another attempt. Never retry automatically.
-    TokenPin = 10,
 }
 
 impl From<Exit> for ExitCode {

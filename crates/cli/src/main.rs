@@ -57,7 +57,7 @@ struct Cli {
 const ENDINGS: &str = "\
 Exit codes: 0 success, 1 failure, 2 invalid request, 3 rejected by the registry, 4 not found, 5 \
 unavailable (retry), 6 outcome unknown (retry with the same key), 7 permission denied, 8 partial \
-success, 9 encryption key missing or wrong, 10 HSM PIN rejected (do not retry).
+success, 9 encryption key missing or wrong.
 See docs/cli.md for the --json output formats.";
 
 #[derive(Debug, Subcommand)]

@@ -74,8 +74,9 @@ impl PinGuard {
         if version.is_some() && version == std::fs::read_to_string(directory.join(Self::FILE)).ok()
         {
             let message = "the token rejected this PIN earlier, so it was not tried again";
-            return Err(Failure::new(Exit::TokenPin, message)
-                .with_advice("Write the correct PIN to --token-pin-file."));
+            return Err(
+                Failure::usage(message).with_advice("Write the correct PIN to --token-pin-file.")
+            );
         }
         Ok(Self {
             directory: directory.into(),
@@ -94,15 +95,15 @@ impl PinGuard {
     }
 }
 
-/// Uses `exit` unless the PIN is at fault.
+/// Uses `exit` unless the PIN is at fault, which must never invite a retry.
 pub(super) fn signer_failure(error: &SignerError, exit: Exit) -> Failure {
     let (exit, advice) = match error {
         SignerError::WrongPin => (
-            Exit::TokenPin,
+            Exit::Usage,
             "Correct --token-pin-file first: tokens lock after a few wrong PINs.",
         ),
         SignerError::PinBlocked => (
-            Exit::TokenPin,
+            Exit::Usage,
             "Log in or reset the PIN with the HSM vendor's tool.",
         ),
         SignerError::Read { .. } | SignerError::KeyMismatch => (
