@@ -14,7 +14,7 @@ use x509_parser::prelude::X509Name;
 
 use self::profile::{Issuer, Role};
 use crate::certificate::{check_validity, extension};
-use crate::crypto::{P256, PrivateKey, PublicKey, Scheme};
+use crate::crypto::{P256, PrivateKey, PublicKey, Scheme, balanced};
 use crate::signer::{read_key, read_pem, short_id};
 use crate::tlv::{CONTEXT_0, bits, descend, integer, sequence, tlv};
 use crate::{Pkcs11, SignerError, token::TokenKey};
@@ -68,7 +68,8 @@ pub fn init(dir: impl AsRef<Path>) -> Result<(), AuthorityError> {
         expires: PrimitiveDateTime::MAX.assume_utc(),
     };
     let body = profile::body(Role::Csca, &issuer.name, &public, &issuer);
-    let certificate = signed_pem("CERTIFICATE", &body, issuer.scheme, &key.sign(&body)?);
+    let signature = balanced(|| key.sign(&body))?;
+    let certificate = signed_pem("CERTIFICATE", &body, issuer.scheme, &signature);
     save(dir.as_ref(), "csca.pem", &certificate, Some(&key))
 }
 

@@ -1,6 +1,6 @@
 //! The limits that a certificate puts on its key (ICAO 9303 part 12).
 
-use time::OffsetDateTime;
+use time::{OffsetDateTime, UtcOffset};
 use x509_parser::asn1_rs::oid;
 use x509_parser::prelude::{ASN1Time, FromDer, X509Certificate};
 
@@ -11,6 +11,13 @@ pub(crate) const USAGE_PERIOD: &[u8] = &oid!(raw 2.5.29.16);
 pub(crate) const DOCUMENT_TYPES: &[u8] = &oid!(raw 2.23.136.1.1.6.2);
 /// The document code in the MRZ of our cards.
 pub(crate) const DOCUMENT_TYPE: &[u8] = b"ID";
+
+/// Formats a time for a message, such as `2020-01-01 00:00:00 UTC`.
+pub(crate) fn utc(at: &OffsetDateTime) -> String {
+    let at = at.checked_to_offset(UtcOffset::UTC).unwrap_or(*at);
+    let (hour, minute, second) = at.to_hms();
+    format!("{} {hour:02}:{minute:02}:{second:02} UTC", at.date())
+}
 
 pub(crate) fn check_validity(
     certificate: &X509Certificate<'_>,

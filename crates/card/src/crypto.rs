@@ -9,7 +9,7 @@ use ring::rand::{SecureRandom, SystemRandom};
 use x509_parser::asn1_rs::Oid;
 use x509_parser::objects::{oid_registry, oid2sn};
 
-pub(crate) use curve::{CURVES, Curve, P256, P384, der_signature};
+pub(crate) use curve::{CURVES, Curve, P256, P384, balanced, der_signature};
 pub(crate) use key::{PrivateKey, PublicKey};
 pub(crate) use scheme::{Hash, Method, Scheme};
 

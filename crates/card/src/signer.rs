@@ -7,7 +7,7 @@ use time::{Date, Duration, OffsetDateTime};
 use x509_parser::prelude::{FromDer, Pem, X509Certificate};
 use zeroize::Zeroizing;
 
-use crate::certificate::{check_usage, check_validity, is_document_signer};
+use crate::certificate::{check_usage, check_validity, is_document_signer, utc};
 use crate::crypto::{PrivateKey, PublicKey, Scheme, Unsupported};
 use crate::{Pkcs11, Trust, TrustError, package::read_bounded, sod::sha256, token::TokenKey};
 
@@ -25,7 +25,10 @@ pub enum SignerError {
         path: PathBuf,
         expected: &'static str,
     },
-    #[error("the certificate has expired or is not yet valid: it runs from {from} to {until}")]
+    #[error(
+        "the certificate has expired or is not yet valid: it runs from {} to {}",
+        utc(.from), utc(.until)
+    )]
     Validity {
         from: OffsetDateTime,
         until: OffsetDateTime,
@@ -59,7 +62,7 @@ pub enum SignerError {
     Unsupported(#[from] Unsupported),
     #[error("the certificate's {0} is malformed")]
     Extension(&'static str),
-    #[error("the key may only sign within its usage period, from {from} to {until}")]
+    #[error("the key may only sign within its usage period, from {} to {}", utc(.from), utc(.until))]
     UsagePeriod {
         from: OffsetDateTime,
         until: OffsetDateTime,

@@ -2,9 +2,10 @@
 
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use banyan_io::pkcs11::{self, LoginError};
+use cryptoki::context::{self, CInitializeArgs, CInitializeFlags};
 use cryptoki::error::{Error, RvError};
 use cryptoki::mechanism::rsa::{PkcsMgfType, PkcsPssParams};
 use cryptoki::mechanism::{Mechanism, MechanismType};
@@ -13,9 +14,17 @@ use cryptoki::session::Session;
 
 use crate::SignerError;
 use crate::crypto::{
-    CURVES, Curve, Hash, Method, PublicKey, Scheme, Unsupported, der_signature, random,
+    CURVES, Curve, Hash, Method, PublicKey, Scheme, Unsupported, balanced, der_signature, random,
 };
 use crate::tlv::{OID, tlv};
+
+/// Cloned for as long as a session is open, so that no module is restarted under one.
+static IN_USE: LazyLock<Mutex<Arc<()>>> = LazyLock::new(Mutex::default);
+
+struct Login {
+    session: Session,
+    _in_use: Arc<()>,
+}
 
 /// The location of a key in a PKCS#11 token.
 #[derive(Clone)]
@@ -37,8 +46,8 @@ impl Pkcs11 {
         algorithm: &str,
         certify: impl FnOnce(&PublicKey) -> Result<(), E>,
     ) -> Result<(), E> {
-        let session = self.login(true)?;
-        if !self.find_keys(&session)?.is_empty() {
+        let session = &self.login(true)?.session;
+        if !self.find_keys(session)?.is_empty() {
             return Err(SignerError::KeyExists(self.key_label.clone()).into());
         }
         let (mechanism, mut public) = generation(algorithm).map_err(SignerError::from)?;
@@ -64,7 +73,7 @@ impl Pkcs11 {
         let (public, private) = session
             .generate_key_pair(&mechanism, &public, &private)
             .map_err(SignerError::Token)?;
-        let result = read_public(&session, public)
+        let result = read_public(session, public)
             .map_err(E::from)
             .and_then(|key| certify(&key));
         if result.is_err() {
@@ -76,18 +85,20 @@ impl Pkcs11 {
 
     /// Returns the public key with the same label, or `None` if the private key does not exist.
     pub(crate) fn public_key(&self) -> Result<Option<PublicKey>, SignerError> {
-        let session = self.login(false)?;
-        if self.find_keys(&session)?.is_empty() {
+        let session = &self.login(false)?.session;
+        if self.find_keys(session)?.is_empty() {
             return Ok(None);
         }
         let found =
             session.find_objects(&[Attribute::Class(ObjectClass::PUBLIC_KEY), self.label()])?;
-        read_public(&session, only(&found, "public key", &self.key_label)?).map(Some)
+        read_public(session, only(&found, "public key", &self.key_label)?).map(Some)
     }
 
-    fn login(&self, writable: bool) -> Result<Session, SignerError> {
+    fn login(&self, writable: bool) -> Result<Login, SignerError> {
+        let _in_use = Arc::clone(&IN_USE.lock().unwrap_or_else(PoisonError::into_inner));
         let session = pkcs11::login(&self.module, &self.token, &self.pin, writable);
-        session.map_err(|error| match error {
+        let login = session.map(|session| Login { session, _in_use });
+        login.map_err(|error| match error {
             LoginError::Module(source) => SignerError::Module {
                 path: self.module.clone(),
                 source,
@@ -101,6 +112,18 @@ impl Pkcs11 {
             LoginError::WrongPin => SignerError::WrongPin,
             LoginError::Token(error) => error.into(),
         })
+    }
+
+    /// Some modules notice that a token is back only when they are initialised again.
+    fn restart_module(&self) -> Result<(), Error> {
+        let mut in_use = IN_USE.lock().unwrap_or_else(PoisonError::into_inner);
+        if Arc::get_mut(&mut in_use).is_none() {
+            return Ok(());
+        }
+        let module = context::Pkcs11::new(&self.module)?;
+        // This fails if the last restart could not initialise the module.
+        let _ = module.clone().finalize();
+        module.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK))
     }
 
     fn find_keys(&self, session: &Session) -> Result<Vec<ObjectHandle>, SignerError> {
@@ -128,9 +151,11 @@ pub(crate) struct TokenKey {
 
 #[derive(Default)]
 struct Connection {
-    session: Option<(Session, ObjectHandle)>,
+    session: Option<(Login, ObjectHandle)>,
     /// A rejected PIN is never presented again.
     pin_rejected: bool,
+    /// The last login found the token absent or failing.
+    token_failed: bool,
 }
 
 impl TokenKey {
@@ -147,7 +172,7 @@ impl TokenKey {
             .connection
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        if let Some((session, key)) = &connection.session
+        if let Some((Login { session, .. }, key)) = &connection.session
             && let Ok(signature) = sign(session, *key, scheme, message)
         {
             return Ok(signature);
@@ -157,23 +182,28 @@ impl TokenKey {
         if connection.pin_rejected {
             return Err(SignerError::WrongPin);
         }
+        if connection.token_failed {
+            // The login reports a module that still fails.
+            let _ = self.location.restart_module();
+        }
         let opened = self.connect();
+        connection.token_failed = opened.as_ref().is_err_and(SignerError::is_transient);
         connection.pin_rejected = matches!(opened, Err(SignerError::WrongPin));
-        let (session, key) = connection.session.insert(opened?);
+        let (Login { session, .. }, key) = connection.session.insert(opened?);
         sign(session, *key, scheme, message).map_err(|error| match error {
             Error::Pkcs11(RvError::KeyTypeInconsistent, _) => SignerError::KeyMismatch,
             error => error.into(),
         })
     }
 
-    fn connect(&self) -> Result<(Session, ObjectHandle), SignerError> {
-        let session = self.location.login(false)?;
+    fn connect(&self) -> Result<(Login, ObjectHandle), SignerError> {
+        let login = self.location.login(false)?;
         let key = only(
-            &self.location.find_keys(&session)?,
+            &self.location.find_keys(&login.session)?,
             "key",
             &self.location.key_label,
         )?;
-        Ok((session, key))
+        Ok((login, key))
     }
 }
 
@@ -186,9 +216,11 @@ fn sign(
 ) -> Result<Vec<u8>, Error> {
     let digest = hash.digest(message);
     match method {
-        Method::Ecdsa => session
-            .sign(&Mechanism::Ecdsa, key, &digest)
-            .map(|plain| der_signature(&plain)),
+        Method::Ecdsa => balanced(|| {
+            session
+                .sign(&Mechanism::Ecdsa, key, &digest)
+                .map(|plain| der_signature(&plain))
+        }),
         Method::Pkcs1 => session.sign(&Mechanism::RsaPkcs, key, &hash.digest_info(message)),
         Method::Pss { salt } => {
             let (hash_alg, mgf) = match hash {

@@ -37,7 +37,7 @@ pub enum TrustError {
     Revoked,
     #[error("none of the revocation lists is from the signer's CSCA")]
     NoCrl,
-    #[error("the CSCA's revocation list has been out of date since {0}")]
+    #[error("the CSCA's revocation list has been out of date since {}", crate::certificate::utc(.0))]
     StaleCrl(OffsetDateTime),
 }
 

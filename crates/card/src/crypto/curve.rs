@@ -114,6 +114,19 @@ impl Curve {
     }
 }
 
+/// Signs again if r and s differ in length by two bytes or more. About one signature in 500 does,
+/// and pymrtd rejects it although it is valid. A deterministic token keeps its signature.
+pub(crate) fn balanced<E>(sign: impl Fn() -> Result<Vec<u8>, E>) -> Result<Vec<u8>, E> {
+    for _ in 0..4 {
+        let signature = sign()?;
+        let [r, s] = [0, 1].map(|index| descend(&signature, &[0, index]).map_or(0, <[u8]>::len));
+        if r.abs_diff(s) < 2 {
+            return Ok(signature);
+        }
+    }
+    sign()
+}
+
 /// Converts a signature from the concatenation of r and s.
 pub(crate) fn der_signature(plain: &[u8]) -> Vec<u8> {
     let (r, s) = plain.split_at(plain.len() / 2);
@@ -144,10 +157,14 @@ fn domain<C: PrimeCurveParams>() -> [Vec<u8>; 5] {
 
 fn sign<C: PrimeCurveParams + EcdsaCurve>(secret: &[u8], digest: &[u8]) -> Option<Vec<u8>> {
     let secret = SecretKey::<C>::from_slice(secret).ok()?.to_nonzero_scalar();
-    let (signature, _) =
-        hazmat::sign_prehashed_rfc6979::<C, sha2::Sha512>(&secret, digest, &random::<32>()?);
-    let (r, s) = signature.split_bytes();
-    Some(sequence(&[&integer(&r), &integer(&s)]))
+    let signature = balanced::<()>(|| {
+        let entropy = random::<32>().ok_or(())?;
+        let (signature, _) =
+            hazmat::sign_prehashed_rfc6979::<C, sha2::Sha512>(&secret, digest, &entropy);
+        let (r, s) = signature.split_bytes();
+        Ok(sequence(&[&integer(&r), &integer(&s)]))
+    });
+    signature.ok()
 }
 
 fn verify<C>(point: &[u8], digest: &[u8], signature: &[u8]) -> Option<()>

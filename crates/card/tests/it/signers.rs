@@ -1,5 +1,7 @@
 //! Key files, tokens, rotation and outside CSCAs.
 
+use std::fs;
+
 use banyan_card::*;
 use cryptoki::context::{CInitializeArgs, CInitializeFlags};
 use cryptoki::{object::Attribute, session::UserType, types::AuthPin};
@@ -78,6 +80,25 @@ fn usage_period_and_document_types_are_enforced() {
             let result = format!("{:?}", open(&f));
             assert!(result.contains(expected), "{result}");
         }
+    }
+}
+
+#[test]
+fn limits_are_reported_in_utc() {
+    let (from, until) = (
+        datetime!(2020-01-01 0:00 UTC),
+        datetime!(2021-03-01 6:05:09 +7),
+    );
+    let period = "from 2020-01-01 00:00:00 UTC to 2021-02-28 23:05:09 UTC";
+    for (error, end) in [
+        (SignerError::Validity { from, until }, period),
+        (SignerError::UsagePeriod { from, until }, period),
+        (
+            TrustError::StaleCrl(from).into(),
+            "since 2020-01-01 00:00:00 UTC",
+        ),
+    ] {
+        assert!(error.to_string().ends_with(end), "{error}");
     }
 }
 
@@ -317,6 +338,50 @@ fn interop_softhsm_signs_rotates_and_reconnects() {
         session.logout().unwrap();
         assert!(matches!(f.signer.check(), Err(SignerError::WrongPin)));
         session.login(UserType::User, Some(new)).unwrap();
+    }
+    drop(session);
+    leave_the_last_pin_attempt(&f, &token);
+    outlast_an_absent_token(&f, &token);
+}
+
+/// SoftHSM never locks a PIN, but it reports the flags that its token file holds.
+fn leave_the_last_pin_attempt(f: &Fixture, token: &Pkcs11) {
+    const FLAGS_RECORD: &[u8] = b"\x80\0SK\0\0\0\0\0\0\0\x02";
+    let directory = fs::read_dir("tokens").unwrap().next().unwrap().unwrap();
+    let path = directory.path().join("token.object");
+    // Bits 16 to 18 of the flags: few attempts left, one left, locked.
+    for (flags, pin, is_blocked) in [
+        (2, "000000", true),
+        (2, "123456", true),
+        (4, "123456", true),
+        (1, "123456", false),
+    ] {
+        let mut file = fs::read(&path).unwrap();
+        let record = file.windows(12).position(|it| it == FLAGS_RECORD).unwrap();
+        file[record + 17] = flags;
+        // A new generation number makes SoftHSM read the file again.
+        file[5] += 1;
+        fs::write(&path, &file).unwrap();
+        let token = Pkcs11 {
+            pin: pin.into(),
+            ..token.clone()
+        };
+        match Signer::from_pkcs11(f.path("two.pem"), &token) {
+            Err(error @ SignerError::PinBlocked) => assert!(is_blocked && !error.is_transient()),
+            result => assert!(!is_blocked && result.is_ok(), "{result:?}"),
+        }
+        // Any login attempt rewrites the file.
+        assert_eq!(fs::read(&path).unwrap() == file, is_blocked);
+    }
+}
+
+fn outlast_an_absent_token(f: &Fixture, token: &Pkcs11) {
+    let signer = Signer::from_pkcs11(f.path("two.pem"), token).unwrap();
+    for failures in [1, 3] {
+        fs::rename("tokens", "away").unwrap();
+        assert!((0..failures).all(|_| signer.check().unwrap_err().is_transient()));
+        fs::rename("away", "tokens").unwrap();
+        signer.check().unwrap();
     }
 }
 
