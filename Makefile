@@ -254,7 +254,12 @@ test-datasets: rocksdb ## Run the tests on the real fingerprints and faces in BA
 
 test-interop: rocksdb test-tools ## Install other programs and test against them: S3, an HSM, sign-in, SOAP, card readers, a browser
 	@$(build_env)
-	$(call run_tests,--ignored $(INTEROP))
+	if [ -n "$${PYMRTD_DIR:-}" ]; then
+	  PYMRTD_DIR=$$(realpath "$$PYMRTD_DIR")
+	else
+	  echo "test-interop: skipping pymrtd. Set PYMRTD_DIR; see docs/reference/card-signing.md."
+	fi
+	$(call run_tests,--ignored $(INTEROP) $(if $(PYMRTD_DIR),,--skip interop_pymrtd))
 	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth
 
 test-domain: deps ## Run only the tests of the registry's rules; needs no RocksDB

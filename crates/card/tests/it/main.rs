@@ -9,6 +9,7 @@ mod images;
 mod layouts;
 mod packages;
 mod portraits;
+mod pymrtd;
 mod scans;
 mod signers;
 mod sizes;
