@@ -37,13 +37,21 @@ pub fn check(image: &Grey) -> Result<(), Refusal> {
     let mut map = vec![None; columns * rows];
     for (i, ridges) in map.iter_mut().enumerate() {
         let (x, y) = (MARGIN + i % columns * BLOCK, MARGIN + i / columns * BLOCK);
-        let block = Block {
+        let start = y * image.width + x;
+        let mut block = Block {
             image,
-            start: y * image.width + x,
+            start,
+            rows: Default::default(),
         };
-        if block.difference(3, 0).max(block.difference(0, 3))
-            >= CONTRAST_MIN * (BLOCK * BLOCK) as u32
+        for (row, line) in block
+            .rows
+            .iter_mut()
+            .zip(image.pixels[start..].chunks(image.width))
         {
+            row.copy_from_slice(&line[..BLOCK]);
+        }
+        let has_contrast = |x, y| block.difference(x, y) >= CONTRAST_MIN * (BLOCK * BLOCK) as u32;
+        if has_contrast(3, 0) || has_contrast(0, 3) {
             textured += 1;
             *ridges = block.ridges();
         }
@@ -95,6 +103,7 @@ fn continuous(map: &[Option<Ridges>], columns: usize) -> Vec<Ridges> {
 struct Block<'a> {
     image: &'a Grey,
     start: usize,
+    rows: [[u8; BLOCK]; BLOCK],
 }
 
 impl Block<'_> {
@@ -103,8 +112,9 @@ impl Block<'_> {
         let normal =
             (energy(1, 1) - energy(1, -1)).atan2(2.0 * (energy(1, 0) - energy(0, 1))) / 2.0;
         let (sin, cos) = normal.sin_cos();
-        let shifted =
-            |x: f32, y: f32| self.difference(x.round() as isize, y.round() as isize) as f32;
+        // The same as `f32::round`, which is a library call.
+        let round = |it: f32| (f64::from(it) + 0.5_f64.copysign(it.into())) as isize;
+        let shifted = |x, y| self.difference(round(x), round(y)) as f32;
         let along = shifted(-4.0 * sin, 4.0 * cos);
         // The difference peaks at half a period and falls to a trough at a whole one.
         let (mut peak, mut previous) = (0.0_f32, 0.0);
@@ -124,14 +134,23 @@ impl Block<'_> {
     /// Returns the sum of absolute differences from the block at an offset.
     fn difference(&self, x: isize, y: isize) -> u32 {
         let Grey { width, pixels, .. } = self.image;
-        let other = self.start.wrapping_add_signed(y * *width as isize + x);
-        let row = |offset: usize| {
-            let pairs = pixels[self.start + offset..][..BLOCK]
-                .iter()
-                .zip(&pixels[other + offset..][..BLOCK]);
-            // An overflow check would prevent vectorisation.
-            pairs.fold(0_u32, |sum, (a, b)| sum.wrapping_add(a.abs_diff(*b).into()))
-        };
-        (0..BLOCK).map(|y| row(y * width)).sum()
+        let mut at = self.start.wrapping_add_signed(y * *width as isize + x);
+        let mut total = 0_u32;
+        // An overflow check would prevent vectorisation.
+        for rows in self.rows.as_chunks::<4>().0 {
+            let mut other = [[0; BLOCK]; 4];
+            for row in &mut other {
+                row.copy_from_slice(&pixels[at..at.wrapping_add(BLOCK)]);
+                at = at.wrapping_add(*width);
+            }
+            for (a, b) in rows.iter().zip(&other) {
+                total = total.wrapping_add(
+                    a.iter()
+                        .zip(b)
+                        .fold(0_u32, |sum, (a, b)| sum.wrapping_add(a.abs_diff(*b).into())),
+                );
+            }
+        }
+        total
     }
 }

@@ -7,12 +7,14 @@ mod encode;
 mod entropy;
 mod huffman;
 mod reader;
+mod synthesis;
 mod wavelet;
 
 pub use self::encode::{encode, is_plain};
 use self::huffman::{Coefficients, Table};
 use self::reader::Reader;
-use self::wavelet::{Filters, Layout};
+use self::synthesis::Rows;
+use self::wavelet::{Filters, Region};
 use crate::Grey;
 
 /// The maximum of width times height, which bounds decoding time and memory.
@@ -134,32 +136,31 @@ impl Decoder {
         } = self.frame.ok_or(Cause::Missing("frame header"))?;
         let filters = self.filters.ok_or(Cause::Missing("transform table"))?;
         let bins = self.bins.ok_or(Cause::Missing("quantisation table"))?;
-        let layout = Layout::new(width, height);
-        let mut plane = vec![0.0; width * height];
-        let (mut nonzero, mut done) = (self.coefficients.nonzero.into_iter().peekable(), 0);
-        for (band, bins) in layout
-            .bands
-            .iter()
-            .zip(bins)
-            .filter(|(_, bins)| bins.width > 0.0)
-        {
-            for row in band.rows(width) {
-                let end = done + row.len();
-                while let Some((at, bin)) = nonzero.next_if(|(at, _)| (*at as usize) < end) {
-                    plane[row.start + at as usize - done] = bins.value(bin);
-                }
-                done = end;
+        let (mut rest, mut done, mut index) = (&self.coefficients.nonzero[..], 0, 0);
+        let mut rows = Rows::new(Region::whole(width, height), &[], &filters, &mut |band| {
+            let (bins, start) = (bins[index], done);
+            if bins.width > 0.0 {
+                done += band.x.length * band.y.length;
             }
-        }
+            let (nonzero, later) = rest.split_at(rest.partition_point(|it| (it.0 as usize) < done));
+            (rest, index) = (later, index + 1);
+            Rows::Band {
+                bins,
+                nonzero,
+                start,
+            }
+        });
         if done != self.coefficients.count {
             return Err(Cause::CoefficientCount);
         }
-        filters.join(&mut plane, width, &layout);
-        // Adding 2^23 leaves the rounded value in the lowest bits. A cast would not vectorise.
-        let pixels = plane
-            .iter()
-            .map(|sample| ((sample * scale + mean).clamp(0.0, 255.0) + 8_388_608.0).to_bits() as u8)
-            .collect();
+        let (mut row, mut pixels) = (vec![0.0; width], Vec::with_capacity(width * height));
+        for _ in 0..height {
+            rows.next(&mut row);
+            // Adding 2^23 leaves the rounded value in the lowest bits. A cast would not vectorise.
+            pixels.extend(row.iter().map(|sample| {
+                ((sample * scale + mean).clamp(0.0, 255.0) + 8_388_608.0).to_bits() as u8
+            }));
+        }
         Ok(Decoded {
             image: Grey {
                 width,
@@ -197,6 +198,7 @@ impl Frame {
 }
 
 /// The quantiser of one subband. A subband with a width of zero is not transmitted.
+#[derive(Clone, Copy)]
 struct Bins {
     centre: f32,
     width: f32,
@@ -217,9 +219,10 @@ impl Bins {
             .collect()
     }
 
+    /// `bin` is not zero.
     fn value(&self, bin: i32) -> f32 {
-        let magnitude = self.width * (bin.abs() as f32 - self.centre) + self.zero_width / 2.0;
-        bin.signum() as f32 * magnitude
+        let bin = bin as f32;
+        1_f32.copysign(bin) * (self.width * (bin.abs() - self.centre) + self.zero_width / 2.0)
     }
 }
 

@@ -37,8 +37,12 @@ pub fn encode(image: &Grey, bytes_max: usize) -> Option<Vec<u8>> {
     if width.min(height) < SIDE_MIN || width.max(height) > 0xffff || pixels.len() > PIXELS_MAX {
         return None;
     }
-    let mean = (pixels.iter().map(|it| usize::from(*it)).sum::<usize>() / pixels.len()) as u8;
-    let reach = pixels.iter().map(|it| it.abs_diff(mean)).max()?.max(1);
+    // `PIXELS_MAX` rules out overflow, and a check would prevent vectorisation.
+    let sum = pixels
+        .iter()
+        .fold(0_u32, |sum, it| sum.wrapping_add((*it).into()));
+    let mean = (sum as usize / pixels.len()) as u8;
+    let reach = pixels.iter().map(|it| it.abs_diff(mean)).fold(1, u8::max);
     let (mean, scale) = (f32::from(mean), f32::from(reach) / 128.0);
     let mut plane: Vec<_> = pixels
         .iter()
@@ -151,16 +155,20 @@ fn write(mut file: Vec<u8>, frame: &[u8], bands: &[Band], step: f32) -> Vec<u8> 
         for band in &bands[range] {
             let width = step * band.weight;
             table.extend([width, ZERO_BIN * width].map(decimal).as_flattened());
-            let (threshold, mut rest) = (ZERO_BIN * width / 2.0, &band.samples[..]);
-            while let Some(at) = rest.iter().position(|it| it.abs() > threshold) {
-                block.zeros(zeros + at);
-                block.value(
-                    ((rest[at].abs() - threshold) / width + 1.0) as u16,
-                    rest[at] < 0.0,
-                );
-                (zeros, rest) = (0, &rest[at + 1..]);
+            let threshold = ZERO_BIN * width / 2.0;
+            for samples in band.samples.chunks(64) {
+                let (mut marks, mut next) = (exceeding(samples, threshold), 0);
+                while marks != 0 {
+                    let at = marks.trailing_zeros() as usize;
+                    block.zeros(zeros + at - next);
+                    block.value(
+                        ((samples[at].abs() - threshold) / width + 1.0) as u16,
+                        samples[at] < 0.0,
+                    );
+                    (zeros, next, marks) = (0, at + 1, marks & (marks - 1));
+                }
+                zeros += samples.len() - next;
             }
-            zeros += rest.len();
         }
         block.zeros(zeros);
         block
@@ -172,6 +180,18 @@ fn write(mut file: Vec<u8>, frame: &[u8], bands: &[Band], step: f32) -> Vec<u8> 
     entropy::write(&mut file, 1, &blocks[1..]);
     file.extend(END.to_be_bytes());
     file
+}
+
+/// One bit for each of up to 64 samples, found without branches.
+fn exceeding(samples: &[f32], threshold: f32) -> u64 {
+    let mut flags = [[0; 8]; 8];
+    for (flag, sample) in flags.as_flattened_mut().iter_mut().zip(samples) {
+        *flag = u8::from(sample.abs() > threshold);
+    }
+    // The product gathers the lowest bit of each byte in the highest byte.
+    u64::from_le_bytes(
+        flags.map(|it| (u64::from_le_bytes(it).wrapping_mul(0x0102_0408_1020_4080) >> 56) as u8),
+    )
 }
 
 pub(super) fn segment(file: &mut Vec<u8>, marker: u16, content: &[u8]) {

@@ -5,6 +5,8 @@ use std::iter::repeat_n;
 use super::{Cause, DecodeError, Reader};
 
 const BAD_CODE: Cause = Cause::Corrupt("Huffman code");
+/// Codes of up to this length are looked up in a table.
+const SHORT_BITS: u8 = 10;
 
 #[derive(Default)]
 pub(super) struct Coefficients {
@@ -18,8 +20,31 @@ pub(super) struct Table {
     counts: Vec<u8>,
     /// In code order.
     symbols: Vec<u8>,
-    /// The symbol and length of the code that each byte starts with, for codes of up to 8 bits.
-    short: Vec<(u8, u8)>,
+    /// The code that each value of [`SHORT_BITS`] bits starts with.
+    short: Vec<Short>,
+}
+
+#[derive(Clone, Copy)]
+struct Short {
+    length: u8,
+    value: i8,
+    /// The number of coefficients, or 0 for an escape or an invalid symbol.
+    count: u8,
+}
+
+impl Short {
+    fn new(symbol: u8, length: u8) -> Self {
+        let (value, count) = match symbol {
+            1..=100 => (0, symbol),
+            107..=254 => (symbol.wrapping_sub(180) as i8, 1),
+            _ => (0, 0),
+        };
+        Self {
+            length,
+            value,
+            count,
+        }
+    }
 }
 
 impl Table {
@@ -31,12 +56,14 @@ impl Table {
         let symbols = segment
             .take(counts.iter().copied().map(usize::from).sum())?
             .to_vec();
-        let lengths = (1..=8)
+        let lengths = (1..=SHORT_BITS)
             .zip(&counts)
             .flat_map(|(length, &count)| repeat_n(length, count.into()));
         let short = lengths
             .zip(&symbols)
-            .flat_map(|(length, &symbol)| repeat_n((symbol, length), 256 >> length))
+            .flat_map(|(length, &symbol)| {
+                repeat_n(Short::new(symbol, length), 1 << (SHORT_BITS - length))
+            })
             .collect();
         Ok(Self {
             counts,
@@ -58,6 +85,9 @@ impl Table {
             unread: 0,
         };
         while !bits.only_padding_remains() {
+            if self.decode_short(&mut bits, output, limit)? {
+                continue;
+            }
             let (value, count) = match self.symbol(&mut bits)? {
                 run @ 1..=100 => (0, run.into()),
                 101 => (bits.read(8)?, 1),
@@ -81,17 +111,45 @@ impl Table {
         Ok(())
     }
 
-    fn symbol(&self, bits: &mut Bits<'_, '_>) -> Result<u8, DecodeError> {
-        if let &[next @ ..=0xfe, ..] = bits.file.rest()
-            && let ahead = (u16::from_be_bytes([bits.byte, next]) >> bits.unread) as u8
-            && let Some(&(symbol, length)) = self.short.get(usize::from(ahead))
+    /// Decodes short codes from the next few bytes, and returns whether there were any. It stops
+    /// before 0xff, escapes and errors, which are read bit by bit.
+    fn decode_short(
+        &self,
+        bits: &mut Bits<'_, '_>,
+        output: &mut Coefficients,
+        limit: usize,
+    ) -> Result<bool, DecodeError> {
+        let Some(ahead) = bits.file.rest().first_chunk::<8>() else {
+            return Ok(false);
+        };
+        let available =
+            bits.unread + 8 * ahead[..7].iter().position(|it| *it == 0xff).unwrap_or(7) as u32;
+        let mut window =
+            ((u64::from(bits.byte) << 56) | (u64::from_be_bytes(*ahead) >> 8)) << (8 - bits.unread);
+        let (mut used, mut count, mut end) = (0, output.count, output.nonzero.len());
+        while used + u32::from(SHORT_BITS) <= available
+            && let Some(code) = self.short.get((window >> (64 - SHORT_BITS)) as usize)
+            && code.count > 0
+            && count + usize::from(code.count) <= limit
         {
-            let crosses = u32::from(length) > bits.unread;
-            bits.file.take(crosses.into())?;
-            bits.byte = if crosses { next } else { bits.byte };
-            bits.unread = bits.unread.wrapping_sub(length.into()) % 8;
-            return Ok(symbol);
+            // Taking a run of zeros off again is faster than an unpredictable branch.
+            output.nonzero.push((count as u32, code.value.into()));
+            end += usize::from(code.value != 0);
+            output.nonzero.truncate(end);
+            count += usize::from(code.count);
+            used += u32::from(code.length);
+            window <<= code.length;
         }
+        output.count = count;
+        let taken = bits
+            .file
+            .take(used.saturating_sub(bits.unread).div_ceil(8) as usize)?;
+        bits.byte = *taken.last().unwrap_or(&bits.byte);
+        bits.unread = bits.unread.wrapping_sub(used) % 8;
+        Ok(used > 0)
+    }
+
+    fn symbol(&self, bits: &mut Bits<'_, '_>) -> Result<u8, DecodeError> {
         // `rank` counts from the first code of the current length.
         let (mut rank, mut shorter) = (0, 0);
         for count in self.counts.iter().copied().map(usize::from) {

@@ -73,3 +73,11 @@ fn a_print_at_another_resolution_must_be_scaled() {
     assert_eq!(doubled.scaled_from(1_000), print);
     assert_eq!(check(&print.scaled_from(900)), Err(Refusal::Spacing));
 }
+
+#[test]
+fn a_block_can_be_compared_up_to_the_last_row() {
+    assert_eq!(
+        check(&draw(64, 64, |_, y| 4 * y as u8)),
+        Err(Refusal::NoRidges)
+    );
+}

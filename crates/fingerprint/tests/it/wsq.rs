@@ -193,3 +193,21 @@ fn comments_and_trailing_data_are_noticed() {
         &[&FILE[..2], b"\xff\xa8\0\x06Name", &FILE[2..]].concat()
     ));
 }
+
+#[test]
+fn filters_padded_with_zero_taps_give_the_same_image() {
+    let at = marker(0xa4);
+    let (low, high) = (&FILE[at + 6..][..5 * 6], &FILE[at + 36..][..4 * 6]);
+    let header = [0xff, 0xa4, 0, 4 + 32 * 6, 31, 31];
+    let file = [
+        &FILE[..at],
+        &header,
+        low,
+        &[0; 11 * 6],
+        high,
+        &[0; 12 * 6],
+        &FILE[at + 60..],
+    ]
+    .concat();
+    assert_eq!(decode(&file).unwrap().image, decode(FILE).unwrap().image);
+}
