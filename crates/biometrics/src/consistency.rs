@@ -2,20 +2,14 @@
 
 use banyan_fingerprint::{Grey, slap_fingers};
 
-use crate::comparison::EVIDENCE_MIN;
-use crate::edges::{EdgeTable, Placement};
+use crate::edges::EdgeTable;
+use crate::hand;
 use crate::probe::single_score;
 use crate::slap::Slap;
-use crate::{Fingers, Template, VERIFY_THRESHOLD};
+use crate::{Fingers, Template};
 
 /// Above the 1:1 threshold, because ten fingers make 45 pairs and one person's fingers are alike.
 const REPEAT_THRESHOLD: f32 = 11.0;
-/// Far below the 1:1 threshold, because the finger's place and direction must fit too.
-const SLAP_THRESHOLD: f32 = 3.0;
-/// The cosine of the angle by which a finger with a low score may turn away from its hand.
-const PARALLEL_MIN: f32 = 0.85;
-/// The least distance between two fingers, in pixels: about half the width of a child's.
-const SPACING_MIN: f32 = 100.0;
 
 /// What a capture's own images say about its rolled fingers, by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
@@ -30,8 +24,9 @@ pub struct Consistency {
 }
 
 impl Consistency {
-    /// Checks rolled fingers of known position. `slap` returns the image of a position from 13 to 15.
-    pub fn of(rolled: &Fingers, slap: impl Fn(u8) -> Option<Grey>) -> Self {
+    /// Checks rolled fingers of known position. `image` returns the image of a position: 1 to 10
+    /// for the source of a template, and 13 to 15 for the flat images.
+    pub fn of(rolled: &Fingers, image: impl Fn(u8) -> Option<Grey>) -> Self {
         let (positions, templates): (Vec<_>, Vec<_>) = rolled.iter().unzip();
         let mut result = Self::default();
         for (i, template) in templates.iter().enumerate() {
@@ -41,11 +36,12 @@ impl Consistency {
         }
         for position in 13..=15 {
             let present = |wanted: &u8| rolled.iter().find(|it| it.0 == *wanted);
-            let hand = Vec::from_iter(slap_fingers(position).iter().filter_map(present));
-            if hand.is_empty() {
+            let fingers = Vec::from_iter(slap_fingers(position).iter().map(present));
+            if fingers.iter().all(Option::is_none) {
                 continue;
             }
-            let checked = slap(position).map(|image| check_hand(&hand, &Slap::extract(&image)));
+            let checked =
+                image(position).map(|flat| hand::check(&fingers, &Slap::extract(&flat), &image));
             let (found, agrees) = checked.unwrap_or_default();
             result.confirmed.extend(found);
             result.mismatched.extend((!agrees).then_some(position));
@@ -64,36 +60,4 @@ pub fn same_finger<'a>(
     others.into_iter().position(|other| {
         finger == other || single_score(finger, other, table.similarity(other)) >= REPEAT_THRESHOLD
     })
-}
-
-/// Takes fingers from left to right. Returns those that are in the image, and whether it agrees.
-fn check_hand(hand: &[(u8, &Template)], slap: &Slap) -> (Vec<u8>, bool) {
-    let best = Vec::from_iter(hand.iter().map(|it| slap.find(it.1)));
-    // The hand may lie at any angle, so its fingers say which way is right.
-    let [x, y] = best
-        .iter()
-        .flatten()
-        .fold([0.0; 2], |sum: [f32; 2], (score, place)| {
-            [0, 1].map(|i| sum[i] + score.clamp(0.0, VERIFY_THRESHOLD).powi(2) * place.right[i])
-        });
-    let across = |[u, v]: [f32; 2]| (u * x + v * y) / x.hypot(y);
-    // Low scores alone could all be chance.
-    let mut agrees = best.iter().flatten().any(|it| it.0 >= VERIFY_THRESHOLD);
-    let (mut found, mut previous) = (Vec::new(), f32::MIN);
-    for (&(position, template), best) in hand.iter().zip(best) {
-        // An unclear finger that is not found proves nothing, either way.
-        let is_clear = template.reliable_count() >= EVIDENCE_MIN;
-        let fits = |(score, place): &(f32, Placement)| {
-            *score >= VERIFY_THRESHOLD
-                || is_clear && *score >= SLAP_THRESHOLD && across(place.right) >= PARALLEL_MIN
-        };
-        if let Some((_, place)) = best.filter(fits) {
-            agrees &= across(place.centre) >= previous + SPACING_MIN;
-            previous = across(place.centre);
-            found.push(position);
-        } else {
-            agrees &= !is_clear;
-        }
-    }
-    (found, agrees)
 }

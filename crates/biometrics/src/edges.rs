@@ -7,6 +7,7 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
+use crate::placement::{Anchor, Placement};
 use crate::template::{MINUTIAE_MAX, Minutia, Template};
 
 const LENGTH: Range<f32> = 15.0..120.0;
@@ -82,29 +83,26 @@ impl<'a> EdgeTable<'a> {
 
     /// Where the probe lies in the reference when they are best aligned.
     pub(crate) fn place(&self, reference: &Template) -> Option<Placement> {
-        let (
-            _,
-            Pair {
-                probe,
-                reference,
-                rotation,
-                ..
-            },
-        ) = self.align(reference)?;
-        let (sin, cos) = f32::from(rotation).to_radians().sin_cos();
-        let [x, y] = centre(self.minutiae);
-        let [x, y] = [x - f32::from(probe.x), y - f32::from(probe.y)];
-        Some(Placement {
-            centre: [
-                f32::from(reference.x) + x * cos - y * sin,
-                f32::from(reference.y) + x * sin + y * cos,
-            ],
-            right: [cos, sin],
-        })
+        Some(
+            self.align(reference)?
+                .1
+                .anchor()
+                .locate(centre(self.minutiae)),
+        )
     }
 
-    /// Returns the score, and the pair on which the prints are aligned.
-    fn align(&self, reference: &Template) -> Option<(f32, Pair)> {
+    /// The likeliest alignments, each with its support.
+    pub(crate) fn anchors(&self, reference: &Template) -> Vec<(u32, Anchor)> {
+        let pairs = self.best_pairs(&self.hits(reference), reference.minutiae());
+        pairs
+            .iter()
+            .take(2 * ALIGNMENTS)
+            .map(|it| (it.aligned_support(&pairs), it.anchor()))
+            .collect()
+    }
+
+    /// The two pairs of minutiae that each pair of similar edges votes for.
+    fn hits(&self, reference: &Template) -> Vec<[u16; 2]> {
         let mut hits = Vec::with_capacity(2_048);
         for edge in &*reference.edges {
             let [start, end] = [0, 1].map(|i| usize::from(self.starts[usize::from(edge.key) + i]));
@@ -117,6 +115,12 @@ impl<'a> EdgeTable<'a> {
                     .map(|ends| [pair(ends, 0), pair(ends, 1)]),
             );
         }
+        hits
+    }
+
+    /// Returns the score, and the pair on which the prints are aligned.
+    fn align(&self, reference: &Template) -> Option<(f32, Pair)> {
+        let hits = self.hits(reference);
         let pairs = self.best_pairs(&hits, reference.minutiae());
         let (support, anchor) = pairs
             .iter()
@@ -167,14 +171,6 @@ impl<'a> EdgeTable<'a> {
     }
 }
 
-/// The place of one print in another.
-#[derive(Clone, Copy)]
-pub(crate) struct Placement {
-    pub(crate) centre: [f32; 2],
-    /// The unit vector along the print's own x axis.
-    pub(crate) right: [f32; 2],
-}
-
 /// Two minutiae that may be the same.
 #[derive(Clone, Copy)]
 struct Pair {
@@ -187,6 +183,18 @@ struct Pair {
 }
 
 impl Pair {
+    fn anchor(&self) -> Anchor {
+        let (sin, cos) = f32::from(self.rotation).to_radians().sin_cos();
+        let [origin, centre] = [self.probe, self.reference].map(|it| [it.x, it.y].map(f32::from));
+        Anchor {
+            origin,
+            place: Placement {
+                centre,
+                right: [cos, sin],
+            },
+        }
+    }
+
     /// Aligns the prints on this pair and sums the support of the pairs that then coincide.
     fn aligned_support(&self, pairs: &[Self]) -> u32 {
         let (sin, cos) = f32::from(self.rotation).to_radians().sin_cos();

@@ -3,12 +3,17 @@
 //! The image is not cut into fingers, which may touch, lean, be absent or show their lower joints.
 //! Instead, a finger is compared with overlapping windows of all the image's minutiae.
 
+use std::cell::OnceCell;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use banyan_fingerprint::Grey;
 
-use crate::edges::{EdgeTable, Placement};
+use crate::edges::{EdgeTable, centre};
+use crate::placement::Placement;
 use crate::probe::single_score;
+use crate::ridges::Ridges;
 use crate::template::{self, Minutia, SIDE_MAX, Template};
 
 /// The width and height of a flat fingertip, in pixels.
@@ -18,12 +23,19 @@ const STEP: usize = 75;
 const OVERLAP: usize = 40;
 /// The windows that get a full comparison.
 const WINDOWS_COMPARED: usize = 3;
+/// The alignments from which ridges are followed.
+const ANCHORS_FOLLOWED: usize = 30;
 
-/// Windows and their bottom left corners.
-pub(crate) struct Slap(Vec<([u16; 2], Template)>);
+pub(crate) struct Slap<'a> {
+    image: &'a Grey,
+    pub(crate) minutiae: Vec<Minutia>,
+    /// Windows and their bottom left corners.
+    windows: Vec<([u16; 2], Template)>,
+    ridges: OnceCell<Ridges>,
+}
 
-impl Slap {
-    pub(crate) fn extract(image: &Grey) -> Self {
+impl<'a> Slap<'a> {
+    pub(crate) fn extract(image: &'a Grey) -> Self {
         let minutiae = minutiae(image);
         let starts = |side: usize, window: u16| {
             let end = side.saturating_sub(window.into()) + STEP;
@@ -41,13 +53,19 @@ impl Slap {
                 );
             }
         }
-        Self(windows)
+        Self {
+            image,
+            minutiae,
+            windows,
+            ridges: OnceCell::new(),
+        }
     }
 
     /// Returns the best score of a finger, and where it then lies in the image.
     pub(crate) fn find(&self, finger: &Template) -> Option<(f32, Placement)> {
         let table = EdgeTable::new(finger);
-        let mut ranked = Vec::from_iter(self.0.iter().map(|it| (table.similarity(&it.1), it)));
+        let mut ranked =
+            Vec::from_iter(self.windows.iter().map(|it| (table.similarity(&it.1), it)));
         ranked.sort_by(|a, b| b.0.total_cmp(&a.0));
         let (score, (corner, window)) = ranked
             .into_iter()
@@ -57,6 +75,37 @@ impl Slap {
         let mut placement = table.place(window)?;
         placement.centre = [0, 1].map(|i| placement.centre[i] + f32::from(corner[i]));
         Some((score, placement))
+    }
+
+    /// Returns the best correlation of a finger's ridges at a `possible` place, and that place.
+    /// `image` is the one that the template was extracted from.
+    pub(crate) fn find_by_ridges(
+        &self,
+        finger: &Template,
+        image: &Grey,
+        possible: impl Fn(Placement) -> bool,
+    ) -> Option<(f32, Placement)> {
+        let (table, middle) = (EdgeTable::new(finger), centre(finger.minutiae()));
+        let mut anchors = Vec::new();
+        for (corner, window) in &self.windows {
+            for (support, mut anchor) in table.anchors(window) {
+                anchor.place.centre = [0, 1].map(|i| anchor.place.centre[i] + f32::from(corner[i]));
+                anchors.extend(possible(anchor.locate(middle)).then_some((support, anchor)));
+            }
+        }
+        anchors.sort_by_key(|it| Reverse(it.0));
+        // Overlapping windows propose the same pairs.
+        let mut seen = BTreeSet::new();
+        anchors.retain(|(_, it)| {
+            seen.insert([it.origin, it.place.centre].map(|it| it.map(f32::to_bits)))
+        });
+        let rolled = Ridges::new(&template::crop(image, template::window(image))?);
+        let flat = self.ridges.get_or_init(|| Ridges::new(self.image));
+        anchors
+            .into_iter()
+            .take(ANCHORS_FOLLOWED)
+            .map(|(_, anchor)| (rolled.follow(flat, anchor), anchor.locate(middle)))
+            .max_by(|a, b| a.0.total_cmp(&b.0))
     }
 }
 

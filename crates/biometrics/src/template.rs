@@ -25,7 +25,7 @@ pub(crate) const MINUTIAE_MAX: usize = 64;
 /// Minutiae below this quality are mostly false, and only fill a template up to [`FILL`].
 const QUALITY_MIN: u8 = 12;
 const FILL: usize = 25;
-const QUALITY_RELIABLE: u8 = 25;
+pub(crate) const QUALITY_RELIABLE: u8 = 25;
 /// A rolled finger fits in 1.6 inches. Larger images are cropped, which bounds extraction time.
 pub(crate) const SIDE_MAX: usize = 800;
 const PARALLEL_PAIRS_MAX: usize = 160;
@@ -160,8 +160,7 @@ impl fmt::Debug for Template {
     }
 }
 
-/// Finds all minutiae in some columns and rows of an image.
-pub(crate) fn detect(image: &Grey, [columns, rows]: [Range<usize>; 2]) -> Vec<Minutia> {
+pub(crate) fn crop(image: &Grey, [columns, rows]: [Range<usize>; 2]) -> Option<Grey> {
     let lines = image
         .pixels()
         .chunks_exact(image.width())
@@ -171,7 +170,16 @@ pub(crate) fn detect(image: &Grey, [columns, rows]: [Range<usize>; 2]) -> Vec<Mi
         .flat_map(|line| &line[columns.clone()])
         .copied()
         .collect();
-    let Ok(image) = GrayImage::new(&pixels, columns.len(), rows.len(), PPI) else {
+    Grey::new(columns.len(), rows.len(), pixels)
+}
+
+/// Finds all minutiae in some columns and rows of an image.
+pub(crate) fn detect(image: &Grey, area: [Range<usize>; 2]) -> Vec<Minutia> {
+    let part = crop(image, area);
+    let Some(Ok(image)) = part
+        .as_ref()
+        .map(|it| GrayImage::new(it.pixels(), it.width(), it.height(), PPI))
+    else {
         return Vec::new();
     };
     let minutiae = detect_minutiae(image).into_iter().map(|found| Minutia {
@@ -201,7 +209,7 @@ fn uncrowded(minutiae: &[Minutia]) -> &[Minutia] {
 }
 
 /// Returns the [`SIDE_MAX`] adjacent columns, and likewise rows, that have the most detail.
-fn window(image: &Grey) -> [Range<usize>; 2] {
+pub(crate) fn window(image: &Grey) -> [Range<usize>; 2] {
     let (mut columns, mut rows) = (vec![0; image.width()], vec![0; image.height()]);
     for (line, row) in image.pixels().chunks_exact(image.width()).zip(&mut rows) {
         for (pair, column) in line.windows(2).zip(&mut columns) {

@@ -49,6 +49,48 @@ impl Client {
         }
     }
 
+    /// Whether a finger of an earlier capture, whose position `rolled` lacks, was rolled for another
+    /// position of the same hand.
+    pub async fn has_moved_finger(
+        &self,
+        rolled: &[Sample],
+        earlier: &[Sample],
+    ) -> Result<bool, Error> {
+        for hand in [1..=5, 6..=10] {
+            let missing = hand.clone().filter(|it| find(rolled, *it).is_none());
+            let mut comparisons = Vec::new();
+            for reference in missing.filter_map(|it| find(earlier, it)) {
+                for finger in hand.clone().filter_map(|it| find(rolled, it)) {
+                    comparisons.push(self.is_moved(finger, reference, earlier));
+                }
+            }
+            if try_join_all(comparisons).await?.contains(&true) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Neighbouring fingers can be alike, so one that also matches its own position has not moved.
+    async fn is_moved(
+        &self,
+        finger: &Sample,
+        from: &Sample,
+        earlier: &[Sample],
+    ) -> Result<bool, Error> {
+        let relabelled = Sample {
+            kind: from.kind,
+            ..finger.clone()
+        };
+        if self.matches(relabelled, from).await? != Some(true) {
+            return Ok(false);
+        }
+        let Some(own) = earlier.iter().find(|it| it.kind == finger.kind) else {
+            return Ok(true);
+        };
+        Ok(self.matches(finger.clone(), own).await? != Some(true))
+    }
+
     /// Returns a probe in which the ABIS counts each finger once, however often it was scanned.
     pub async fn without_repeats(&self, fingers: &[Sample]) -> Result<Vec<Sample>, Error> {
         if fingers.len() < 2 || self.status().await?["checks_captures"] == true {

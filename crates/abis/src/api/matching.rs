@@ -103,7 +103,7 @@ pub(super) fn verify(database: &Database, request: &Request) -> Reply {
         .iter()
         .all(|it| matches!(it.kind, Kind::Finger(13..)))
     {
-        return check_capture(&probe.fingers, &second);
+        return check_capture(&probe.fingers, &first, &second);
     }
     // Clients check a portrait by comparing it with itself.
     let reference = if first == second {
@@ -115,15 +115,18 @@ pub(super) fn verify(database: &Database, request: &Request) -> Reply {
 }
 
 /// Compares rolled fingers with each other and with their slaps. The score counts those confirmed.
-fn check_capture(rolled: &Fingers, slaps: &[Sample]) -> Reply {
+fn check_capture(rolled: &Fingers, prints: &[Sample], slaps: &[Sample]) -> Reply {
     if rolled.is_empty() || rolled.iter().any(|(position, _)| position == 0) {
         return Err(Failure::invalid(
             "slaps are compared only with single fingers of known position",
         ));
     }
     let found = Consistency::of(rolled, |position| {
-        let slap = slaps.iter().find(|it| it.kind == Kind::Finger(position))?;
-        image::fingerprint(&slap.image).ok()
+        let samples = if position <= 10 { prints } else { slaps };
+        let sample = samples
+            .iter()
+            .find(|it| it.kind == Kind::Finger(position))?;
+        image::fingerprint(&sample.image).ok()
     });
     let decision = found.repeated.is_empty() && found.mismatched.is_empty();
     let score = Score {
@@ -219,6 +222,7 @@ fn search(database: &Database, request: &Request, probes: &[&Templates]) -> Repl
     let mut entries = database.index().snapshot()?;
     entries.retain(|it| wanted(it));
     let threshold = threshold(request, matcher.identify_threshold(entries.len()))?;
+    tracing::debug!(encounters = entries.len(), "searching");
     let mut hits = Vec::new();
     for probe in probes {
         if !probe.fingers.is_empty() {

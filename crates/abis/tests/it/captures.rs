@@ -80,6 +80,14 @@ async fn a_capture_is_checked_against_itself() {
                 assert_eq!(found.confirmed.len(), 2 - expected.0);
             }
         }
+        let earlier = [2, 3, 4].map(|it| sample(it, it));
+        for (index, moved) in [(2, false), (3, true)] {
+            let rolled = [sample(2, index), sample(4, 4)];
+            assert_eq!(
+                client.has_moved_finger(&rolled, &earlier).await.unwrap(),
+                moved
+            );
+        }
     }
 }
 

@@ -18,6 +18,7 @@ pub(crate) struct Subject {
     pub(crate) probe: Fingers,
     /// The images of `enrolled`, by position.
     pub(crate) images: BTreeMap<u8, Grey>,
+    pub(crate) probe_images: BTreeMap<u8, Grey>,
 }
 
 impl Subject {

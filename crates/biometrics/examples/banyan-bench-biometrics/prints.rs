@@ -36,7 +36,10 @@ pub(crate) fn load(data: &Path, parity: u32) -> Result<(Vec<Subject>, Value)> {
                 subject.enrolled.insert(row.finger_position, template)?;
                 subject.images.insert(row.finger_position, image);
             }
-            Ok((template, _)) => subject.probe.insert(row.finger_position, template)?,
+            Ok((template, image)) => {
+                subject.probe.insert(row.finger_position, template)?;
+                subject.probe_images.insert(row.finger_position, image);
+            }
             Err(reason) => *refused.entry(reason.to_string()).or_default() += 1,
         }
     }

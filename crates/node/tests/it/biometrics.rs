@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use banyan_domain::cards::CardRule;
-use banyan_fingerprint::synthetic::side_by_side;
+use banyan_fingerprint::synthetic::{print, side_by_side};
 use banyan_fingerprint::wsq;
 use banyan_issuance::images::generated_impression as scans;
 use banyan_issuance::requests::{command, step};
@@ -129,6 +129,28 @@ fn a_renewal_that_mixes_in_another_persons_fingers_stops_every_time() {
         bureau.apply(&holder, Damaged, &mixed);
         assert_eq!(bureau.findings(&holder), [(Duplicate, other.clone())]);
         bureau.step(&holder, Confirm).unwrap();
+    }
+}
+
+#[test]
+fn a_renewal_stops_if_a_finger_declared_missing_is_rolled_as_its_neighbour() {
+    let mut bureau = Bureau::start();
+    bureau.add_matcher();
+    let holder = bureau.person(register);
+    bureau.apply(&holder, FirstIssue, &scans(1, 1));
+    bureau.produce(&holder);
+    bureau.step(&holder, Deliver).unwrap();
+    let mut images = scans(1, 2);
+    let hand = side_by_side(&[3, 4, 5].map(|it| print(1, it, 30)));
+    images[10].content = wsq::encode(&hand, 40_000).unwrap().into();
+    images.remove(1);
+    for (position, expected) in [(2, vec![(Mismatch, holder.clone())]), (3, vec![])] {
+        images[1].position = position;
+        bureau.apply(&holder, Damaged, &images);
+        assert_eq!(bureau.findings(&holder), expected);
+        if !expected.is_empty() {
+            bureau.step(&holder, Confirm).unwrap();
+        }
     }
 }
 

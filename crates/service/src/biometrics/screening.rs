@@ -89,7 +89,12 @@ async fn compare_with_reference(
         return Ok(false);
     };
     let (kind, score) = match gallery.verify(&reference, fingers).await? {
-        Some(it) if it.matched => return Ok(true),
+        Some(it) if it.matched => {
+            if !Box::pin(has_moved_finger(gallery, &reference, fingers)).await? {
+                return Ok(true);
+            }
+            (FindingKind::Mismatch, it.score.unwrap_or_default())
+        }
         Some(it) => (FindingKind::Mismatch, it.score.unwrap_or_default()),
         None if is_unusable(gallery, reference.checks.enrolment).await? => return Ok(false),
         None => (FindingKind::Inconclusive, 0.0),
@@ -103,6 +108,26 @@ async fn compare_with_reference(
         score,
     ));
     Ok(false)
+}
+
+/// Whether a finger that is declared missing was rolled for another position.
+async fn has_moved_finger(
+    gallery: Gallery<'_>,
+    reference: &Card,
+    fingers: &[Sample],
+) -> Result<bool> {
+    if fingers.len() == 10 {
+        return Ok(false);
+    }
+    let earlier = gallery
+        .samples(reference.checks.enrolment)
+        .await?
+        .unwrap_or_default();
+    gallery
+        .client
+        .has_moved_finger(fingers, &earlier)
+        .await
+        .map_err(unavailable)
 }
 
 /// Whether the matcher lists no templates for a capture, and also refuses its prints.
