@@ -6,6 +6,7 @@ mod access;
 mod captures;
 mod client;
 mod compatibility;
+mod concurrency;
 mod faces;
 mod fixture;
 mod osia;
