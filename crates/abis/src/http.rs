@@ -55,7 +55,12 @@ pub(crate) async fn respond(shared: Arc<Shared>, caller: Caller, request: Reques
 }
 
 async fn call(shared: &Arc<Shared>, route: Route, request: Request) -> Result<Response, Failure> {
-    let Ok(admitted) = shared.requests.clone().try_acquire_owned() else {
+    let (queue, workers) = if route.operation.starts_with("identify") {
+        (&shared.searches, &shared.searchers)
+    } else {
+        (&shared.requests, &shared.workers)
+    };
+    let Ok(admitted) = queue.clone().try_acquire_owned() else {
         // Closing with an unread body would reset the connection and lose the response.
         let mut body = request.into_body().into_data_stream();
         let _ = timeout(BODY_TIMEOUT, async {
@@ -77,10 +82,7 @@ async fn call(shared: &Arc<Shared>, route: Route, request: Request) -> Result<Re
     // Reads do no matching, so they need not queue behind it.
     let worker = match head.method {
         Method::GET => None,
-        _ if route.operation.starts_with("identify") => {
-            shared.searchers.clone().acquire_owned().await.ok()
-        }
-        _ => shared.workers.clone().acquire_owned().await.ok(),
+        _ => workers.clone().acquire_owned().await.ok(),
     };
     let work = move |shared: &Shared| {
         // The work goes on if the caller disconnects, so it holds the permits.

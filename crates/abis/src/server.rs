@@ -38,6 +38,7 @@ pub(crate) struct Shared {
     pub(crate) requests: Arc<Semaphore>,
     pub(crate) workers: Arc<Semaphore>,
     /// Searches queue apart, so that enrolments and verifications do not wait for them.
+    pub(crate) searches: Arc<Semaphore>,
     pub(crate) searchers: Arc<Semaphore>,
     pub(crate) stop: CancellationToken,
     tasks: TaskTracker,
@@ -111,8 +112,9 @@ impl Shared {
             database,
             tls,
             metrics: Metrics::default(),
-            requests: Semaphore::new(2 * config.workers() + QUEUE_MAX).into(),
+            requests: Semaphore::new(config.workers() + QUEUE_MAX).into(),
             workers: Semaphore::new(config.workers()).into(),
+            searches: Semaphore::new(config.workers() + QUEUE_MAX).into(),
             searchers: Semaphore::new(config.workers()).into(),
             stop: CancellationToken::new(),
             tasks: TaskTracker::new(),
