@@ -123,19 +123,13 @@ impl Language {
 
     /// Turns a service message, which is English, into a sentence. For Vietnamese, it lists the
     /// `rule` entries whose English text occurs in the message; without one, it stays English.
-    /// A translation that ends with a colon is followed by the rest of the message.
     pub(crate) fn rules(self, message: &str) -> String {
-        let translated: Vec<String> = MESSAGES
+        let translated: Vec<&str> = MESSAGES
             .iter()
             .filter(|(key, [english, _])| {
                 self == Self::Vietnamese && key.starts_with("rule.") && message.contains(english)
             })
-            .map(
-                |(_, [english, vietnamese])| match message.split_once(english) {
-                    Some((_, rest)) if vietnamese.ends_with(':') => format!("{vietnamese}{rest}"),
-                    _ => (*vietnamese).to_owned(),
-                },
-            )
+            .map(|(_, [_, vietnamese])| *vietnamese)
             .collect();
         let text = if translated.is_empty() {
             message.to_owned()

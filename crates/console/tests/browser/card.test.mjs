@@ -202,6 +202,6 @@ test("a card and its holder", async (t) => {
     await centre.goto("/console/cards/apply?person=2&ground=2");
     await fill(centre, { document: "CC01-2" });
     await follow(centre, "Continue");
-    await shows(centre, /renewed from 2036-03-02/);
+    await shows(centre, /two years before its expiry/);
   });
 });

@@ -202,9 +202,9 @@ fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround)
     if !ground.fits(last.as_ref(), today) {
         if ground == CardGround::RenewalAge
             && work.features.level >= FeatureLevel::RELEASE_0_3
-            && let Some(first) = last.as_ref().and_then(Card::renewable_from)
+            && last.as_ref().and_then(Card::renewable_from).is_some()
         {
-            return Ok(Err(Rejection::RenewalTooEarly { first }));
+            return refuse(CardRule::RenewalTooEarly, None);
         }
         return refuse(CardRule::Ground, None);
     }

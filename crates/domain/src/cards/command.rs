@@ -235,4 +235,5 @@ rules! {
     IssuedAfterDeath = 37 "the issue date is after the holder's death or disappearance; correct it, or import the card as revoked",
     ImportsExhausted = 38 "the person already has 50 imported card files",
     NotExpired = 39 "the card is listed as expired, but by law it has not expired; give its expiry date",
+    RenewalTooEarly = 40 "a card can be renewed for age only from two years before its expiry",
 }

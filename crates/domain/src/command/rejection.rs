@@ -213,12 +213,6 @@ pub enum Rejection {
         /// The state of the application, where it explains the refusal.
         state: Option<CardState>,
     },
-    /// A renewal for age is not yet due. Below feature level 3, this is [`CardRule::Ground`].
-    #[error("{}: the card can be renewed from {first}", CardRule::Ground.message())]
-    RenewalTooEarly {
-        /// The first day on which it is allowed.
-        first: CalendarDate,
-    },
     /// A rule of the directory forbids the change.
     #[error("{}", .rule.label())]
     DirectoryRefused {
@@ -315,7 +309,7 @@ impl Rejection {
             Self::DocumentInsufficient { .. } => "DOCUMENT_INSUFFICIENT",
             Self::OtherPersonNotFound => "OTHER_PERSON_NOT_FOUND",
             Self::LinkRefused { .. } => "LINK_REFUSED",
-            Self::CardRefused { .. } | Self::RenewalTooEarly { .. } => "CARD_REFUSED",
+            Self::CardRefused { .. } => "CARD_REFUSED",
             Self::DirectoryRefused { .. } => "DIRECTORY_REFUSED",
             Self::CorrectionPending => "CORRECTION_PENDING",
             Self::CorrectionNotOpen => "CORRECTION_NOT_OPEN",

@@ -252,7 +252,6 @@ fn nationality(code: &str) -> Nationalities {
 fn rule(rejection: Rejection) -> CardRule {
     match rejection {
         Rejection::CardRefused { rule, .. } => rule,
-        Rejection::RenewalTooEarly { .. } => CardRule::Ground,
         other => panic!("{other}"),
     }
 }
@@ -359,14 +358,19 @@ fn the_chip_size_can_be_set_from_level_three() {
 }
 
 #[test]
-fn an_early_renewal_is_told_its_first_day_from_level_three() {
+fn an_early_renewal_has_its_own_rule_from_level_three() {
     for level in [2, 3] {
         let mut registry = Registry::with(FeatureLevel(level), "1990-05-17", NOON);
         registry.steps(&life_cycle(CardGround::FirstIssue));
         let renew = CardStep::Apply(CardGround::RenewalAge);
         registry.now = day("2028-05-16").midnight_in_viet_nam();
         let error = registry.step_as(centre(), None, renew.clone()).unwrap_err();
-        assert_eq!(error.to_string().ends_with("from 2028-05-17"), level == 3);
+        let expected = if level == 3 {
+            CardRule::RenewalTooEarly
+        } else {
+            CardRule::Ground
+        };
+        assert_eq!(rule(error), expected);
         registry.now = day("2028-05-17").midnight_in_viet_nam();
         registry.steps(&[renew]);
     }
@@ -376,12 +380,7 @@ fn an_early_renewal_is_told_its_first_day_from_level_three() {
 fn a_card_is_valid_from_its_delivery_until_it_expires_or_is_replaced() {
     let mut registry = Registry::new();
     registry.steps(&life_cycle(CardGround::FirstIssue));
-    for ground in [
-        CardGround::FirstIssue,
-        CardGround::Lost,
-        CardGround::RenewalAge,
-        CardGround::NewPin,
-    ] {
+    for ground in [CardGround::FirstIssue, CardGround::Lost, CardGround::NewPin] {
         assert_eq!(
             registry.step(CardStep::Apply(ground)),
             Err(CardRule::Ground)

@@ -33,7 +33,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::DocumentInsufficient { .. } => Code::DocumentInsufficient,
         Rejection::OtherPersonNotFound => Code::OtherPersonNotFound,
         Rejection::LinkRefused { .. } => Code::LinkRefused,
-        Rejection::CardRefused { .. } | Rejection::RenewalTooEarly { .. } => Code::CardRefused,
+        Rejection::CardRefused { .. } => Code::CardRefused,
         Rejection::DirectoryRefused { .. } => Code::DirectoryRefused,
         Rejection::CorrectionPending => Code::CorrectionPending,
         Rejection::CorrectionNotOpen => Code::CorrectionNotOpen,
@@ -123,7 +123,6 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::NotMergeable { .. }
         | Rejection::ItemNotListed { .. }
         | Rejection::CardRefused { .. }
-        | Rejection::RenewalTooEarly { .. }
         | Rejection::DirectoryRefused { .. }
         | Rejection::CorrectionPending
         | Rejection::CorrectionNotOpen

@@ -139,7 +139,6 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
             stored.cause = rule.code().unsigned_abs();
             stored.card_state = state.map_or(0, CardState::code);
         }
-        Rejection::RenewalTooEarly { first } => stored.earliest = Some(date_to_wire(*first)),
         Rejection::DirectoryRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::VoidRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::VersionConflict { current } => stored.version = current.get(),
@@ -256,9 +255,6 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
             let faults = stored.units.iter().map(fault).collect::<Option<Vec<_>>>()?;
             Rejection::ReformRefused { faults }
         }
-        Code::CardRefused if stored.earliest.is_some() => Rejection::RenewalTooEarly {
-            first: read_date(stored.earliest.as_ref()?).ok()?,
-        },
         Code::CardRefused => Rejection::CardRefused {
             rule: CardRule::from_code(i32::try_from(stored.cause).ok()?)?,
             state: CardState::from_code(stored.card_state),

@@ -106,11 +106,3 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
         },
     ]
 }
-
-#[test]
-fn an_early_renewal_keeps_its_date() {
-    let first = CalendarDate::new(2028, 5, 17).unwrap();
-    let rejection = Rejection::RenewalTooEarly { first };
-    let stored = super::rejection::to_stored(&rejection);
-    assert_eq!(super::rejection::from_stored(&stored), Ok(rejection));
-}
