@@ -132,7 +132,11 @@ fn inherits<V: View>(
         return Ok(own.map_or(card.imported, |own| supersedes(card, &own)));
     }
     let record = work.record(kept)?;
-    Ok(own.is_none_or(|own| !is_current(&own))
+    // Of two imports of one day, the kept record's counts, as it does at an import.
+    let ties = |own: &Card| {
+        own.imported && card.imported && own.issued() == card.issued() && !own.state.is_current()
+    };
+    Ok(own.is_none_or(|own| !is_current(&own) && !ties(&own))
         && record.data.nationalities.codes().contains(&CountryCode::VN)
         && !work
             .view
@@ -154,23 +158,7 @@ fn reopen<V: View>(
         .is_some_and(|card| card.person == closed.person)
     {
         writer.remove(CardKey::Inherited(kept));
-        // The merge or an import may have revoked the kept record's card in favour of this one.
-        if let Some(card) = work.view.own_delivered_card(kept)?
-            && (card.imported || has_expired(work, &card))
-            && card.cause == Some(CardCause::Merged)
-        {
-            // A third record may still have a newer card that was lost or revoked.
-            let record = work.record(kept)?;
-            let newer = work.view.files_of(&record)?.into_iter().filter(|it| {
-                it.person != closed.person
-                    && it.cause != Some(CardCause::Merged)
-                    && supersedes(it, &card)
-            });
-            match newer.max_by_key(Card::issued) {
-                Some(it) => writer.put(CardKey::Inherited(kept), CardValue::Number(it.id.0)),
-                None => give_back(work, writer, &card, &record)?,
-            }
-        }
+        choose_remaining(work, writer, closed, &work.record(kept)?)?;
     }
     let application = work
         .view
@@ -189,15 +177,48 @@ fn reopen<V: View>(
     Ok(())
 }
 
-/// Undoes a merge's effect on one file of `record`.
+/// Makes the newest card of the records that stay merged the person's. A merge or an import may
+/// have revoked it in favour of the parted record's card.
+fn choose_remaining<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    parted: &PersonVersion,
+    kept: &PersonVersion,
+) -> Result<(), ViewFault> {
+    let mut cards = Vec::new();
+    for record in kept.all_records() {
+        if parted.all_records().all(|it| it != record) {
+            cards.extend(work.view.own_delivered_card(record)?);
+        }
+    }
+    let Some(card) = cards
+        .iter()
+        .max_by_key(|it| (it.issued(), it.person == kept.person))
+    else {
+        return Ok(());
+    };
+    if card.person != kept.person {
+        writer.put(
+            CardKey::Inherited(kept.person),
+            CardValue::Number(card.id.0),
+        );
+    }
+    if card.cause == Some(CardCause::Merged) && (card.imported || has_expired(work, card)) {
+        give_back(work, writer, card, kept)?;
+    }
+    Ok(())
+}
+
+/// Undoes a merge's effect on one file of `holder`.
 fn give_back<V: View>(
     work: &Work<'_, V>,
     writer: &mut Writer<'_, V>,
     card: &Card,
-    record: &PersonVersion,
+    holder: &PersonVersion,
 ) -> Result<(), ViewFault> {
+    let record = work.record(card.person)?;
     let state = match card.state {
-        CardState::Revoked if revocation(card, record, record).is_none() => {
+        CardState::Revoked if revocation(card, &record, holder).is_none() => {
             work.view.last_current_state(card)?.unwrap_or(card.state)
         }
         CardState::Cancelled if card.capture.is_some() => CardState::Captured,

@@ -126,7 +126,15 @@ fn printed_version<V: View>(
     pin: Pin,
     existing: &ExistingCard,
 ) -> Result<Option<PersonVersion>, ViewFault> {
-    if person.pin == Some(pin) && existing.describes(&person.data) {
+    let is_exact = |it: &PersonVersion| {
+        let name = || it.data.name.full().to_lowercase();
+        existing.describes(&it.data)
+            && existing
+                .name
+                .iter()
+                .all(|row| row.full().to_lowercase() == name())
+    };
+    if person.pin == Some(pin) && is_exact(person) {
         return Ok(Some(person.clone()));
     }
     for record in person.all_records() {
@@ -136,7 +144,8 @@ fn printed_version<V: View>(
             let as_kept = versions
                 .first()
                 .filter(|_| existing.describes(&person.data));
-            return Ok(described.or(as_kept).cloned());
+            let exact = versions.iter().find(|it| is_exact(it));
+            return Ok(exact.or(described).or(as_kept).cloned());
         }
     }
     Ok(None)
@@ -241,7 +250,17 @@ impl<'a, V: View> Files<'a, V> {
                 && let Some(event) = self.work.view.invalidation(file)?
                 && card.applied <= CalendarDate::in_viet_nam(event.provenance.time)
             {
-                card.state = event.state;
+                // A report from before a merge was about its own record's card.
+                let mut applies = true;
+                for record in [file.person, card.person] {
+                    let record = self.work.record(record)?;
+                    applies &= file.person == card.person
+                        || !record.is_closed()
+                        || record.provenance.position <= event.provenance.position;
+                }
+                if applies {
+                    card.state = event.state;
+                }
             }
         }
         self.set(card);

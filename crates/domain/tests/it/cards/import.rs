@@ -329,6 +329,58 @@ fn parting_one_record_does_not_revive_a_card_older_than_anothers_lost_one() {
 }
 
 #[test]
+fn parting_one_of_three_records_returns_the_newest_remaining_card() {
+    for order in [[1, 2], [2, 1]] {
+        let mut registry = Registry::new();
+        let mut pins = [registry.pin; 3];
+        registry.steps(&[row(DAYS[0], Active)]);
+        for at in order {
+            pins[at] = registry.register("1990-05-17");
+            registry.pin = pins[at];
+            registry.steps(&[row(DAYS[at], Active)]);
+            registry.merge(pins[0], pins[at]).unwrap();
+        }
+        for (at, oldest) in [(2, Revoked), (1, Active)] {
+            registry
+                .duplicate(DuplicateStep::Part, pins[0], pins[at].into())
+                .unwrap();
+            assert_eq!(registry.states(), [oldest, Active, Active]);
+        }
+    }
+}
+
+#[test]
+fn a_loss_from_before_a_merge_has_one_effect_whenever_the_other_card_is_imported() {
+    for (issued, state) in [(DAYS[2], Active), (DAYS[1], Revoked)] {
+        for merges_first in [true, false] {
+            let mut registry = Registry::new();
+            let kept = registry.pin;
+            registry.steps(&[row(DAYS[1], Active), CardStep::ReportLost]);
+            registry.pin = registry.register("1990-05-17");
+            for merges in [merges_first, !merges_first] {
+                if merges {
+                    registry.merge(kept, registry.pin).unwrap();
+                } else {
+                    registry.steps(&[row(issued, Active)]);
+                }
+            }
+            assert_eq!(registry.states(), [Lost, state]);
+        }
+    }
+}
+
+#[test]
+fn a_loss_after_a_merge_reaches_the_other_records_card() {
+    let mut registry = Registry::new();
+    let other = registry.register("1990-05-17");
+    registry.merge(registry.pin, other).unwrap();
+    registry.steps(&[row(DAYS[1], Active), CardStep::ReportLost]);
+    registry.pin = other;
+    registry.steps(&[row(DAYS[2], Active)]);
+    assert_eq!(registry.states(), [Lost, Lost]);
+}
+
+#[test]
 fn implausible_rows_are_refused() {
     use CardRule::{ExpiryDate, ImportDiffers, IssueDate, NotEnabled, OtherHolder, TooYoung};
     let mut registry = Registry::with(FeatureLevel::LATEST, "2005-05-17", NOON);
