@@ -12,8 +12,9 @@ use banyan_domain::directory::{
     self as entries, DirectoryChange, DirectoryView as _, Entry, Terms,
 };
 use banyan_domain::{
-    Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
-    Office, Principal, Reason, Role, SourceDocument, Text, Timestamp, VersionNumber, ViewFault,
+    Actor, Command, CommandHead, CommandName, DocumentKind, Envelope, IdempotencyKey, LegalBasis,
+    NodeId, Office, Principal, Reason, Role, SourceDocument, Text, Timestamp, VersionNumber,
+    ViewFault,
 };
 use banyan_storage::{EntryKind, EntryResult, ReadView, StateEntry, StateStore};
 use banyan_wire::backup::RestoredState;
@@ -83,7 +84,8 @@ impl Restrictions {
                     continue;
                 }
                 let mut card = later.referenced_card(id)?;
-                if later.card_event(id, card.version)?.provenance.time < since {
+                let last = later.card_event(id, card.version)?.provenance;
+                if last.time < since {
                     continue;
                 }
                 let on_hold = later.is_on_hold(&card)?;
@@ -99,8 +101,11 @@ impl Restrictions {
                     && matches!(state, CardState::Lost | CardState::Revoked)
                     && report.is_none()
                     && card.cause.is_none();
-                if before.is_some_and(|it| !steps(&it, &card, on_hold).is_empty()) {
-                    found.cards.push((card, on_hold));
+                // A delivery happened at a counter, whereas a newer import may be the mistake.
+                let holds = on_hold
+                    || state == CardState::Replaced && last.command == CommandName::DeliverCard;
+                if before.is_some_and(|it| !steps(&it, &card, holds).is_empty()) {
+                    found.cards.push((card, holds));
                 } else if !is_passed_on {
                     found.imports.consider(own, card, on_hold)?;
                 }
@@ -308,7 +313,10 @@ fn steps(own: &Card, later: &Card, on_hold: bool) -> Vec<(CardStep, &'static str
             (CardStep::Release, "released"),
             (CardStep::ReportLost, "lost"),
         ],
-        (Active, Held | Replaced) if on_hold => vec![(CardStep::Hold, "held")],
+        (Active, Held) if on_hold => vec![(CardStep::Hold, "held")],
+        (Active, Replaced) if on_hold => {
+            vec![(CardStep::Hold, "held, because it was later replaced")]
+        }
         // A held card cannot be reported lost.
         (Active, Lost | Revoked) if later.cause.is_none() && on_hold => {
             vec![(CardStep::Hold, "held"), (CardStep::Revoke, "revoked")]

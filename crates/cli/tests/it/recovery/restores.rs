@@ -11,14 +11,28 @@ use crate::http::{client, send};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_keeps_the_loss_the_hold_and_the_removal_of_imported_cards() {
     let (mut cluster, desk) = desk::cluster().await;
-    let [removed, lost, revoked, replaced, both] = [1, 2, 3, 4, 5].map(|it| register(&desk, it));
+    let [removed, lost, revoked, replaced, both, renewed] =
+        [1, 2, 3, 4, 5, 6].map(|it| register(&desk, it));
     let import =
         |pin: &str| format!("printf 'pin,issued\\n{pin},2025-04-15\\n' | {CENTRE} import -");
-    for pin in [&removed, &replaced, &both] {
+    assert!(
+        CardOffice::of(&cluster)
+            .unwrap()
+            .enrol(&renewed)
+            .await
+            .unwrap()
+    );
+    for pin in [&removed, &replaced, &both, &renewed] {
         shell(&desk, &import(pin));
     }
     json(&desk, "backup create --to repo", 0);
     let point = now(&desk);
+    shell(&desk, &format!("{CENTRE} new-signer ds --dir keys"));
+    shell(
+        &desk,
+        &format!("{CENTRE} produce --signer keys/ds.pem --out out"),
+    );
+    CardOffice::of(&cluster).unwrap().deliver().await.unwrap();
     shell(&desk, &import(&lost));
     shell(&desk, &import(&revoked));
     for (step, pins) in [
@@ -54,6 +68,7 @@ async fn a_restore_keeps_the_loss_the_hold_and_the_removal_of_imported_cards() {
         (revoked, "revoked"),
         (replaced, "held"),
         (both, "lost"),
+        (renewed, "held"),
     ] {
         let status = desk.types(&format!("{CENTRE} status {pin} --consistency linearizable"));
         assert_eq!(status.answer("card status")["validity"], validity);
