@@ -236,6 +236,15 @@ impl LocalCluster {
         Ok(cluster)
     }
 
+    /// Changes the server binary for the nodes that start from now on.
+    ///
+    /// # Errors
+    /// The binary is missing, or the cluster's state cannot be written.
+    pub fn set_banyand(&mut self, path: &Path) -> Result<(), ClusterError> {
+        self.banyand = find_banyand(Some(path))?;
+        self.write_state()
+    }
+
     /// A cluster of which nothing runs, and whose nodes go on without this program.
     fn of(layout: Layout, topology: Topology, banyand: PathBuf, starter: Starter) -> LocalCluster {
         LocalCluster {

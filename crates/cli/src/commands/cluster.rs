@@ -181,6 +181,13 @@ async fn start(global: &Global, up: Up) -> Result<Exit, Failure> {
             _ => {}
         }
     }
+    if let Some(path) = up.banyand.as_deref().filter(|_| !up.dry_run)
+        && let Some(mut cluster) = find(&up.dir)
+    {
+        cluster
+            .set_banyand(path)
+            .map_err(|error| cluster_failure(&error))?;
+    }
     if up.abis && !up.dry_run {
         let cluster = find(&up.dir).map_or_else(|| LocalCluster::prepare(&options), Ok);
         cluster
