@@ -28,9 +28,9 @@ use crate::session::{Session, Usual};
 pub(crate) struct Capture {
     /// Directory of files named portrait (JPEG, PNG or JPEG 2000, at most 24 MiB), right-thumb,
     /// right-index, right-middle, right-ring, right-little, right-four, the same for left, and
-    /// thumbs (JPEG, PNG or WSQ, at most 2 MiB each)
-    #[arg(long, value_name = "DIRECTORY")]
-    images: PathBuf,
+    /// thumbs (JPEG, PNG or WSQ, at most 2 MiB each). A child under six needs none
+    #[arg(long, value_name = "DIRECTORY", required_unless_present = "missing")]
+    images: Option<PathBuf>,
     /// A finger without a print, and why: absent, injured, unreadable or too-young. FINGER may also
     /// be left, right or all
     #[arg(long, value_name = "FINGER=REASON", value_delimiter = ',')]
@@ -88,7 +88,9 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let entry = &arguments.entry;
     let pin = input::pin(&entry.pin)?;
     let mut faults = Faults::default();
-    let files = read_images(&arguments.images, &mut faults)
+    let directory = arguments.images.as_deref();
+    let files = directory
+        .map_or(Ok(Vec::new()), |it| read_images(it, &mut faults))
         .map_err(|error| Failure::usage(format!("cannot read --images: {error}")))?;
     let mut capture = images::capture(1, &files);
     capture.features = arguments.features.clone().unwrap_or_default();
@@ -104,7 +106,7 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let latest = card.capture.unwrap_or_default();
     let mut earlier = capture.clone();
     if entry.write.is_retry()
-        && let Some(portrait) = unconverted_portrait(&arguments.images)
+        && let Some(portrait) = directory.and_then(unconverted_portrait)
         && latest.images.contains(&portrait)
         && let Some(image) = earlier
             .images
