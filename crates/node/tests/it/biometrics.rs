@@ -139,8 +139,9 @@ fn a_renewal_stops_if_a_finger_declared_missing_is_rolled_as_its_neighbour() {
     let holder = bureau.person(register);
     bureau.apply(&holder, FirstIssue, &scans(1, 1));
     bureau.produce(&holder);
-    bureau.step(&holder, Deliver).unwrap();
     let mut images = scans(1, 2);
+    assert_eq!(bureau.verify_holder(&holder, &images[..4]), Ok(true));
+    bureau.step(&holder, Deliver).unwrap();
     let hand = side_by_side(&[3, 4, 5].map(|it| print(1, it, 30)));
     images[10].content = wsq::encode(&hand, 40_000).unwrap().into();
     images.remove(1);
