@@ -78,7 +78,7 @@ fn parse_qr(text: &str, name: &str) -> Result<Scan, ScanError> {
             .join(" ")
             .nfc()
             .collect(),
-        birth: date(birth),
+        birth: date(&birth.replace(['/', '-', '.'], "")).or_else(|| date(&format!("0000{birth}"))),
         sex: [Sex::Male, Sex::Female, Sex::Unspecified]
             .into_iter()
             .find(|it| {

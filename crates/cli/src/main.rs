@@ -221,7 +221,7 @@ fn main() -> ExitCode {
 
 /// Arguments that do not fit; also where `--help` and `--version` end. A program that asked for JSON gets JSON.
 fn refused_arguments(error: &clap::Error) -> ExitCode {
-    let json = std::env::args().any(|argument| argument == "--json");
+    let json = std::env::args_os().any(|argument| argument == "--json");
     if json && error.use_stderr() {
         let text = error.render().to_string();
         let message = text
@@ -234,7 +234,9 @@ fn refused_arguments(error: &clap::Error) -> ExitCode {
         return failure.exit.into();
     }
     // clap quotes arguments, and passes their escape sequences on to a terminal.
-    if error.use_stderr() && std::env::args().any(|argument| argument.contains(char::is_control)) {
+    if error.use_stderr()
+        && std::env::args_os().any(|it| it.to_string_lossy().contains(char::is_control))
+    {
         output::note(error.render().to_string().trim_end());
         return Exit::Usage.into();
     }

@@ -225,7 +225,7 @@ impl Typed {
 
 /// The command that was typed, for typing it again. Only for commands without personal data in their arguments.
 pub(crate) fn same_command() -> String {
-    words_of(std::env::args()).join(" ")
+    words_of(std::env::args_os().map(|it| it.to_string_lossy().into_owned())).join(" ")
 }
 
 fn words_of(arguments: impl Iterator<Item = String>) -> Vec<String> {

@@ -173,17 +173,24 @@ async fn existing_cards_are_imported_checked_corrected_and_lost() {
     assert_eq!(status("15042025", 0), "valid");
     assert_eq!(status("15042025||Lô Văn Cha|Vi Thị Mẹ|", 0), "valid");
     assert_eq!(status("20082024", 3), "replaced");
-    for (holder, exit) in [
-        ("LO THI ANH|29022024", 0),
-        ("Vi Thị Khác|29022024", 3),
-        ("Lô Thị Ánh|28022004", 3),
+    for (holder, matches) in [
+        ("LO THI ANH|29022024|Nữ", Some(true)),
+        ("Lô Thị Ánh|2024|Nữ", Some(true)),
+        ("Vi Thị Khác|29022024|Nữ", Some(false)),
+        ("Lô Thị Ánh|28022004|Nữ", Some(false)),
+        ("Lô Thị Ánh|2004|Nữ", Some(false)),
+        ("Lô Thị Ánh|28/02/2004|Nữ", Some(false)),
+        ("Lô Thị Ánh|29022024|Nam", Some(false)),
+        ("Lô Thị Ánh|31022004|Nữ", None),
     ] {
-        let line = format!("status '{pin}||{holder}|Nữ|Xã Ví Dụ|15042025'");
+        let line = format!("status '{pin}||{holder}|Xã Ví Dụ|15042025'");
+        let exit = if matches == Some(false) { 3 } else { 0 };
         assert_eq!(
-            read(&desk, OFFICE, &line, exit)["holder_matches"],
-            exit == 0
+            read(&desk, OFFICE, &line, exit)["holder_matches"].as_bool(),
+            matches
         );
     }
+    run(&desk, OFFICE, r#"status "$(printf '\377')""#, 2);
     assert_eq!(
         read(&desk, OFFICE, "list --expiring 9000", 0)["cards"][0]["expires"],
         "2038-02-28"

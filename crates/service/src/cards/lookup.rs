@@ -2,8 +2,8 @@
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::{
-    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonId, Pin, Place,
-    RelatedPerson, Religion, Role, Text, UnitsOn, VersionNumber, View as _, ViewFault, fold,
+    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonData, PersonId, Pin,
+    Place, RelatedPerson, Religion, Role, Text, UnitsOn, VersionNumber, View as _, ViewFault, fold,
 };
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
@@ -192,29 +192,34 @@ fn issued_on(view: &ReadView, pin: Pin, issued: CalendarDate) -> Result<Option<C
         .find(|it| it.imported && it.bears(pin, issued)))
 }
 
-/// Whether some version of the holder's records has the scanned name and birth date, where given.
-fn is_holder(
+/// Compares the scanned details, where given, with the holder's records. Returns whether any
+/// version agrees, and whether the current one does.
+fn compare_holder(
     view: &ReadView,
     card: &Card,
-    name: &str,
+    scan: &v1::GetCardStatusRequest,
     born: Option<BirthDate>,
-) -> Result<bool, ViewFault> {
-    if name.is_empty() && born.is_none() {
-        return Ok(true);
-    }
-    let (name, mut found) = (given(name).map(fold), false);
+) -> Result<(bool, bool), ViewFault> {
+    let name = given(scan.full_name.as_str()).map(fold);
+    let agrees = |data: &PersonData| {
+        let recorded = data.birth_date;
+        name.iter().all(|it| *it == fold(&data.name.full()))
+            && born
+                .is_none_or(|it| !it.certainly_before(recorded) && !recorded.certainly_before(it))
+            && [0, data.sex.code()].contains(&scan.sex)
+    };
     let holder = view.get_by_pin(&card.pin)?;
+    if holder.iter().any(|it| agrees(&it.data)) {
+        return Ok((true, true));
+    }
+    let mut found = false;
     for record in holder.iter().flat_map(|it| it.all_records()) {
         view.visit_history(record, VersionNumber(0), |version| {
-            let recorded = version.data.birth_date;
-            found |= name.iter().all(|it| *it == fold(&version.data.name.full()))
-                && born.is_none_or(|it| {
-                    !it.certainly_before(recorded) && !recorded.certainly_before(it)
-                });
+            found |= agrees(&version.data);
             !found
         })?;
     }
-    Ok(found)
+    Ok((found, false))
 }
 
 pub(crate) async fn get_card_status(
@@ -227,12 +232,6 @@ pub(crate) async fn get_card_status(
     let issued = request
         .issued
         .and_then(|day| faults.take_all(date_from_wire(&day, "issued")));
-    if issued.is_some() && request.serial != 0 {
-        faults.0.push(FieldFault::new(
-            "issued",
-            "cannot be combined with `serial`",
-        ));
-    }
     let born = request
         .birth_date
         .and_then(|day| faults.take_all(birth_date_from_wire(&day, "birth_date")));
@@ -271,10 +270,12 @@ pub(crate) async fn get_card_status(
             .reading
             .read(|view| view.card_validity(&card, serial, viewer.today))?;
         if validity == CardValidity::Valid {
-            let agrees = viewer
+            let (is_known, is_current) = viewer
                 .reading
-                .read(|view| is_holder(view, &card, &request.full_name, born))?;
-            status.holder_matches = agrees && !request.full_name.is_empty();
+                .read(|view| compare_holder(view, &card, request, born))?;
+            let agrees = is_known && issued.is_none_or(|it| card.issued() == Some(it));
+            status.outdated = agrees && !is_current && in_area;
+            status.holder_matches = agrees && !request.full_name.is_empty() && born.is_some();
             status.holder_differs = !agrees;
         }
         let validity = match validity {
@@ -292,7 +293,7 @@ pub(crate) async fn get_card_status(
                 .expires()
                 .filter(|_| in_area || pin.is_some())
                 .map(date_to_wire);
-            status.outdated = card.outdated && in_area;
+            status.outdated |= card.outdated && in_area;
             status.digest = card.digest.map(Vec::from).unwrap_or_default().into();
         }
     }

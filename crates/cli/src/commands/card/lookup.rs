@@ -247,7 +247,7 @@ async fn read_status(
     serial: u64,
     holder: Option<&scan::Holder>,
 ) -> Result<v1::GetCardStatusResponse, Failure> {
-    let issued = holder.filter(|_| serial == 0).map(|it| v1::Date {
+    let issued = holder.map(|it| v1::Date {
         year: it.issued.year().unsigned_abs(),
         month: u8::from(it.issued.month()).into(),
         day: it.issued.day().into(),
@@ -266,6 +266,11 @@ async fn read_status(
         issued,
         full_name: holder.map(|it| it.name.clone()).unwrap_or_default(),
         birth_date,
+        sex: match holder.and_then(|it| it.sex) {
+            Some(banyan_card::Sex::Male) => v1::Sex::Male.into(),
+            Some(banyan_card::Sex::Female) => v1::Sex::Female.into(),
+            _ => 0,
+        },
         consistency: Some(read.consistency()?),
         purpose: read.here.purpose.clone(),
     };
@@ -292,7 +297,8 @@ fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
             Exit::Rejected,
         ),
         _ if status.holder_differs => (
-            "The card is NOT valid: the scanned name or birth date is not its holder's.".to_owned(),
+            "The card is NOT valid: the scanned name, birth date, sex or issue date is wrong."
+                .to_owned(),
             Exit::Rejected,
         ),
         CardValidity::NotValid => (format!("Card {serial} is NOT valid."), Exit::Rejected),
@@ -326,7 +332,7 @@ pub(super) async fn status(global: &Global, arguments: &Status) -> Result<Exit, 
     }
     let (shape, mut text, exit) = render(&status);
     if holder.is_some() && status.validity() == CardValidity::Valid && !status.holder_matches {
-        text.push_str("\nWARNING: the scanned name could not be compared with the record.");
+        text.push_str("\nWARNING: the scanned name or birth date could not be compared.");
     }
     global.output().answer(&shape, || text);
     Ok(exit)
