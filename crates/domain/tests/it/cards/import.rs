@@ -340,7 +340,7 @@ fn parting_one_of_three_records_returns_the_newest_remaining_card() {
             registry.steps(&[row(DAYS[at], Active)]);
             registry.merge(pins[0], pins[at]).unwrap();
         }
-        for (at, oldest) in [(2, Revoked), (1, Active)] {
+        for (at, oldest) in [(order[1], Revoked), (order[0], Active)] {
             registry
                 .duplicate(DuplicateStep::Part, pins[0], pins[at].into())
                 .unwrap();
