@@ -469,6 +469,15 @@ impl LocalCluster {
         })
     }
 
+    /// Ends the nodes that another program, such as a drill, has restarted.
+    fn end_restarted(&self) {
+        if let Ok(Some(state)) = self.layout.read_state() {
+            for mark in state.nodes.into_values() {
+                NodeProcess::Found(mark).end_now();
+            }
+        }
+    }
+
     fn end_all(&mut self) {
         for process in self.processes.values_mut() {
             process.end_now();
@@ -487,6 +496,7 @@ impl LocalCluster {
 impl Drop for LocalCluster {
     fn drop(&mut self) {
         if self.lifetime == Lifetime::WithStarter && !self.processes.is_empty() {
+            self.end_restarted();
             self.end_all();
         }
     }

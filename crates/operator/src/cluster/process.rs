@@ -136,8 +136,15 @@ impl NodeProcess {
     /// Ends it at once and reaps it; for destructors, which cannot wait without blocking.
     pub(super) fn end_now(&mut self) {
         let _ = self.signal(Signal::SIGKILL);
-        if let NodeProcess::Child(_, child) = self {
-            let _ = child.wait();
+        match self {
+            NodeProcess::Child(_, child) => drop(child.wait()),
+            NodeProcess::Found(mark) => {
+                let end = Instant::now() + Duration::from_secs(10);
+                while mark.runs() && Instant::now() < end {
+                    std::thread::sleep(Duration::from_millis(5));
+                }
+            }
+            NodeProcess::Remote(_) => {}
         }
     }
 }
