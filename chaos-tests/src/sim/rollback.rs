@@ -67,6 +67,9 @@ pub async fn stage(
         node.machine.roll_back(copy);
         nation.observer().fault("voter rolled back", &[node.id()]);
     }
+    // A heartbeat that is still in flight would tell the new majority of the lost commit. Its
+    // nodes would then stop too, which is safe but leaves nothing to check.
+    Simulated::sleep(Duration::from_secs(1)).await;
     for node in missing.iter().chain(forgetting) {
         node.start();
     }

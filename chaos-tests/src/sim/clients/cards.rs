@@ -33,10 +33,13 @@ impl Client {
             Simulated::sleep(Duration::from_secs(1)).await;
         }
         while now() < until {
+            // Only the adults were born before the imported cards were issued.
+            let adults = self.known.lock().adults.clone();
+            if !adults.is_empty() && self.rng.random_bool(0.3) {
+                let holder = &adults[self.rng.random_range(0..adults.len())];
+                self.import(&holder.pin).await;
+            }
             if let Some((_, pin, _)) = self.draw() {
-                if self.rng.random_bool(0.3) {
-                    self.import(pin.as_str()).await;
-                }
                 self.issue(pin.as_str(), CardGround::FirstIssue).await;
                 if self
                     .issue(pin.as_str(), CardGround::Damaged)
