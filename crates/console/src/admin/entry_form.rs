@@ -1,0 +1,222 @@
+//! The items of officers, organisations and purposes, declared once for forms and for display.
+
+use banyan_domain::directory::SharedField;
+use banyan_domain::{AreaCode, EventKind};
+use banyan_wire::v1;
+
+use crate::form::Field;
+use crate::{Input, Page, ui};
+
+pub(super) type Choices = Vec<(String, String)>;
+
+const ANYWHERE: &str = "all";
+
+/// Copies each item into a new form, or back from a submitted one.
+pub(super) struct EntryForm<'a> {
+    page: &'a Page,
+    input: &'a mut Input,
+    pub(super) fields: Vec<Field>,
+    /// The same labels in the same order for every entry of a kind.
+    pub(super) rows: Vec<(&'static str, String)>,
+}
+
+impl<'a> EntryForm<'a> {
+    /// `related` lists the organisations for an officer, and the purposes for an organisation.
+    pub(super) fn bind(
+        page: &'a Page,
+        input: &'a mut Input,
+        entry: &mut v1::DirectoryEntry,
+        related: &Choices,
+    ) -> Self {
+        let mut form = Self {
+            page,
+            input,
+            fields: Vec::new(),
+            rows: Vec::new(),
+        };
+        let before = entry.terms.take().unwrap_or_default();
+        let mut terms = before.clone();
+        if let Some(it) = &mut entry.organisation {
+            form.text("entry.organisation.title", "admin.name", &mut it.title);
+            form.several(
+                "entry.organisation.purposes",
+                "admin.granted",
+                related.clone(),
+                &mut it.purposes,
+            );
+        }
+        if let Some(it) = &mut entry.officer {
+            form.officer(it, &mut terms, related);
+        }
+        if let Some(it) = &mut entry.purpose {
+            form.purpose(it, &mut terms);
+        }
+        // Terms need feature level 3, and stay as they are if they are left out.
+        entry.terms = (terms != before).then_some(terms);
+        form
+    }
+
+    #[rustfmt::skip]
+    fn officer(&mut self, it: &mut v1::Officer, terms: &mut v1::Terms, organisations: &Choices) {
+        let roles = ["registrar", "centre", "auditor", "planner", "agency"];
+        let roles = roles.map(|role| (role.to_owned(), self.page.label("role", role).to_owned()));
+        self.one("entry.officer.organisation", "admin.organisation", organisations.clone(), &mut it.organisation);
+        self.one("entry.officer.role", "admin.role", roles.into(), &mut it.role);
+        self.area("entry.officer.area", "admin.area", &mut it.area).optional("admin.area_hint");
+        self.text("entry.officer.subject", "admin.subject", &mut it.subject).optional("admin.subject_hint");
+        self.text("entry.terms.office", "admin.office", &mut terms.office).optional("admin.office_hint");
+    }
+
+    #[rustfmt::skip]
+    fn purpose(&mut self, it: &mut v1::Purpose, terms: &mut v1::Terms) {
+        let page = self.page;
+        let items = || SharedField::ALL.iter().map(|item| {
+            let label = page.language.find(&format!("field.{}", item.label()));
+            (item.label().to_owned(), label.unwrap_or(page.t("admin.life_status")).to_owned())
+        }).collect();
+        self.text("entry.purpose.title", "admin.name", &mut it.title);
+        self.text("entry.purpose.legal_basis", "field.legal_basis", &mut it.legal_basis);
+        self.several("entry.purpose.released", "admin.released", items(), &mut it.released);
+        self.several("entry.purpose.verified", "admin.verified", items(), &mut it.verified);
+        self.fields.push(Field::heading("admin.queries"));
+        self.flag("entry.purpose.identity_required", "admin.identity_required", &mut it.identity_required);
+        self.flag("entry.terms.by_cmnd", "admin.by_cmnd", &mut terms.by_cmnd);
+        self.flag("entry.terms.fold_names", "admin.fold_names", &mut terms.fold_names);
+        self.flag("entry.terms.card_status", "admin.card_status", &mut terms.card_status);
+        self.flag("entry.purpose.biometric_verify", "admin.biometric_verify", &mut it.biometric_verify);
+        self.flag("entry.purpose.biometric_identify", "admin.biometric_identify", &mut it.biometric_identify);
+        self.count("entry.purpose.daily_limit", "admin.daily_limit", &mut it.daily_limit);
+        self.count("entry.purpose.miss_limit", "admin.miss_limit", &mut it.miss_limit);
+        self.count("entry.purpose.disclosure_delay_days", "admin.delay", &mut it.disclosure_delay_days).optional("admin.delay_hint");
+
+        let mut feed = it.feed.take().unwrap_or_default();
+        self.fields.push(Field::heading("admin.feed"));
+        let kinds = event_choices(page, EventKind::ALL.iter().map(|kind| kind.label()));
+        self.several("entry.purpose.feed.kinds", "admin.events", kinds, &mut feed.kinds);
+        self.area("entry.purpose.feed.area", "admin.feed_area", &mut feed.area).optional("admin.feed_area_hint");
+        self.count("entry.purpose.feed.daily_limit", "admin.feed_limit", &mut feed.daily_limit).optional("admin.feed_limit_hint");
+        self.flag("entry.terms.customers_only", "admin.customers_only", &mut terms.customers_only);
+        if feed.area.is_empty() {
+            feed.area = ANYWHERE.into();
+        }
+        it.feed = (!feed.kinds.is_empty()).then_some(feed);
+    }
+
+    fn add(&mut self, field: Field, label: &'static str, shown: String) -> &mut Self {
+        self.fields.push(field);
+        self.rows.push((label, shown));
+        self
+    }
+
+    fn optional(&mut self, hint: &str) {
+        let last = self.fields.pop();
+        self.fields
+            .extend(last.map(|field| field.optional().hint(hint)));
+    }
+
+    /// A link cannot override a stored value.
+    fn value(&mut self, name: &str, stored: &str) -> String {
+        if self.input.is_new() {
+            self.input.set(name, stored);
+        }
+        self.input.get(name).to_owned()
+    }
+
+    fn text(&mut self, name: &str, label: &'static str, value: &mut String) -> &mut Self {
+        *value = self.value(name, value);
+        self.add(Field::text(name, label), label, value.clone())
+    }
+
+    fn count(&mut self, name: &str, label: &'static str, value: &mut u32) -> &mut Self {
+        let stored = (*value > 0).then(|| self.page.number((*value).into()));
+        let shown = self.value(name, &stored.unwrap_or_default());
+        let (field, number) = super::count(self.input, name, label);
+        *value = number;
+        self.add(field, label, shown)
+    }
+
+    fn ticked(&mut self, name: &str, stored: bool) -> bool {
+        !self.value(name, if stored { "on" } else { "" }).is_empty()
+    }
+
+    fn flag(&mut self, name: &str, label: &'static str, value: &mut bool) {
+        *value = self.ticked(name, *value);
+        let shown = self.page.t(if *value { "form.yes" } else { "form.no" });
+        self.add(Field::check(name, label), label, shown.into());
+    }
+
+    fn one(&mut self, name: &str, label: &'static str, choices: Choices, value: &mut String) {
+        *value = self.value(name, value);
+        let shown = title(&choices, value).to_owned();
+        self.add(Field::select(name, label, choices), label, shown);
+    }
+
+    fn several(
+        &mut self,
+        name: &str,
+        label: &'static str,
+        choices: Choices,
+        values: &mut Vec<String>,
+    ) {
+        let all = choices.iter().map(|(value, _)| value);
+        *values = all
+            .filter(|it| self.ticked(&format!("{name}.{it}"), values.contains(it)))
+            .cloned()
+            .collect();
+        let shown = ui::join("; ", values.iter().map(|it| title(&choices, it)));
+        self.add(Field::checks(name, label, choices).optional(), label, shown);
+    }
+
+    fn area(&mut self, name: &str, label: &'static str, code: &mut String) -> &mut Self {
+        let mut shown = String::new();
+        if !self.input.is_new() {
+            *code = self.input.unit(name);
+        } else if code == ANYWHERE {
+            shown.push_str(self.page.t("admin.whole_country"));
+        } else if let Some(place) = place_of(self.page, code) {
+            self.input.set_place(name, Some(&place));
+            shown = self.page.place(Some(&place));
+        }
+        self.add(Field::area(name, label), label, shown)
+    }
+}
+
+pub(super) fn title<'a>(choices: &'a Choices, id: &'a str) -> &'a str {
+    choices
+        .iter()
+        .find(|(known, _)| known == id)
+        .map_or(id, |(_, title)| title)
+}
+
+pub(super) fn event_choices<'a>(page: &Page, kinds: impl Iterator<Item = &'a str>) -> Choices {
+    kinds
+        .map(|kind| {
+            (
+                kind.to_owned(),
+                page.t(&format!("admin.event.{kind}")).to_owned(),
+            )
+        })
+        .collect()
+}
+
+/// An abolished unit keeps its code, so that an unrelated edit does not change the entry's area.
+fn place_of(page: &Page, code: &str) -> Option<v1::Place> {
+    let (known, unit) = (page.service().units().ok()?, AreaCode::parse(code).ok()?);
+    let units = known.list();
+    let mut place = v1::Place::default();
+    for unit in [
+        Some(units.province_around(unit)),
+        units.above(unit),
+        Some(unit),
+    ]
+    .into_iter()
+    .flatten()
+    {
+        unit.as_str().clone_into(match unit {
+            AreaCode::Province(_) => &mut place.province,
+            AreaCode::District(_) => &mut place.district,
+            AreaCode::Ward(_) => &mut place.ward,
+        });
+    }
+    Some(place)
+}

@@ -1,0 +1,106 @@
+//! Forms for stays of fewer than 30 days.
+
+use banyan_wire::person::date_from_wire;
+use banyan_wire::v1::{self, command::Kind};
+
+use super::events::Draft;
+use super::subject::{Subject, one_of};
+use crate::form::{Field, own_place};
+use crate::{Input, Page, person, ui};
+
+pub(super) fn notify(page: &Page, input: &mut Input) -> Draft {
+    input.suggest("arrived_ms", ui::time(page.now_ms()));
+    if input.is_new() {
+        input.set_place("place", own_place(page).as_ref());
+    }
+    let time = |name, label| {
+        Field::text(name, label)
+            .hint("job.time_hint")
+            .refuse_if(moment(input.get(name)).is_none(), "job.bad_time")
+    };
+    let fields = vec![
+        Field::person("pin", "job.guest"),
+        Field::place("place", "job.stay_place"),
+        time("arrived_ms", "job.arrived"),
+        Field::date("until", "counter.last_day"),
+        Field::text("reason", "job.stay_reason"),
+        time("told_ms", "job.told").optional(),
+    ];
+    let stay = v1::NotifyStay {
+        pin: input.digits("pin"),
+        place: input.place("place"),
+        arrived_ms: moment(input.get("arrived_ms")).unwrap_or_default(),
+        until: input.date("until"),
+        told_ms: moment(input.get("told_ms")).unwrap_or_default(),
+        reason: input.get("reason").into(),
+    };
+    (fields, Kind::NotifyStay(stay.into()))
+}
+
+pub(super) fn amend<const WITHDRAWN: bool>(
+    page: &Page,
+    input: &mut Input,
+    subject: &Subject,
+) -> Draft {
+    let stays = subject.residence.short_stays.iter().map(|it| {
+        let period = person::period(page, it.from.as_ref(), it.until.as_ref());
+        (
+            it.stay.to_string(),
+            format!("{} · {period}", page.place(it.place.as_ref())),
+        )
+    });
+    let mut fields = vec![one_of(input, "stay", "job.which_stay", stays.collect())];
+    fields.extend((!WITHDRAWN).then(|| Field::date("until", "job.new_last_day")));
+    fields.push(Field::textarea("reason", "field.reason"));
+    let change = v1::AmendStay {
+        pin: input.digits("pin"),
+        stay: input.number("stay"),
+        until: input.date("until"),
+        withdrawn: WITHDRAWN,
+        reason: input.get("reason").into(),
+    };
+    (fields, Kind::AmendStay(change.into()))
+}
+
+/// Reads a date and a time in Viet Nam, in either order. The time is `21:30`, `21h30` or `21h`.
+fn moment(text: &str) -> Option<i64> {
+    let read = |day: &str, time: &str| {
+        let day = date_from_wire(&banyan_wire::text::date(day).ok()?, "").ok()?;
+        let (hour, minute) = time.split_once([':', 'h', 'g'])?;
+        let minute = if minute.is_empty() { "0" } else { minute };
+        let below = |text: &str, limit| {
+            text.parse::<u8>()
+                .ok()
+                .filter(|it| *it < limit)
+                .map(i64::from)
+        };
+        Some(
+            day.midnight_in_viet_nam().get()
+                + (below(hour, 24)? * 60 + below(minute, 60)?) * 60_000,
+        )
+    };
+    let (first, second) = text.split_once(' ')?;
+    read(first, second).or_else(|| read(second, first))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_displayed_time_reads_back_and_an_impossible_one_is_refused() {
+        for minute in (28_000_000..30_000_000).step_by(7919) {
+            assert_eq!(moment(&ui::time(minute * 60_000)), Some(minute * 60_000));
+        }
+        assert_eq!(moment("0h05 1/3/2024"), Some(1_709_226_300_000));
+        for text in [
+            "1/3/2024",
+            "2024 10:00",
+            "30/2/2024 10:00",
+            "1/3/2024 24:00",
+            "1/3/2024 9:60",
+        ] {
+            assert_eq!(moment(text), None, "{text}");
+        }
+    }
+}

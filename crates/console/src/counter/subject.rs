@@ -1,0 +1,228 @@
+//! The record that a form acts on: asks whose it is, reads it, and shows what is being decided.
+
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use banyan_domain::{CommandName as Name, FindingCode, PersonRef};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, Tie};
+use maud::{Markup, html};
+
+use super::jobs::{Facts, Job};
+use super::record::read_residence;
+use crate::form::Field;
+use crate::{Failure, Input, Page, person, ui};
+
+#[derive(Default)]
+pub(super) struct Subject {
+    pub(super) person: v1::PersonVersion,
+    /// Read only for the forms of short stays.
+    pub(super) residence: Box<v1::PersonResidence>,
+    /// The other side of each link that the command could end.
+    pub(super) linked: Vec<(Tie, v1::PersonVersion)>,
+    /// The entry that the command decides on, such as a request to void the record.
+    entry: Option<v1::Provenance>,
+}
+
+pub(super) fn links_ended_by(
+    command: Name,
+    person: &v1::PersonVersion,
+) -> impl Iterator<Item = &v1::Link> {
+    let ties: &[Tie] = match command {
+        Name::EndParentage => &[Tie::Parent, Tie::Child],
+        Name::EndAdoption => &[Tie::AdoptiveParent, Tie::AdoptedChild],
+        Name::EndGuardianship => &[Tie::Guardian, Tie::Ward],
+        Name::PartRecords => &[Tie::KeptRecord, Tie::ClosedRecord],
+        _ => &[],
+    };
+    person
+        .links
+        .iter()
+        .filter(move |link| link.ended.is_none() && ties.contains(&link.tie()))
+}
+
+impl Subject {
+    /// Returns a page as the error until the input names a record that the form fits.
+    pub(super) async fn read(
+        page: &Page,
+        job: &Job,
+        input: &mut Input,
+    ) -> Result<Box<Self>, Failure> {
+        let mut it = Box::<Self>::default();
+        let number = input.digits("pin");
+        let is_stay = matches!(job.command, Name::AmendStay | Name::WithdrawStay);
+        // The key also finds a record whose PIN this form has just replaced or voided.
+        it.person = if input.checked("person") {
+            page.person(input.number("person")).await?
+        } else if PersonRef::parse(&number).is_err() {
+            return Err(ask(page, job, input, input.posted.then_some("job.bad_number")).into());
+        } else {
+            let found = page.look_up(&number).await?;
+            found.ok_or_else(|| ask(page, job, input, Some("job.nobody")))?
+        };
+        if it.person.withheld.is_empty() {
+            input.suggest("person", it.person.person_id);
+        } else if !is_stay {
+            return Err(ask(page, job, input, Some("job.elsewhere")).into());
+        }
+        if input.is_new() {
+            input.set("pin", person::number(&it.person));
+        }
+        input.suggest("expected_version", it.person.version);
+        if is_stay {
+            it.residence = match read_residence(page, &it.person).await {
+                // The guest lives elsewhere and has no stay here.
+                Err(detail) if detail.known_code() == Some(Code::NotAuthorised) => Box::default(),
+                read => read?,
+            };
+        }
+        let facts = Facts {
+            person: &it.person,
+            residence: &it.residence,
+            today: page.today(),
+        };
+        let is_closed = person::is_closed(&it.person) && job.command != Name::PartRecords;
+        if input.is_new() && (is_closed || !(job.fits)(&facts)) {
+            let body = html! {
+                (it.summary(page))
+                p.notice.narrow { (page.t(&format!("job.unfit.{}", if is_closed { "closed" } else { job.path }))) }
+                a.button.secondary href="/console/counter" { (page.t("counter.back")) }
+            };
+            return Err(page.render(page.t(&job.title(page)), body).into());
+        }
+        for link in links_ended_by(job.command, &it.person) {
+            let other = match page.person(link.person_id).await {
+                Err(Failure::NotFound) if link.pin.is_empty() => None,
+                Err(Failure::NotFound) => page.look_up(&link.pin).await?,
+                read => Some(read?),
+            };
+            it.linked.extend(other.map(|other| (link.tie(), other)));
+        }
+        if let Some(version) = it.decided_version(job.command) {
+            let request = v1::GetHistoryRequest {
+                pin: person::number(&it.person),
+                purpose: page.purpose(),
+                after_version: version.saturating_sub(1),
+                limit: 1,
+                ..Default::default()
+            };
+            it.entry = page
+                .call(request)
+                .await?
+                .versions
+                .pop()
+                .and_then(|it| it.provenance);
+        }
+        Ok(it)
+    }
+
+    fn decided_version(&self, command: Name) -> Option<u32> {
+        match command {
+            Name::AnnulDeath => Some(self.person.death_recorded).filter(|it| *it > 0),
+            Name::VoidRecord | Name::WithdrawVoid => {
+                let request = self
+                    .person
+                    .findings
+                    .iter()
+                    .find(|it| it.code == FindingCode::VoidRequested.label())?;
+                request.field.strip_prefix("versions.")?.parse().ok()
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn summary(&self, page: &Page) -> Markup {
+        let person = &self.person;
+        let mut rows = vec![
+            ("field.birth_date", person::birth_date(person)),
+            ("field.pin", person.pin.clone()),
+            ("field.officer", person.officer.clone()),
+            (
+                "counter.death_date",
+                ui::date(person.death.as_ref().and_then(|it| it.date.as_ref())),
+            ),
+        ];
+        if let Some(entry) = &self.entry {
+            let document = entry.document.clone().unwrap_or_default();
+            rows.extend([
+                (
+                    "job.entry",
+                    ui::join(
+                        " · ",
+                        [
+                            page.label("command", &entry.command),
+                            &entry.principal,
+                            &ui::time(entry.time_ms),
+                        ],
+                    ),
+                ),
+                (
+                    "form.source",
+                    ui::join(
+                        " ",
+                        [
+                            person::word(page, document.kind().as_str_name()),
+                            document.number,
+                        ],
+                    ),
+                ),
+                ("field.reason", entry.reason.clone()),
+            ]);
+        }
+        html! {
+            section.card.narrow {
+                h2 { (person::link(person)) " " (person::status(page, person)) }
+                (person::recorded(rows.into_iter().map(|(key, value)| (page.t(key), value)).collect()))
+            }
+        }
+    }
+}
+
+fn ask(page: &Page, job: &Job, input: &Input, problem: Option<&str>) -> Response {
+    let field = Field::digits("pin", "field.pin").hint("job.whose_hint");
+    let body = html! {
+        (help(page, job))
+        form.card.narrow method="post" action={ "/console/counter/" (job.path) } autocomplete="off" {
+            (field.render(page, input, problem.map(|key| page.t(key))))
+            .actions {
+                button.button { (page.t("form.continue")) }
+                a href="/console/counter" { (page.t("counter.find")) }
+            }
+        }
+    };
+    page.render(page.t(&job.title(page)), body)
+}
+
+pub(super) fn help(page: &Page, job: &Job) -> Markup {
+    html! { @if let Some(help) = page.language.find(&format!("counter.help.{}", job.path)) { p.lead { (help) } } }
+}
+
+/// Refuses a form that only a higher office can save, and says how to pass the case on.
+pub(super) fn require_office(page: &Page, job: &Job, input: &Input) -> Result<(), Failure> {
+    let Some(referral) = job.referral(&page.actor().role) else {
+        return Ok(());
+    };
+    let body = html! {
+        (help(page, job))
+        p.notice.narrow { strong { (page.t(referral)) } " " (page.t("job.refer_help")) }
+        a.button href={ "/console/counter/request-correction" @if input.checked("person") { "?person=" (input.number::<u64>("person")) } } { (page.t("job.refer")) }
+    };
+    Err((
+        StatusCode::FORBIDDEN,
+        page.render(page.t(&job.title(page)), body),
+    )
+        .into_response()
+        .into())
+}
+
+/// A choice among things in the record. The only one is chosen already.
+pub(super) fn one_of(
+    input: &mut Input,
+    name: &str,
+    label: &str,
+    choices: Vec<(String, String)>,
+) -> Field {
+    if let [(only, _)] = &choices[..] {
+        input.suggest(name, only);
+    }
+    Field::radios(name, label, choices)
+}

@@ -1,0 +1,89 @@
+//! Checks that every command and RPC has a page, or a reason in `coverage.txt` for having none.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use banyan_domain::CommandName;
+use banyan_service::operation::ROWS;
+
+use crate::counter::jobs::{JOBS, Job};
+use crate::group::GROUPS;
+use crate::i18n::tests::sources;
+
+/// Each operation, with its page's path or its reason.
+fn table() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let lines = include_str!("coverage.txt").lines();
+    lines
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
+        .flat_map(|line| {
+            let (names, answer) = line.split_once(" | ").unwrap();
+            names.split_whitespace().map(move |name| (name, answer))
+        })
+}
+
+fn is_excused(name: &str) -> bool {
+    table().any(|(known, answer)| known == name && !answer.starts_with('/'))
+}
+
+#[test]
+fn every_command_and_rpc_has_a_page_or_a_reason() {
+    let commands = CommandName::ALL.iter().map(|it| it.label());
+    let all: BTreeSet<_> = commands.chain(ROWS.iter().map(|it| it.name)).collect();
+    let forms = JOBS.iter().map(|job| job.command.label());
+    let listed: BTreeSet<_> = table().map(|(name, _)| name).chain(forms).collect();
+    let odd: Vec<_> = all.symmetric_difference(&listed).collect();
+    assert!(
+        odd.is_empty(),
+        "missing from coverage.txt, or unknown: {odd:?}"
+    );
+}
+
+#[test]
+fn every_listed_page_has_a_route() {
+    // A router lists its paths only in its debug output.
+    let routes: String = GROUPS
+        .iter()
+        .map(|group| format!("{:?}", (group.routes)()))
+        .collect();
+    for (name, answer) in table() {
+        let is_form = answer
+            .strip_prefix("/console/counter/")
+            .and_then(Job::at)
+            .is_some();
+        let is_reason = !answer.starts_with('/') && answer.ends_with('.');
+        assert!(
+            is_form || is_reason || routes.contains(&format!("{answer:?}")),
+            "{name}: {answer}"
+        );
+    }
+}
+
+/// Some variants share a command's name, such as a marriage with a foreigner.
+#[test]
+fn the_pages_build_every_request_and_variant_that_has_no_reason() {
+    let source = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    let proto = include_str!("../../../proto/banyan/v1/registry.proto");
+    let kinds = proto
+        .split_once("oneof kind {")
+        .unwrap()
+        .1
+        .split_once('}')
+        .unwrap()
+        .0;
+    let variants = kinds.lines().filter_map(|line| {
+        let words = line.split_once(" = ")?.0.rsplit(' ').next()?.split('_');
+        let name: String = words.map(|it| it[..1].to_uppercase() + &it[1..]).collect();
+        Some((
+            name.replace("SearchApproval", "ApproveSearch"),
+            format!("Kind::{name}"),
+        ))
+    });
+    let requests = ROWS
+        .iter()
+        .map(|it| (it.name.to_owned(), format!("{}Request", it.name)));
+    let unused: Vec<_> = variants
+        .chain(requests)
+        .filter(|(name, code)| !is_excused(name) && !source.contains(code))
+        .collect();
+    assert!(unused.is_empty(), "{unused:?}");
+}
