@@ -23,7 +23,7 @@ const ABOVE: u8 = 230;
 pub(crate) struct Glyph {
     character: char,
     id: u16,
-    advance: f32,
+    pub(crate) advance: f32,
 }
 
 /// The tables of a TrueType file that layout needs.

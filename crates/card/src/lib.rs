@@ -20,6 +20,7 @@ mod printer;
 mod produce;
 mod qr;
 pub mod scan;
+pub mod sheet;
 mod signer;
 mod sod;
 mod tlv;

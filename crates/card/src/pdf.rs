@@ -1,6 +1,7 @@
 //! A PDF canvas with pages of one size. Coordinates are millimetres from the top left corner.
 
-use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref};
+use pdf_writer::types::{ActionType, AnnotationType};
+use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str, TextStr};
 use qrcodegen::QrCode;
 
 use crate::font::{Font, Glyph, wrap};
@@ -12,6 +13,8 @@ const TEXT_SIZE_MIN: f32 = 0.8;
 /// Leaves room for stacked diacritics.
 const LINE_HEIGHT: f32 = 1.25;
 const PORTRAIT: Name<'static> = Name(b"Portrait");
+/// The document property that repeats the QR code.
+pub(crate) const CODE_KEY: &str = "BanyanCode";
 
 /// Left, top, width and height.
 pub(crate) type Area = [f32; 4];
@@ -32,6 +35,8 @@ pub(crate) struct Canvas {
     fonts: [Font; 3],
     finished: Vec<Content>,
     size: (f32, f32),
+    /// The title, and the text and place of the QR code.
+    description: Option<(String, String, Area)>,
     pub(crate) page: Content,
 }
 
@@ -46,8 +51,20 @@ impl Canvas {
             fonts,
             finished: Vec::new(),
             size: (width, height),
+            description: None,
             page: blank_page(height),
         }
+    }
+
+    /// Sets the file's properties. A code that is a URL also becomes a link on every page.
+    pub(crate) fn describe(&mut self, title: &str, code: &str, area: Area) {
+        self.description = Some((title.into(), code.into(), area));
+    }
+
+    /// The height of a text at its preferred size.
+    pub(crate) fn height(&self, text: &str, width: f32, style: Style) -> Result<f32, ProduceError> {
+        let (glyphs, size) = self.fit("text", text, [0.0, 0.0, width, f32::MAX], style)?;
+        Ok(wrap(&glyphs, width / size).len() as f32 * size * LINE_HEIGHT)
     }
 
     pub(crate) fn end_page(&mut self) {
@@ -88,6 +105,28 @@ impl Canvas {
         area: Area,
         style: Style,
     ) -> Result<(), ProduceError> {
+        self.aligned(field, text, area, style, 0.0).map(drop)
+    }
+
+    /// As [`Self::text`], with each line centred. Returns where the last line ends.
+    pub(crate) fn centred(
+        &mut self,
+        text: &str,
+        area: Area,
+        style: Style,
+    ) -> Result<f32, ProduceError> {
+        self.aligned("heading", text, area, style, 0.5)
+    }
+
+    /// `indent` is the share of a line's free space that goes to its left.
+    fn aligned(
+        &mut self,
+        field: &'static str,
+        text: &str,
+        area: Area,
+        style: Style,
+        indent: f32,
+    ) -> Result<f32, ProduceError> {
         let ([x, mut y, width, _], Style(typeface, _, [r, g, b])) = (area, style);
         let (glyphs, size) = self.fit(field, text, area, style)?;
         let font = &mut self.fonts[typeface as usize];
@@ -96,13 +135,14 @@ impl Canvas {
             .begin_text()
             .set_font(font.name, 1.0);
         for line in wrap(&glyphs, width / size) {
+            let x = x + indent * (width - size * line.iter().map(|it| it.advance).sum::<f32>());
             self.page
                 .set_text_matrix([size, 0.0, 0.0, -size, x, y + size]);
             font.show(&mut self.page, line);
             y += size * LINE_HEIGHT;
         }
         self.page.end_text();
-        Ok(())
+        Ok(y)
     }
 
     pub(crate) fn portrait(&mut self, [x, y, width, height]: Area) {
@@ -151,11 +191,32 @@ impl Canvas {
         }
         let (width, height) = self.size;
         let bounds = Rect::new(0.0, 0.0, width * POINTS_PER_MM, height * POINTS_PER_MM);
+        if let Some((title, code, _)) = &self.description {
+            pdf.document_info(next.bump())
+                .title(TextStr(title))
+                .pair(Name(CODE_KEY.as_bytes()), Str(code.as_bytes()));
+        }
+        let link = self.description.filter(|it| it.1.starts_with("https://"));
         let mut pages = Vec::new();
         for content in self.finished {
             let (id, stream) = (next.bump(), next.bump());
             write_stream(&mut pdf, stream, &content.finish());
+            let link = link.as_ref().map(|(_, url, [x, y, side, _])| {
+                let [x, y, side] = [*x, height - y, *side].map(|it| it * POINTS_PER_MM);
+                let link = next.bump();
+                pdf.annotation(link)
+                    .subtype(AnnotationType::Link)
+                    .rect(Rect::new(x, y - side, x + side, y))
+                    .border(0.0, 0.0, 0.0, None)
+                    .action()
+                    .action_type(ActionType::Uri)
+                    .uri(Str(url.as_bytes()));
+                link
+            });
             let mut page = pdf.page(id);
+            if link.is_some() {
+                page.annotations(link);
+            }
             let mut resources = page
                 .parent(tree)
                 .media_box(bounds)

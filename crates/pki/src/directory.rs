@@ -176,6 +176,16 @@ impl Directory {
         Ok(revoked)
     }
 
+    /// Revokes these document keys, makes a new one if asked to or if none is usable, and copies
+    /// the result into every node's folder.
+    pub fn document_key(
+        &self,
+        rotate: bool,
+        revoke: &[String],
+    ) -> Result<crate::DocumentKeys, PkiError> {
+        crate::document_key::update(&self.path, rotate, revoke, self.dry_run)
+    }
+
     fn maker<'a>(&self, topology: &'a Topology, valid_days: u32) -> Result<Maker<'a>, PkiError> {
         let options = Options {
             directory: &self.path,

@@ -8,6 +8,7 @@
 //! nodes/abis/    server.{pem,key} peer-ca.pem, for the biometric matching service
 //! clients/<principal>.{pem,key}
 //! contexts.toml
+//! document.key, document-keys.json   here and for each node: they sign and verify documents
 //! <ca>-crl.pem   one CA's revocation list; crl.pem, here and for each node, holds them all
 //! *.superseded   beside a certificate: the ones it replaced, kept so that they can be revoked
 //! ```
@@ -17,6 +18,7 @@ mod tests;
 
 mod certificate;
 mod directory;
+mod document_key;
 mod files;
 pub mod identities;
 mod revocation;
@@ -37,6 +39,7 @@ use time::{Duration, OffsetDateTime};
 
 pub use certificate::Certificate;
 pub use directory::Directory;
+pub use document_key::DocumentKeys;
 use files::{make_directory, refuse_if_used, write_file, write_pair};
 
 /// The default validity of a certificate, in days.
@@ -170,6 +173,7 @@ pub fn create(options: &Options<'_>) -> Result<Made, PkiError> {
             authority.issuer.key(),
         )?;
     }
+    document_key::update(directory, false, &[], false)?;
     for node in options.topology.nodes() {
         maker.write_node(directory, &authorities, node)?;
     }
@@ -429,7 +433,7 @@ impl Maker<'_> {
             let path = folder.join(format!("{name}-ca.pem"));
             write_file(&path, authority.pem.as_bytes(), 0o644)?;
         }
-        Ok(())
+        document_key::copy(directory, &folder)
     }
 
     fn write_client(

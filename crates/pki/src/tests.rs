@@ -194,3 +194,28 @@ fn revocation_covers_renewed_certificates_and_keeps_earlier_entries() {
     let refused = pki.revoke(&names, false);
     assert!(matches!(refused, Err(PkiError::Damaged { .. })));
 }
+
+#[test]
+fn document_keys_reach_every_node_and_are_never_dropped() {
+    let (folder, _topology) = made();
+    let directory = Directory::open(folder.path(), false).unwrap();
+    let first = directory.document_key(false, &[]).unwrap();
+    assert!(!first.is_new);
+    let second = [directory.document_key(true, &[]).unwrap().current];
+    let third = directory.document_key(false, &second).unwrap();
+    assert_eq!(
+        third.set.ids(),
+        [vec![&*first.current, &*third.current], vec![&*second[0]]]
+    );
+    assert_eq!(
+        directory
+            .document_key(true, &["typo".into()])
+            .unwrap()
+            .unknown,
+        ["typo"]
+    );
+    let copy = node_directory(folder.path(), "nghe-an-1").join("document-keys.json");
+    assert_eq!(fs::read_to_string(copy).unwrap(), third.set.to_json());
+    fs::remove_file(folder.path().join("document-keys.json")).unwrap();
+    assert!(directory.document_key(true, &[]).is_err());
+}

@@ -21,15 +21,17 @@ fn interop_the_largest_household_fits_and_the_last_page_scans() {
         ..Default::default()
     };
     let f = Fixture::new();
-    f.write("c.pdf", confirmation.to_pdf().unwrap());
+    let pdf = confirmation.to_pdf().unwrap();
+    assert_eq!(
+        banyan_card::sheet::embedded_code(&pdf).unwrap(),
+        confirmation.code
+    );
+    f.write("c.pdf", pdf);
     let compact = |text: &str| text.split_whitespace().collect::<String>();
     let printed = compact(&f.run("pdftotext -raw c.pdf -").unwrap());
-    for text in (0..=50)
-        .map(name)
-        .chain([confirmation.permanent_residence, confirmation.code.clone()])
-    {
+    for text in (0..=50).map(name).chain([confirmation.permanent_residence]) {
         assert!(printed.contains(&compact(&text)), "{text}");
     }
-    let scan = "pdftoppm -gray -f 5 -r 200 c.pdf page; zbarimg -q --nodbus --raw -Sdisable -Sqr.enable page-5.pgm";
+    let scan = "pdftoppm -gray -f 5 -r 200 c.pdf page; zbarimg -q --nodbus --raw -Sdisable -Sqr.enable $(ls page-* | tail -1)";
     assert_eq!(f.run(scan).unwrap().trim(), confirmation.code);
 }

@@ -1,5 +1,6 @@
 //! `banyan pki`: file-based certificate authorities for a topology.
 
+mod document_key;
 mod lifecycle;
 
 use std::path::{Path, PathBuf};
@@ -28,6 +29,8 @@ pub(crate) enum Command {
     Revoke(lifecycle::Revoke),
     /// Issue or renew the certificate of the biometric matching service
     Abis(lifecycle::Abis),
+    /// Create, list, rotate or revoke the keys that sign issued documents
+    DocumentKey(document_key::DocumentKey),
 }
 
 #[derive(Debug, Args)]
@@ -88,6 +91,7 @@ pub(crate) fn run(global: &Global, command: &Command) -> Result<Exit, Failure> {
         Command::Init(init) => run_init(global, init),
         Command::Add(add) => run_add(global, add),
         Command::Issue(issue) => issue.run(global),
+        Command::DocumentKey(key) => key.run(global),
         Command::Abis(abis) => abis.run(global),
         Command::Renew(renew) => renew.run(global),
         Command::Revoke(revoke) => revoke.run(global),

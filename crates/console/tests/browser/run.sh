@@ -25,10 +25,10 @@ export BANYAN CHROMIUM PATH="$tools/oidc/node/bin:$PATH" NODE_PATH="$home/node_m
 
 if ! cmp -s "$here/package-lock.json" "$home/installed"; then
   if [ "${INSTALL:-1}" = 0 ]; then
-    echo "The browser tests need playwright-core and axe-core, but INSTALL=0 forbids installing." >&2
+    echo "The browser tests need playwright-core, axe-core and jose, but INSTALL=0 forbids installing." >&2
     exit 1
   fi
-  echo "Installing playwright-core and axe-core into $home (INSTALL=0 forbids this)."
+  echo "Installing playwright-core, axe-core and jose into $home (INSTALL=0 forbids this)."
   mkdir -p "$home"
   cp "$here"/package{,-lock}.json "$home"
   (cd "$home" && npm ci --ignore-scripts --no-audit --no-fund --loglevel error)

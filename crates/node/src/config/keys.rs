@@ -49,6 +49,12 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
         return report;
     }
     check_master_key(config, &mut report);
+    if let Err(error) = config.documents.signing_key() {
+        report.warnings.push(format!(
+            "this node cannot sign documents ({}); see `banyan pki document-key`",
+            error.message
+        ));
+    }
     let now = clock.now_ms() / 1000;
     let errors = match Credentials::parse(PemFiles::read(config.tls()), config) {
         Ok(credentials) => {

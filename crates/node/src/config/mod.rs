@@ -9,6 +9,7 @@ mod access_log;
 mod backup;
 mod check;
 mod checks;
+mod documents;
 mod encryption;
 mod fault;
 mod images;

@@ -46,6 +46,7 @@ pub struct NodeConfig {
     pub(crate) backup: Option<banyan_backup::Settings>,
     pub(crate) backup_schedule: banyan_backup::Schedule,
     pub(crate) encryption: Option<super::encryption::EncryptionSettings>,
+    pub(crate) documents: banyan_service::documents::Settings,
     pub(crate) checks: super::checks::Checks,
     pub(crate) oidc: Vec<banyan_oidc::Settings>,
     pub(crate) console_boundaries: Option<(PathBuf, std::sync::Arc<banyan_console::Boundaries>)>,
@@ -291,6 +292,7 @@ fn build(
         encryption: raw
             .encryption
             .and_then(|it| it.read(file, data_dir.as_deref()?, reader)),
+        documents: raw.documents.read(tls_dir.clone().unwrap_or_default(), reader),
         checks: raw.checks.read(reader),
         backup_schedule: raw
             .backup

@@ -26,6 +26,7 @@ pub(super) struct RawNodeConfig {
     pub(super) drills: RawDrills,
     pub(super) access_log: super::access_log::RawAccessLog,
     pub(super) encryption: Option<super::encryption::RawEncryption>,
+    pub(super) documents: super::documents::RawDocuments,
     pub(super) checks: super::checks::RawChecks,
     pub(super) webhooks: Option<super::webhooks::RawWebhooks>,
     pub(super) abis: Option<super::abis::RawAbis>,

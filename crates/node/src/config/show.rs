@@ -92,6 +92,7 @@ impl NodeConfig {
             "webhooks": self.webhooks.as_ref().map(|it| &it.shown),
             "backup": self.backup.as_ref().map(|it| super::backup::to_json(it, self.backup_schedule)),
             "encryption": self.encryption.as_ref().map(|it| it.to_json()),
+            "documents": super::documents::to_json(&self.documents),
             "checks": self.checks.to_json(),
             "oidc": super::sign_in::to_json(&self.oidc),
             "console": {

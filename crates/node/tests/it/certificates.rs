@@ -20,6 +20,7 @@ type Authority = CertifiedIssuer<'static, KeyPair>;
 
 /// The authorities of a test cluster.
 pub(crate) struct Pki {
+    document_key: String,
     pub(crate) nodes_valid: (Duration, Duration),
     pub(crate) peer: Authority,
     server: Authority,
@@ -148,6 +149,7 @@ impl Pki {
             client: authority("test clients"),
             operator: authority("test operators"),
             stranger: authority("test strangers"),
+            document_key: banyan_document::SigningKey::generate().unwrap(),
         }
     }
 
@@ -166,7 +168,11 @@ impl Pki {
         peer_names.push(uri(&format!("banyan://{CLUSTER}/peer/{id}/{role}")));
         let (peer, peer_key) = sign(&self.peer, peer_names, &[ServerAuth, ClientAuth], valid);
         let (server, server_key) = sign(&self.server, host(), &[ServerAuth], valid);
+        let mut keys = banyan_document::KeySet::default();
+        keys.add(&banyan_document::SigningKey::parse(&self.document_key).unwrap());
         for (file, content) in [
+            ("document.key", self.document_key.clone()),
+            ("document-keys.json", keys.to_json()),
             ("peer.pem", peer),
             ("peer.key", peer_key),
             ("server.pem", server),

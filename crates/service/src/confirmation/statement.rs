@@ -2,12 +2,14 @@
 
 use banyan_domain::{CalendarDate, PersonId, PersonVersion, Residence, View as _, ViewFault};
 use banyan_storage::ReadView;
+use banyan_wire::json::{date, word};
 use banyan_wire::person::{birth_date_to_wire, date_to_wire, pin_to_wire};
-use banyan_wire::v1::{ResidenceStatement, StatedMember};
+use banyan_wire::v1::{DocumentFact, IssuedDocument, ResidenceStatement, StatedMember};
 use prost::Message as _;
 
 use crate::cards::lookup::address;
 
+pub(crate) const KIND: &str = "residence";
 const VALID_DAYS: u16 = 30;
 
 /// The last day on which a confirmation is valid.
@@ -15,17 +17,34 @@ pub(super) fn expiry(issued: CalendarDate) -> CalendarDate {
     issued.days_later(VALID_DAYS)
 }
 
-pub(super) struct Statement {
-    pub(super) content: ResidenceStatement,
+/// Makes a document a confirmation issued on that day.
+pub(crate) fn dated(document: IssuedDocument, issued: CalendarDate) -> IssuedDocument {
+    IssuedDocument {
+        kind: KIND.into(),
+        issued: issued.to_string(),
+        expires: expiry(issued).to_string(),
+        ..document
+    }
+}
+
+pub(crate) fn members(content: &ResidenceStatement) -> impl Iterator<Item = DocumentFact> {
+    content.members.iter().map(|it| DocumentFact {
+        name: format!("member.{}", word(it.relation().as_str_name(), "RELATION_")),
+        value: it.name.clone(),
+    })
+}
+
+pub(crate) struct Statement {
+    pub(crate) content: ResidenceStatement,
     /// The persons it names, for the access record.
-    pub(super) persons: Vec<PersonId>,
+    pub(crate) persons: Vec<PersonId>,
     /// Only forms say that the person belongs to the household.
     is_household_stated: bool,
 }
 
 impl Statement {
     /// Returns `None` unless the person is alive and has a residence `today`.
-    pub(super) fn of(
+    pub(crate) fn of(
         view: &ReadView,
         person: &PersonVersion,
         issued: CalendarDate,
@@ -78,6 +97,26 @@ impl Statement {
         self.content.members.clear();
         self.persons.truncate(1);
         self.is_household_stated.then_some(self)
+    }
+
+    pub(crate) fn facts(&self) -> Vec<DocumentFact> {
+        let it = &self.content;
+        let facts = [
+            ("name", it.name.clone()),
+            ("pin", it.pin.clone()),
+            ("birth_date", date(&it.birth_date.unwrap_or_default())),
+            ("permanent_residence", it.permanent_residence.clone()),
+            ("temporary_residence", it.temporary_residence.clone()),
+        ];
+        let facts = facts.map(|(name, value)| DocumentFact {
+            name: name.into(),
+            value,
+        });
+        facts
+            .into_iter()
+            .filter(|it| !it.value.is_empty())
+            .chain(members(it))
+            .collect()
     }
 
     pub(super) fn hash(&self) -> [u8; 32] {

@@ -1,0 +1,104 @@
+//! `banyan document`: signed extracts, notices and confirmations.
+
+mod verify;
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use banyan_document::KINDS;
+use banyan_document::words::Language::English;
+use banyan_wire::v1;
+use clap::builder::PossibleValuesParser;
+use clap::{Args, Subcommand};
+use serde_json::json;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::input;
+use crate::output::{card_table, put, text_of};
+use crate::session::{Session, Usual};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Issue a signed document as a PDF
+    Issue(Issue),
+    /// Check a document's QR code, offline or against the registry
+    Verify(verify::Verify),
+    /// Print the public keys that verify documents, as a JSON Web Key Set
+    Keys,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Issue {
+    /// The kind of document
+    #[arg(value_parser = PossibleValuesParser::new(KINDS.iter().map(|it| it.name)))]
+    kind: String,
+    /// The person's PIN or record number, or - to read it from standard input
+    pin: String,
+    /// Write the PDF to this file, replacing it if it exists
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+    /// Purpose of the read, stored in the access record
+    #[arg(long, value_name = "TEXT", default_value = "")]
+    purpose: String,
+}
+
+pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
+    match command {
+        Command::Issue(arguments) => issue(global, arguments).await,
+        Command::Verify(arguments) => verify::run(global, arguments).await,
+        Command::Keys => {
+            let Session { client, node, .. } = Session::open(global, Usual::Nobody)?;
+            let keys = client.get_document_keys(node.as_deref(), v1::GetDocumentKeysRequest {});
+            put(&keys.await?.answer.key_set);
+            Ok(Exit::Done)
+        }
+    }
+}
+
+async fn issue(
+    global: &Global,
+    Issue {
+        kind,
+        pin,
+        out,
+        purpose,
+    }: Issue,
+) -> Result<Exit, Failure> {
+    let request = v1::IssueDocumentRequest {
+        kind,
+        pin: input::whose(&pin)?,
+        purpose,
+    };
+    let name = out.display().to_string();
+    let unwritable =
+        |error: std::io::Error| Failure::usage(format!("cannot write {name}: {error}"));
+    // Checked first, so that a wrong path leaves no issued document in the citizen's log.
+    if out.exists() && !out.is_file() {
+        return Err(Failure::usage(format!("{name} is not a regular file")));
+    }
+    let folder = out.parent().unwrap_or(Path::new(""));
+    let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritable)?;
+    let Session { client, node, .. } = Session::open(global, Usual::Nobody)?;
+    let issued = client
+        .issue_document(node.as_deref(), request)
+        .await?
+        .answer;
+    file.write_all(&issued.pdf).map_err(unwritable)?;
+    banyan_io::durable::publish(file, &out).map_err(unwritable)?;
+    let document = issued.document.unwrap_or_default();
+    let shape = json!({"file": name, "document": document, "code": issued.code});
+    global
+        .output()
+        .answer(&shape, || format!("{}\nWrote {name}.", describe(&document)));
+    Ok(Exit::Done)
+}
+
+fn describe(document: &v1::IssuedDocument) -> String {
+    let mut table = card_table();
+    for (label, value) in English.rows(document) {
+        table.add_row([label, &value]);
+    }
+    format!("{}\n{}", English.label(&document.kind), text_of(&table))
+}

@@ -1,0 +1,97 @@
+//! The form and the verdict of a verification, and their page for signed-in users.
+
+use axum::http::header::CONTENT_TYPE;
+use axum::response::IntoResponse as _;
+use banyan_wire::v1::{self, DocumentValidity as Validity};
+use maud::{Markup, html};
+
+use super::{title, wording};
+use crate::i18n::Language;
+use crate::{Input, Page, Reply, ui};
+
+pub(super) const KEY_SET_TYPE: &str = "application/jwk-set+json";
+
+pub(super) async fn show(page: Page, input: Input) -> Reply {
+    page.require(&[
+        "registrar",
+        "centre",
+        "agency",
+        "citizen",
+        "auditor",
+        "planner",
+    ])?;
+    let (code, mut result) = (input.get("code").to_owned(), html! {});
+    let is_office = page.require(&["registrar", "centre"]).is_ok();
+    if input.posted
+        && is_office
+        && let Some(card) = crate::cards::scan::verdict(&page, &code).await
+    {
+        result = card;
+    } else if input.posted && !code.is_empty() {
+        let response = page
+            .call(v1::VerifyDocumentRequest {
+                code,
+                purpose: page.purpose(),
+            })
+            .await?;
+        page.saw(response.as_of.as_ref());
+        result = verdict(page.language, &response);
+    }
+    let body =
+        html! { .narrow { (result) (form(page.language, "/console/documents/keys.json", true)) } };
+    Ok(page.render(page.t("documents.verify"), body))
+}
+
+pub(super) async fn keys(page: Page) -> Reply {
+    let keys = page.call(v1::GetDocumentKeysRequest {}).await?;
+    Ok(([(CONTENT_TYPE, KEY_SET_TYPE)], keys.key_set).into_response())
+}
+
+/// `for_scanner` puts the cursor into the field, for a counter's hand scanner.
+pub(super) fn form(language: Language, keys_path: &str, for_scanner: bool) -> Markup {
+    html! {
+        .card {
+            form id="verify" method="post" autocomplete="off" data-scanner[for_scanner] {
+                .field {
+                    label for="code" { (language.t("documents.code")) }
+                    p.hint id="code-help" { (language.t("documents.code_hint")) }
+                    input id="code" name="code" type="text" required maxlength="4096" spellcheck="false" aria-describedby="code-help";
+                }
+                .actions {
+                    button.button { (language.t("documents.verify_button")) }
+                    button.button.secondary id="choose-pdf" type="button" hidden { (language.t("documents.choose")) }
+                }
+                input type="file" accept="application/pdf" hidden;
+            }
+        }
+        p.hint { a href=(keys_path) download="document-keys.json" { (language.t("documents.keys")) } }
+    }
+}
+
+pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse) -> Markup {
+    let (validity, document) = (response.validity(), response.document.as_ref());
+    // Anybody could paste a code without facts onto another page.
+    let is_bare = validity == Validity::Valid && document.is_some_and(|it| it.facts.is_empty());
+    let (key, tone) = match validity {
+        _ if is_bare => ("documents.bare", "warn"),
+        Validity::Valid => ("documents.valid", "good"),
+        Validity::Authentic => ("documents.authentic", "warn"),
+        Validity::Outdated => ("documents.outdated", "bad"),
+        Validity::Expired => ("documents.expired", "bad"),
+        Validity::Invalid | Validity::Unspecified => ("documents.invalid", "bad"),
+    };
+    html! {
+        div class={ "notice document-verdict " (tone) } role="alert" {
+            h2 { (language.t(key)) }
+            @if let Some(reason) = language.find(&format!("{key}.{}", response.reason)) { p { (reason) } }
+            p { (language.t(&format!("{key}.help"))) }
+        }
+        @if let Some(document) = document {
+            section.card {
+                h2 { (title(language, &document.kind).unwrap_or_default()) }
+                @if tone == "bad" { p.hint { (language.t("documents.as_issued")) } }
+                (ui::summary(wording(language).rows(document)))
+            }
+        }
+    }
+}

@@ -1,0 +1,14 @@
+//! Issued documents, without the registry: their kinds, wording, signed codes and keys.
+//!
+//! `docs/reference/document-format.md` describes the code and the key set.
+
+mod code;
+mod keys;
+mod kinds;
+#[cfg(test)]
+mod tests;
+pub mod words;
+
+pub use code::{Claims, Invalid, Verified, bare_code, digest, is_legacy};
+pub use keys::{KEY_FILE, KEY_SET_FILE, KeyError, KeySet, SigningKey};
+pub use kinds::{KINDS, Kind, Subject};

@@ -1,0 +1,134 @@
+//! Codes, keys and wording.
+
+use banyan_domain::{DocumentKind, Relation, Timestamp};
+use banyan_wire::v1::DocumentFact;
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+
+use crate::words::Language::{English, Vietnamese};
+use crate::*;
+
+/// 2026-01-01 00:00 in Viet Nam.
+const NEW_YEAR: i64 = 1_767_200_400;
+
+fn new_key(keys: &mut KeySet) -> SigningKey {
+    let key = SigningKey::parse(&SigningKey::generate().unwrap()).unwrap();
+    keys.add(&key);
+    key
+}
+
+fn facts(name: &str, religion: &str) -> [DocumentFact; 2] {
+    [("name", name), ("religion", religion)].map(|(name, value)| DocumentFact {
+        name: name.into(),
+        value: value.into(),
+    })
+}
+
+fn claims() -> Claims {
+    Claims {
+        iss: "test".into(),
+        sub: "040190012345".into(),
+        jti: "CT-1".into(),
+        iat: NEW_YEAR - 100,
+        exp: Some(NEW_YEAR),
+        kind: "residence".into(),
+        office: "Phường Quang Trung".into(),
+        officer: "lan".into(),
+        facts: [("name".into(), "Lô Thị An".into())].into(),
+        digest: digest("CT-1", &facts("Lô Thị An", "00")),
+    }
+}
+
+#[test]
+fn a_code_survives_scanning_and_no_edit() {
+    let (mut keys, mut rng) = (KeySet::default(), StdRng::seed_from_u64(1));
+    let code = claims().sign(&new_key(&mut keys)).unwrap();
+    for _ in 0..300 {
+        let (head, tail) = code.split_at(rng.random_range(0..code.len()));
+        let start =
+            ["", "\u{feff}", "QR-Code:", "https://a.example:8/verify#"][rng.random_range(0..4)];
+        assert!(
+            keys.verify(&format!("{start}{head}\r\n{tail} "))
+                .unwrap()
+                .claims
+                == claims()
+        );
+        assert_eq!(keys.verify(head).err(), Some(Invalid::Malformed));
+        let edited = format!("{head}{}{}", rng.random_range('!'..'ÿ'), &tail[1..]);
+        assert_eq!(keys.verify(&edited).is_ok(), edited == code);
+    }
+    assert_eq!(
+        keys.verify(&(" ".repeat(4_096) + &code)).err(),
+        Some(Invalid::Malformed)
+    );
+    assert_eq!(
+        KeySet::default().verify(&code).err(),
+        Some(Invalid::UnknownKey)
+    );
+}
+
+#[test]
+fn rotation_keeps_a_code_and_revocation_marks_or_ends_it() {
+    let mut keys = KeySet::default();
+    let (old, new) = (new_key(&mut keys), new_key(&mut keys));
+    let code = claims().sign(&old).unwrap();
+    assert!(!keys.verify(&code).unwrap().is_key_revoked);
+    assert!(keys.revoke(&old.id(), claims().iat) && !keys.revoke("other", 0));
+    let keys = KeySet::parse(&keys.to_json()).unwrap();
+    assert!(keys.trusts(&new) && !keys.trusts(&old));
+    assert!(keys.verify(&code).unwrap().is_key_revoked);
+    let later = Claims {
+        iat: NEW_YEAR,
+        ..claims()
+    }
+    .sign(&old)
+    .unwrap();
+    assert_eq!(keys.verify(&later).err(), Some(Invalid::RevokedKey));
+}
+
+#[test]
+fn claims_cover_every_printed_fact_until_midnight() {
+    let mut claims = claims();
+    assert_eq!(claims.document(&KINDS[0]).expires, "2025-12-31");
+    let expired = [-1, 0].map(|ms| claims.is_expired(Timestamp(NEW_YEAR * 1_000 + ms)));
+    assert_eq!(expired, [false, true]);
+    assert!(claims.states(&facts("Lô Thị An", "00")));
+    assert!(!claims.states(&facts("Lô Thị An", "01")));
+    claims.facts.insert("name".into(), "Lô Thị Ba".into());
+    assert!(!claims.states(&facts("Lô Thị An", "00")));
+}
+
+#[test]
+fn the_longest_address_leaves_a_full_code_and_the_name_stays() {
+    let mut claims = claims();
+    for (name, length) in [
+        ("name", 150),
+        ("permanent_residence", 140),
+        ("temporary_residence", 40),
+    ] {
+        claims.facts.insert(name.into(), "ễ".repeat(length));
+    }
+    assert!(claims.sign(&new_key(&mut KeySet::default())).unwrap().len() < 1_610);
+    assert_eq!(
+        Vec::from_iter(claims.facts.keys()),
+        ["name", "temporary_residence"]
+    );
+}
+
+#[test]
+fn everything_has_words_in_both_languages() {
+    let names = KINDS
+        .iter()
+        .flat_map(|kind| kind.facts().map(|it| it.0).chain([kind.name]));
+    let members = Relation::ALL
+        .iter()
+        .map(|it| format!("member.{}", it.label()));
+    let sources = DocumentKind::ALL
+        .iter()
+        .map(|it| format!("source={}", it.label()));
+    for key in names.map(String::from).chain(members).chain(sources) {
+        assert!(Vietnamese.find(&key.to_lowercase()).is_some(), "{key}");
+    }
+    assert_eq!(English.value("nationalities", "VN LA"), "Viet Nam, Laos");
+    assert_eq!(Vietnamese.value("death_date", "2026-03-02"), "02/03/2026");
+    assert_eq!(English.value("religion", "77"), "Not recorded");
+}

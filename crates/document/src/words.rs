@@ -1,0 +1,72 @@
+//! The wording of documents, shared by the PDF, the console and the command line.
+
+use banyan_wire::text::{CodeList, ETHNICITIES, RELIGIONS, country_names};
+use banyan_wire::v1::IssuedDocument;
+
+/// The columns of `words.txt`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Language {
+    English,
+    Vietnamese,
+}
+
+impl Language {
+    pub fn find(self, key: &str) -> Option<&'static str> {
+        let mut lines = include_str!("words.txt").lines();
+        let texts = lines.find_map(|line| line.strip_prefix(key)?.strip_prefix(" | "))?;
+        texts.split(" | ").nth(self as usize)
+    }
+
+    /// The title of a kind, the label of a fact, or a sentence.
+    pub fn label(self, key: &str) -> &str {
+        self.find(key).unwrap_or(key)
+    }
+
+    /// The value of a fact as people read it.
+    pub fn value(self, name: &str, value: &str) -> String {
+        let listed = |list: &CodeList| list.entries().find(|it| it.0 == value).map(|it| it.1);
+        let country = |code| {
+            let found = country_names().find(|it| it.0 == code);
+            found.map_or(code, |(_, vietnamese, english)| {
+                [english, vietnamese][self as usize]
+            })
+        };
+        if let Some(word) = self.find(&format!("{name}={value}")) {
+            return word.into();
+        }
+        let (parts, unknown) = (value.split(' '), self.label("unknown"));
+        match name {
+            _ if value.is_empty() => unknown.into(),
+            "ethnicity" => listed(&ETHNICITIES).unwrap_or(unknown).into(),
+            "religion" => listed(&RELIGIONS).unwrap_or(unknown).into(),
+            "under_review" => Vec::from_iter(parts.map(|it| self.label(it))).join("; "),
+            _ if name.ends_with("nationalities") => Vec::from_iter(parts.map(country)).join(", "),
+            _ if name.ends_with("_date") => Vec::from_iter(value.rsplit('-')).join("/"),
+            _ => value.into(),
+        }
+    }
+
+    /// The labels and values of a document's facts, then those of its issue.
+    pub fn rows(self, document: &IssuedDocument) -> Vec<(&str, String)> {
+        let facts = document
+            .facts
+            .iter()
+            .map(|it| (it.name.as_str(), &it.value));
+        let issue = [
+            ("issued_date", &document.issued),
+            ("expiry_date", &document.expires),
+            ("number", &document.number),
+            ("office", &document.office),
+            ("officer", &document.officer),
+        ];
+        // A code of release 0.2.0 has only the dates.
+        let known = if document.number.is_empty() {
+            2
+        } else {
+            issue.len()
+        };
+        let rows = facts.chain(issue.into_iter().take(known));
+        rows.map(|(name, value)| (self.label(name), self.value(name, value)))
+            .collect()
+    }
+}

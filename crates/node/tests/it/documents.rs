@@ -1,0 +1,304 @@
+//! Issued documents where they meet other areas, record changes, keys and a cut-off node.
+
+use banyan_document::{KEY_FILE, KEY_SET_FILE, KeySet, SigningKey};
+use serde_json::{Value, json};
+
+use super::api::{AUDITOR, Api, BANK, CENTRE, SECOND, WARD};
+use super::api::{data, day, eventually, ha_noi, name, vinh, with};
+
+fn adult(api: &Api, given: &str, sex: &str, more: Value) -> String {
+    api.person(with(data(given, "1990-02-03", sex, &vinh()), more))
+}
+
+fn issue(api: &Api, kind: &str, pin: &str) -> Value {
+    api.ok(WARD, "/documents/issue", &json!({"kind": kind, "pin": pin}))
+}
+
+#[track_caller]
+fn refuses(api: &Api, kind: &str, pin: &str, cause: &str) {
+    let (status, problem) = api.post(WARD, "/documents/issue", &json!({"kind": kind, "pin": pin}));
+    assert!(
+        status >= 400 && problem.to_string().contains(cause),
+        "{status} {}",
+        problem["detail"]
+    );
+}
+
+fn verify(api: &Api, who: &str, issued: &Value) -> Value {
+    api.ok(who, "/documents/verify", &json!({"code": issued["code"]}))
+}
+
+fn validity(api: &Api, issued: &Value) -> Value {
+    verify(api, BANK, issued)["validity"].take()
+}
+
+fn fact<'a>(response: &'a Value, name: &str) -> Option<&'a str> {
+    let mut facts = response["document"]["facts"].as_array()?.iter();
+    facts.find(|it| it["name"] == name)?["value"].as_str()
+}
+
+#[test]
+fn a_marital_status_is_confirmed_only_while_known_and_undisputed() {
+    let api = Api::start(1, "");
+    let (wife, husband) = (
+        adult(&api, "An", "female", json!({})),
+        adult(&api, "Ba", "male", json!({})),
+    );
+    refuses(&api, "marital-status", &wife, "not recorded");
+    let couple = json!({"pin": wife, "other_pin": husband, "date": "2015-06-15"});
+    api.accepts(CENTRE, "register_marriage", couple.clone());
+    let married = ["marital-status", "marriage-extract"].map(|kind| issue(&api, kind, &wife));
+    assert_eq!(
+        married.each_ref().map(|it| validity(&api, it)),
+        ["valid"; 2]
+    );
+    api.accepts(
+        CENTRE,
+        "end_marriage",
+        with(couple, json!({"date": "2020-01-02", "how": "divorce"})),
+    );
+    assert_eq!(
+        married.each_ref().map(|it| validity(&api, it)),
+        ["outdated"; 2]
+    );
+    assert_eq!(
+        fact(&issue(&api, "marital-status", &wife), "marital_status"),
+        Some("divorced")
+    );
+    assert_eq!(
+        fact(&issue(&api, "marriage-extract", &wife), "marriage_state"),
+        Some("divorce")
+    );
+    let foreigner =
+        json!({"pin": wife, "name": name("Kham"), "nationality": "LA", "date": "2022-03-04"});
+    api.accepts(CENTRE, "marry_foreigner", foreigner);
+    assert_eq!(
+        fact(&issue(&api, "marriage-extract", &wife), "marriage_date"),
+        Some("2022-03-04")
+    );
+
+    let single = adult(
+        &api,
+        "Ca",
+        "male",
+        json!({"marital_status": "never_married"}),
+    );
+    let confirmation = issue(&api, "marital-status", &single);
+    let claim = json!({"marital_status": "married", "spouse": {"name": name("Ca"), "pin": single}});
+    let claimant = adult(&api, "Da", "female", claim);
+    assert_eq!(validity(&api, &confirmation), "outdated");
+    for pin in [&single, &claimant] {
+        refuses(&api, "marital-status", pin, "contradicts");
+        refuses(&api, "marriage-extract", pin, "no marriage");
+    }
+    assert_eq!(
+        fact(&issue(&api, "pin-notice", &single), "under_review"),
+        Some("marital_status")
+    );
+}
+
+#[test]
+fn a_correction_death_merge_or_voiding_outdates_a_document() {
+    let api = Api::start(1, "");
+    let pins = ["An", "Ba", "Ca", "Da", "Da"].map(|given| adult(&api, given, "male", json!({})));
+    let notices = pins.each_ref().map(|pin| issue(&api, "pin-notice", pin));
+    let [corrected, dead, void, closed, kept] = &pins;
+    let extract = issue(&api, "birth-extract", corrected);
+    assert_eq!(fact(&extract, "source"), Some("collection_form"));
+    let form = with(
+        data("An", "1990-02-03", "male", &vinh()),
+        json!({"religion": "01"}),
+    );
+    api.accepts(
+        CENTRE,
+        "correct_person",
+        json!({"pin": corrected, "expected_version": 1, "reason": "Test", "data": form}),
+    );
+    assert_eq!(validity(&api, &extract), "valid");
+
+    refuses(&api, "death-extract", dead, "no death");
+    api.accepts(
+        CENTRE,
+        "record_death",
+        json!({"pin": dead, "death": {"kind": "deceased", "date": day(0)}}),
+    );
+    refuses(&api, "residence", dead, "dead");
+    assert_eq!(
+        fact(&issue(&api, "birth-extract", dead), "life_status"),
+        Some("deceased")
+    );
+    for (who, step) in [(CENTRE, "request_void"), (SECOND, "confirm_void")] {
+        api.accepts(who, step, json!({"pin": void, "reason": "Test"}));
+        refuses(&api, "birth-extract", void, "void");
+    }
+    let pair = json!({"pin": kept, "other_pin": closed, "reason": "Test"});
+    api.accepts(CENTRE, "report_duplicate", pair.clone());
+    api.accepts(
+        SECOND,
+        "merge_records",
+        with(pair, json!({"expected_version": 2, "other_version": 2})),
+    );
+    assert_eq!(
+        fact(&issue(&api, "pin-notice", closed), "pin"),
+        Some(kept.as_str())
+    );
+    assert_eq!(
+        notices.map(|it| validity(&api, &it)),
+        ["outdated", "outdated", "outdated", "outdated", "valid"]
+    );
+
+    let extract = issue(&api, "death-extract", dead);
+    api.accepts(
+        SECOND,
+        "annul_death",
+        json!({"pin": dead, "expected_version": 2, "reason": "Test"}),
+    );
+    assert_eq!(validity(&api, &extract), "outdated");
+}
+
+#[test]
+fn linking_a_family_from_its_forms_outdates_nothing() {
+    let api = Api::start(1, "");
+    let head = json!({"name": name("Ba"), "pin": "040090000777"});
+    let household = json!({"relation": "spouse", "head": head});
+    let wife = adult(
+        &api,
+        "An",
+        "female",
+        json!({"marital_status": "married", "spouse": head, "household": household}),
+    );
+    let issued = ["marital-status", "residence"].map(|kind| issue(&api, kind, &wife));
+    let spouse = json!({"name": name("An"), "pin": wife});
+    let form =
+        json!({"marital_status": "married", "spouse": spouse, "household": {"relation": "head"}});
+    let form = with(data("Ba", "1990-02-03", "male", &vinh()), form);
+    api.accepts(
+        CENTRE,
+        "register_person",
+        json!({"pin": head["pin"], "data": form}),
+    );
+    assert_eq!(
+        fact(&issue(&api, "residence", &wife), "member.head"),
+        Some("Tạ Đình Ba")
+    );
+    assert_eq!(issued.map(|it| validity(&api, &it)), ["valid"; 2]);
+}
+
+#[test]
+fn another_area_issues_only_for_the_event_that_it_registered() {
+    let api = Api::start(1, "");
+    let pin = api.person(data("An", "1950-02-03", "male", &ha_noi()));
+    refuses(&api, "death-extract", &pin, "NOT_AUTHORISED");
+    let death = json!({"kind": "deceased", "date": day(0), "place": vinh()});
+    api.accepts(WARD, "record_death", json!({"pin": pin, "death": death}));
+    assert_eq!(
+        issue(&api, "death-extract", &pin)["document"]["officer"],
+        "vinh"
+    );
+    refuses(&api, "birth-extract", &pin, "NOT_AUTHORISED");
+    refuses(&api, "passport", &pin, "must be one of pin-notice");
+}
+
+#[test]
+fn a_signature_alone_confirms_nothing_and_codes_of_both_formats_verify() {
+    let api = Api::start(1, "");
+    let pin = adult(&api, "An", "male", json!({}));
+    let issued = issue(&api, "residence", &pin);
+    assert_eq!(issued["document"]["expires"], day(30));
+    assert_eq!(
+        [BANK, WARD].map(|who| fact(&verify(&api, who, &issued), "sex").is_some()),
+        [false, true]
+    );
+    let released = api.ok(
+        WARD,
+        "/confirmations/verify",
+        &json!({"code": issued["code"]}),
+    );
+    assert_eq!(released["statement"]["pin"], pin);
+
+    let files = [KEY_FILE, KEY_SET_FILE].map(|it| api.cluster.tls_dir(0).join(it));
+    let [key, keys] = files
+        .each_ref()
+        .map(|it| std::fs::read_to_string(it).unwrap());
+    let (key, keys) = (
+        SigningKey::parse(&key).unwrap(),
+        KeySet::parse(&keys).unwrap(),
+    );
+    let mut claims = keys
+        .verify(issued["code"].as_str().unwrap())
+        .unwrap()
+        .claims;
+    claims
+        .facts
+        .insert("permanent_residence".into(), "Hà Nội".into());
+    assert_eq!(
+        validity(&api, &json!({"code": claims.sign(&key).unwrap()})),
+        "outdated"
+    );
+    claims.exp = Some(claims.iat);
+    assert_eq!(
+        validity(&api, &json!({"code": claims.sign(&key).unwrap()})),
+        "expired"
+    );
+
+    // As after an upgrade from 0.2.0.
+    for file in files {
+        std::fs::remove_file(file).unwrap();
+    }
+    refuses(&api, "pin-notice", &pin, "DOCUMENT_KEY_MISSING");
+    let old = issue(&api, "residence", &pin);
+    assert_eq!(validity(&api, &old), "valid");
+    assert_eq!(
+        [BANK, WARD].map(|who| fact(&verify(&api, who, &old), "name").is_some()),
+        [false, true]
+    );
+    for line in ["GET /verify", "POST /verify", "GET /verify/keys.json"] {
+        assert!(
+            api.raw(0, WARD, line, "", "").starts_with("HTTP/1.1 404"),
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn public_checks_are_logged_and_limited() {
+    let api = Api::start(
+        1,
+        "[documents]\npublic_page = true\npublic_checks_per_minute = 2\n",
+    );
+    let pin = adult(&api, "An", "male", json!({"ethnicity": "01"}));
+    let issued = issue(&api, "pin-notice", &pin);
+    // An officer's certificate makes no difference to this page.
+    let check = |code: &str| api.raw(0, WARD, "POST /verify?lang=en", "", &format!("code={code}"));
+    let code = issued["code"].as_str().unwrap();
+    let page = check(code);
+    assert!(page.contains(">Valid<") && page.contains(&pin) && !page.contains("Kinh"));
+    let logged = api.accesses(AUDITOR, json!({"pin": pin, "principal": "public"}));
+    assert_eq!(logged[0]["case_number"], issued["document"]["number"]);
+    assert!(check(&"a".repeat(17 << 10)).starts_with("HTTP/1.1 413"));
+    assert!((0..9).any(|_| check(code).starts_with("HTTP/1.1 429")));
+}
+
+#[test]
+fn a_cut_off_node_issues_nothing_and_calls_nothing_valid() {
+    let api = Api::start(4, "");
+    let pin = adult(&api, "An", "male", json!({}));
+    let known = issue(&api, "pin-notice", &pin);
+    let ask = |path, body| api.call(3, WARD, &format!("POST /api/v1/documents/{path}"), &body);
+    let validity = |it: &Value| ask("verify", json!({"code": it["code"]})).1["validity"].take();
+    eventually("the learner catches up", || {
+        (validity(&known) == "valid").then_some(())
+    });
+    api.cluster.nodes[3]
+        .as_ref()
+        .unwrap()
+        .links()
+        .unwrap()
+        .cut(1..=3, 1..=3);
+    let unknown = issue(&api, "pin-notice", &adult(&api, "Ba", "male", json!({})));
+    assert_eq!([&known, &unknown].map(validity), ["authentic"; 2]);
+    assert_eq!(
+        ask("issue", json!({"kind": "residence", "pin": pin})).0,
+        503
+    );
+}

@@ -1,0 +1,421 @@
+//! Gathers what a document states from the registry.
+//!
+//! Verification gathers the facts again, so a change to how a value is written here outdates the
+//! documents in use. Wording belongs in `banyan_document::words`.
+
+use std::collections::BTreeMap;
+
+use banyan_document::{Kind, Subject};
+use banyan_domain::cards::{CardGround, CardView as _};
+use banyan_domain::{
+    AreaCode, CalendarDate, CommandName, Ethnicity, FindingCode, LifeStatus, Link, LinkEnding,
+    MaritalStatus, PersonData, PersonId, PersonVersion, Provenance, RelatedPerson, Religion,
+    UnitsOn, VersionNumber, View as _, ViewFault,
+};
+use banyan_storage::ReadView;
+use banyan_wire::person::pin_to_wire;
+use banyan_wire::v1::DocumentFact;
+
+use super::refusal::Refusal;
+use super::{marriage, places};
+use crate::confirmation::statement::{self, Statement};
+
+/// How long an office may print the extract of an event that it registered for a non-resident.
+const REGISTRAR_DAYS: u16 = 30;
+
+#[derive(Default)]
+pub(super) struct Stated {
+    pub(super) facts: Vec<DocumentFact>,
+    /// Others whose records were read for it.
+    pub(super) named: Vec<PersonId>,
+    /// An area that may issue the document wherever the person lives.
+    pub(super) handled_in: Option<AreaCode>,
+}
+
+enum Stop {
+    Refused(Refusal),
+    Fault(ViewFault),
+}
+
+impl From<Refusal> for Stop {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl From<ViewFault> for Stop {
+    fn from(fault: ViewFault) -> Self {
+        Self::Fault(fault)
+    }
+}
+
+struct Gatherer<'a> {
+    view: &'a ReadView,
+    kind: &'a Kind,
+    person: &'a PersonVersion,
+    units: UnitsOn<'a>,
+    issued: CalendarDate,
+    today: CalendarDate,
+    values: BTreeMap<&'static str, String>,
+    stated: Stated,
+}
+
+/// The facts that hold `today`, with units named as on the day of issue.
+pub(super) fn gather(
+    view: &ReadView,
+    kind: &Kind,
+    person: &PersonVersion,
+    issued: CalendarDate,
+    today: CalendarDate,
+) -> Result<Result<Stated, Refusal>, ViewFault> {
+    let (units, values, stated) = (view.units()?.on(issued), BTreeMap::new(), Stated::default());
+    match (Gatherer {
+        view,
+        kind,
+        person,
+        units,
+        issued,
+        today,
+        values,
+        stated,
+    })
+    .run()
+    {
+        Ok(stated) => Ok(Ok(stated)),
+        Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
+        Err(Stop::Fault(fault)) => Err(fault),
+    }
+}
+
+fn require(holds: bool, refusal: Refusal) -> Result<(), Refusal> {
+    holds.then_some(()).ok_or(refusal)
+}
+
+fn nationalities(data: &PersonData) -> String {
+    Vec::from_iter(data.nationalities.codes().iter().map(|it| it.as_str())).join(" ")
+}
+
+impl Gatherer<'_> {
+    fn run(mut self) -> Result<Stated, Stop> {
+        let (person, subject) = (self.person, self.kind.subject);
+        let lacks = |code| person.findings.iter().all(|it| it.code != code);
+        let is_extract = matches!(subject, Subject::Birth | Subject::Death | Subject::Marriage);
+        require(!person.is_closed() && !person.is_test(), Refusal::CLOSED)?;
+        require(lacks(FindingCode::VoidRequested), Refusal::VOID_REQUESTED)?;
+        require(
+            lacks(FindingCode::PersonUnidentified),
+            Refusal::UNIDENTIFIED,
+        )?;
+        require(is_extract || person.death.is_none(), Refusal::NOT_LIVING)?;
+        self.record()?;
+        match subject {
+            Subject::Pin => require(!person.awaits_number(), Refusal::NO_PIN)?,
+            Subject::Birth => self.birth()?,
+            Subject::Death => self.death()?,
+            Subject::Marriage => self.marriage()?,
+            Subject::MaritalStatus => self.marital_status()?,
+            Subject::Residence => self.residence()?,
+            Subject::CardApplication => self.application()?,
+        }
+        self.doubts()?;
+        let facts = self.kind.facts().filter_map(|(name, is_optional)| {
+            let (value, name) = (self.values.remove(name).unwrap_or_default(), name.into());
+            (!is_optional || !value.is_empty()).then_some(DocumentFact { name, value })
+        });
+        // Household members, if any, are there already.
+        self.stated.facts.splice(..0, facts);
+        Ok(self.stated)
+    }
+
+    fn set(&mut self, name: &'static str, value: impl ToString) {
+        self.values.insert(name, value.to_string());
+    }
+
+    fn states(&self, name: &str) -> bool {
+        self.kind.facts().any(|it| it.0 == name)
+    }
+
+    fn record(&mut self) -> Result<(), ViewFault> {
+        let (person, units) = (self.person, self.units);
+        let data = &person.data;
+        self.values.extend([
+            ("name", data.name.full()),
+            ("pin", pin_to_wire(person.pin.as_ref())),
+            ("birth_date", data.birth_date.to_string()),
+            ("sex", data.sex.label().to_lowercase()),
+            ("nationalities", nationalities(data)),
+            (
+                "ethnicity",
+                data.ethnicity.map(Ethnicity::text).unwrap_or_default(),
+            ),
+            (
+                "religion",
+                data.religion.map(Religion::text).unwrap_or_default(),
+            ),
+            (
+                "blood_group",
+                data.blood_group.map_or("", |it| it.label()).into(),
+            ),
+            (
+                "marital_status",
+                data.marital_status
+                    .map_or("", |it| it.label())
+                    .to_lowercase(),
+            ),
+            ("birth_place", places::historical(units, &data.birth_place)),
+            (
+                "birth_registration_place",
+                places::historical(units, &data.birth_registration_place),
+            ),
+            (
+                "native_place",
+                places::historical(units, &data.native_place),
+            ),
+            (
+                "current_residence",
+                places::current(units, &data.current_residence),
+            ),
+        ]);
+        if person.residence.is_none_or(|it| it.ending().is_none()) {
+            self.set(
+                "permanent_residence",
+                places::current(units, &data.permanent_residence),
+            );
+        }
+        if person.death.is_some() {
+            self.set("life_status", person.life_status().label().to_lowercase());
+        }
+        // A widow's form may still name her husband.
+        if data.marital_status != Some(MaritalStatus::DivorcedOrWidowed) {
+            self.relative("spouse", data.spouse.as_ref())?;
+        }
+        self.relative("father", data.father.as_ref())?;
+        self.relative("mother", data.mother.as_ref())?;
+        self.relative("legal_representative", data.legal_representative.as_ref())
+    }
+
+    /// A linked relative's name comes from their own record, where corrections are made.
+    fn relative(
+        &mut self,
+        name: &'static str,
+        named: Option<&RelatedPerson>,
+    ) -> Result<(), ViewFault> {
+        let Some(named) = named.filter(|_| self.states(name)) else {
+            return Ok(());
+        };
+        let record = named
+            .pin
+            .map_or(Ok(None), |pin| self.view.get_by_pin(&pin))?;
+        let links = &self.person.links;
+        let record = record.filter(|it| {
+            links
+                .iter()
+                .any(|link| link.person == it.person && link.holds())
+        });
+        self.stated
+            .named
+            .extend(record.as_ref().map(|it| it.person));
+        self.set(
+            name,
+            record
+                .as_ref()
+                .map_or(&named.name, |it| &it.data.name)
+                .full(),
+        );
+        Ok(())
+    }
+
+    /// Lists the stated facts that another record contradicts.
+    fn doubts(&mut self) -> Result<(), ViewFault> {
+        let findings = self.person.findings.iter();
+        let mut doubted = Vec::from_iter(findings.filter_map(|it| match it.code {
+            FindingCode::MergeConflict
+            | FindingCode::RelativeContradicted
+            | FindingCode::SpouseOneSided => Some(it.field.as_str()),
+            FindingCode::PinReestablishmentDue => Some("pin"),
+            _ => None,
+        }));
+        if self.kind.subject == Subject::Pin && marriage::is_disputed(self.view, self.person)? {
+            doubted.push("marital_status");
+        }
+        let names = self
+            .kind
+            .facts()
+            .map(|it| it.0)
+            .filter(|it| doubted.contains(it));
+        self.set("under_review", Vec::from_iter(names).join(" "));
+        Ok(())
+    }
+
+    fn source(&mut self, from: &Provenance) {
+        // A merge copies an event into this record; its decision is not the event's source.
+        if matches!(
+            from.command,
+            CommandName::MergeRecords | CommandName::PartRecords
+        ) {
+            return;
+        }
+        let recorded = CalendarDate::in_viet_nam(from.time);
+        self.set("source", from.document.kind.label().to_lowercase());
+        self.set("source_number", from.document.number.as_str());
+        self.set("recorded_date", recorded);
+        if from.command != CommandName::RegisterPerson
+            && self.today <= recorded.days_later(REGISTRAR_DAYS)
+        {
+            self.stated.handled_in = from.actor.role.area();
+        }
+    }
+
+    fn source_in(&mut self, version: VersionNumber) -> Result<(), ViewFault> {
+        if let Some(version) = self.view.version_at(self.person.person, version)? {
+            self.source(&version.provenance);
+        }
+        Ok(())
+    }
+
+    fn birth(&mut self) -> Result<(), ViewFault> {
+        let person = self.person;
+        for record in person.all_records() {
+            let first = self.view.version_at(record, VersionNumber(1))?;
+            if let Some(first) =
+                first.filter(|it| it.provenance.command == CommandName::RegisterBirth)
+            {
+                self.source(&first.provenance);
+                return Ok(());
+            }
+        }
+        self.source_in(VersionNumber(1))
+    }
+
+    fn death(&mut self) -> Result<(), Stop> {
+        let person = self.person;
+        let death = person
+            .death
+            .as_ref()
+            .filter(|_| person.life_status() == LifeStatus::Deceased);
+        let death = death.ok_or(Refusal::NO_DEATH)?;
+        self.set("death_date", death.date);
+        self.set("death_place", places::historical(self.units, &death.place));
+        Ok(person
+            .death_recorded
+            .map_or(Ok(()), |it| self.source_in(it))?)
+    }
+
+    fn spouse(&mut self, link: &Link) -> Result<(), ViewFault> {
+        if let Some(spouse) = self.view.version(link.person)? {
+            self.stated.named.push(spouse.person);
+            self.set("spouse", spouse.data.name.full());
+            self.set("spouse_pin", pin_to_wire(spouse.pin.as_ref()));
+            self.set("spouse_birth_date", spouse.data.birth_date);
+            self.set("spouse_nationalities", nationalities(&spouse.data));
+        }
+        self.set("marriage_date", link.since);
+        Ok(())
+    }
+
+    fn marriage(&mut self) -> Result<(), Stop> {
+        let person = self.person;
+        let end = if let Some(version) = marriage::to_foreigner(self.view, person)? {
+            let nationality = person.data.spouse.as_ref().and_then(|it| it.nationality);
+            self.set(
+                "spouse_nationalities",
+                nationality.as_ref().map_or("", |it| it.as_str()),
+            );
+            self.set("marriage_date", version.since.ok_or(Refusal::NO_MARRIAGE)?);
+            self.source(&version.provenance);
+            let death = person
+                .death
+                .as_ref()
+                .filter(|_| person.life_status() == LifeStatus::Deceased);
+            require(
+                person.data.marital_status == Some(MaritalStatus::Married),
+                Refusal::NO_MARRIAGE,
+            )?;
+            death.map(|it| (LinkEnding::Death, it.date))
+        } else {
+            let link = marriage::latest_link(person).filter(|it| !it.from_forms);
+            let link = link.ok_or(Refusal::NO_MARRIAGE)?;
+            self.spouse(link)?;
+            self.set(
+                "marriage_place",
+                places::historical(self.units, &link.place),
+            );
+            self.source_in(link.recorded)?;
+            link.ended.as_ref().map(|it| (it.how, it.date))
+        };
+        self.set(
+            "marriage_state",
+            end.map_or("in_force", |it| it.0.label()).to_lowercase(),
+        );
+        self.values
+            .extend(end.map(|it| ("marriage_end_date", it.1.to_string())));
+        Ok(())
+    }
+
+    fn marital_status(&mut self) -> Result<(), Stop> {
+        let person = self.person;
+        let status = person.data.marital_status.ok_or(Refusal::STATUS_UNKNOWN)?;
+        require(
+            !marriage::is_disputed(self.view, person)?,
+            Refusal::STATUS_DISPUTED,
+        )?;
+        if let Some(link) = marriage::latest_link(person).filter(|it| it.holds() && !it.from_forms)
+        {
+            self.spouse(link)?;
+        } else if status == MaritalStatus::DivorcedOrWidowed
+            && let Some(end) =
+                marriage::last_ended(self.view, person)?.and_then(|it| it.ended.as_ref())
+        {
+            self.set(
+                "marital_status",
+                if end.how == LinkEnding::Death {
+                    "widowed"
+                } else {
+                    "divorced"
+                },
+            );
+            self.set("marriage_end_date", end.date);
+        }
+        Ok(())
+    }
+
+    fn residence(&mut self) -> Result<(), Stop> {
+        let statement = Statement::of(self.view, self.person, self.issued, self.today)?;
+        let Statement {
+            content, persons, ..
+        } = statement.ok_or(Refusal::NO_RESIDENCE)?;
+        self.set("temporary_residence", &content.temporary_residence);
+        if let Some(id) = self.person.residence.and_then(|it| it.household())
+            && let Some(head) = self.view.household(id)?.and_then(|it| it.head())
+            && let Some(head) = self.view.version(head)?
+        {
+            self.set("head_pin", pin_to_wire(head.pin.as_ref()));
+        }
+        self.stated.facts.extend(statement::members(&content));
+        self.stated.named = persons;
+        Ok(())
+    }
+
+    fn application(&mut self) -> Result<(), Stop> {
+        let files = self.view.files_of(self.person)?;
+        let file = files
+            .iter()
+            .rfind(|it| it.state.is_open())
+            .ok_or(Refusal::NO_APPLICATION)?;
+        let is_first = file.ground == CardGround::FirstIssue;
+        self.set("card_file", file.id.get());
+        self.set(
+            "card_ground",
+            if is_first {
+                "first_issue"
+            } else {
+                "replacement"
+            },
+        );
+        self.set("applied_date", file.applied);
+        self.set("due_date", file.due);
+        self.set("card_office", places::office(self.units, file.area));
+        self.stated.handled_in = file.processed_in();
+        Ok(())
+    }
+}

@@ -1,0 +1,201 @@
+//! Issues a document.
+
+use banyan_document::{Claims, KEY_FILE, KINDS, Kind, Subject, digest};
+use banyan_domain::policy::{Action, Denial, Fields};
+use banyan_domain::{
+    Actor, CalendarDate, FieldFault, PersonId, PersonRef, PersonVersion, Timestamp, UnitsOn,
+    View as _,
+};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail};
+
+use super::facts::{Stated, gather};
+use super::keys::unusable;
+use super::print;
+use super::refusal::Refusal;
+use crate::confirmation::issue::sign_with_peer_key;
+use crate::confirmation::statement::Statement;
+use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::redaction::{denied, judge};
+use crate::pipeline::validation::{Faults, incomplete};
+use crate::{CallContext, Service};
+
+/// Younger persons are not offered a confirmation of their marital status.
+const MARITAL_STATUS_AGE: u16 = 16;
+
+/// Each kind that suits a person, and the reason if it cannot be issued now.
+type Offer = Vec<(&'static Kind, Option<ErrorDetail>)>;
+
+pub(crate) async fn issue_document(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::IssueDocumentRequest,
+) -> Result<Logged<v1::IssueDocumentResponse>, ErrorDetail> {
+    let mut faults = Faults::default();
+    let purpose = faults.purpose(&request.purpose).flatten();
+    let whose = faults.take("pin", PersonRef::parse(&request.pin));
+    let kind = Kind::find(&request.kind);
+    if kind.is_none() {
+        let names = Vec::from_iter(KINDS.iter().map(|it| it.name)).join(", ");
+        faults
+            .0
+            .push(FieldFault::new("kind", format!("must be one of {names}")));
+    }
+    let asked = faults.none(kind.zip(whose))?;
+    let (kind, whose) = asked.ok_or_else(|| incomplete("a kind and a pin are required"))?;
+    // Paper cannot warn of stale data, so the caller has no choice of consistency.
+    let reading = service.open_latest(&context.with_half_the_time()).await;
+    let reading = reading.map_err(|it| it.because("document.cut_off", &[]))?;
+    let (actor, now) = (context.actor(), Timestamp(service.clock.now_ms()));
+    let today = CalendarDate::in_viet_nam(now);
+    let person = reading.read(|view| view.get_by(&whose))?;
+    let mut access = Access::new(
+        "IssueDocument",
+        purpose,
+        person.iter().map(|it| it.person).collect(),
+    );
+    let mut found = Err(ErrorDetail::new(
+        Code::PersonNotFound,
+        "no person has this number",
+    ));
+    if let Some(person) = &person {
+        let stated = reading.read(|view| gather(view, kind, person, today, today))?;
+        if !may_issue(reading.units()?, actor, person, &stated, today) {
+            return Err(denied(actor, Denial::OutsideArea));
+        }
+        found = stated.map(|it| (person, it)).map_err(Refusal::detail);
+    }
+    let (person, stated) = match found {
+        Ok(found) => found,
+        Err(refusal) => {
+            // The refusal reveals something about the record, so it is logged too.
+            access.checked = vec![kind.name];
+            service
+                .record_access(context, access, reading.as_of())
+                .await?;
+            return Err(refusal);
+        }
+    };
+    let issued = sign(
+        service,
+        context,
+        &reading,
+        (kind, person),
+        stated.facts,
+        now,
+    )
+    .await?;
+    access.released = vec![kind.name];
+    access
+        .case_number
+        .extend(issued.document.iter().map(|it| it.number.as_str()));
+    let response = |as_of| v1::IssueDocumentResponse { as_of, ..issued };
+    service
+        .disclose(context, reading, access.naming(stated.named), response)
+        .await
+}
+
+fn may_issue(
+    units: UnitsOn<'_>,
+    actor: &Actor,
+    person: &PersonVersion,
+    stated: &Result<Stated, Refusal>,
+    today: CalendarDate,
+) -> bool {
+    let handled_in = stated.as_ref().ok().and_then(|it| it.handled_in);
+    handled_in.is_some_and(|area| actor.role.area() == Some(area))
+        || judge(units, actor, Action::ReadPerson, person, today) == Ok(Fields::All)
+}
+
+async fn sign(
+    service: &Service,
+    context: &CallContext,
+    reading: &ReadSnapshot,
+    (kind, person): (&Kind, &PersonVersion),
+    facts: Vec<v1::DocumentFact>,
+    now: Timestamp,
+) -> Result<v1::IssueDocumentResponse, ErrorDetail> {
+    let (settings, today) = (&service.documents.settings, CalendarDate::in_viet_nam(now));
+    if service.test_copy {
+        return Err(unusable(KEY_FILE, "a test restore does not sign documents"));
+    }
+    // The portal of an upgraded cluster keeps its confirmations until the key is installed.
+    if kind.subject == Subject::Residence
+        && !settings.has_keys()
+        && let Some(statement) = reading.read(|view| Statement::of(view, person, today, today))?
+    {
+        return sign_with_peer_key(service, context, reading, &statement, now).await;
+    }
+    let head = print::letterhead(service, context, reading, kind.prefix, today)?;
+    let signed = facts.iter().filter(|it| kind.signs(&it.name));
+    let end = kind.valid_days.map(|days| today.days_later(days).next());
+    let mut claims = Claims {
+        iss: service.facts.topology.cluster().to_owned(),
+        sub: person.whose().text(),
+        digest: digest(&head.number, &facts),
+        jti: head.number,
+        iat: now.get() / 1_000,
+        exp: end.map(|day| day.midnight_in_viet_nam().get() / 1_000),
+        kind: kind.name.into(),
+        office: head.office,
+        officer: head.officer,
+        facts: signed
+            .map(|it| (it.name.clone(), it.value.clone()))
+            .collect(),
+    };
+    let mut code = claims
+        .sign(&settings.signing_key()?)
+        .map_err(|it| unusable(KEY_FILE, it))?;
+    if let Some(url) = &settings.public_url {
+        // Browsers do not send the fragment, so the facts reach no proxy's log.
+        code = format!("{url}#{code}");
+    }
+    let document = v1::IssuedDocument {
+        facts,
+        ..claims.document(kind)
+    };
+    Ok(v1::IssueDocumentResponse {
+        pdf: print::pdf(service, context, &document, Some(&claims), &code).await?,
+        document: Some(document),
+        code,
+        as_of: None,
+    })
+}
+
+impl Service {
+    /// The number under which `actor` can request a record's documents, and the kinds to offer.
+    ///
+    /// This writes no access record. Show the result only beside a logged read or a command.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn documents_for(
+        &self,
+        actor: &Actor,
+        id: PersonId,
+    ) -> Result<Option<(PersonRef, Offer)>, ErrorDetail> {
+        let today = CalendarDate::in_viet_nam(Timestamp(self.clock.now_ms()));
+        self.read_local(|view| {
+            let Some(person) = view.version(id)?.filter(|it| !it.is_closed()) else {
+                return Ok(None);
+            };
+            let is_child = today.year() < person.data.birth_date.year() + MARITAL_STATUS_AGE;
+            let (mut offer, mut is_allowed) = (Vec::new(), false);
+            for kind in KINDS {
+                let stated = gather(view, kind, &person, today, today)?;
+                if !may_issue(view.units()?.on(today), actor, &person, &stated, today) {
+                    continue;
+                }
+                is_allowed = true;
+                match stated.err() {
+                    _ if is_child && kind.subject == Subject::MaritalStatus => {}
+                    Some(Refusal::NO_MARRIAGE) if person.data.spouse.is_none() => {}
+                    Some(Refusal::NOT_LIVING | Refusal::NO_DEATH | Refusal::NO_APPLICATION) => {}
+                    refusal => offer.push((kind, refusal.map(Refusal::detail))),
+                }
+            }
+            Ok(is_allowed.then(|| (person.whose(), offer)))
+        })
+    }
+}

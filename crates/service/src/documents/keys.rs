@@ -1,0 +1,67 @@
+//! Reads the key files. Each use reads them again, so a rotation or revocation needs no reload.
+
+use banyan_document::{KEY_FILE, KEY_SET_FILE, KeyError, KeySet, SigningKey};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail};
+
+use super::Settings;
+use crate::{CallContext, Service};
+
+pub(super) fn unusable(file: &str, cause: impl std::fmt::Display) -> ErrorDetail {
+    ErrorDetail::new(Code::DocumentKeyMissing, format!("{file}: {cause}"))
+}
+
+impl Settings {
+    fn read<T>(
+        &self,
+        file: &str,
+        parse: fn(&str) -> Result<T, KeyError>,
+    ) -> Result<T, ErrorDetail> {
+        let text = std::fs::read_to_string(self.key_dir.join(file));
+        parse(&text.map_err(|it| unusable(file, it))?).map_err(|it| unusable(file, it))
+    }
+
+    pub(super) fn key_set(&self) -> Result<KeySet, ErrorDetail> {
+        self.read(KEY_SET_FILE, KeySet::parse)
+    }
+
+    /// Whether the node has been given document keys. One upgraded from 0.2.0 starts without.
+    pub(super) fn has_keys(&self) -> bool {
+        self.key_dir.join(KEY_SET_FILE).exists()
+    }
+
+    /// The key that signs documents.
+    ///
+    /// # Errors
+    /// It is missing or damaged, or verifiers would not trust it.
+    pub fn signing_key(&self) -> Result<SigningKey, ErrorDetail> {
+        let key = self.read(KEY_FILE, SigningKey::parse)?;
+        if !self.key_set()?.trusts(&key) {
+            return Err(unusable(
+                KEY_FILE,
+                format!("revoked, or not in {KEY_SET_FILE}"),
+            ));
+        }
+        Ok(key)
+    }
+}
+
+impl Service {
+    /// The published keys, as a JSON Web Key Set.
+    ///
+    /// # Errors
+    /// The node has none.
+    pub fn document_keys(&self) -> Result<String, ErrorDetail> {
+        Ok(self.documents.settings.key_set()?.to_json())
+    }
+}
+
+pub(crate) async fn get_document_keys(
+    service: &Service,
+    _: &CallContext,
+    _: &v1::GetDocumentKeysRequest,
+) -> Result<v1::GetDocumentKeysResponse, ErrorDetail> {
+    Ok(v1::GetDocumentKeysResponse {
+        key_set: service.document_keys()?,
+    })
+}

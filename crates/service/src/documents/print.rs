@@ -1,0 +1,117 @@
+//! Names a document's issuer, and puts the document on paper in both languages.
+
+use banyan_card::sheet::{Cell, Sheet};
+use banyan_document::Claims;
+use banyan_document::words::Language::{self, English, Vietnamese};
+use banyan_domain::directory::EntryKind;
+use banyan_domain::{CalendarDate, View as _};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{ErrorDetail, IssuedDocument};
+use bytes::Bytes;
+
+use super::places;
+use crate::pipeline::consistency::ReadSnapshot;
+use crate::{CallContext, Service};
+
+/// Crockford's base 32, which has no letters that look like digits.
+const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+/// A document with only its number, office and officer. Nodes share no counter, so the number has
+/// the day and 60 random bits.
+pub(crate) fn letterhead(
+    service: &Service,
+    context: &CallContext,
+    reading: &ReadSnapshot,
+    prefix: &str,
+    day: CalendarDate,
+) -> Result<IssuedDocument, ErrorDetail> {
+    let (actor, random) = (context.actor(), service.salts(1)[0]);
+    let mut number = format!("{prefix}-{}", day.to_string().replace('-', ""));
+    for at in 0..12 {
+        number.extend((at % 4 == 0).then_some('-'));
+        number.push(ALPHABET[(random >> (5 * at)) as usize % 32].into());
+    }
+    let (mut office, mut officer) = ("Cổng thông tin công dân".to_owned(), String::new());
+    if actor.citizen().is_none() {
+        let title = service.directory_title(EntryKind::Organisation, context.organisation());
+        let units = reading.units()?.of_day(day);
+        office = title.unwrap_or_else(|| places::office(units, actor.role.area()));
+        let record = reading.read(|view| {
+            view.officer(&actor.principal)?
+                .map_or(Ok(None), |it| view.version(it))
+        })?;
+        let record = record.filter(|it| it.officer.as_ref() == Some(&actor.principal));
+        officer = record.map_or_else(|| actor.principal.as_str().into(), |it| it.data.name.full());
+    }
+    Ok(IssuedDocument {
+        number,
+        office,
+        officer,
+        ..Default::default()
+    })
+}
+
+/// `claims` is `None` for a code of release 0.2.0, which carries no facts.
+pub(crate) async fn pdf(
+    service: &Service,
+    context: &CallContext,
+    document: &IssuedDocument,
+    claims: Option<&Claims>,
+    code: &str,
+) -> Result<Bytes, ErrorDetail> {
+    let sheet = sheet(document, claims, code);
+    let pdf = service
+        .read_apart(context, move || Ok(sheet.to_pdf()))
+        .await?;
+    pdf.map(Bytes::from).map_err(|error| {
+        let text = match error {
+            banyan_card::ProduceError::MissingGlyph { .. } => {
+                "a name or address has a character that the document's font lacks".into()
+            }
+            error => error.to_string(),
+        };
+        ErrorDetail::new(Code::ConfirmationRefused, text).because("document.unprintable", &[])
+    })
+}
+
+fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &str) -> Sheet {
+    let sentences = |keys: &[&str]| {
+        [Vietnamese, English]
+            .map(|it| Vec::from_iter(keys.iter().filter_map(|key| it.find(key))).join(" "))
+    };
+    let cell = |name: &str, value: &str| Cell {
+        label: both(|it| it.label(name).into()),
+        value: both(|it| it.value(name, value)),
+        is_signed: claims.is_some_and(|it| it.facts.contains_key(name)),
+    };
+    let address = code.split_once('#').map_or("", |it| it.0);
+    Sheet {
+        title: sentences(&[&document.kind]),
+        office: document.office.clone(),
+        number: document.number.clone(),
+        cells: document
+            .facts
+            .iter()
+            .map(|it| cell(&it.name, &it.value))
+            .collect(),
+        note: sentences(&[&format!("{}.note", document.kind)]),
+        issue: vec![
+            cell("issued_date", &document.issued),
+            cell("expiry_date", &document.expires),
+            cell("officer", &document.officer),
+        ],
+        instructions: sentences(match (claims, address) {
+            (None, _) => &["verify.ends", "verify.legacy"],
+            (_, "") => &["verify.marked", "verify.ends", "verify.office"],
+            _ => &["verify.marked", "verify.ends", "verify.online"],
+        }),
+        address: address.into(),
+        code: code.into(),
+    }
+}
+
+fn both(text: impl Fn(Language) -> String) -> String {
+    let mut texts = vec![text(Vietnamese), text(English)];
+    texts.dedup();
+    texts.join(" / ")
+}
