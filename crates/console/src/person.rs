@@ -55,6 +55,9 @@ pub(crate) fn link(person: &v1::PersonVersion) -> Markup {
 
 pub(crate) fn status(page: &Page, person: &v1::PersonVersion) -> Markup {
     let status = person.life_status();
+    if is_closed(person) && status != v1::LifeStatus::Voided {
+        return html! { span.tag { (page.t("TIE_CLOSED_RECORD")) } };
+    }
     html! { span.tag.good[status == v1::LifeStatus::Alive] { (word(page, status.as_str_name())) } }
 }
 
@@ -114,9 +117,9 @@ fn section(page: &Page, data: &v1::PersonData, section: Section) -> Vec<Row> {
             Slot::Household(household) => {
                 let it = household.take().unwrap_or_default();
                 row("household_number", it.number.clone());
-                row("head", related(&it.head));
+                row("head", related(page, &it.head));
                 row("relation", relation(page, it.relation(), &it.relation_text));
-                row("members", related(&it.members));
+                row("members", related(page, &it.members));
             }
             Slot::Contact(_) => {
                 for entry in Entry::of(info) {
@@ -135,14 +138,14 @@ fn value(page: &Page, info: &FieldInfo, slot: Slot<'_>) -> String {
         Slot::Date(date) => ui::date(date.as_ref()),
         Slot::Choice(..) => choice(page, info, &slot.text()),
         Slot::Code(code, list) => coded(page, list, code),
-        Slot::Countries(codes) => ui::join(", ", codes.iter().map(|it| page.label("country", it))),
+        Slot::Countries(codes) => ui::join(", ", codes.iter().map(|it| page.country(it))),
         Slot::Place(place) => page.place(place.as_ref()),
         Slot::Stay(Some(stay)) => {
             let period = period(page, stay.from.as_ref(), stay.until.as_ref());
             let case = word(page, stay.absence().as_str_name());
             ui::join(" · ", [page.place(stay.place.as_ref()), period, case])
         }
-        Slot::Relative(relative) => related(&*relative),
+        Slot::Relative(relative) => related(page, &*relative),
         other => other.text(),
     }
 }
@@ -213,12 +216,14 @@ pub(crate) fn coded(page: &Page, list: &CodeList, code: &str) -> String {
     }
 }
 
-fn related<'a>(persons: impl IntoIterator<Item = &'a v1::RelatedPerson>) -> String {
+pub(crate) fn related<'a>(
+    page: &Page,
+    persons: impl IntoIterator<Item = &'a v1::RelatedPerson>,
+) -> String {
     let line = |person: &v1::RelatedPerson| {
-        let foreign = if person.nationality == "VN" {
-            ""
-        } else {
-            &person.nationality
+        let foreign = match person.nationality.as_str() {
+            "" | "VN" => String::new(),
+            code => page.country(code),
         };
         ui::join(
             " · ",
@@ -226,7 +231,7 @@ fn related<'a>(persons: impl IntoIterator<Item = &'a v1::RelatedPerson>) -> Stri
                 &ui::name(person.name.as_ref()),
                 &person.pin,
                 &person.cmnd,
-                foreign,
+                &foreign,
             ],
         )
     };

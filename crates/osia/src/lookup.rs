@@ -242,6 +242,7 @@ impl Request {
             purpose: self.purpose(),
             limit: MATCHES_MAX,
             approximate: !is_whole || !has("dateOfBirth"),
+            page: 0,
         };
         let response = self.call(request).await?;
         if response.more {

@@ -78,6 +78,7 @@ pub(super) async fn run(global: &Global, arguments: Find) -> Result<Exit, Failur
         purpose: arguments.read.here.purpose,
         limit: arguments.limit,
         approximate: !arguments.exact,
+        page: 0,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let read = match &session.node {

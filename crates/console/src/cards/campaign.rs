@@ -44,7 +44,7 @@ pub(super) async fn show(page: Page) -> Reply {
         }
     };
     let body = html! {
-        (tabs(&page, None))
+        (tabs(&page))
         .grid {
             @for (key, figure) in FIGURES.into_iter().zip(figures(&stats.total)) {
                 .stat { strong { (figure) } span { (page.t(key)) } }
@@ -57,5 +57,5 @@ pub(super) async fn show(page: Page) -> Reply {
             (ui::table(page.t("cards.campaign"), &heads, rows))
         }
     };
-    Ok(page.render(page.t("cards.title"), body))
+    Ok(page.render(page.t("cards.campaign"), body))
 }

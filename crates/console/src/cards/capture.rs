@@ -37,7 +37,7 @@ pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) ->
     let (mut input, files) = Input::multipart(parts).await?;
     let result = match upload(&page, id, &mut input, files).await {
         Ok(()) => {
-            page.submit(input.get("key"), capture(&file.card, &input))
+            page.submit(input.get("key"), capture(&page, &file.card, &input))
                 .await
         }
         Err(detail) => Err(detail),
@@ -62,7 +62,6 @@ fn blank(page: &Page, card: &v1::Card) -> Input {
     input.set("key", page.new_key());
     input.set("round", (last.round + 1).to_string());
     input.set("features", last.features);
-    input.set("office", page.office());
     input
 }
 
@@ -77,6 +76,11 @@ async fn upload(
     for position in ImagePosition::ALL {
         let name = position.word();
         let (field, content) = (format!("{name}.hash"), files.remove(&name));
+        let is_blank =
+            content.is_none() && !input.checked(&field) && input.part(&name, "missing").is_empty();
+        if is_blank && *position <= ImagePosition::LeftLittle {
+            input.set(&format!("{name}.missing"), input.get("others").to_owned());
+        }
         if content.is_some() || !input.part(&name, "missing").is_empty() {
             input.set(&field, "");
         }
@@ -115,7 +119,8 @@ async fn upload(
             Err((Some(Code::MessageTooLarge), _)) => {
                 faults.push(v1::FieldFault {
                     field: name,
-                    message: page.t("cards.too_large").to_owned(),
+                    cause: Some(v1::Cause::new("image.too_large", &[])),
+                    ..Default::default()
                 });
             }
             Err((_, detail)) => failure = Some(detail),
@@ -128,7 +133,7 @@ async fn upload(
     failure.or(invalid).map_or(Ok(()), Err)
 }
 
-fn capture(card: &v1::Card, input: &Input) -> v1::Command {
+fn capture(page: &Page, card: &v1::Card, input: &Input) -> v1::Command {
     let images = ImagePosition::ALL.iter().map(|position| v1::CapturedImage {
         position: position.code(),
         hash: hex::decode(input.part(&position.word(), "hash"))
@@ -148,7 +153,7 @@ fn capture(card: &v1::Card, input: &Input) -> v1::Command {
         capture: Some(capture),
         ..Default::default()
     };
-    command(input.get("office"), "", step)
+    command(&page.office(), "", step)
 }
 
 fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) -> Response {
@@ -157,14 +162,14 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
             .faults
             .iter()
             .find(|it| it.field.rsplit('.').next() == Some(name))?;
-        Some(page.language.rules(&fault.message))
+        Some(page.language.fault_text(failure?, fault))
     };
     let body = html! {
         (file.subtitle(page))
         @if let Some(detail) = failure {
             .notice.bad role="alert" tabindex="-1" autofocus {
                 h2 { (page.t("form.problem")) }
-                @if detail.faults.is_empty() { p { (page.error_text(detail)) " (" (detail.code) ")" } }
+                @if detail.faults.is_empty() { p { (page.error_text(detail)) } }
                 @if is_temporary(detail) || !detail.faults.is_empty() { p { (page.t("cards.kept")) } }
             }
         }
@@ -173,18 +178,22 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
             .field {
                 label for="all-images" { (page.t("cards.all_files")) }
                 p.hint id="all-images-help" { (page.t("cards.all_files_hint")) }
-                input id="all-images" type="file" multiple aria-describedby="all-images-help";
+                (chooser(page, "all-images"))
             }
+            (Field::select("others", "cards.others_missing", choices(page, 1.., v1::MissingReason::as_str_name))
+                .optional().hint("cards.others_missing_hint").render(page, input, None))
             @for (heading, codes) in GROUPS {
                 h2 { (page.t(heading)) }
-                @for position in codes.iter().copied().filter_map(ImagePosition::from_code) {
-                    (slot(page, input, position, error(&position.word())))
+                .slots {
+                    @for position in codes.iter().copied().filter_map(ImagePosition::from_code) {
+                        (slot(page, input, position, error(&position.word())))
+                        @if position == ImagePosition::Portrait { (camera(page)) }
+                    }
                 }
             }
             h2 { (page.t("cards.other_details")) }
             .narrow {
                 (Field::text("features", "cards.features").optional().render(page, input, error("features").as_deref()))
-                (Field::text("office", "field.office").render(page, input, error("office").as_deref()))
             }
             .actions { button.button { (page.t("cards.save_images")) } }
         }
@@ -211,7 +220,7 @@ fn slot(page: &Page, input: &Input, position: ImagePosition, error: Option<Strin
                 }
             }
             (ui::hidden(&format!("{name}.hash"), hash))
-            input id=(name) name=(name) type="file" accept=".jpg,.jpeg,.png,.jp2,.j2k,.wsq" aria-describedby=(help);
+            (chooser(page, &name))
             @if position <= ImagePosition::LeftLittle {
                 select name={ (name) ".missing" } aria-label=(page.tf("cards.missing", &[&label])) {
                     option value="" { (page.t("cards.has_print")) }
@@ -220,6 +229,32 @@ fn slot(page: &Page, input: &Input, position: ImagePosition, error: Option<Strin
                     }
                 }
             }
+        }
+    }
+}
+
+/// A file field with a button in the page's language. `all-images` fills the other fields.
+pub(super) fn chooser(page: &Page, id: &str) -> Markup {
+    let is_all = id == "all-images";
+    html! {
+        .chooser data-unused=[is_all.then(|| page.t("cards.unused_files"))] {
+            input id=(id) name=[(!is_all).then_some(id)] type="file" multiple[is_all]
+                accept=".jpg,.jpeg,.png,.jp2,.j2k,.wsq" aria-describedby={ (id) "-help" };
+            span.button.secondary aria-hidden="true" { (page.t(if is_all { "cards.choose_files" } else { "cards.choose_file" })) }
+            output {}
+        }
+    }
+}
+
+/// The script shows this where the browser can use a camera.
+fn camera(page: &Page) -> Markup {
+    html! {
+        .camera hidden {
+            video.face hidden muted playsinline {}
+            canvas.face hidden role="img" aria-label=(page.t("IMAGE_POSITION_PORTRAIT")) {}
+            button.button.secondary type="button" { (page.t("cards.camera")) }
+            button.button hidden type="button" { (page.t("cards.shoot")) }
+            p.error hidden role="alert" { (page.t("cards.no_camera")) }
         }
     }
 }

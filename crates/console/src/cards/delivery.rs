@@ -14,6 +14,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::html;
 
+use super::capture::chooser;
 use super::file::{File, path};
 use super::preview;
 use super::steps::command;
@@ -24,7 +25,6 @@ use crate::{Input, Page, Reply, ui};
 pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     let mut input = Input::default();
     input.set("key", page.new_key());
-    input.set("office", page.office());
     Ok(form(&page, &File::read(&page, id).await?, &input, None))
 }
 
@@ -76,7 +76,7 @@ async fn deliver(
     let check = v1::VerifyCardHolderRequest {
         pin: card.pin.clone(),
         serial,
-        office: input.get("office").to_owned(),
+        office: page.office(),
         images: images.collect(),
         reason: input.get("reason").to_owned(),
     };
@@ -91,7 +91,7 @@ async fn deliver(
         serial,
         ..Default::default()
     };
-    page.submit(input.get("key"), command(input.get("office"), "", step))
+    page.submit(input.get("key"), command(&page.office(), "", step))
         .await?;
     Ok(true)
 }
@@ -112,7 +112,6 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
     let label = |position: ImagePosition| page.t(&format!("IMAGE_POSITION_{}", position.label()));
     let place = |field: &str| match field {
         "serial" => page.t("cards.serial"),
-        "office" => page.t("field.office"),
         "reason" => page.t("field.reason"),
         _ => {
             let mut sent = fingers(&file.card)
@@ -127,8 +126,8 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
         @if let Some(detail) = failure {
             .notice.bad.narrow role="alert" tabindex="-1" autofocus {
                 h2 { (page.t(if detail.outcome_unknown { "form.unknown" } else { "biometrics.not_delivered" })) }
-                @if detail.faults.is_empty() { p { (page.error_text(detail)) " (" (detail.code) ")" } }
-                @for fault in &detail.faults { p { strong { (place(&fault.field)) ": " } (page.language.rules(&fault.message)) } }
+                @if detail.faults.is_empty() { p { (page.error_text(detail)) } }
+                @for fault in &detail.faults { p { strong { (place(&fault.field)) ": " } (page.language.fault_text(detail, fault)) } }
                 p { (page.t("biometrics.choose_again")) }
             }
         }
@@ -136,18 +135,16 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
         form.card.narrow method="post" enctype="multipart/form-data" autocomplete="off" {
             (ui::hidden("key", input.get("key")))
             (Field::digits("serial", "cards.serial").hint("cards.serial_hint").render(page, input, None))
-            (Field::text("office", "field.office").render(page, input, None))
             h2 { (page.t("biometrics.live")) }
             .field {
                 label for="all-images" { (page.t("cards.all_files")) }
                 p.hint id="all-images-help" { (page.t("biometrics.live_hint")) }
-                input id="all-images" type="file" multiple aria-describedby="all-images-help";
+                (chooser(page, "all-images"))
             }
-            @for position in fingers(&file.card) {
-                @let name = position.word();
-                .field.slot.live {
-                    label for=(name) { (label(position)) }
-                    input id=(name) name=(name) type="file" accept=".jpg,.jpeg,.png,.wsq";
+            .slots {
+                @for position in fingers(&file.card) {
+                    @let name = position.word();
+                    .field.slot { label for=(name) id={ (name) "-help" } { (label(position)) } (chooser(page, &name)) }
                 }
             }
             h2 { (page.t("biometrics.no_fingers")) }

@@ -50,7 +50,7 @@ impl File {
     }
 }
 
-pub(super) fn path(card: u64) -> String {
+pub(crate) fn path(card: u64) -> String {
     format!("/console/cards/{card}")
 }
 
@@ -61,7 +61,10 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
         p.lead { (person::link(&file.holder)) " " (tags(&page, card)) " " (matching::tag(&page, card)) }
         (progress(&page, card))
         (matching::notice(&page, card))
-        .actions { (steps::buttons(&page, card)) }
+        .actions {
+            (steps::buttons(&page, card))
+            @if stages_done(card).is_some() { (crate::documents::button(&page, "card-receipt", file.holder.person_id)) }
+        }
         .split {
             section.card {
                 @if card.imported {
@@ -102,7 +105,7 @@ pub(crate) fn tags(page: &Page, card: &v1::Card) -> Markup {
 }
 
 /// The number of finished stages, or `None` if the application is closed.
-pub(super) fn stages_done(card: &v1::Card) -> Option<usize> {
+pub(crate) fn stages_done(card: &v1::Card) -> Option<usize> {
     match card.state() {
         State::Received | State::Returned => Some(1),
         State::Captured => Some(2),

@@ -20,14 +20,26 @@ pub(super) fn are_visible(page: &Page, card: &v1::Card) -> bool {
     card.capture.is_some() && (stages_done(card).is_some() || page.actor().role == Role::Centre)
 }
 
-pub(super) fn element(page: &Page, card: &v1::Card, position: ImagePosition) -> Markup {
+fn source(card: &v1::Card, position: ImagePosition) -> String {
     let round = card.capture.as_ref().map_or(0, |capture| capture.round);
-    let source = format!(
+    format!(
         "{}/images/{}?round={round}",
         path(card.card),
         i32::from(position)
-    );
-    html! { img src=(source) alt=(page.tf("cards.image_of", &[&page.t(position.as_str_name())])); }
+    )
+}
+
+pub(super) fn element(page: &Page, card: &v1::Card, position: ImagePosition) -> Markup {
+    html! { img src=(source(card, position)) alt=(page.tf("cards.image_of", &[&page.t(position.as_str_name())])); }
+}
+
+/// The file's portrait, if it has one that this caller may see.
+pub(crate) fn portrait(page: &Page, card: &v1::Card) -> Option<Markup> {
+    let mut images = card.capture.iter().flat_map(|it| &it.images);
+    let position = ImagePosition::Portrait;
+    (are_visible(page, card) && images.any(|it| it.position() == position)).then(|| {
+        html! { img.face loading="lazy" src=(source(card, position)) alt=(page.t(position.as_str_name())); }
+    })
 }
 
 pub(super) fn gallery(page: &Page, card: &v1::Card) -> Markup {

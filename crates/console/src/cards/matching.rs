@@ -35,15 +35,17 @@ pub(super) async fn status(page: Page) -> Reply {
         ("biometrics.faces", page.t(faces).to_owned()),
     ];
     let body = html! {
-        (tabs(&page, None))
+        (tabs(&page))
         .notice.(tone) role="status" {
             h2 { (page.label("matcher_state", state)) }
             p { (page.label("matcher_effect", state)) }
-            @if !status.problem.is_empty() { p lang="en" { code { (status.problem) } } }
+            @if !status.problem.is_empty() {
+                details { summary { (page.t("cards.for_operator")) } p lang="en" { code { (status.problem) } } }
+            }
         }
         .card { (ui::summary(rows.map(|(label, value)| (page.t(label), value)))) }
     };
-    Ok(page.render(page.t("cards.title"), body))
+    Ok(page.render(page.t("biometrics.matcher"), body))
 }
 
 pub(super) fn tag(page: &Page, card: &v1::Card) -> Markup {

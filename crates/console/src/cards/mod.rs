@@ -2,13 +2,16 @@
 
 mod campaign;
 mod capture;
+mod decision;
 mod delivery;
 pub(crate) mod file;
-mod images;
+mod ground;
+pub(crate) mod images;
 mod matching;
 mod preview;
 mod queue;
 mod review;
+pub(crate) mod scan;
 pub(crate) mod steps;
 
 use axum::Router;
@@ -19,7 +22,11 @@ use crate::{Console, Group, Link};
 
 pub(crate) const GROUP: Group = Group {
     routes,
-    messages: concat!(include_str!("messages.txt"), include_str!("biometrics.txt")),
+    messages: concat!(
+        include_str!("messages.txt"),
+        include_str!("biometrics.txt"),
+        include_str!("scan.txt")
+    ),
     style: include_str!("style.css"),
     script: include_str!("script.js"),
     navigation: &[Link {
@@ -34,7 +41,7 @@ fn routes() -> Router<Console> {
         .route("/console/cards", get(queue::show))
         .route("/console/cards/campaign", get(campaign::show))
         .route("/console/cards/matcher", get(matching::status))
-        .route("/console/cards/reviews", get(review::queue))
+        .route("/console/cards/reviews", get(queue::reviews))
         .route("/console/cards/{card}/review", get(review::show))
         .route(
             "/console/cards/{card}/delivery",

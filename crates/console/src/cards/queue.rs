@@ -1,118 +1,106 @@
-//! The work queues, earliest deadline first.
+//! The queues of applications, earliest deadline first, and of cards that expire.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use banyan_domain::Role;
-use banyan_wire::v1::{self, CardState as State, ErrorDetail};
+use banyan_wire::v1::{self, WorkQueue};
 use maud::{Markup, html};
 
-use super::{file, matching};
-use crate::{Failure, Input, Page, Reply, person, ui};
+use super::{OFFICES, decision, file, matching, steps};
+use crate::queue::{self, PAGE_SIZE, parameter};
+use crate::work::{self, CARDS, Work};
+use crate::{Page, Reply, ui};
 
-const PAGE_SIZE: u32 = 25;
-const QUEUES: [(&str, &[State]); 6] = [
-    ("open", &[]),
-    ("capture", &[State::Received, State::Returned]),
-    ("check", &[State::Captured]),
-    ("approve", &[State::Checked]),
-    ("produce", &[State::Approved, State::Printing]),
-    ("deliver", &[State::Produced]),
-];
-
-pub(super) async fn show(page: Page, mut input: Input) -> Reply {
-    input.suggest("queue", "open");
-    let queue = QUEUES
-        .into_iter()
-        .find(|(name, _)| *name == input.get("queue"));
-    let (queue, states) = queue.ok_or(Failure::NotFound)?;
-    let request = v1::ListCardsRequest {
-        states: states.iter().map(|state| i32::from(*state)).collect(),
-        limit: PAGE_SIZE,
-        cursor: input.get("cursor").to_owned(),
-        purpose: page.purpose(),
-        ..Default::default()
+pub(super) async fn show(page: Page) -> Reply {
+    page.require(OFFICES)?;
+    let queue = work::chosen(&page, CARDS)?;
+    // "Next" reads one file at a time, so that nobody else's log shows a read.
+    if !parameter(&page, "next").is_empty() {
+        for limit in [1, PAGE_SIZE] {
+            if let Some(path) = first(&page, &Work::read(&page, queue, &[], limit).await?) {
+                return Ok(ui::redirect(&path));
+            }
+        }
+    }
+    let work = Work::read(&page, queue, CARDS, PAGE_SIZE).await?;
+    let date = match queue {
+        WorkQueue::Expiring | WorkQueue::Expired => "cards.expires",
+        _ => "cards.due",
     };
-    let listed = page.call(request).await?;
-    page.saw(listed.as_of.as_ref());
-    let names = names(&page, &listed.cards).await?;
     let heads = [
-        "cards.file",
         "field.name",
-        "field.pin",
-        "cards.ground",
+        "cards.file",
+        "queue.office",
         "field.status",
-        "cards.due",
+        date,
+        "tasks.action",
     ];
-    let rows = html! {
-        @for card in &listed.cards {
-            tr {
-                td { a href=(file::path(card.card)) { (page.tf("cards.file_number", &[&card.card])) } }
-                td { (names.get(&card.person_id).map_or("", String::as_str)) }
-                td { (card.pin) }
-                td { (page.t(card.ground().as_str_name())) }
-                td { (file::tags(&page, card)) " " (matching::tag(&page, card)) }
-                td { (ui::date(card.due.as_ref())) }
-            }
-        }
-    };
+    let rows = work
+        .items()
+        .filter_map(|(holder, item)| row(&page, holder, item));
+    let list = work
+        .list(&page, &heads, rows.collect())
+        .start(first(&page, &work));
     let body = html! {
-        (tabs(&page, Some(queue)))
-        @if !listed.cards.is_empty() {
-            (ui::table(page.label("card_queue", queue), &heads.map(|key| page.t(key)), rows))
-        } @else if listed.cursor.is_empty() {
-            p.empty { (page.t("cards.empty")) }
-        }
-        .actions {
-            a.button href="/console/cards/apply" { (page.t("cards.apply")) }
-            @if !listed.cursor.is_empty() {
-                a.button.secondary href={ "?queue=" (queue) "&cursor=" (listed.cursor) } { (page.t("cards.next")) }
-            }
-        }
+        (tabs(&page))
+        (queue::tabs(&page, "cards.queues", work.tabs(&page, CARDS)))
+        (work.filters(&page))
+        (decision::done(&page))
+        (list.render(&page))
     };
     Ok(page.render(page.t("cards.title"), body))
 }
 
-/// `current` is a queue's name, or `None` for the other pages.
-pub(super) fn tabs(page: &Page, current: Option<&str>) -> Markup {
-    let tab = |label: &str, path: &str| {
-        html! {
-            a href=(path) aria-current=[(page.uri.path() == path).then_some("page")] { (page.t(label)) }
-        }
-    };
-    html! {
-        nav.tabs aria-label=(page.t("cards.title")) {
-            @for (name, _) in QUEUES {
-                a href={ "/console/cards?queue=" (name) } aria-current=[(current == Some(name)).then_some("page")] {
-                    (page.label("card_queue", name))
-                }
-            }
-            @if page.actor().role == Role::Centre { (tab("biometrics.queue", "/console/cards/reviews")) }
-            (tab("cards.campaign", "/console/cards/campaign"))
-            (tab("biometrics.matcher", "/console/cards/matcher"))
-        }
-    }
+pub(super) async fn reviews(page: Page) -> Reply {
+    Ok(ui::redirect(&work::path(&page, WorkQueue::Review)))
 }
 
-pub(super) async fn names(
-    page: &Page,
-    cards: &[v1::Card],
-) -> Result<BTreeMap<u64, String>, ErrorDetail> {
-    let pins: BTreeSet<_> = cards.iter().map(|card| card.pin.clone()).collect();
-    if pins.is_empty() {
-        return Ok(BTreeMap::new());
+/// The page of the first step that this officer can take.
+fn first(page: &Page, work: &Work) -> Option<String> {
+    let (_, path) = work
+        .items()
+        .find_map(|(_, item)| steps::next(page, item.card.as_ref()?))?;
+    Some(work::filtered(
+        page,
+        &path,
+        &[("done", &parameter(page, "done"))],
+    ))
+}
+
+fn row(page: &Page, holder: &v1::PersonVersion, item: &v1::WorkItem) -> Option<Markup> {
+    let card = item.card.as_ref()?;
+    let is_active = card.state() == v1::CardState::Active;
+    let date = if is_active { card.expires } else { card.due };
+    Some(html! {
+        (work::who(holder))
+        td { div {
+            a href=(file::path(card.card)) { (page.tf("cards.file_number", &[&card.card])) }
+            @if !is_active { br; small.muted { (page.t(card.ground().as_str_name())) } }
+        } }
+        td { a href=(queue::address(page, &[("by", &card.office)])) { (page.office_name(&card.office)) } }
+        td { div {
+            (file::tags(page, card)) " " (matching::tag(page, card))
+            @for kind in std::collections::BTreeSet::from_iter(item.findings()) { br; small { (page.t(kind.as_str_name())) } }
+        } }
+        td { (ui::date(date.as_ref())) }
+        td {
+            @if let Some((label, path)) = steps::next(page, card) {
+                a href=(work::filtered(page, &path, &[])) { (page.t(label)) }
+            } @else if is_active {
+                a href={ "/console/cards/apply?person=" (holder.person_id) } { (page.t("counter.apply_for_card")) }
+            }
+        }
+    })
+}
+
+/// Links to the other card pages.
+pub(super) fn tabs(page: &Page) -> Markup {
+    let others = [
+        ("cards.queues", "/console/cards"),
+        ("cards.campaign", "/console/cards/campaign"),
+        ("biometrics.matcher", "/console/cards/matcher"),
+    ];
+    html! {
+        .actions.card-pages {
+            a.button.secondary href="/console/cards/apply" { (page.t("cards.apply")) }
+            @for (label, path) in others { @if page.uri.path() != path { a href=(path) { (page.t(label)) } } }
+        }
     }
-    let request = v1::GetPersonsRequest {
-        pins: Vec::from_iter(pins),
-        purpose: page.purpose(),
-        consistency: None,
-    };
-    let persons = page
-        .call(request)
-        .await?
-        .answers
-        .into_iter()
-        .filter_map(|it| it.person);
-    Ok(persons
-        .map(|it| (it.person_id, person::name(&it)))
-        .collect())
 }

@@ -1,6 +1,4 @@
-//! The centre's review of biometric findings: the queue, and two captures side by side.
-
-use std::collections::BTreeSet;
+//! The centre's review of biometric findings: two captures side by side.
 
 use axum::extract::Path;
 use banyan_wire::cards::given;
@@ -8,75 +6,22 @@ use banyan_wire::v1::{self, BiometricFinding, FindingKind, ImagePosition, Review
 use maud::{Markup, html};
 
 use super::file::{self, File, path};
-use super::queue::{names, tabs};
 use crate::counter::duplicates::side_by_side;
 use crate::{Failure, Input, Page, Reply, person, ui};
-
-const PAGE_SIZE: u32 = 25;
 
 fn is_open(finding: &BiometricFinding) -> bool {
     finding.decision() == ReviewDecision::Unspecified
 }
 
-async fn list(
-    page: &Page,
-    card: u64,
-    after: u64,
-) -> Result<v1::ListBiometricReviewsResponse, Failure> {
+/// Shows one finding at a time, because each image of a candidate is a logged access.
+pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply {
     let request = v1::ListBiometricReviewsRequest {
-        card,
-        after,
-        limit: PAGE_SIZE,
+        card: id,
         purpose: page.purpose(),
         ..Default::default()
     };
-    let listed = page.call(request).await?;
-    page.saw(listed.as_of.as_ref());
-    Ok(listed)
-}
-
-pub(super) async fn queue(page: Page, input: Input) -> Reply {
-    let listed = list(&page, 0, input.number("after")).await?;
-    let cards: Vec<_> = listed
-        .reviews
-        .iter()
-        .map(|it| it.card.clone().unwrap_or_default())
-        .collect();
-    let names = names(&page, &cards).await?;
-    let heads = [
-        "cards.file",
-        "field.name",
-        "biometrics.finding",
-        "field.status",
-        "cards.due",
-    ];
-    let rows = html! {
-        @for (card, review) in cards.iter().zip(&listed.reviews) {
-            @let kinds = review.findings.iter().filter(|it| is_open(it)).map(BiometricFinding::kind);
-            tr {
-                td { a href={ (path(card.card)) "/review" } { (page.tf("cards.file_number", &[&card.card])) } }
-                td { (names.get(&card.person_id).map_or("", String::as_str)) }
-                td { @for kind in BTreeSet::from_iter(kinds) { div { (page.t(kind.as_str_name())) } } }
-                td { (file::tags(&page, card)) }
-                td { (ui::date(card.due.as_ref())) }
-            }
-        }
-    };
-    let body = html! {
-        (tabs(&page, None))
-        @if cards.is_empty() {
-            p.empty { (page.t("cards.empty")) }
-        } @else {
-            (ui::table(page.t("biometrics.queue"), &heads.map(|key| page.t(key)), rows))
-        }
-        @if listed.next_after > 0 { a.button.secondary href={ "?after=" (listed.next_after) } { (page.t("cards.next")) } }
-    };
-    Ok(page.render(page.t("cards.title"), body))
-}
-
-/// Shows one finding at a time, because each image of a candidate is a logged access.
-pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply {
-    let v1::BiometricReview { card, findings } = list(&page, id, 0)
+    let v1::BiometricReview { card, findings } = page
+        .call(request)
         .await?
         .reviews
         .pop()

@@ -7,14 +7,14 @@ use banyan_wire::v1::{self, CardState as State, CardStep as Step, DocumentKind, 
 use maud::{Markup, html};
 
 use super::file::{File, path};
-use super::{OFFICES, images, preview};
+use super::{OFFICES, decision, ground, preview};
 use crate::form::{Field, Form, choices};
 use crate::{Failure, Input, Page, Reply, ui};
 
 const PREFIX: &str = "CARD_STEP_";
 
 /// The steps to offer. The state machine decides whether one is allowed.
-fn offered(card: &v1::Card) -> &'static [Step] {
+pub(super) fn offered(card: &v1::Card) -> &'static [Step] {
     use Step::{
         Approve, Capture, Check, Deliver, Hold, Reject, Release, ReportLost, Return, Revoke, Spoil,
         Withdraw,
@@ -45,25 +45,51 @@ fn needs_decision(step: Step) -> bool {
     matches!(step, Step::Hold | Step::Release | Step::Revoke)
 }
 
-pub(super) fn buttons(page: &Page, card: &v1::Card) -> Markup {
-    let target = |step: Step| match step {
-        Step::Capture => "capture".to_owned(),
-        Step::Deliver if card.needs_holder_check => "delivery".to_owned(),
+fn target(card: &v1::Card, step: Step) -> String {
+    let file = path(card.card);
+    match step {
+        Step::Capture => format!("{file}/capture"),
+        Step::Deliver if card.needs_holder_check => format!("{file}/delivery"),
         _ => format!(
-            "steps/{}",
+            "{file}/steps/{}",
             banyan_wire::json::word(step.as_str_name(), PREFIX)
         ),
-    };
+    }
+}
+
+fn may_take(page: &Page, card: &v1::Card, step: Step) -> bool {
+    let waits = matches!(step, Step::Approve | Step::Deliver)
+        && matches!(card.screening(), Screening::Waiting | Screening::Review);
+    let is_own = step == Step::Approve && card.captured_by == page.actor().principal.as_str();
+    !waits && !is_own && (page.actor().role == Role::Centre || !is_centre_only(step))
+}
+
+fn advancing(card: &v1::Card) -> Option<Step> {
+    let first = offered(card).first().copied();
+    first.filter(|it| {
+        matches!(
+            it,
+            Step::Capture | Step::Check | Step::Approve | Step::Deliver
+        )
+    })
+}
+
+/// The message key and path of the step by which this officer can advance a file.
+pub(super) fn next(page: &Page, card: &v1::Card) -> Option<(&'static str, String)> {
+    if card.screening() == Screening::Review && page.actor().role == Role::Centre {
+        return Some(("biometrics.open", format!("{}/review", path(card.card))));
+    }
+    let step = advancing(card).filter(|it| may_take(page, card, *it))?;
+    Some((step.as_str_name(), target(card, step)))
+}
+
+pub(super) fn buttons(page: &Page, card: &v1::Card) -> Markup {
     html! {
-        @for (at, step) in offered(card).iter().copied().enumerate() {
-            @let advances = at == 0 && matches!(step, Step::Capture | Step::Check | Step::Approve | Step::Deliver);
-            @let waits = matches!(step, Step::Approve | Step::Deliver) && matches!(card.screening(), Screening::Waiting | Screening::Review);
-            @if !waits && (page.actor().role == Role::Centre || !is_centre_only(step)) {
-                a.button.secondary[!advances] href={ (path(card.card)) "/" (target(step)) } { (page.t(step.as_str_name())) }
-            }
+        @for step in offered(card).iter().copied().filter(|it| may_take(page, card, *it)) {
+            a.button.secondary[Some(step) != advancing(card)] href=(target(card, step)) { (page.t(step.as_str_name())) }
         }
         @if card.state() == State::Lost {
-            a.button href={ "/console/cards/apply?person=" (card.person_id) "&ground=" (i32::from(v1::CardGround::Lost)) } {
+            a.button href={ "/console/cards/apply?person=" (card.person_id) } {
                 (page.t("cards.apply"))
             }
         }
@@ -99,26 +125,35 @@ pub(super) async fn apply(page: Page, mut input: Input) -> Reply {
     if input.is_new() && input.checked("person") {
         input.set("pin", page.person(input.number("person")).await?.pin);
     }
-    input.suggest("ground", i32::from(v1::CardGround::FirstIssue));
-    input.suggest("office", page.office());
+    let suggested = ground::suggested(&page, input.digits("pin")).await;
+    if input.number::<i32>("ground") == 0 {
+        input.set("ground", suggested.map_or(0, i32::from).to_string());
+    }
+    let mut grounds = vec![("0".to_owned(), page.t("cards.ground_auto").to_owned())];
+    grounds.extend(choices(&page, 1.., v1::CardGround::as_str_name));
+    let intro = html! {
+        @if let Some(ground) = suggested.filter(|it| *it != v1::CardGround::Request && i32::from(*it) != input.number::<i32>("ground")) {
+            p.notice { (page.tf("cards.ground_fits", &[&page.t(ground.as_str_name())])) }
+        }
+    };
     let fields = vec![
         Field::person("pin", "field.pin"),
-        Field::select(
-            "ground",
-            "cards.ground",
-            choices(&page, 1.., v1::CardGround::as_str_name),
-        ),
+        Field::select("ground", "cards.ground", grounds),
         Field::text("document", "cards.form_number"),
-        Field::text("office", "field.office"),
+        Field::office(),
     ];
     let step = v1::CardCommand {
         pin: input.digits("pin"),
         step: Step::Apply.into(),
-        ground: input.number("ground"),
+        // Without a valid number there is no suggestion, and only the number should be refused.
+        ground: input
+            .number::<i32>("ground")
+            .max(v1::CardGround::FirstIssue.into()),
         ..Default::default()
     };
-    let command = command(input.get("office"), input.get("document"), step);
+    let command = command(&page.office(), input.get("document"), step);
     let accepted = Form::new("cards.apply", fields)
+        .intro(intro)
         .run(&page, &input, command)
         .await?;
     Ok(ui::redirect(&path(accepted.card.unwrap_or_default().card)))
@@ -149,9 +184,11 @@ pub(super) async fn take(
         page.require(&["centre"])?;
     }
     let file = File::read(&page, id).await?;
+    if matches!(step, Step::Check | Step::Approve) {
+        return Box::pin(decision::take(&page, &file, step, &input)).await;
+    }
     input.suggest("pin", &file.card.pin);
     input.suggest("version", file.card.version);
-    input.suggest("office", page.office());
     let mut fields = vec![Field::hidden("pin"), Field::hidden("version")];
     if matches!(step, Step::Deliver | Step::Spoil) {
         fields.push(Field::digits("serial", "cards.serial").hint("cards.serial_hint"));
@@ -168,16 +205,13 @@ pub(super) async fn take(
         }
         _ => Field::text("reason", "cards.note").optional(),
     });
-    fields.push(Field::text("office", "field.office"));
+    fields.push(Field::office());
     let intro = html! {
         (file.subtitle(&page))
         @if step == Step::Clear { p.notice.narrow { (page.t("biometrics.clear_effect")) } }
         @if step == Step::Confirm { p.notice.warn.narrow { (page.t("biometrics.confirm_effect")) } }
         @if matches!(step, Step::ReportLost | Step::Revoke) { p.notice.warn.narrow { (page.t("cards.final")) } }
-        @if (input.is_new() || input.get("step") == "edit") && matches!(step, Step::Check | Step::Approve | Step::Deliver) {
-            (preview::render(&page, &file))
-            @if step == Step::Check && images::are_visible(&page, &file.card) { .narrow { (images::gallery(&page, &file.card)) } }
-        }
+        @if step == Step::Deliver { (preview::render(&page, &file)) }
     };
     let taken = v1::CardCommand {
         pin: input.digits("pin"),
@@ -188,7 +222,7 @@ pub(super) async fn take(
         reason: input.get("reason").to_owned(),
         ..Default::default()
     };
-    let command = command(input.get("office"), input.get("document"), taken);
+    let command = command(&page.office(), input.get("document"), taken);
     Form::new(step.as_str_name(), fields)
         .intro(intro)
         .run(&page, &input, command)

@@ -23,6 +23,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     let base = newest.saturating_sub(VERSIONS_PER_PAGE);
     let after = base.saturating_sub(1);
     let versions = read(&page, &person::number(&subject), after, newest - after).await?;
+    let scans = crate::attachments::of(&page, &subject).await;
     let body = html! {
         (record::header(&page, &subject, "/history"))
         .card {
@@ -35,11 +36,13 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
                         } @else {
                             details { summary { (page.t("counter.first_version")) } (person::details(&page, version)) }
                         }
+                        (scans.of_version(&page, version))
                     }
                 }
             }
         }
         @if base > 0 { a.button.secondary href={ "?version=" (base) } { (page.t("counter.older")) } }
+        (scans.of_merged(&page))
     };
     Ok(page.render_bare(page.t("counter.history"), body))
 }
@@ -83,7 +86,7 @@ pub(super) fn source_line(page: &Page, version: &v1::PersonVersion) -> String {
         "{} · {} ({}) · {kind} {}",
         ui::time(source.time_ms),
         source.principal,
-        source.office,
+        page.office_name(&source.office),
         document.number
     )
 }
@@ -128,7 +131,7 @@ fn rows(page: &Page, version: &v1::PersonVersion) -> Vec<Row> {
             [
                 word(page, link.tie().as_str_name()),
                 link.pin.clone(),
-                record::link_period(page, link),
+                super::family::period(page, link),
             ],
         )
     });

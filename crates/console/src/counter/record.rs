@@ -1,64 +1,111 @@
 //! The person page: details, residence, household, family and cards.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use axum::extract::Path;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
-use super::{OFFICES, duplicates, events};
+use super::family::{self, Relatives};
+use super::{OFFICES, duplicates, jobs, moves, requests, search};
+use crate::cards::{file, images};
 use crate::person::{self, word};
-use crate::{Page, Reply, ui};
+use crate::{Page, Reply, documents, ui};
 
 const SHORT_STAYS_SHOWN: usize = 5;
 
-/// Linked persons and household members, by the PIN that the record names.
-type Relatives = BTreeMap<String, v1::PersonVersion>;
-
 pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     page.require(OFFICES)?;
-    let subject = page.person(id).await?;
+    let subject = Box::new(page.person(id).await?);
     let residence = read_residence(&page, &subject).await?;
-    let relatives = read_relatives(&page, &subject, &residence).await?;
+    let details = details(&page, &subject, &residence).await?;
     let cards = cards(&page, &subject).await;
-    let data = subject.data.clone().unwrap_or_default();
+    let mut notices = vec![jobs::next_steps(&page, &subject)];
+    if person::number(&subject) == subject.pin {
+        notices.push(requests::notice(&page, &subject.pin).await);
+        notices.push(moves::notice(&page, &subject.pin).await);
+    }
     let body = html! {
         (header(&page, &subject, ""))
+        @for notice in notices { (notice) }
         (person::findings(&page, &subject.findings))
         .split {
+            div { (details) (merged(&page, &subject)) }
             div {
-                (section(&page, "counter.personal", person::personal(&page, &data), html! {}))
-                (section(&page, "counter.residence", person::residence(&page, &data), household(&page, &residence, &relatives)))
-            }
-            div {
-                (family(&page, &subject, &data, &relatives))
                 section.card { h2 { (page.t("counter.cards")) } (cards) }
-                @if !person::is_closed(&subject) { (actions(&page, &subject, &residence)) }
+                (documents::for_person(&page, id))
+                (jobs::actions(&page, &subject, &residence))
             }
         }
     };
     Ok(page.render_bare(page.t("counter.record"), body))
 }
 
+pub(super) async fn details(
+    page: &Page,
+    subject: &v1::PersonVersion,
+    residence: &v1::PersonResidence,
+) -> Result<Markup, ErrorDetail> {
+    let relatives = family::read(page, subject, residence).await?;
+    let data = subject.data.clone().unwrap_or_default();
+    Ok(html! {
+        (section(page, "counter.personal", person::personal(page, &data), html! {}))
+        (family::render(page, subject, &relatives))
+        (section(page, "counter.residence", person::residence(page, &data), household(page, residence, &relatives)))
+    })
+}
+
+fn linked_records(page: &Page, subject: &v1::PersonVersion, tie: v1::Tie) -> Vec<Markup> {
+    let links = subject
+        .links
+        .iter()
+        .filter(|it| it.tie() == tie && it.ended.is_none());
+    links
+        .map(|it| {
+            html! {
+                a href=(ui::person_path(it.person_id)) { (page.tf("kin.record", &[&it.person_id])) }
+                " " (ui::join(" · ", [it.pin.clone(), ui::date(it.since.as_ref())]))
+            }
+        })
+        .collect()
+}
+
+fn merged(page: &Page, subject: &v1::PersonVersion) -> Markup {
+    let records = linked_records(page, subject, v1::Tie::ClosedRecord);
+    html! {
+        @if !records.is_empty() {
+            section.card { h2 { (page.t("kin.records")) } (ui::summary(records.iter().map(|it| (page.t("TIE_CLOSED_RECORD"), it)))) }
+        }
+    }
+}
+
 /// The heading and tabs of a person's pages. `current` is the tab's path below the record's.
 pub(super) fn header(page: &Page, subject: &v1::PersonVersion, current: &str) -> Markup {
     let duplicate = duplicates::candidate(subject).map(|_| ("/duplicate", "TIE_MAY_BE_SAME"));
-    let tabs = [("", "counter.record"), ("/history", "counter.history")]
-        .into_iter()
-        .chain(duplicate);
+    let tabs = [
+        ("", "counter.record"),
+        ("/history", "counter.history"),
+        ("/past", "past.tab"),
+    ]
+    .into_iter()
+    .chain(duplicate);
     html! {
         .person-header {
-            h1 { (person::name(subject)) }
-            p.lead {
-                (page.t(if subject.pin.is_empty() { "counter.record" } else { "field.pin" })) " "
-                strong { @if subject.pin.is_empty() { (person::number(subject)) } @else { (subject.pin) } }
-                " " (person::status(page, subject))
-                @if let Some(death) = &subject.death {
-                    " " (ui::join(" · ", [ui::date(death.date.as_ref()), page.place(death.place.as_ref())]))
+            div {
+                h1 { (person::name(subject)) }
+                p.lead {
+                    (page.t(if subject.pin.is_empty() { "counter.record" } else { "field.pin" })) " "
+                    strong { @if subject.pin.is_empty() { (person::number(subject)) } @else { (subject.pin) } }
+                    " " (person::status(page, subject))
+                    @if let Some(death) = &subject.death {
+                        " " (ui::join(" · ", [ui::date(death.date.as_ref()), page.place(death.place.as_ref())]))
+                    }
                 }
             }
+            (search::quick(page, false))
         }
-        @if person::is_closed(subject) { p.notice.warn { (page.t(if subject.life_status() == v1::LifeStatus::Voided { "finding.RECORD_VOIDED" } else { "counter.closed" })) } }
+        @if subject.life_status() == v1::LifeStatus::Voided { p.notice.warn { (page.t("finding.RECORD_VOIDED")) } }
+        @for kept in linked_records(page, subject, v1::Tie::KeptRecord) {
+            p.notice.warn { (page.t("counter.closed")) " " (page.t("TIE_KEPT_RECORD")) ": " (kept) }
+        }
         nav.tabs aria-label=(page.t("counter.record")) {
             @for (path, label) in tabs {
                 a href={ (ui::person_path(subject.person_id)) (path) } aria-current=[(path == current).then_some("page")] { (page.t(label)) }
@@ -79,44 +126,6 @@ pub(super) async fn read_residence(
     Ok(Box::new(
         page.call(request).await?.residence.unwrap_or_default(),
     ))
-}
-
-async fn read_relatives(
-    page: &Page,
-    subject: &v1::PersonVersion,
-    residence: &v1::PersonResidence,
-) -> Result<Relatives, ErrorDetail> {
-    let members = residence
-        .household
-        .iter()
-        .flat_map(|it| &it.members)
-        .map(|member| &member.pin);
-    let pins: BTreeSet<&String> = subject
-        .links
-        .iter()
-        .map(|link| &link.pin)
-        .chain(members)
-        .collect();
-    let pins: Vec<String> = pins
-        .into_iter()
-        .filter(|pin| !pin.is_empty() && **pin != subject.pin)
-        .cloned()
-        .collect();
-    if pins.is_empty() {
-        return Ok(Relatives::new());
-    }
-    let response = page
-        .call(v1::GetPersonsRequest {
-            pins: pins.clone(),
-            purpose: page.purpose(),
-            consistency: None,
-        })
-        .await?;
-    Ok(pins
-        .into_iter()
-        .zip(response.answers)
-        .filter_map(|(pin, answer)| Some((pin, answer.person?)))
-        .collect())
 }
 
 fn section(page: &Page, title: &str, rows: Vec<person::Row>, more: Markup) -> Markup {
@@ -163,82 +172,6 @@ fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives
     }
 }
 
-fn family(
-    page: &Page,
-    subject: &v1::PersonVersion,
-    data: &v1::PersonData,
-    relatives: &Relatives,
-) -> Markup {
-    // A relative with a PIN is listed once: as the registered link, or else as a search.
-    let mut data = data.clone();
-    let mut searches = Vec::new();
-    for (label, named) in [
-        ("field.spouse", &mut data.spouse),
-        ("field.father", &mut data.father),
-        ("field.mother", &mut data.mother),
-    ] {
-        if let Some(named) = named.take_if(|named| !named.pin.is_empty())
-            && !subject
-                .links
-                .iter()
-                .any(|link| link.pin == named.pin && link.ended.is_none())
-        {
-            let search = html! {
-                form method="post" action="/console/counter" {
-                    button.link name="query" value=(named.pin) { (ui::name(named.name.as_ref())) }
-                }
-                small.muted { (named.pin) }
-            };
-            searches.push((page.t(label), search));
-        }
-    }
-    let named = person::family(page, &data)
-        .into_iter()
-        .filter(|(_, value)| !value.is_empty());
-    let links = subject.links.iter().map(|link| {
-        let other = html! {
-            @match relatives.get(&link.pin).filter(|_| link.tie() != v1::Tie::ClosedRecord) {
-                Some(other) => (person::link(other)),
-                None => a href=(ui::person_path(link.person_id)) { "R" (link.person_id) },
-            }
-            br; small.muted { (link_period(page, link)) }
-        };
-        (page.t(link.tie().as_str_name()), other)
-    });
-    let rows: Vec<_> = named
-        .map(|(label, value)| (label, html! { (value) }))
-        .chain(searches)
-        .chain(links)
-        .collect();
-    section(
-        page,
-        "counter.family",
-        Vec::new(),
-        html! { @if !rows.is_empty() { (ui::summary(rows)) } },
-    )
-}
-
-pub(super) fn link_period(page: &Page, link: &v1::Link) -> String {
-    let end = link.ended.unwrap_or_default();
-    // Forms do not say when a marriage began.
-    let since = link
-        .since
-        .as_ref()
-        .filter(|_| !link.from_forms || link.tie() != v1::Tie::Spouse);
-    ui::join(
-        " · ",
-        [
-            if link.from_forms {
-                page.t("field.from_forms").to_owned()
-            } else {
-                String::new()
-            },
-            person::period(page, since, end.date.as_ref()),
-            word(page, end.how().as_str_name()),
-        ],
-    )
-}
-
 /// A failure is shown in place, since cards are not enabled until an upgrade is finalized.
 async fn cards(page: &Page, subject: &v1::PersonVersion) -> Markup {
     let none = html! { p.muted { (page.t("counter.no_cards")) } };
@@ -256,43 +189,21 @@ async fn cards(page: &Page, subject: &v1::PersonVersion) -> Markup {
     };
     html! {
         @if cards.is_empty() { (none) }
+        // Each view of a portrait is a logged read, so it loads only when asked for.
+        @if let Some(portrait) = cards.iter().find_map(|it| images::portrait(page, it)) {
+            details { summary { (page.t("IMAGE_POSITION_PORTRAIT")) } (portrait) }
+        }
         @for card in &cards {
             p {
-                a href={ "/console/cards/" (card.card) } { (page.tf("counter.card_file", &[&card.card])) } " "
-                (crate::cards::file::tags(page, card))
-                br; small.muted { (person::period(page, card.issued.as_ref().or(card.applied.as_ref()), card.expires.as_ref())) }
+                a href=(file::path(card.card)) { (page.tf("cards.file_number", &[&card.card])) } " " (file::tags(page, card))
+                br;
+                small.muted {
+                    @if card.serial != 0 && !card.imported { (page.t("cards.serial")) " " (format!("{:011}", card.serial)) br; }
+                    @let expires = card.expires.as_ref().filter(|_| card.state() == v1::CardState::Active);
+                    (person::period(page, card.issued.as_ref().or(card.applied.as_ref()), expires))
+                }
             }
         }
-        @if subject.death.is_none() { a href={ "/console/cards/apply?person=" (subject.person_id) } { (page.t("counter.apply_for_card")) } }
-    }
-}
-
-fn actions(page: &Page, subject: &v1::PersonVersion, residence: &v1::PersonResidence) -> Markup {
-    let married = subject
-        .links
-        .iter()
-        .any(|link| link.tie() == v1::Tie::Spouse && link.ended.is_none());
-    let mut forms = vec!["duplicate"];
-    if subject.death.is_none() {
-        forms.extend([
-            "death",
-            if married { "divorce" } else { "marriage" },
-            "household",
-            "join",
-            "stay",
-            "absence",
-        ]);
-        forms.extend(residence.temporary.as_ref().map(|_| "end-stay"));
-        forms.extend(residence.absence.as_ref().map(|_| "end-absence"));
-        forms.extend(residence.household.as_ref().map(|_| "head"));
-    }
-    html! {
-        section.card {
-            h2 { (page.t("counter.register")) }
-            ul.menu {
-                li { a href={ (ui::person_path(subject.person_id)) "/correct" } { (page.t("command.CorrectPerson")) } }
-                (events::links(page, &forms, Some(subject.person_id)))
-            }
-        }
+        @if subject.death.is_none() && cards.iter().all(|it| file::stages_done(it).is_none()) { a href={ "/console/cards/apply?person=" (subject.person_id) } { (page.t("counter.apply_for_card")) } }
     }
 }

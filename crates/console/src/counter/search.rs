@@ -1,13 +1,22 @@
-//! The counter's start page, with one search box. Queries are posted to keep them out of URLs.
+//! The counter's search box, which also takes the scan of a card.
 
+use banyan_domain::MobileNumber;
 use banyan_import::values;
-use banyan_wire::v1::{self, ErrorDetail};
+use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
 use maud::{Markup, html};
 
-use super::{OFFICES, events};
-use crate::{Input, Page, Reply, person, ui};
+use super::{OFFICES, jobs};
+use crate::queue::{self, PAGE_SIZE, Queue, parameter};
+use crate::{Failure, Input, Page, Reply, person, ui};
 
-const RESULTS_MAX: u32 = 50;
+const PATH: &str = "/console/counter";
+const HEADS: &[&str] = &[
+    "field.name",
+    "field.birth_date",
+    "field.sex",
+    "field.pin",
+    "field.permanent_residence",
+];
 
 #[derive(Debug, PartialEq)]
 enum Query {
@@ -19,11 +28,11 @@ enum Query {
 
 /// Returns a message key if the text is none of the accepted forms.
 fn parse(text: &str) -> Result<Query, &'static str> {
-    // A card's QR string starts with the PIN.
-    let number = values::compact(text.split('|').next().unwrap_or_default()).to_uppercase();
+    let number = values::compact(text).to_uppercase();
     match (values::is_digits(&number), number.len()) {
         (true, 12) => return Ok(Query::Number(number)),
         (true, 9) => return Ok(Query::Cmnd(number)),
+        _ if MobileNumber::parse(text).is_ok() => return Err("finder.no_mobile"),
         (true, _) => return Err("counter.bad_number"),
         _ if number.strip_prefix('R').is_some_and(values::is_digits) => {
             return Ok(Query::Number(number));
@@ -44,110 +53,190 @@ fn parse(text: &str) -> Result<Query, &'static str> {
 
 pub(super) async fn show(page: Page, input: Input) -> Reply {
     page.require(OFFICES)?;
-    let text = if input.posted { input.get("query") } else { "" };
-    let result = match parse(text) {
-        _ if text.is_empty() => Ok(html! {}),
-        Err(key) => Err(page.t(key).to_owned()),
-        Ok(query) => {
-            let by_name = matches!(query, Query::Name(..));
-            match find(&page, query).await {
-                Ok(found) => match &found.persons[..] {
-                    [only] if !by_name && only.withheld.is_empty() => {
-                        return Ok(ui::redirect(&ui::person_path(only.person_id)));
-                    }
-                    _ => Ok(results(&page, &found)),
-                },
-                Err(detail) => Err(page.language.fault_text(
-                    &detail,
-                    detail
-                        .faults
-                        .first()
-                        .map_or(&detail.message, |fault| &fault.message),
-                )),
-            }
-        }
+    if input.posted {
+        return queue::remember(&page, PATH, input.get("query"));
+    }
+    let text = queue::query(&page);
+    if let Some(verdict) = crate::cards::scan::verdict(&page, &text).await {
+        // The box comes first, so that its focus cannot scroll the verdict out of view.
+        let title = page.t("verdict.title");
+        let body = html! { .person-header { h1 { (title) } (quick(&page, true)) } (verdict) };
+        return Ok(page.render_bare(title, body));
+    }
+    let result = match text.as_str() {
+        "" if input.checked("q") => Err(page.t("finder.forgotten").to_owned()),
+        "" => Ok(html! {}),
+        text => match Box::pin(find(&page, text)).await {
+            Ok(result) => result.map_err(|key| page.t(key).to_owned()),
+            Err(Failure::Service(detail)) => Err(match detail.faults.first() {
+                Some(fault) => page.language.fault_text(&detail, fault),
+                None => page.error_text(&detail),
+            }),
+            Err(other) => return Err(other),
+        },
     };
     let body = html! {
-        form.card method="post" role="search" autocomplete="off" data-keep="search" {
-            .field.invalid[result.is_err()] {
-                label for="query" { (page.t("counter.find")) }
-                div id="query-help" {
-                    p.hint { (page.t("counter.find_hint")) }
-                    @if let Err(error) = &result { p.error role="alert" { (error) } }
-                }
-                .search-box {
-                    input type="search" id="query" name="query" value=(text) autofocus spellcheck="false"
-                        aria-describedby="query-help" aria-invalid=(result.is_err());
-                    button.button { (page.t("counter.search")) }
-                }
-            }
-        }
+        (form(&page, &text, result.as_ref().err().map(String::as_str)))
         @if let Ok(results) = &result { (results) }
-        (events::menu(&page))
+        (jobs::menu(&page))
     };
     Ok(page.render(page.t("counter.title"), body))
 }
 
-async fn find(page: &Page, query: Query) -> Result<v1::FindPersonsResponse, ErrorDetail> {
+pub(crate) fn form(page: &Page, text: &str, error: Option<&str>) -> Markup {
+    html! {
+        .card { form method="post" action=(PATH) role="search" autocomplete="off" {
+            .field.invalid[error.is_some()] {
+                label for="query" { (page.t("counter.find")) }
+                div id="query-help" {
+                    p.hint { (page.t("counter.find_hint")) }
+                    @if let Some(error) = error { p.error role="alert" { (error) } }
+                }
+                .search-box {
+                    input type="search" id="query" name="query" value=(text) autofocus spellcheck="false"
+                        aria-describedby="query-help" aria-invalid=(error.is_some());
+                    button.button { (page.t("counter.search")) }
+                }
+            }
+        } }
+    }
+}
+
+/// The small box beside a page's heading.
+pub(super) fn quick(page: &Page, has_focus: bool) -> Markup {
+    html! {
+        form.quick-search.no-print method="post" action=(PATH) role="search" autocomplete="off" {
+            input type="search" id="query" name="query" autofocus[has_focus] spellcheck="false"
+                aria-label=(page.t("counter.find")) placeholder=(page.t("finder.hint"));
+            button.button.secondary { (page.t("counter.search")) }
+        }
+    }
+}
+
+/// The results, or the key of what is wrong with the text. A number opens its record at once.
+async fn find(page: &Page, text: &str) -> Result<Result<Markup, &'static str>, Failure> {
+    let nobody = html! { p.empty role="status" { (page.t("counter.no_match")) } };
     let mut request = v1::FindPersonsRequest {
         purpose: page.purpose(),
-        limit: RESULTS_MAX,
+        limit: PAGE_SIZE as u32,
+        page: parameter(page, "cursor").parse().unwrap_or(1).max(1),
         approximate: true,
         ..Default::default()
     };
-    match query {
-        Query::Number(number) => {
-            let persons = page.look_up(&number).await?.into_iter().collect();
-            return Ok(v1::FindPersonsResponse {
-                persons,
-                ..Default::default()
-            });
+    let persons = match parse(text) {
+        Err(key) => return Ok(by_details(page, text).await?.ok_or(key)),
+        Ok(_) if !parameter(page, "details").is_empty() => {
+            return Ok(Ok(by_details(page, text).await?.unwrap_or(nobody)));
         }
-        Query::Cmnd(cmnd) => request.cmnd = cmnd,
-        Query::Name(name, date) => (request.name, request.birth_date) = (Some(name), date),
-    }
-    let response = page.call(request).await?;
-    page.saw(response.as_of.as_ref());
-    Ok(response)
-}
-
-fn results(page: &Page, found: &v1::FindPersonsResponse) -> Markup {
-    if found.persons.is_empty() && !found.more {
-        return html! { p.empty role="status" { (page.t("counter.no_match")) } };
-    }
-    let title = page.tf("counter.results", &[&found.persons.len()]);
-    let heads = [
-        "field.name",
-        "field.birth_date",
-        "field.sex",
-        "field.pin",
-        "field.permanent_residence",
-    ]
-    .map(|key| page.t(key));
-    let rows = html! {
-        @for (at, one) in found.persons.iter().enumerate() {
-            @let data = one.data.clone().unwrap_or_default();
-            tr {
-                th scope="row" {
-                    (person::link(one)) " "
-                    @if one.life_status() != v1::LifeStatus::Alive { (person::status(page, one)) }
-                    @if found.matches.get(at).is_some_and(|how| how.former_name) { span.tag { (page.t("counter.former_name")) } }
-                }
-                td { (person::birth_date(one)) }
-                td { (person::word(page, data.sex().as_str_name())) }
-                td { (person::number(one)) }
-                @if one.withheld.is_empty() {
-                    td { (page.place(data.permanent_residence.as_ref())) }
-                } @else {
-                    td.muted { (page.t("counter.withheld")) }
-                }
-            }
+        Ok(Query::Number(number)) => Vec::from_iter(page.look_up(&number).await?),
+        Ok(Query::Cmnd(cmnd)) => {
+            let found = page
+                .call(v1::FindPersonsRequest { cmnd, ..request })
+                .await?;
+            page.saw(found.as_of.as_ref());
+            found.persons
+        }
+        Ok(Query::Name(name, date)) => {
+            (request.name, request.birth_date) = (Some(name), date);
+            return match by_name(page, request).await {
+                Ok(Some(results)) => Ok(Ok(results)),
+                // An address or a document's number can look like a name and a year.
+                Ok(None) => Ok(Ok(html! {
+                    (nobody)
+                    p { a href=(queue::address(page, &[("details", "1")])) { (page.t("finder.try_details")) } }
+                })),
+                Err(detail) => Ok(Ok(by_details(page, text).await?.ok_or(detail)?)),
+            };
         }
     };
+    match persons.first() {
+        None => Ok(Ok(nobody)),
+        Some(only) if only.withheld.is_empty() => {
+            Err(ui::redirect(&ui::person_path(only.person_id)).into())
+        }
+        Some(only) => Ok(Ok(Queue::new(
+            "finder.results",
+            HEADS,
+            vec![row(page, only, false)],
+        )
+        .render(page))),
+    }
+}
+
+async fn by_name(
+    page: &Page,
+    request: v1::FindPersonsRequest,
+) -> Result<Option<Markup>, ErrorDetail> {
+    let number = request.page;
+    let found = page.call(request).await?;
+    page.saw(found.as_of.as_ref());
+    let total = u64::from(found.total).max(found.persons.len() as u64);
+    let next = (u64::from(number) * (PAGE_SIZE as u64) < total).then(|| (number + 1).to_string());
+    let rows = found.persons.iter().enumerate().map(|(at, one)| {
+        row(
+            page,
+            one,
+            found.matches.get(at).is_some_and(|how| how.former_name),
+        )
+    });
+    let list = Queue::new("finder.results", HEADS, rows.collect())
+        .total(total, found.more)
+        .empty("counter.no_match")
+        .next_page(&next.unwrap_or_default());
+    Ok((total > 0 || found.more).then(|| {
+        html! {
+            @if found.more { p.notice { (page.t("counter.more_results")) } }
+            (list.render(page))
+        }
+    }))
+}
+
+/// Searches the documents that this office registered persons from, and then its residents.
+async fn by_details(page: &Page, text: &str) -> Result<Option<Markup>, ErrorDetail> {
+    let cursor = parameter(page, "cursor");
+    let request = |queue: WorkQueue, cursor: &str| v1::ListWorkRequest {
+        queue: queue.into(),
+        office: page.office(),
+        search: text.to_owned(),
+        cursor: cursor.to_owned(),
+        purpose: page.purpose(),
+        ..Default::default()
+    };
+    let mut found = page.call(request(WorkQueue::Registered, "")).await?;
+    if found.items.is_empty() {
+        found = page.call(request(WorkQueue::Residents, &cursor)).await?;
+    } else if !cursor.is_empty() {
+        found = page.call(request(WorkQueue::Registered, &cursor)).await?;
+    }
+    page.saw(found.as_of.as_ref());
+    if found.items.is_empty() && found.cursor.is_empty() && cursor.is_empty() {
+        return Ok(None);
+    }
+    let rows = found
+        .items
+        .iter()
+        .flat_map(|it| &it.person)
+        .map(|it| row(page, it, false));
+    let list = Queue::new("finder.by_details", HEADS, rows.collect());
+    Ok(Some(list.next_page(&found.cursor).render(page)))
+}
+
+fn row(page: &Page, one: &v1::PersonVersion, by_former_name: bool) -> Markup {
+    let data = one.data.clone().unwrap_or_default();
     html! {
-        h2 { (title) }
-        @if found.more { p.notice { (page.t("counter.more_results")) } }
-        (ui::table(&title, &heads, rows))
+        th scope="row" {
+            (person::link(one)) " "
+            @if one.life_status() != v1::LifeStatus::Alive { (person::status(page, one)) }
+            @if by_former_name { span.tag { (page.t("counter.former_name")) } }
+        }
+        td { (person::birth_date(one)) }
+        td { (person::word(page, data.sex().as_str_name())) }
+        td { (person::number(one)) }
+        @if one.withheld.is_empty() {
+            td { (page.place(data.permanent_residence.as_ref())) }
+        } @else {
+            td.muted { (page.t("counter.withheld")) }
+        }
     }
 }
 
@@ -156,7 +245,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_box_takes_numbers_names_and_qr_strings() {
+    fn one_box_takes_numbers_and_names() {
         let pin = || Ok(Query::Number("001090123456".into()));
         let name = |date| {
             Ok(Query::Name(
@@ -166,10 +255,7 @@ mod tests {
         };
         for (text, expected) in [
             ("001 090 123 456", pin()),
-            (
-                "001090123456||Lê Văn Mẫu|01011990|Nam|Xã Ví Dụ|29022024",
-                pin(),
-            ),
+            ("0912 345 678", Err("finder.no_mobile")),
             ("r4711", Ok(Query::Number("R4711".into()))),
             ("123456789", Ok(Query::Cmnd("123456789".into()))),
             ("Lê Văn Mẫu", name("")),

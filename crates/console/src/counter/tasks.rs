@@ -1,153 +1,173 @@
-//! A unit's review tasks and data quality counts.
+//! The queues of records that need an officer.
 
-use banyan_domain::{CalendarDate, Timestamp};
-use banyan_wire::person::date_to_wire;
-use banyan_wire::v1::{self, ErrorDetail, TaskKind};
+use banyan_domain::Role;
+use banyan_wire::v1::{self, TaskKind, WorkQueue};
 use maud::{Markup, html};
 
-use super::{OFFICES, events};
-use crate::{Input, Page, Reply, person, ui};
+use super::OFFICES;
+use crate::queue::{self, PAGE_SIZE, parameter};
+use crate::work::{self, RECORDS, Tab, Work};
+use crate::{Page, Reply, person, ui};
 
-const PAGE_SIZE: u32 = 200;
-/// Stays and absences are listed this long before they end.
-const NOTICE_DAYS: u16 = 15;
+pub(super) async fn list(page: Page) -> Reply {
+    let queue = work::chosen(&page, &[RECORDS, &[WorkQueue::Recent]].concat())?;
+    show(&page, queue).await
+}
 
-pub(super) async fn list(page: Page, input: Input) -> Reply {
+pub(super) async fn requests(page: Page) -> Reply {
+    if parameter(&page, "queue").is_empty() {
+        return show(&page, WorkQueue::Corrections).await;
+    }
+    list(page).await
+}
+
+async fn show(page: &Page, queue: WorkQueue) -> Reply {
     page.require(OFFICES)?;
-    let unit = match page.actor().role.area() {
-        Some(area) if !input.checked("unit") => area.as_str().to_owned(),
-        _ => input.get("unit").to_owned(),
+    let work = Work::read(page, queue, RECORDS, PAGE_SIZE).await?;
+    let first = work
+        .items()
+        .flat_map(|(subject, item)| actions(page, subject, item))
+        .next();
+    let first = first.map(|it| it.1).filter(|_| queue != WorkQueue::Recent);
+    if let Some(path) = first
+        .as_ref()
+        .filter(|_| !parameter(page, "next").is_empty())
+    {
+        return Ok(ui::redirect(path));
+    }
+    let heads: &[&str] = match queue {
+        WorkQueue::Recent => &work::RECENT_HEADS,
+        WorkQueue::Corrections => &[
+            "field.name",
+            "tasks.request",
+            "tasks.received",
+            "tasks.action",
+        ],
+        WorkQueue::Tasks => &["field.name", "tasks.task", "tasks.due", "tasks.action"],
+        _ => &[
+            "field.name",
+            "tasks.task",
+            "field.permanent_residence",
+            "tasks.action",
+        ],
     };
-    let counts = page
-        .call(v1::CountResidentsRequest {
-            unit: unit.clone(),
-            quality: true,
-            consistency: None,
-        })
-        .await?;
-    page.saw(counts.as_of.as_ref());
-    let queue = if unit.is_empty() {
-        html! { p { (page.t("tasks.choose")) } }
-    } else {
-        match scan(&page, &unit, input.get("cursor")).await {
-            Ok(found) => queue(&page, &found),
-            Err(detail) => html! { p.notice.bad { (page.error_text(&detail)) } },
-        }
-    };
-    let heads = [
-        "tasks.unit",
-        "tasks.residents",
-        "tasks.incomplete",
-        "tasks.findings",
-        "tasks.duplicates",
-    ]
-    .map(|key| page.t(key));
-    let figures = |row: &v1::UnitQuality| {
-        [
-            row.unit.as_ref().map_or(0, |unit| unit.residents),
-            row.incomplete,
-            row.with_findings,
-            row.open_duplicates,
-        ]
-    };
-    let parts: Vec<_> = counts
-        .quality
-        .iter()
-        .skip(1)
-        .filter_map(|row| Some((row.unit.as_ref()?, figures(row))))
-        .collect();
+    let rows = work.items().map(|(subject, item)| match queue {
+        WorkQueue::Recent => work::recent(page, subject, item),
+        _ => row(page, queue, subject, item),
+    });
+    let list = work.list(page, heads, rows.collect()).start(first);
+    let mut tabs = work.tabs(page, RECORDS);
+    tabs.extend(moves(page).await.into_iter().take(1));
     let body = html! {
-        (tabs(&page))
-        h2 { @if unit.is_empty() { (page.t("tasks.country")) } @else { (page.unit_name(&unit)) } }
-        .grid {
-            @for (figure, label) in counts.quality.first().into_iter().flat_map(figures).zip(&heads[1..]) {
-                .stat { strong { (page.number(figure)) } span { (label) } }
-            }
-        }
-        (queue)
-        @if !parts.is_empty() {
-            h2 { (page.t("tasks.by_unit")) }
-            .unit-counts { (ui::table(page.t("tasks.by_unit"), &heads, html! {
-                @for (part, figures) in &parts {
-                    tr {
-                        td { a href={ "?unit=" (part.unit) } { (page.unit_name(&part.unit)) } }
-                        @for figure in figures { td { (page.number(*figure)) } }
-                    }
-                }
-            })) }
+        (queue::tabs(page, "tasks.title", tabs))
+        @if !parameter(page, "replied").is_empty() { p.notice.good role="status" { (page.t("tasks.replied")) } }
+        @if queue == WorkQueue::Recent {
+            (list.empty("start.no_recent").render(page))
+        } @else {
+            (work.filters(page)) (list.render(page))
         }
     };
     Ok(page.render(page.t("tasks.title"), body))
 }
 
-pub(super) fn tabs(page: &Page) -> Markup {
-    html! {
-        nav.tabs aria-label=(page.t("tasks.title")) {
-            @for (path, label) in [("/console/tasks", "tasks.records"), ("/console/tasks/requests", "tasks.requests")] {
-                a href=(path) aria-current=[(page.uri.path() == path).then_some("page")] { (page.t(label)) }
-            }
-        }
+/// The lists of move requests, beginning with those that this office must confirm.
+pub(crate) async fn moves(page: &Page) -> Vec<Tab> {
+    const PATH: &str = "/console/counter/moves";
+    match super::moves::counts(page).await {
+        Ok(lists) => Vec::from(lists.map(|(label, path, count)| {
+            (
+                page.t(label),
+                path.to_owned(),
+                Some(page.number(count)),
+                false,
+            )
+        })),
+        Err(_) => vec![(page.t("start.moves"), PATH.to_owned(), None, false)],
     }
 }
 
-async fn scan(
-    page: &Page,
-    unit: &str,
-    cursor: &str,
-) -> Result<v1::ScanPersonsResponse, ErrorDetail> {
-    let by = CalendarDate::in_viet_nam(Timestamp(page.now_ms())).days_later(NOTICE_DAYS);
-    let request = match hex::decode(cursor) {
-        Ok(cursor) if !cursor.is_empty() => v1::ScanPersonsRequest {
-            cursor: cursor.into(),
-            ..Default::default()
-        },
-        _ => v1::ScanPersonsRequest {
-            unit: unit.to_owned(),
-            tasks_by: Some(date_to_wire(by)),
-            page_size: PAGE_SIZE,
-            purpose: page.purpose(),
-            ..Default::default()
-        },
-    };
-    let response = page.call(request).await?;
-    page.saw(response.as_of.as_ref());
-    Ok(response)
-}
-
-fn queue(page: &Page, found: &v1::ScanPersonsResponse) -> Markup {
-    let heads = ["tasks.task", "field.name", "tasks.due", "tasks.action"].map(|key| page.t(key));
-    let rows = html! {
-        @for (task, subject) in found.tasks.iter().zip(&found.persons) {
-            tr {
-                td { (person::word(page, task.kind().as_str_name())) br; small.muted { (task.other) } }
-                td { (person::link(subject)) br; small.muted { (person::number(subject)) } }
-                td { @if task.by.is_some() { (ui::date(task.by.as_ref())) } @else { (page.t("tasks.now")) } }
-                td { ul.task-actions { (actions(page, task.kind(), subject.person_id)) } }
-            }
-        }
-    };
+fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Markup {
+    let home = subject
+        .data
+        .as_ref()
+        .and_then(|it| it.permanent_residence.as_ref());
+    let actions = actions(page, subject, item);
+    let day = |it: v1::Date| (it.year, it.month, it.day);
     html! {
-        @if found.tasks.is_empty() && found.cursor.is_empty() {
-            p.empty { (page.t("tasks.none")) }
+        (work::who(subject))
+        @if let Some(request) = &item.correction {
+            td { (request.text) }
+            td { (ui::time(request.requested_ms)) }
         } @else {
-            (ui::table(page.t("tasks.records"), &heads, rows))
+            td {
+                @match &item.task {
+                    Some(task) => (person::word(page, task.kind().as_str_name())),
+                    None => (page.t(if subject.pin.is_empty() { "finding.PIN_MISSING" } else { "finding.PIN_REESTABLISHMENT_DUE" })),
+                }
+            }
+            td {
+                @if let Some(last) = item.task.as_ref().and_then(|it| it.by) {
+                    (ui::date(Some(&last)))
+                    @if day(last) < day(page.today()) { " " span.tag.bad { (page.t("cards.overdue")) } }
+                } @else if queue == WorkQueue::Tasks {
+                    (page.t("tasks.now"))
+                } @else {
+                    (page.place(home))
+                }
+            }
         }
-        @if !found.cursor.is_empty() {
-            form method="post" { button.button.secondary name="cursor" value=(hex::encode(&found.cursor)) { (page.t("tasks.next")) } }
+        td {
+            @if !actions.is_empty() {
+                ul.task-actions { @for (label, path) in actions { li { a href=(path) { (page.t(label)) } } } }
+            } @else if subject.withheld.is_empty() {
+                span.muted { (page.t("queue.for_centre")) }
+            } @else {
+                // After a visitor's stay, the office can name them only by their number.
+                form method="post" action="/console/counter/end-stay" {
+                    button.link name="pin" value=(subject.pin) { (page.t("command.EndStay")) }
+                    br;
+                    button.link name="pin" value=(subject.pin) formaction="/console/counter/stay" { (page.t("command.RegisterStay")) }
+                }
+            }
         }
     }
 }
 
-fn actions(page: &Page, kind: TaskKind, id: u64) -> Markup {
-    let link = |path: &str, label: &str| html! { li { a href={ (ui::person_path(id)) (path) } { (page.t(label)) } } };
-    match kind {
-        TaskKind::StayEnds => events::links(page, &["stay", "end-stay"], Some(id)),
-        TaskKind::AbsenceEnds => events::links(page, &["absence", "end-absence"], Some(id)),
-        TaskKind::HeadMissing => events::links(page, &["head"], Some(id)),
-        TaskKind::MayBeDuplicate => link("/duplicate", "tasks.compare"),
-        TaskKind::VoidRequested => link("/history", "tasks.void"),
-        TaskKind::DeathRecordedElsewhere | TaskKind::FormsDisagree | TaskKind::Unspecified => {
-            link("/correct", "tasks.review")
+/// What this officer can do about an item, as message keys and paths.
+fn actions(
+    page: &Page,
+    subject: &v1::PersonVersion,
+    item: &v1::WorkItem,
+) -> Vec<(&'static str, String)> {
+    let id = subject.person_id;
+    let form = |label, name: &str| (label, format!("/console/counter/{name}?person={id}"));
+    let tab = |label, name: &str| (label, format!("{}/{name}", ui::person_path(id)));
+    let is_centre = page.actor().role == Role::Centre;
+    if let Some(request) = &item.correction {
+        return vec![(
+            "tasks.reply",
+            format!("/console/tasks/requests/{id}/{}", request.number),
+        )];
+    }
+    match item.task.as_ref().map(v1::Task::kind) {
+        _ if !subject.withheld.is_empty() => Vec::new(),
+        Some(TaskKind::StayEnds) => vec![
+            form("command.RegisterStay", "stay"),
+            form("command.EndStay", "end-stay"),
+        ],
+        Some(TaskKind::AbsenceEnds) => vec![
+            form("command.DeclareAbsence", "absence"),
+            form("command.EndAbsence", "end-absence"),
+        ],
+        Some(TaskKind::HeadMissing) => vec![form("command.ChangeHead", "head")],
+        Some(TaskKind::MayBeDuplicate) => vec![tab("tasks.compare", "duplicate")],
+        Some(TaskKind::VoidRequested) if is_centre => vec![form("tasks.void", "void")],
+        None if subject.pin.is_empty() => vec![form("command.AllotPin", "allot-pin")],
+        None if is_centre => vec![form("command.ReestablishPin", "replace-pin")],
+        Some(TaskKind::VoidRequested) | None => Vec::new(),
+        Some(TaskKind::DeathRecordedElsewhere) => {
+            vec![tab("tasks.review", "correct?change.reviewed=on")]
         }
+        Some(_) => vec![tab("tasks.review", "correct")],
     }
 }

@@ -69,22 +69,25 @@ fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
         .iter()
         .map(|it| {
             let is_named = it.released == ["as_relative"];
-            page.label(
-                "read_of",
-                if is_named {
-                    "as_relative"
-                } else {
-                    &it.operation
-                },
-            )
+            let what = if is_named {
+                "as_relative"
+            } else {
+                &it.operation
+            };
+            page.language
+                .find(&format!("read_of.{what}"))
+                .unwrap_or(page.t("read_of.GetPerson"))
         })
         .collect();
     html! {
         li {
             h2 { (title(EntryKind::Organisation, &last.organisation).unwrap_or_else(role)) }
-            p.hint { (ui::time(last.time_ms)) " · " (last.principal) }
+            p.hint { (ui::time(last.time_ms)) }
             p { (page.tf("portal.saw", &[&ui::join(", ", seen)])) }
-            @if !last.case_number.is_empty() { p { (page.tf("audit.case", &[&last.case_number])) } }
+            @if last.operation.ends_with("Document") {
+                @let kind = last.released.iter().chain(&last.checked).find_map(|it| crate::documents::title(page.language, it));
+                p { (kind.unwrap_or(page.t("documents.of_relative"))) " " (last.case_number) }
+            } @else if !last.case_number.is_empty() { p { (page.tf("audit.case", &[&last.case_number])) } }
             @if last.role == "citizen" && reads.iter().all(|it| matches!(it.operation.as_str(), "GetResidence" | "IssueConfirmation")) {
                 p { (page.t("portal.by_member")) }
             } @else if last.role != "citizen" && !purpose.is_empty() {

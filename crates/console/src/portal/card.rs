@@ -1,8 +1,9 @@
 //! A citizen's cards, and the report of a lost one.
 
 use axum::extract::Path;
-use banyan_wire::v1::{self, CardState, CardStep};
-use maud::html;
+use banyan_domain::AreaCode;
+use banyan_wire::v1::{self, CardState, CardStep, ErrorDetail};
+use maud::{Markup, html};
 
 use super::OFFICE;
 use super::record::own_pin;
@@ -10,8 +11,7 @@ use crate::cards::{file, steps};
 use crate::form::{Field, Form};
 use crate::{Input, Page, Reply, ui};
 
-pub(super) async fn show(page: Page) -> Reply {
-    let pin = own_pin(&page).await?;
+pub(super) async fn read(page: &Page, pin: String) -> Result<Vec<v1::Card>, ErrorDetail> {
     let mut found = page
         .call(v1::GetCardsRequest {
             pin,
@@ -30,17 +30,68 @@ pub(super) async fn show(page: Page) -> Reply {
         let has_ended = it.state() > CardState::Held;
         (has_ended, std::cmp::Reverse(applied))
     });
+    Ok(found.cards)
+}
+
+/// Where, when and how to collect the card of an open application.
+pub(super) fn collection(page: &Page, card: &v1::Card) -> Markup {
+    let office = office(page, card);
+    let has_prints = card.needs_holder_check;
+    let has_old = card.replaces != 0 && card.ground() < v1::CardGround::Lost;
+    html! {
+        @if is_ready(card) {
+            .notice.good.narrow role="status" {
+                h2 { (page.t("collect.ready")) }
+                p { (page.t("collect.where")) " " strong { (office) } }
+                ul {
+                    li { (page.t(if has_prints { "collect.prints" } else { "collect.in_person" })) }
+                    li { (page.tf("collect.receipt", &[&card.card])) }
+                    @if has_old { li { (page.t("collect.old_card")) } }
+                }
+            }
+        } @else if matches!(card.state(), CardState::Received | CardState::Returned) {
+            p.notice.warn.narrow { (page.tf("collect.incomplete", &[&office])) }
+        } @else if file::stages_done(card).is_some() {
+            p.notice.narrow { (page.tf("collect.later", &[&office])) }
+        }
+    }
+}
+
+pub(super) fn is_ready(card: &v1::Card) -> bool {
+    card.state() == CardState::Produced
+        && !matches!(
+            card.screening(),
+            v1::Screening::Waiting | v1::Screening::Review
+        )
+}
+
+/// The office that took the application, under the name that its area has today.
+fn office(page: &Page, card: &v1::Card) -> String {
+    let (Ok(area), Ok(units)) = (AreaCode::parse(&card.area), page.service().units()) else {
+        return page.t("role.centre").to_owned();
+    };
+    let units = units.list();
+    let around = std::iter::successors(units.today(area), |it| units.above(*it));
+    let place = ui::join(", ", around.filter_map(|it| units.name(it)));
+    page.tf("collect.office", &[&place])
+}
+
+pub(super) async fn show(page: Page) -> Reply {
+    let pin = own_pin(&page).await?;
+    let cards = read(&page, pin).await?;
     let body = html! {
-        @match found.cards.first().map(v1::Card::state) {
+        @for card in &cards { (collection(&page, card)) }
+        @match cards.first().map(v1::Card::state) {
             None => p.empty.narrow { (page.t("portal.no_card")) },
             Some(CardState::Lost) => p.notice.warn.narrow role="status" { (page.t("portal.after_loss")) },
             Some(_) => {},
         }
-        @for card in &found.cards {
+        @for card in &cards {
             section.card.narrow {
                 h2 { (page.tf("cards.file_number", &[&card.card])) " " (file::tags(&page, card)) }
                 (file::progress(&page, card))
                 (file::facts(&page, card))
+                @if file::stages_done(card).is_some() { (crate::documents::button(&page, "card-receipt", card.person_id)) }
                 @if card.state() == CardState::Active {
                     .actions { a.button.danger href={ "/console/me/card/" (card.card) "/lost" } { (page.t("CARD_STEP_REPORT_LOST")) } }
                 }

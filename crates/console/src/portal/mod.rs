@@ -1,15 +1,13 @@
-//! The citizen portal, and the office page that verifies its confirmations.
+//! The citizen portal.
 
 mod accesses;
 mod card;
-mod confirmation;
 mod corrections;
 mod record;
 
 use axum::Router;
 use axum::routing::get;
 
-use crate::counter::OFFICES;
 use crate::{Console, Group, Link};
 
 const CITIZENS: &[&str] = &["citizen"];
@@ -32,11 +30,6 @@ pub(crate) const GROUP: Group = Group {
             roles: CITIZENS,
         },
         Link {
-            label: "portal.confirmation_nav",
-            path: "/console/me/confirmation",
-            roles: CITIZENS,
-        },
-        Link {
             label: "portal.accesses_nav",
             path: "/console/me/accesses",
             roles: CITIZENS,
@@ -45,11 +38,6 @@ pub(crate) const GROUP: Group = Group {
             label: "portal.corrections",
             path: "/console/me/corrections",
             roles: CITIZENS,
-        },
-        Link {
-            label: "portal.verify",
-            path: "/console/verify",
-            roles: OFFICES,
         },
     ],
     ..Group::EMPTY
@@ -64,17 +52,9 @@ fn routes() -> Router<Console> {
             get(card::report_lost).post(card::report_lost),
         )
         .route("/console/me/accesses", get(accesses::show))
-        .route(
-            "/console/me/confirmation",
-            get(confirmation::show).post(confirmation::download),
-        )
         .route("/console/me/corrections", get(corrections::own))
         .route(
             "/console/me/corrections/new",
             get(corrections::request).post(corrections::request),
-        )
-        .route(
-            "/console/verify",
-            get(confirmation::verify).post(confirmation::verify),
         )
 }

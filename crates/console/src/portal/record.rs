@@ -3,7 +3,7 @@
 use banyan_wire::v1;
 use maud::html;
 
-use super::CITIZENS;
+use super::{CITIZENS, card};
 use crate::{Failure, Page, Reply, person, ui};
 
 /// The signed-in citizen's PIN. No portal page takes a person from the request.
@@ -15,6 +15,8 @@ pub(super) async fn own_pin(page: &Page) -> Result<String, Failure> {
 pub(super) async fn show(page: Page) -> Reply {
     let pin = own_pin(&page).await?;
     let own = page.look_up(&pin).await?.ok_or(Failure::NotFound)?;
+    // Cards are not enabled until an upgrade is finalized.
+    let cards = card::read(&page, pin.clone()).await.unwrap_or_default();
     let found = page
         .call(v1::GetResidenceRequest {
             pin,
@@ -42,13 +44,15 @@ pub(super) async fn show(page: Page) -> Reply {
     ];
     let body = html! {
         .panel.own { h1 { (person::name(&own)) } (page.t("field.pin")) strong { (own.pin) } }
+        @for ready in cards.iter().filter(|it| card::is_ready(it)) { (card::collection(&page, ready)) }
+        .narrow { (crate::drafts::list(&page)) }
         @for (title, rows) in sections {
             @if rows.iter().any(|(_, value)| !value.is_empty()) {
                 section.card.narrow { h2 { (page.t(title)) } (person::recorded(rows)) }
             }
         }
         .actions {
-            a.button href="/console/me/confirmation" { (page.t("portal.get_confirmation")) }
+            a.button href="/console/me/documents" { (page.t("portal.get_confirmation")) }
             a.button.secondary href="/console/me/corrections/new" { (page.t("portal.request")) }
         }
     };

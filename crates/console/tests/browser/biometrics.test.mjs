@@ -62,7 +62,7 @@ test("one person, one card", async (t) => {
     await fill(office, { serial: "101" });
     await office.setInputFiles("#left-thumb", first.find((it) => it.includes("portrait")));
     await follow(office, "Check and deliver");
-    await shows(office, /Left thumb: Image is/);
+    await shows(office, /Left thumb: .*(not a fingerprint|too faint)/);
     await inspect(office, "delivery-error");
     await deliver([]);
     await shows(office, /fingers or a reason/);
@@ -103,8 +103,8 @@ test("one person, one card", async (t) => {
       assert.equal((await office.goto(`/console/cards/${path}`)).status(), 403, path);
     }
     await follow(centre, "Cards");
-    await visit(centre, "To review", "review-queue");
-    await visit(centre, "Card file 2", "review");
+    await visit(centre, "To review 1", "review-queue");
+    await visit(centre, "Open the review", "review");
     await shows(centre, /Card file 1\s+\d+\.\d\d[^]*face score alone[^]*Vi Thị Mẫu\s+Lô Thị Ánh/);
     const loaded = (images) => images.filter((image) => image.naturalWidth > 100).length;
     assert.equal(await centre.$$eval(".gallery img", loaded), 28);
@@ -145,7 +145,7 @@ test("one person, one card", async (t) => {
     const auditor = await cluster.open("auditor@central");
     await auditor.fill("#principal", "agency@central");
     await follow(auditor, "Search");
-    await shows(auditor, /with chief[^]*Case 117\/2026[^]*No match/);
+    await shows(auditor, /Second officer: chief[^]*Case: 117\/2026[^]*No match/);
     await inspect(auditor, "audit-search");
   });
 

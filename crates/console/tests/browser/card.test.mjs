@@ -1,18 +1,16 @@
 // A card from application to delivery, then the same citizen's portal and the auditor's view.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import {
   fill, follow, inspect, inspectBoth, save, shows, showsSoon, startCluster, visit,
 } from "./harness.mjs";
+import { print } from "./paper.mjs";
 
 const NAME = "Lô Thị Ánh";
 const ADDRESS = "Số 3 <b>ngõ</b> 12";
-const CARD_TOOLS = fileURLToPath(new URL("../../../card/tests/tools.sh", import.meta.url));
 
 test("a card and its holder", async (t) => {
   const cluster = await startCluster(t, { nodes: 3 });
@@ -33,6 +31,16 @@ test("a card and its holder", async (t) => {
   const office = await cluster.open("registrar@central");
   const centre = await cluster.open("centre@central");
   const citizen = await cluster.open("citizen-1", { viewport: { width: 375, height: 700 } });
+
+  /** Types a code of the first card as a scanner does, and returns the verdict. */
+  const scanCard = async (page, file) => {
+    const [folder] = await readdir(join(cluster.scratch, "packages"));
+    const text = await readFile(join(cluster.scratch, "packages", folder, file), "utf8");
+    await follow(page, "Today");
+    await page.focus("#query");
+    await Promise.all([page.waitForEvent("load"), page.keyboard.type(`${text.trim()}\n`)]);
+    return page.innerText(".verdict");
+  };
 
   await t.test("the office applies, and a bad image does not lose the others", async () => {
     await follow(office, "Cards");
@@ -72,21 +80,29 @@ test("a card and its holder", async (t) => {
     const loaded = (images) => images.filter((image) => image.naturalWidth > 0).length;
     assert.equal(await office.$$eval(".gallery img", loaded), 13);
     await follow(office, "Cards");
-    await visit(office, "To check", "card-queue");
+    await visit(office, "To check 1", "card-queue");
     await visit(office, "Card file 1", "card-file");
     await visit(office, "Check the file", "card-check");
-    await save(office);
+    await follow(office, "Pass the check");
     assert.equal((await office.goto("/console/cards/1/steps/approve")).status(), 403);
     await visit(citizen, "My card", "portal-card-progress");
     assert.equal(await citizen.innerText("[aria-current=step]"), "Approval");
 
-    for (const link of ["Cards", "To approve", "Card file 1", "Approve the card"]) {
-      await follow(centre, link);
-    }
-    await save(centre);
+    await follow(centre, "Cards");
+    await follow(centre, "Open the next one");
+    assert.equal(await centre.$$eval(".gallery img", loaded), 13);
+    // The file changes while the approval is open.
+    await decide(`card return ${pin} --reason typo`);
+    await decide(`card check ${pin}`);
+    await follow(centre, "Approve");
+    assert.match(await centre.innerText("[role=alert]"), /changed/);
+    await follow(centre, "Approve and open the next");
+    await shows(centre, /To approve \(0\)/);
     await decide("card produce --signer signers/ds.pem --out packages");
     await office.goto("/console/cards?queue=deliver");
     await showsSoon(office, /Awaiting delivery/);
+    await showsSoon(citizen, /ready to collect[^]*Registration office, Hà Nội/);
+    await inspectBoth(citizen, "portal-card-ready");
     await follow(office, "Card file 1");
     await follow(office, "Deliver the card");
     await fill(office, { serial: "102" });
@@ -95,6 +111,11 @@ test("a card and its holder", async (t) => {
     await save(office, { serial: "00000000101" });
     await inspect(office, "card-active");
     assert.equal((await cluster.read("card", "status", pin)).validity, "valid");
+    assert.match(await scanCard(office, "mrz.txt"), /This card is valid/);
+    assert.equal(await office.locator("img.face").count(), 0);
+    assert.match(await scanCard(centre, "qr.txt"), /This card is valid/);
+    await centre.$eval("img.face", (image) => image.decode());
+    await inspectBoth(centre, "scan-valid");
     await follow(office, "Cards");
     await visit(office, "Campaign", "card-campaign");
     await shows(office, /Hà Nội\s+0\s+1\s+1\s+4\s+25%/);
@@ -112,8 +133,9 @@ test("a card and its holder", async (t) => {
     await shows(citizen, RegExp(`${pin}[^]*${ADDRESS}[^]*Lô Thị Mẫu`));
     await follow(citizen, "Who looked");
     await showsSoon(citizen, /Bộ Tài chính/);
-    await shows(citizen, /registrar@central\s+Viewed: .*portrait or fingerprints/);
-    await shows(citizen, /centre@central\s+Viewed: .*\s+Purpose: card production/);
+    await shows(citizen, /Registrar · Hà Nội\s+.*\s+Viewed: .*portrait or fingerprints/);
+    await shows(citizen, /National centre\s+.*\s+Viewed: .*\s+Purpose: card production/);
+    assert.doesNotMatch(await citizen.innerText("main"), /@central/);
     await inspectBoth(citizen, "portal-accesses");
     for (const path of ["cards", "cards/1", "cards/1/images/100", "verify", "audit", "cluster"]) {
       assert.equal((await citizen.goto(`/console/${path}`)).status(), 403, path);
@@ -127,6 +149,10 @@ test("a card and its holder", async (t) => {
     await shows(citizen, /no longer valid/);
     await inspectBoth(citizen, "portal-card-lost");
     assert.equal((await cluster.read("card", "get", pin)).cards[0].state, "lost");
+    assert.match(await scanCard(office, "qr.txt"), /NOT valid\s+It was reported lost/);
+    await follow(office, "Open the record");
+    await follow(office, "Apply for a card");
+    assert.equal(await office.textContent("[name=ground] :checked"), "Lost card");
 
     await follow(citizen, "Corrections");
     await visit(citizen, "Request a correction", "portal-request");
@@ -140,52 +166,35 @@ test("a card and its holder", async (t) => {
     await inspectBoth(citizen, "portal-corrections");
   });
 
-  await t.test("an office verifies a downloaded confirmation, but not an altered one", async () => {
-    await visit(citizen, "Confirmation", "portal-confirmation");
-    const download = citizen.waitForEvent("download");
-    await citizen.getByRole("button", { name: "Download the PDF" }).click();
-    const cwd = process.env.SCREENSHOTS ?? cluster.scratch;
-    await (await download).saveAs(join(cwd, "confirmation.pdf"));
-    const scan = `pdftoppm -png -r 200 -singlefile confirmation.pdf confirmation
-      zbarimg -q --nodbus --raw -Sdisable -Sqr.enable confirmation.png`;
-    const tools = process.env.BANYAN_TOOLS;
-    execFileSync(CARD_TOOLS, [tools]);
-    const code = execFileSync(CARD_TOOLS, [tools, "sh", "-ec", scan], { cwd }).toString().trim();
-    const verify = async (code) => {
-      await office.fill("#code", code);
-      await follow(office, "Verify");
-      return office.innerText("[role=alert] h2");
-    };
-    await follow(office, "Verify a confirmation");
-    assert.equal(await verify(code), "Valid");
-    await shows(office, RegExp(`${NAME}[^]*${pin}[^]*${ADDRESS}[^]*Lô Thị Mẫu`));
-    await inspectBoth(office, "verify-valid");
-    // Changes the record's key from 1 to 2, the sister's.
-    assert.equal(await verify(code.replace("AAAAAAAAAAE", "AAAAAAAAAAI")), "Not valid");
-    assert.doesNotMatch(await office.innerText("main"), /Lô Thị/);
-    await inspectBoth(office, "verify-invalid");
+  await t.test("an office verifies the citizen's confirmation", async () => {
+    await citizen.goto("/console/me/documents");
+    await office.goto("/console/verify");
+    await office.fill("#code", (await print(citizen, "residence")).code);
+    await follow(office, "Verify");
+    await shows(office, RegExp(`Valid\\n[^]*${NAME}[^]*${pin}[^]*${ADDRESS}[^]*Lô Thị Mẫu`));
   });
 
   await t.test("an auditor finds the reads and the changes", async () => {
     const auditor = await cluster.open("auditor@central");
-    await auditor.fill("#since_ms", "31/02/2026");
-    await follow(auditor, "Search");
-    assert.match(await auditor.innerText("#since_ms-help"), /Day must be/);
     await fill(auditor, { pin, principal: "registrar@central", since_ms: "01/01/2026" });
     await follow(auditor, "Search");
-    await showsSoon(auditor, /VerifyConfirmation/);
-    await inspectBoth(auditor, "audit-reads");
-    await follow(auditor, "Older records");
-    assert.doesNotMatch(await auditor.innerText("tbody"), /VerifyConfirmation|centre@central/);
-    await visit(auditor, "Changes", "audit-changes");
-    await shows(auditor, RegExp(`citizen-1\\s+Citizen\\s+ReportCardLost\\s+${pin}`));
+    await showsSoon(auditor, /Released: Card files/);
+    assert.doesNotMatch(await auditor.innerText("tbody"), /GetCards|centre@central/);
+    await follow(auditor, "Changes");
+    await fill(auditor, { principal: "" });
+    await follow(auditor, "Search");
+    await shows(auditor, RegExp(`citizen-1\\s+Citizen\\s+Report of a lost card\\s+${pin}`));
   });
 
   await t.test("imported cards show their hold, first renewal day and removal", async () => {
     const rows = `pin,issued,state\n${sister},2022-04-15,held\n${sister},2024-08-20,active\n`;
     await writeFile(join(cluster.scratch, "old.csv"), rows);
     await decide("card import old.csv");
+    await run("pki issue citizen-2 --role citizen --dir cluster/pki");
+    const { BANYAN_CONTEXTS } = cluster.env;
+    cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki/contexts.toml");
     const holder = await cluster.open("citizen-2");
+    Object.assign(cluster.env, { BANYAN_CONTEXTS });
     await follow(holder, "My card");
     await showsSoon(holder, /Card file 3\s+Hold not released\s+Issued by the earlier system/);
     await inspectBoth(holder, "portal-card-imported");

@@ -192,7 +192,7 @@ fn resolve(view: &ReadView, id: &str, score: f32) -> std::result::Result<Option<
 }
 
 /// A person's record, or the one that it was merged into.
-pub(super) fn kept_record(
+pub(crate) fn kept_record(
     view: &ReadView,
     person: PersonId,
 ) -> std::result::Result<PersonVersion, ViewFault> {

@@ -2,7 +2,7 @@
 //! results; the rules that depend on them are in the domain.
 
 mod enroller;
-mod gallery;
+pub(crate) mod gallery;
 pub(crate) mod holder;
 mod probes;
 mod record;

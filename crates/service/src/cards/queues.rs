@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue};
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::reasons;
 use banyan_domain::{
     AreaCode, CalendarDate, FieldFault, Office, PersonId, ProvinceCode, UnitsOn, ValueFault,
     ViewFault,
@@ -25,13 +26,13 @@ type Entry = (CalendarDate, CardId);
 /// Files outside the caller's area that one page may skip.
 const SKIPPED_MAX: usize = 5_000;
 
-struct Query {
-    states: BTreeSet<CardState>,
-    office: Option<Office>,
-    province: Option<AreaCode>,
-    before: Option<CalendarDate>,
-    from: Option<Entry>,
-    limit: usize,
+pub(crate) struct Query {
+    pub(crate) states: BTreeSet<CardState>,
+    pub(crate) office: Option<Office>,
+    pub(crate) province: Option<AreaCode>,
+    pub(crate) before: Option<CalendarDate>,
+    pub(crate) from: Option<Entry>,
+    pub(crate) limit: usize,
 }
 
 impl Query {
@@ -56,7 +57,7 @@ impl Query {
             units
                 .knows(area)
                 .then_some(area)
-                .ok_or_else(|| ValueFault::new("must be the code of a province"))
+                .ok_or_else(|| ValueFault::new(reasons::PROVINCE))
         };
         let cursor = |text: &str| {
             let (day, id) = text.split_once('/')?;
@@ -79,7 +80,7 @@ impl Query {
     }
 
     /// Merges the selected queues and returns their first entries: all, or more than `limit`.
-    fn entries(
+    pub(crate) fn entries(
         &self,
         view: &ReadView,
         units: UnitsOn<'_>,

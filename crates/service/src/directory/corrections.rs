@@ -119,7 +119,7 @@ fn open_in_area(
 
 /// The record whose request a reply would close. Those of merged records wait their turn, because
 /// they may have the same number.
-fn next_open(
+pub(crate) fn next_open(
     reading: &ReadSnapshot,
     person: &PersonVersion,
 ) -> Result<Option<PersonId>, ErrorDetail> {
@@ -141,7 +141,7 @@ fn may_see(
     Ok(judge(units, actor, Action::ReadPerson, person, day)? == Fields::All)
 }
 
-fn show(person: &PersonVersion, request: &Correction) -> v1::Correction {
+pub(crate) fn show(person: &PersonVersion, request: &Correction) -> v1::Correction {
     v1::Correction {
         person_id: person.person.get(),
         pin: pin_to_wire(person.pin.as_ref()),

@@ -17,6 +17,8 @@ use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
 const FIND_LIMIT_DEFAULT: usize = 20;
+/// Every page ranks this many matches, so that all pages agree on the order.
+const PAGED_MAX: usize = 1_000;
 
 /// The results, and whether there may be more.
 type Matches = (Vec<(NameMatch, PersonVersion)>, bool);
@@ -39,7 +41,11 @@ pub(crate) async fn find_persons(
     if !query.has_number() && query.birth_date.is_none() {
         enabled?;
     }
-    let ((found, more), reading) = if approximate {
+    let (is_paged, page_size) = (approximate && request.page > 0, query.limit);
+    if is_paged {
+        query.limit = PAGED_MAX;
+    }
+    let ((mut found, more), reading) = if approximate {
         let actor = context.actor().clone();
         let search = move || {
             Ok((
@@ -57,6 +63,13 @@ pub(crate) async fn find_persons(
         approximate,
         ..FindPersonsResponse::default()
     };
+    if is_paged && !found.is_empty() {
+        response.total = found.len() as u32;
+        // A page past the end is the last one, so that a total always comes with an access record.
+        let skipped = (request.page as usize - 1).min((found.len() - 1) / page_size);
+        found.drain(..skipped * page_size);
+        found.truncate(page_size);
+    }
     for (how, person) in &found {
         response.persons.push(show(
             units,
@@ -182,7 +195,7 @@ impl Query {
         }
         match (&self.name, self.birth_date) {
             (Some(name), Some(birth_date)) => {
-                let found = view.find(name, birth_date, self.limit)?;
+                let found = view.find(name, birth_date, self.limit.min(FIND_LIMIT_MAX))?;
                 Ok((found.persons.into_iter().map(exact).collect(), found.more))
             }
             _ => Ok((Vec::new(), false)),

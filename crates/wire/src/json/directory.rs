@@ -130,9 +130,9 @@ pub struct Correction {
     pub reply: Option<String>,
 }
 
-impl CorrectionPage {
-    pub fn of(page: v1::ListCorrectionsResponse) -> Self {
-        let correction = |it: v1::Correction| Correction {
+impl Correction {
+    pub fn of(it: v1::Correction) -> Self {
+        Self {
             pin: it.pin,
             name: full_name(&it.name.unwrap_or_default()),
             number: it.number,
@@ -145,9 +145,14 @@ impl CorrectionPage {
             requested: timestamp(it.requested_ms),
             resolved: timestamp(it.resolved_ms),
             reply: given(it.reply),
-        };
+        }
+    }
+}
+
+impl CorrectionPage {
+    pub fn of(page: v1::ListCorrectionsResponse) -> Self {
         Self {
-            corrections: page.corrections.into_iter().map(correction).collect(),
+            corrections: page.corrections.into_iter().map(Correction::of).collect(),
             cursor: given(page.cursor),
             as_of: page.as_of.as_ref().map(AsOf::of),
         }

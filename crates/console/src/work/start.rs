@@ -1,0 +1,90 @@
+//! An officer's first page: what waits, what is unfinished and what they entered last.
+
+use banyan_wire::v1::{self, WorkQueue};
+use maud::{Markup, html};
+
+use super::{CARDS, RECENT_HEADS, RECORDS, Tab, Work, path, recent};
+use crate::counter::{OFFICES, jobs, search, tasks};
+use crate::{Page, Reply, drafts, ui};
+
+const RECENT_SHOWN: usize = 5;
+
+pub(super) async fn show(page: Page) -> Reply {
+    page.require(OFFICES)?;
+    // Every open file is also in the queue of its stage.
+    let counted = [RECORDS, &CARDS[1..]].concat();
+    let queues = match Work::read(&page, WorkQueue::Recent, &counted, RECENT_SHOWN).await {
+        Ok(work) => queues(&page, &work).await,
+        Err(detail) => html! { p.notice.warn { (page.error_text(&detail)) } },
+    };
+    let body = html! {
+        p.caption { (ui::date(Some(&page.today()))) }
+        h1 { (page.t("start.title")) }
+        (search::form(&page, "", None))
+        (drafts::list(&page))
+        (queues)
+        (jobs::menu(&page))
+    };
+    Ok(page.render_bare(page.t("start.title"), body))
+}
+
+async fn queues(page: &Page, work: &Work) -> Markup {
+    let (moves, quality) = (tasks::moves(page).await, quality(page).await);
+    let rows =
+        html! { @for (subject, item) in work.items() { tr { (recent(page, subject, item)) } } };
+    html! {
+        .grid.today {
+            (counts(page, "start.records", [work.tabs(page, RECORDS), quality].concat()))
+            (counts(page, "start.moves", moves))
+            (counts(page, "cards.title", work.tabs(page, CARDS)))
+        }
+        .queue-head {
+            h2 { (page.t("WORK_QUEUE_RECENT")) }
+            @if !work.found.cursor.is_empty() { a href=(path(page, WorkQueue::Recent)) { (page.t("start.all_recent")) } }
+        }
+        @if !work.found.items.is_empty() {
+            (ui::table(page.t("WORK_QUEUE_RECENT"), &RECENT_HEADS.map(|key| page.t(key)), rows))
+        } @else if work.found.cursor.is_empty() {
+            p.empty { (page.t("start.no_recent")) }
+        }
+    }
+}
+
+fn counts(page: &Page, title: &str, tabs: Vec<Tab>) -> Markup {
+    html! {
+        section.card {
+            h2 { (page.t(title)) }
+            ul.menu {
+                @for (text, path, count, _) in tabs {
+                    li { a href=(path) { span { (text) } @if let Some(count) = count { " " span.count.none[count == "0"] { (count) } } } }
+                }
+            }
+        }
+    }
+}
+
+/// Without counts until the upgrade that introduces them is finalized.
+async fn quality(page: &Page) -> Vec<Tab> {
+    let request = v1::CountResidentsRequest {
+        quality: true,
+        ..Default::default()
+    };
+    let counts = page.call(request).await.unwrap_or_default();
+    let own = counts.quality.first();
+    let tabs = [
+        (
+            "tasks.incomplete",
+            "incomplete",
+            own.map(|it| it.incomplete),
+        ),
+        ("tasks.findings", "findings", own.map(|it| it.with_findings)),
+    ];
+    Vec::from(tabs.map(|(label, list, count)| {
+        (
+            page.t(label),
+            format!("/console/lists/{list}"),
+            count.map(|it| page.number(it)),
+            false,
+        )
+    }))
+}

@@ -1,0 +1,156 @@
+//! An office's work queues. A count and its list come from the same walk, so they agree. Only the
+//! persons on the returned page are disclosed and logged.
+
+mod cursor;
+mod query;
+mod sources;
+
+use banyan_domain::PersonId;
+use banyan_domain::drafts::DraftView as _;
+use banyan_domain::policy::Action;
+use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
+use tokio::time::Instant;
+
+use crate::cards::viewer::Viewer;
+use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::redaction::{ResponseBudget, judge, with_fields};
+use crate::pipeline::validation::Faults;
+use crate::{CallContext, Service};
+use cursor::Cursor;
+use query::Query;
+use sources::{Entry, Source};
+
+/// The index entries examined for a page, for the count of its queue, and for any other count.
+const PAGE_ENTRIES_MAX: usize = 100_000;
+const TOTAL_ENTRIES_MAX: usize = 10_000;
+const COUNT_ENTRIES_MAX: usize = 2_000;
+
+pub(crate) async fn list_work(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::ListWorkRequest,
+) -> Result<Logged<v1::ListWorkResponse>, ErrorDetail> {
+    let mut faults = Faults::default();
+    let query = Query::parse(request, &mut faults);
+    let purpose = faults.purpose(&request.purpose).flatten();
+    faults.none(())?;
+    let reading = service
+        .open_reading(context, request.consistency.as_ref())
+        .await?;
+    let viewer = Viewer::new(service, context, reading);
+    query.authorise(&viewer)?;
+    let deadline = Instant::now() + context.remaining() / 2;
+    let walk = Walk {
+        viewer,
+        query,
+        deadline,
+    };
+    let read = move || {
+        let mut page = walk.page()?;
+        for queue in &walk.query.counted {
+            page.counts.push(walk.count(*queue)?);
+        }
+        Ok((page, walk.viewer.reading))
+    };
+    let (page, reading) = service.read_apart(context, read).await?;
+    if request.queue() == WorkQueue::Unspecified {
+        let as_of = Some(service.close_reading(reading)?);
+        return Ok(Logged::NOTHING.with(v1::ListWorkResponse { as_of, ..page }));
+    }
+    let mut shown: Vec<_> = page.items.iter().flat_map(|it| &it.person).collect();
+    shown.sort_by_key(|it| it.person_id);
+    shown.dedup_by_key(|it| it.person_id);
+    let persons = shown.iter().map(|it| PersonId(it.person_id)).collect();
+    let access = Access::new("ListWork", purpose, persons).showing(shown);
+    let response = |as_of| v1::ListWorkResponse { as_of, ..page };
+    service.disclose(context, reading, access, response).await
+}
+
+struct Walk {
+    viewer: Viewer,
+    query: Query,
+    deadline: Instant,
+}
+
+impl Walk {
+    /// Offers entries to `take` until it declines one or the budget is spent, and returns where to
+    /// resume. `None` is the end of the queue.
+    fn run(
+        &self,
+        queue: WorkQueue,
+        mut after: Option<Cursor>,
+        budget: usize,
+        mut take: impl FnMut(Entry) -> Result<bool, ErrorDetail>,
+    ) -> Result<Option<Cursor>, ErrorDetail> {
+        let source = Source::new(&self.viewer, &self.query, queue)?;
+        let mut examined = 0;
+        loop {
+            let chunk = source.after(after)?;
+            if chunk.is_empty() {
+                return Ok(None);
+            }
+            if examined >= budget || examined > 0 && Instant::now() > self.deadline {
+                return Ok(after);
+            }
+            examined += chunk.len();
+            for (cursor, entry) in chunk {
+                if let Some(entry) = entry
+                    && !self
+                        .viewer
+                        .reading
+                        .read(|view| view.is_withdrawn(&entry.person))?
+                    && !take(*entry)?
+                {
+                    return Ok(after);
+                }
+                after = Some(cursor);
+            }
+        }
+    }
+
+    fn count(&self, queue: WorkQueue) -> Result<v1::WorkCount, ErrorDetail> {
+        let budget = if queue == self.query.listed {
+            TOTAL_ENTRIES_MAX
+        } else {
+            COUNT_ENTRIES_MAX
+        };
+        let mut items = 0;
+        let rest = self.run(queue, None, budget, |_| {
+            items += 1;
+            Ok(true)
+        })?;
+        Ok(v1::WorkCount {
+            queue: queue.into(),
+            items,
+            at_least: rest.is_some(),
+        })
+    }
+
+    fn page(&self) -> Result<v1::ListWorkResponse, ErrorDetail> {
+        let Self { viewer, query, .. } = self;
+        let (units, day) = (viewer.reading.units()?, viewer.reading.day());
+        let (mut items, mut room) = (Vec::new(), ResponseBudget::default());
+        let rest = self.run(query.listed, query.after, PAGE_ENTRIES_MAX, |entry| {
+            if !query.matches(&entry) {
+                return Ok(true);
+            }
+            let fields = judge(units, &viewer.actor, Action::ReadPerson, &entry.person, day)?;
+            let item = v1::WorkItem {
+                person: Some(with_fields(&entry.person, fields)),
+                card: entry.card.map(|card| v1::Card {
+                    capture: None,
+                    ..viewer.show(&card)
+                }),
+                ..entry.details
+            };
+            let fits = items.len() < query.limit && room.takes(&item);
+            items.extend(fits.then_some(item));
+            Ok(fits)
+        })?;
+        Ok(v1::ListWorkResponse {
+            items,
+            cursor: rest.map(Cursor::text).unwrap_or_default(),
+            ..Default::default()
+        })
+    }
+}
