@@ -222,14 +222,31 @@ fn check_kept(
             Ok(Accepted::Recorded(_, version))
                 if matches!(
                     envelope.command,
-                    Command::SaveDraft(_) | Command::ReservePin(_)
+                    Command::SaveDraft(_) | Command::ReservePin(_) | Command::Attachment(_)
                 ) =>
             {
-                if !super::clients::drafts::is_kept(&view, &envelope.command, *version)? {
+                if !super::clients::drafts::is_kept(
+                    &view,
+                    &envelope.command,
+                    *version,
+                    outcome.position,
+                )? {
                     observer.violated(
                         Invariant::AcknowledgedIsKept,
-                        format!("the draft saved at {} differs", outcome.position),
+                        format!("the draft or scan saved at {} differs", outcome.position),
                     );
+                }
+                continue;
+            }
+            Ok(Accepted::Recorded(_, number)) if envelope.command.name().is_of_residence() => {
+                if !super::clients::moves::is_kept(
+                    &view,
+                    &envelope.command,
+                    *number,
+                    outcome.position,
+                )? {
+                    let what = format!("move request {number} differs");
+                    observer.violated(Invariant::AcknowledgedIsKept, what);
                 }
                 continue;
             }
@@ -395,11 +412,14 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         // Of these there is no version.
         Command::Card(_)
         | Command::SaveDraft(_)
+        | Command::Attachment(_)
         | Command::Approval(_)
         | Command::ReservePin(_)
         | Command::ConfigureCards(_)
         | Command::Directory(_)
         | Command::DirectoryWithTerms(..)
+        | Command::RequestMove(_)
+        | Command::AnswerMove(_)
         | Command::CorrectionRequest(_)
         | Command::ReformUnits(_)
         | Command::NotifyStay(_)

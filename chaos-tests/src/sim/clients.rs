@@ -26,11 +26,13 @@ use super::{
 };
 
 mod approvals;
+mod attachments;
 mod book;
 mod cards;
 pub(super) mod directory;
 pub(super) mod drafts;
 mod lives;
+pub(super) mod moves;
 mod population;
 mod service;
 
@@ -274,8 +276,9 @@ impl Client {
                 | CommandName::ReestablishPin
         );
         let principal = if decides { "centre-2" } else { "centre-1" };
-        let (principal, role) =
-            approvals::officer(parsed.name()).unwrap_or((principal, Role::Centre));
+        let (principal, role) = approvals::officer(parsed.name())
+            .or_else(|| moves::officer(parsed.name()))
+            .unwrap_or((principal, Role::Centre));
         let clock_error = self.rng.random_range(-2_000..2_000);
         let made = banyan_domain::Timestamp(true_time(now()).get() + clock_error);
         let mut random = [0; 10];

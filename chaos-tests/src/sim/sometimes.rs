@@ -66,6 +66,7 @@ pub const STATES: &[&str] = &[
     "leadership was transferred",
     "nobody led",
     "somebody joined a household",
+    "a move request was answered",
     "somebody who waited for a number got one",
     "the leader sent a snapshot itself",
     "two nodes took themselves for the leader",

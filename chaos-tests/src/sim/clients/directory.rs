@@ -50,10 +50,15 @@ impl Client {
                 .unwrap_or(version);
             self.request_correction().await;
             self.save_drafts().await;
+            self.attach_scan().await;
             if self.rng.random_bool(0.3) {
                 self.use_approval_twice().await;
             }
+            let requested = self.request_move().await;
             Simulated::sleep(Duration::from_secs(1)).await;
+            if let Some(message) = requested {
+                self.answer_move(message).await;
+            }
         }
     }
 

@@ -165,7 +165,7 @@ impl Head {
 }
 
 /// `spouse`, or `other:cousin`.
-fn to_head(field: &str, words: &str, faults: &mut Faults) -> (i32, String) {
+pub(super) fn to_head(field: &str, words: &str, faults: &mut Faults) -> (i32, String) {
     let (relation, text) = words.split_once(':').unwrap_or((words, ""));
     let relation = faults.one_of(field, relation, &Relation::ALL[1..], |one| {
         (one.label(), one.code())

@@ -71,8 +71,18 @@ impl Filing {
 pub(crate) async fn submit(
     global: &Global,
     write: &Write,
-    mut command: v1::Command,
+    command: v1::Command,
 ) -> Result<Exit, Failure> {
+    let (_, key, outcome) = decide(global, write, command).await?;
+    report(global, write, &key, &outcome)
+}
+
+/// Checks and sends a command, without printing its outcome.
+pub(super) async fn decide(
+    global: &Global,
+    write: &Write,
+    mut command: v1::Command,
+) -> Result<(Session, IdempotencyKey, v1::Outcome), Failure> {
     check(&command, Vec::new())?;
     let session = Session::open(global, Usual::Nobody)?;
     units::complete(&session, write.day(), &mut command).await?;
@@ -87,7 +97,7 @@ pub(crate) async fn submit(
         .submit_with(key, command, &options)
         .await
         .map_err(|error| explain(error, &key))?;
-    report(global, write, &key, &submitted.outcome)
+    Ok((session, key, submitted.outcome))
 }
 
 /// The faults that the registry would find, together with those already found in the arguments, as one failure.

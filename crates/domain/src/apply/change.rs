@@ -79,6 +79,11 @@ impl Change {
         }
     }
 
+    /// Answers with this instead of the first record's version.
+    pub(super) fn answer_with(&mut self, accepted: Accepted) {
+        self.accepted = Some(accepted);
+    }
+
     /// What is done beside the versions, after them.
     pub(super) fn then(&mut self, mutations: impl IntoIterator<Item = Mutation>) {
         self.last.extend(mutations);

@@ -6,6 +6,7 @@ use super::change::Change;
 use super::work::{Decided, Work};
 use crate::command::Command;
 use crate::command::rejection::Rejection;
+use crate::moves::MoveView as _;
 use crate::persons::link::{LinkEnding, RelationshipRole};
 use crate::persons::officer::NameOfficer;
 use crate::persons::person_ref::PersonRef;
@@ -49,6 +50,11 @@ pub(super) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejec
     let subject = command.subject();
     let mut whose: Vec<_> = subject.into_iter().chain(command.judged_with()).collect();
     whose.extend(command.others().map(|pin| PersonRef::Pin(*pin)));
+    if let Command::AnswerMove(answer) = command
+        && let Some(open) = work.view.move_request(answer.number)?
+    {
+        whose.extend(open.request.members.iter().map(|it| PersonRef::Pin(it.pin)));
+    }
     if let Command::CorrectPerson(command) = command {
         // Whoever is to name the officer as kin from now on is close, too.
         let data = &command.data;

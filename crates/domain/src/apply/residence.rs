@@ -236,7 +236,7 @@ pub(super) fn joined<'a>(
 
 /// Whether a birth has named the other one as a parent, perhaps by a record that was merged into this one since. Nobody but the office that registers births can
 /// write that.
-fn is_newborn_of(person: &PersonVersion, other: &PersonVersion) -> bool {
+pub(super) fn is_newborn_of(person: &PersonVersion, other: &PersonVersion) -> bool {
     let parents = || {
         person
             .links
@@ -328,7 +328,7 @@ pub(super) fn follow_life<V: View>(
     Ok(households)
 }
 
-fn in_future() -> Rejection {
+pub(super) fn in_future() -> Rejection {
     Rejection::DateInFuture {
         field: String::from("date"),
     }
@@ -352,14 +352,14 @@ fn everybody(held: &mut Held, persons: &[PersonVersion], since: CalendarDate) {
     held.to(Rule::HouseholdSize, persons.len() <= HOUSEHOLD_MEMBERS_MAX);
 }
 
-fn head_is_of_age(held: &mut Held, persons: &[PersonVersion]) {
+pub(super) fn head_is_of_age(held: &mut Held, persons: &[PersonVersion]) {
     let day = held.day();
     let mut ages = persons.iter().map(|person| is_child(person, day));
     let head = ages.next().unwrap_or_default();
     held.to(Rule::HeadIsOfAge, !head || ages.all(|child| child));
 }
 
-fn is_newest(person: &PersonVersion, day: CalendarDate) -> bool {
+pub(super) fn is_newest(person: &PersonVersion, day: CalendarDate) -> bool {
     if person.data.birth_date.certainly_after(day) {
         return false;
     }
@@ -381,7 +381,7 @@ fn is_child(person: &PersonVersion, day: CalendarDate) -> bool {
 }
 
 /// Whether a child is registered without any of those who have to care for it, as far as they are linked.
-fn has_child_alone(persons: &[PersonVersion], day: CalendarDate) -> bool {
+pub(super) fn has_child_alone(persons: &[PersonVersion], day: CalendarDate) -> bool {
     let cares = |tie| {
         matches!(
             tie,
@@ -402,7 +402,7 @@ fn has_child_alone(persons: &[PersonVersion], day: CalendarDate) -> bool {
 }
 
 /// Whether somebody leaves others with whom he was registered.
-fn parts_a_household<V: View>(
+pub(super) fn parts_a_household<V: View>(
     work: &Work<'_, V>,
     persons: &[PersonVersion],
 ) -> Result<bool, ViewFault> {
@@ -436,7 +436,7 @@ fn members(command: &RegisterHousehold, persons: &[PersonVersion]) -> Vec<Member
 }
 
 /// Writes down that a person lives there from now on, and what is over by that.
-fn enter(
+pub(super) fn enter(
     units: UnitsOn<'_>,
     version: &mut PersonVersion,
     household: HouseholdId,

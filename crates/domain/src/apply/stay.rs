@@ -29,19 +29,28 @@ pub(super) fn register<V: View>(work: &Work<'_, V>, command: &RegisterStay) -> D
     if let Err(rejection) = work.allowed(&judged(command, &current, work.today())) {
         return Ok(Err(rejection));
     }
-    let renewed = renewed(command, &current);
-    let rules = broken(work, command, &current, renewed.is_some());
+    Ok(match registered(work, command, &current) {
+        Ok(version) => Ok(changed(&current, version)),
+        Err(rules) => Err(Rejection::ResidenceRefused { rules }),
+    })
+}
+
+/// The version that has the stay, or the rules that it breaks.
+pub(super) fn registered<V: View>(
+    work: &Work<'_, V>,
+    command: &RegisterStay,
+    current: &PersonVersion,
+) -> Result<PersonVersion, Vec<Rule>> {
+    let renewed = renewed(command, current);
+    let rules = broken(work, command, current, renewed.is_some());
     let from = renewed.unwrap_or(command.from);
     let place = command.place.clone();
     let stay = match TemporaryStay::new(place, Some(from), Some(command.until)) {
         Ok(stay) if rules.is_empty() => stay,
-        Ok(_) => return Ok(Err(Rejection::ResidenceRefused { rules })),
-        Err(_) => {
-            let rules = vec![Rule::EndsAfterBeginning];
-            return Ok(Err(Rejection::ResidenceRefused { rules }));
-        }
+        Ok(_) => return Err(rules),
+        Err(_) => return Err(vec![Rule::EndsAfterBeginning]),
     };
-    let mut version = work.successor(&current);
+    let mut version = work.successor(current);
     let data = Arc::make_mut(&mut version.data);
     match command.absence {
         Some(case) => data.temporary_absence = Some(stay.declared_as(case)),
@@ -50,7 +59,7 @@ pub(super) fn register<V: View>(work: &Work<'_, V>, command: &RegisterStay) -> D
             data.temporary_residence = Some(stay);
         }
     }
-    Ok(Ok(changed(&current, version)))
+    Ok(version)
 }
 
 /// What policy judges: of an absence the record, of a residence also where it is.

@@ -266,8 +266,10 @@ impl Writes {
                 Mutation::PutVersion(after) => Some((before.as_ref(), &**after)),
                 _ => None,
             });
+        let lapsed = super::moves::follow_records(work, versions.clone())?;
         let deltas = Deltas::of_command(work, versions, &mutations)?;
         mutations.extend(deltas.finish(view)?);
+        mutations.extend(lapsed);
         Ok(mutations)
     }
 }

@@ -83,9 +83,10 @@ pub(crate) fn centre() -> Actor {
 /// What usually carries a command: the law, and the kind of paper.
 pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
     match command {
-        CommandName::RegisterPerson | CommandName::SaveDraft | CommandName::ReservePin => {
-            (LegalBasis::Collection, DocumentKind::CollectionForm)
-        }
+        CommandName::RegisterPerson
+        | CommandName::SaveDraft
+        | CommandName::ReservePin
+        | CommandName::AttachScan => (LegalBasis::Collection, DocumentKind::CollectionForm),
         CommandName::RegisterBirth => (
             LegalBasis::BirthRegistration,
             DocumentKind::BirthCertificate,
@@ -112,9 +113,9 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         | CommandName::RequestVoid
         | CommandName::VoidRecord
         | CommandName::WithdrawVoid => (LegalBasis::Correction, DocumentKind::AuthorityDecision),
-        CommandName::RequestCorrection | CommandName::ResolveCorrection => {
-            (LegalBasis::Correction, DocumentKind::Other)
-        }
+        CommandName::RequestCorrection
+        | CommandName::ResolveCorrection
+        | CommandName::WithdrawScan => (LegalBasis::Correction, DocumentKind::Other),
         CommandName::NameOfficer
         | CommandName::ChangeDirectory
         | CommandName::ApproveSearch
@@ -122,17 +123,7 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
             (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision)
         }
         CommandName::ReformUnits => (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision),
-        CommandName::RegisterHousehold
-        | CommandName::ChangeHead
-        | CommandName::JoinHousehold
-        | CommandName::EndResidence
-        | CommandName::RegisterStay
-        | CommandName::DeclareAbsence
-        | CommandName::EndStay
-        | CommandName::EndAbsence
-        | CommandName::NotifyStay
-        | CommandName::AmendStay
-        | CommandName::WithdrawStay => (LegalBasis::Residence, DocumentKind::ResidenceForm),
+        _ if command.is_of_residence() => (LegalBasis::Residence, DocumentKind::ResidenceForm),
         _ if matches!(command.metadata().family, CommandFamily::Cards) => {
             (LegalBasis::IdentityCard, DocumentKind::AuthorityDecision)
         }

@@ -155,6 +155,7 @@ fn every_command_is_allowed_for_its_roles_only() {
             RegisterHousehold | JoinHousehold | RegisterStay =>
                 (Resource::Residence { person: version, place: &here, with_parent: false, day }, offices),
             NotifyStay | AmendStay | WithdrawStay => (Resource::ShortStay { place: &here, guest: None, day }, offices),
+            RequestMove | ConfirmMove | RefuseMove | WithdrawMove => (Resource::Address(&here), offices),
             ApproveSearch | UseApproval => (Resource::Units, [ROLE; 4]),
             ReestablishPin | NameOfficer | VoidRecord => (record, centre_only),
             MergeRecords | DismissDuplicate | PartRecords => (couple, centre_only),
@@ -163,6 +164,8 @@ fn every_command_is_allowed_for_its_roles_only() {
             RecordScreening | ClearFindings | ConfirmFindings => (card, centre_only),
             RecordEnrolment | RequireMatching | SuspendMatching => (Resource::Units, centre_only),
             ApproveCard | RejectCard | LeaseCard | ProduceCard | RevokeCard => (card, centre_only),
+            AttachScan => (card, offices),
+            WithdrawScan => (Resource::Residents(actors[0].role.area().unwrap()), offices),
             ImportCard | RemoveImportedCard => (card, centre_only),
             ReformUnits | ConfigureCards | ChangeDirectory => (Resource::Units, centre_only),
         };

@@ -56,6 +56,7 @@ use banyan_domain::{
 };
 
 use banyan_domain::limits::KEYS_STORED_MAX;
+use banyan_domain::moves::MoveAnswer;
 
 use crate::fixtures::{given_out, person, usual, usual_actor};
 use crate::told::{outcome, told};
@@ -65,7 +66,7 @@ use crate::words::{
 
 /// The registry as far as the story has come.
 pub(crate) struct Registry {
-    view: MemoryView,
+    pub(crate) view: MemoryView,
     blocks: u64,
 }
 
@@ -167,6 +168,29 @@ impl Registry {
         lines.extend(told(&[dropped, transition.mutations.clone()].concat()));
         self.view.absorb(transition.mutations);
         lines.join("\n")
+    }
+
+    /// The fields that name the persons whom a command's rejection, or one rule of it, is about.
+    pub(crate) fn concerned(
+        &mut self,
+        fields: &[(&str, &str)],
+        rule: Option<banyan_domain::law::Rule>,
+    ) -> Vec<String> {
+        self.blocks += 1;
+        let context = ApplyContext {
+            position: Position::default(),
+            ordinal: 0,
+            time: noon(TODAY),
+        };
+        let envelope = self.envelope(&Given(fields), context.time);
+        let rejection = apply(&self.view, &context, &envelope)
+            .unwrap()
+            .outcome
+            .result
+            .unwrap_err();
+        let found =
+            banyan_domain::persons_concerned(&self.view, &context, &envelope, &rejection, rule);
+        found.unwrap().into_iter().map(|(path, _)| path).collect()
     }
 
     fn fill(&mut self, words: &str) -> String {
@@ -374,6 +398,10 @@ impl Registry {
             | CommandName::NotifyStay
             | CommandName::AmendStay
             | CommandName::WithdrawStay => self.residence(given, name),
+            CommandName::RequestMove => self.request_move(given),
+            CommandName::ConfirmMove => self.answer_move(given, MoveAnswer::Confirm),
+            CommandName::RefuseMove => self.answer_move(given, MoveAnswer::Refuse),
+            CommandName::WithdrawMove => self.answer_move(given, MoveAnswer::Withdraw),
             CommandName::ReformUnits => Command::ReformUnits(Box::new(reform(given))),
             CommandName::NameOfficer => {
                 let pin = self.pin(given);

@@ -107,13 +107,15 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
             Mutation::DropOutcome { .. } => indexes.push("-answer"),
             Mutation::CountFullPages { .. } => indexes.push("+full page"),
             Mutation::CountPage { .. }
+            | Mutation::SetDirectory(banyan_domain::directory::DirectoryKey::Import(..), _)
             | Mutation::AddTerm { .. }
             | Mutation::SetSearchEntry(..)
             | Mutation::CountQuality { .. }
             | Mutation::SetStatisticsRow(..)
             | Mutation::CountResidents { .. }
             | Mutation::PutCounters(_) => {}
-            Mutation::SetDirectory(..) => panic!("scripts do not use the directory"),
+            // The tests of move requests read these from the state.
+            Mutation::SetDirectory(..) => {}
             Mutation::SetCardEntry(..) => panic!("scripts issue no cards"),
         }
     }

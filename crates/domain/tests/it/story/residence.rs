@@ -1,14 +1,54 @@
 //! Commands of a story about where somebody lives.
 
+use banyan_domain::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, CommandName, EndResidence, EndStay, JoinHousehold, NewMember,
-    NotifyStay, RegisterHousehold, RegisterStay, ResidenceEnding, StayId,
+    NotifyStay, RegisterHousehold, RegisterStay, RelationToHead, ResidenceEnding, StayId,
 };
 
 use super::Registry;
 use crate::words::{Given, date, day, labelled, moment, place, reason, to_head};
 
 impl Registry {
+    fn members(&self, given: &Given<'_>) -> Vec<NewMember> {
+        let members = given.get("members").unwrap_or_default();
+        let members = members.split(", ").filter(|member| !member.is_empty());
+        let member = |words: &str| {
+            let relation = words.find(char::is_uppercase).expect("PIN RELATION");
+            NewMember {
+                pin: self.numbered(words[..relation].trim()),
+                to_head: match &words[relation..] {
+                    "HEAD" => RelationToHead::HEAD,
+                    words => to_head(words),
+                },
+            }
+        };
+        members.map(member).collect()
+    }
+
+    pub(super) fn request_move(&self, given: &Given<'_>) -> Command {
+        let to = given.get("place").map(place).unwrap_or_default();
+        Command::RequestMove(Box::new(RequestMove {
+            members: self.members(given),
+            destination: match (given.get("with"), given.get("until")) {
+                (Some(host), _) => Destination::HouseholdOf(self.numbered(host)),
+                (_, Some(_)) => Destination::Temporary(to, date(given, "until")),
+                _ => Destination::NewHousehold(to),
+            },
+            date: day(given),
+            consented: given.get("consent") != Some("no"),
+        }))
+    }
+
+    pub(super) fn answer_move(&self, given: &Given<'_>, answer: MoveAnswer) -> Command {
+        Command::AnswerMove(Box::new(AnswerMove {
+            number: given.get("number").expect("number").parse().unwrap(),
+            pin: self.pin(given),
+            answer,
+            reason: Some(reason(given)),
+        }))
+    }
+
     pub(super) fn residence(&self, given: &Given<'_>, name: CommandName) -> Command {
         let pin = self.pin(given);
         let consented = given.get("consent") != Some("no");
@@ -64,24 +104,13 @@ impl Registry {
                 ),
                 date: day(given),
             })),
-            _ => {
-                let members = given.get("members").unwrap_or_default();
-                let members = members.split(", ").filter(|member| !member.is_empty());
-                let member = |words: &str| {
-                    let relation = words.find(char::is_uppercase).expect("PIN RELATION");
-                    NewMember {
-                        pin: self.numbered(words[..relation].trim()),
-                        to_head: to_head(&words[relation..]),
-                    }
-                };
-                Command::RegisterHousehold(Box::new(RegisterHousehold {
-                    pin,
-                    place: given.get("place").map(place),
-                    members: members.map(member).collect(),
-                    date: day(given),
-                    consented,
-                }))
-            }
+            _ => Command::RegisterHousehold(Box::new(RegisterHousehold {
+                pin,
+                place: given.get("place").map(place),
+                members: self.members(given),
+                date: day(given),
+                consented,
+            })),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Households, residences and the commands about them.
 
+use banyan_domain::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, EndResidence, EndStay, HouseholdId, HouseholdVersion,
     JoinHousehold, Member, NewMember, NotifyStay, PersonId, RegisterHousehold, RegisterStay,
@@ -77,10 +78,59 @@ pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
         .boxed()
 }
 
+fn move_step() -> BoxedStrategy<Command> {
+    let parts = (
+        vec((pin(), to_head()), 1..4),
+        place(),
+        pin(),
+        date(),
+        0..6_usize,
+    );
+    let step = parts.prop_map(|(named, place, pin, date, kind)| {
+        let destination = match kind {
+            0 => Destination::NewHousehold(place),
+            1 => Destination::Temporary(place, date),
+            2 => Destination::HouseholdOf(pin),
+            _ => {
+                let answer = [
+                    MoveAnswer::Confirm,
+                    MoveAnswer::Refuse,
+                    MoveAnswer::Withdraw,
+                ][kind - 3];
+                let reason = banyan_domain::Reason::new("Nhập sai").ok();
+                return Command::AnswerMove(Box::new(AnswerMove {
+                    number: 7,
+                    pin,
+                    answer,
+                    reason,
+                }));
+            }
+        };
+        let members = named
+            .into_iter()
+            .enumerate()
+            .map(|(at, (pin, to_head))| NewMember {
+                pin,
+                to_head: match (kind, at) {
+                    (0, 0) | (1, _) => RelationToHead::HEAD,
+                    _ => to_head,
+                },
+            });
+        Command::RequestMove(Box::new(RequestMove {
+            members: members.collect(),
+            destination,
+            date,
+            consented: kind == 2,
+        }))
+    });
+    step.boxed()
+}
+
 pub(crate) fn command() -> BoxedStrategy<Command> {
     let member = (pin(), to_head()).prop_map(|(pin, to_head)| NewMember { pin, to_head });
     let stay = (of(select(AbsenceCase::ALL)), place(), date(), date());
     prop_oneof![
+        move_step(),
         (pin(), of(place()), vec(member, 0..4), date(), any::<bool>()).prop_map(
             |(pin, place, members, date, consented)| {
                 Command::RegisterHousehold(Box::new(RegisterHousehold {

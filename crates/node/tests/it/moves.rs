@@ -1,0 +1,44 @@
+//! Who sees a move request, and how its lists are paged.
+
+use serde_json::{Value, json};
+
+use super::api::{Api, CENTRE, WARD, data, day, ha_noi, vinh};
+
+const HOME: &str = "home/registrar/01";
+const STRANGER: &str = "stranger/registrar/42";
+
+#[test]
+fn only_its_wards_see_a_request_and_a_cursor_outlives_its_answer() {
+    let api = Api::start(1, "");
+    let pins = ["1980-01-01", "1981-02-02", "1982-03-03"].map(|born| {
+        let pin = api.person(data("Tí", born, "male", &ha_noi()));
+        let request =
+            json!({"members": [{"pin": pin}], "place": vinh(), "date": day(0), "consented": true});
+        api.accepts(WARD, "request_move", request);
+        pin
+    });
+    let list = |who, query: Value| api.ok(who, "/moves/list", &query);
+    for (who, sees_home) in [(WARD, false), (HOME, true), (CENTRE, true)] {
+        let request = &list(who, json!({"pin": pins[0]}))["moves"][0];
+        assert_eq!(request["movers"][0]["home"].is_object(), sees_home, "{who}");
+        assert_eq!(request["may_confirm"], sees_home, "{who}");
+    }
+    for query in [
+        json!({"number": 1}),
+        json!({"pin": pins[0]}),
+        json!({"list": "to_confirm"}),
+    ] {
+        assert_eq!(list(STRANGER, query)["moves"], json!([]));
+    }
+
+    let first = list(HOME, json!({"list": "to_confirm", "limit": 1}));
+    assert_eq!(json!([first["total"], first["cursor"]]), json!([3, 2]));
+    api.accepts(HOME, "confirm_move", json!({"pin": pins[1], "number": 2}));
+    let rest = list(HOME, json!({"list": "to_confirm", "cursor": 2}));
+    assert_eq!(
+        json!([rest["total"], rest["moves"][0]["number"]]),
+        json!([1, 3])
+    );
+    let count = |name| list(WARD, json!({"list": name, "count_only": true}))["total"].clone();
+    assert_eq!(["to_confirm", "waiting", "answered"].map(count), [0, 2, 1]);
+}
