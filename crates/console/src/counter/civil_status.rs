@@ -1,56 +1,10 @@
-//! Forms for births, deaths and marriages.
+//! Forms for deaths and marriages.
 
-use banyan_domain::{PersonField, Section};
-use banyan_wire::person::{Entry, Slot, slot, take_birth};
-use banyan_wire::text::birth_default;
 use banyan_wire::v1::{self, command::Kind};
 
 use super::events::Draft;
-use super::person_form;
 use crate::form::{Field, choices, own_place};
 use crate::{Input, Page, ui};
-
-pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {
-    let entries = || Entry::all().filter(|entry| entry.is_at_birth());
-    let mut data = v1::PersonData::default();
-    person_form::apply_edits(&mut data, input, entries());
-    for entry in entries() {
-        // The default that this form filled in does not keep a relative who was then removed.
-        if let Slot::Relative(relative) = slot(&mut data, entry.field) {
-            let default = birth_default("nationality");
-            relative.take_if(|it| {
-                it.name.is_none() && it.pin.is_empty() && Some(&*it.nationality) == default
-            });
-        }
-    }
-    Entry::fill_birth_defaults(&mut data, |entry| !input.get(&entry.path()).is_empty());
-    // Shows each default that applies, so that the officer reviews what will be saved.
-    let filled = person_form::filled(data.clone());
-    for entry in entries().filter(|entry| birth_default(entry.name()).is_some()) {
-        input.set(&entry.path(), filled.get(&entry.path()));
-    }
-    if input.is_new() {
-        input.set_place("birth_registration_place", own_place(page).as_ref());
-    }
-    let control = |entry: Entry| {
-        let control = person_form::control(page, entry);
-        match (entry.field, entry.part) {
-            (PersonField::BirthRegistrationPlace, _) => control.required(),
-            (_, "nationality") => control.hint("counter.default_country_hint"),
-            _ => control,
-        }
-    };
-    let mut fields = Vec::new();
-    for (heading, sections) in [
-        ("counter.child", &[Section::Personal, Section::Origin][..]),
-        ("counter.parents", &[Section::Family]),
-    ] {
-        let entries = person_form::entries(sections).filter(|entry| entry.is_at_birth());
-        fields.push(Field::heading(heading));
-        fields.extend(entries.map(control));
-    }
-    (fields, Kind::RegisterBirth(take_birth(&mut data).into()))
-}
 
 pub(super) fn death(page: &Page, input: &mut Input) -> Draft {
     input.suggest("death.kind", v1::DeathKind::Deceased as i32);
@@ -90,7 +44,7 @@ pub(super) fn marriage(page: &Page, input: &mut Input) -> Draft {
         Field::person("pin", "field.pin"),
         Field::person("other_pin", "field.spouse.pin"),
         Field::date("date", "counter.marriage_date"),
-        Field::place("place", "counter.marriage_place").optional(),
+        Field::unit("place", "counter.marriage_place").optional(),
     ];
     let link = v1::LinkPersons {
         pin: input.digits("pin"),

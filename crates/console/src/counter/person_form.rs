@@ -1,18 +1,15 @@
 //! Form controls for a person's fields, and the conversion of their values to and from a record.
 
-use banyan_domain::{Ethnicity, FieldKind, PersonField, Section};
+use banyan_domain::FieldKind;
 use banyan_wire::person::{Entry, Slot, drop_empty};
 use banyan_wire::v1;
+use maud::{Markup, html};
 
+use super::relatives;
 use crate::form::Field;
 use crate::{Input, Page, person, ui};
 
-pub(super) fn entries(sections: &[Section]) -> impl Iterator<Item = Entry> {
-    let fields = sections.iter().flat_map(|section| section.fields());
-    fields.flat_map(Entry::of)
-}
-
-pub(super) fn control(page: &Page, entry: Entry) -> Field {
+pub(super) fn control(page: &Page, input: &Input, entry: Entry) -> Field {
     let (info, path) = (entry.field.info(), &entry.path());
     let label = &match info.kind {
         FieldKind::Contact => format!("field.{}", entry.part),
@@ -32,14 +29,14 @@ pub(super) fn control(page: &Page, entry: Entry) -> Field {
             control(path, label, choices.collect())
         }
         Slot::Code(_, list) => {
-            let codes = (0..=99).map(|code| format!("{code:02}"));
-            let codes = codes
-                .filter(|it| entry.field != PersonField::Ethnicity || Ethnicity::new(it).is_ok());
+            let codes = list.entries().map(|(code, _)| code);
             let choices = codes.map(|code| (code.clone(), person::coded(page, list, &code)));
             Field::select(path, label, choices.collect())
         }
+        Slot::Number(_) if entry.part == "pin" => relatives::number_field(input, info),
+        Slot::Country(_) => Field::country(path, label),
         Slot::Number(_) => Field::digits(path, label),
-        Slot::Countries(_) => Field::text(path, label).hint("counter.nationalities_hint"),
+        Slot::Countries(_) => Field::countries(path, label),
         Slot::Place(_) => Field::place(path, label),
         _ => Field::text(path, label),
     };
@@ -47,6 +44,21 @@ pub(super) fn control(page: &Page, entry: Entry) -> Field {
         control
     } else {
         control.optional()
+    }
+}
+
+/// Warns of each typed name that has a word in lower case.
+pub(super) fn name_warnings(page: &Page, input: &Input) -> Markup {
+    let capitalised = |word: &str| -> String {
+        let first = word.chars().take(1).flat_map(char::to_uppercase);
+        first.chain(word.chars().skip(1)).collect()
+    };
+    html! {
+        @for entry in Entry::all().filter(|it| it.name() == "name") {
+            @let typed = ui::name(input.name(&entry.path()).as_ref());
+            @let usual = ui::join(" ", typed.split(' ').map(capitalised));
+            @if usual != typed { p.notice.warn { (page.tf("civil.lower_case", &[&typed, &usual])) } }
+        }
     }
 }
 
@@ -84,6 +96,7 @@ pub(super) fn apply_edits(
             Slot::Date(date) => *date = input.date(path),
             Slot::Choice(code, _) => *code = input.number(path),
             Slot::Place(place) => *place = input.place(path),
+            Slot::Number(number) => *number = input.digits(path),
             // Text that does not parse is stored as typed, and the dry run refuses it.
             text => drop(text.set(input.get(path))),
         }

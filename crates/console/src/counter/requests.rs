@@ -1,52 +1,54 @@
-//! Citizens' correction requests: the queue and the reply form.
+//! Citizens' correction requests: taking one at the counter, and replying.
 
 use axum::extract::Path;
 use banyan_domain::{CommandName, DocumentKind};
-use banyan_wire::v1::{self, command::Kind};
-use maud::html;
+use banyan_wire::v1::{self, ErrorDetail, command::Kind};
+use maud::{Markup, html};
 
-use super::{OFFICES, tasks};
+use super::events::Draft;
+use super::{OFFICES, history};
 use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
-pub(super) async fn list(page: Page, input: Input) -> Reply {
-    page.require(OFFICES)?;
-    let request = v1::ListCorrectionsRequest {
-        purpose: page.purpose(),
-        cursor: input.number("cursor"),
-        ..Default::default()
+/// How many versions back a reply looks for changes since the request.
+const VERSIONS_MAX: u32 = 20;
+
+pub(super) fn take(_: &Page, input: &mut Input) -> Draft {
+    let fields = vec![
+        Field::person("pin", "field.pin"),
+        Field::textarea("text", "tasks.request"),
+    ];
+    let request = v1::RequestCorrection {
+        pin: input.digits("pin"),
+        text: input.get("text").to_owned(),
     };
-    let found = page.call(request).await?;
-    page.saw(found.as_of.as_ref());
-    let heads = [
-        "tasks.received",
-        "field.name",
-        "tasks.request",
-        "tasks.action",
-    ]
-    .map(|key| page.t(key));
-    let rows = html! {
-        @for request in &found.corrections {
-            tr {
-                td { (ui::time(request.requested_ms)) }
-                td { a href=(ui::person_path(request.person_id)) { (ui::name(request.name.as_ref())) } br; small.muted { (request.pin) } }
-                td { (request.text) }
-                td { a href={ "/console/tasks/requests/" (request.person_id) "/" (request.number) } { (page.t("tasks.reply")) } }
+    (fields, Kind::RequestCorrection(request.into()))
+}
+
+/// A person's open request, with a link to the reply form.
+pub(super) async fn notice(page: &Page, pin: &str) -> Markup {
+    let all = read(page, pin).await.unwrap_or_default();
+    html! {
+        @for it in all.iter().filter(|it| it.resolved_ms == 0) {
+            p.notice.warn {
+                strong { (page.tf("civil.open_request", &[&ui::time(it.requested_ms)])) } " “" (it.text) "” "
+                a href={ "/console/tasks/requests/" (it.person_id) "/" (it.number) } { (page.t("tasks.reply")) }
             }
         }
+    }
+}
+
+async fn read(page: &Page, pin: &str) -> Result<Vec<v1::Correction>, ErrorDetail> {
+    // Without a PIN, the call would list the whole area.
+    if pin.is_empty() {
+        return Ok(Vec::new());
+    }
+    let query = v1::ListCorrectionsRequest {
+        pin: pin.to_owned(),
+        purpose: page.purpose(),
+        ..Default::default()
     };
-    let more = found.cursor != 0;
-    let body = html! {
-        (tasks::tabs(&page))
-        @if input.checked("replied") { p.notice.good role="status" { (page.t("tasks.replied")) } }
-        @if found.corrections.is_empty() && !more {
-            p.empty { (page.t("tasks.no_requests")) }
-        } @else {
-            (ui::table(page.t("tasks.requests"), &heads, rows))
-        }
-        @if more { a.button.secondary href={ "?cursor=" (found.cursor) } { (page.t("tasks.next")) } }
-    };
-    Ok(page.render(page.t("tasks.title"), body))
+    Ok(page.call(query).await?.corrections)
 }
 
 pub(super) async fn resolve(
@@ -56,31 +58,33 @@ pub(super) async fn resolve(
 ) -> Reply {
     page.require(OFFICES)?;
     let subject = page.person(id).await?;
-    let pin = person::number(&subject);
-    let found = page
-        .call(v1::ListCorrectionsRequest {
-            pin: pin.clone(),
-            purpose: page.purpose(),
-            ..Default::default()
-        })
-        .await?;
-    let request = found
-        .corrections
-        .into_iter()
-        .find(|it| it.number == number)
+    // Merged records can each have a request with this number. The open one is meant.
+    let all = read(&page, &subject.pin).await?.into_iter();
+    let request = all
+        .filter(|it| it.number == number)
+        .min_by_key(|it| it.resolved_ms)
         .ok_or(Failure::NotFound)?;
+    let changes = Box::pin(changes_since(&page, &subject, request.requested_ms)).await?;
+    let is_unchanged = changes.0.is_empty();
     let intro = html! {
-        .card.narrow {
+        .card {
             (ui::summary([
                 (page.t("field.name"), person::identity(&subject)),
                 (page.t("tasks.received"), ui::time(request.requested_ms)),
                 (page.t("tasks.request"), request.text),
             ]))
+            p { strong { (page.t(if is_unchanged { "civil.not_corrected" } else { "civil.changed_since" })) } }
+            (changes)
             p { (page.t("tasks.reply_help")) " " a href={ (ui::person_path(id)) "/correct" } { (page.t("tasks.correct_first")) } }
         }
     };
     input.suggest("document.kind", DocumentKind::Other.code());
-    let decisions = [("true", "tasks.upheld"), ("false", "tasks.declined")]
+    let upheld = if is_unchanged {
+        "civil.upheld_only"
+    } else {
+        "tasks.upheld"
+    };
+    let decisions = [("true", upheld), ("false", "tasks.declined")]
         .map(|(value, key)| (value.to_owned(), page.t(key).to_owned()));
     let mut fields = vec![
         Field::radios("upheld", "tasks.decision", decisions.into()),
@@ -92,15 +96,34 @@ pub(super) async fn resolve(
         &mut input,
     ));
     let resolution = v1::ResolveCorrection {
-        pin,
+        pin: subject.pin,
         number,
         upheld: input.number("upheld"),
         reply: input.get("reply").to_owned(),
     };
+    let note = html! { @if resolution.upheld && is_unchanged { p.notice.bad { (page.t("civil.upheld_warning")) } } };
     let command = input.command(Kind::ResolveCorrection(resolution.into()));
     Form::new("tasks.reply_title", fields)
         .intro(intro)
+        .review_note(note)
         .run(&page, &input, command)
         .await?;
     Ok(ui::redirect("/console/tasks/requests?replied=1"))
+}
+
+async fn changes_since(
+    page: &Page,
+    subject: &v1::PersonVersion,
+    time_ms: i64,
+) -> Result<Markup, Failure> {
+    let after = subject.version.saturating_sub(VERSIONS_MAX);
+    let versions = history::read(page, &subject.pin, after, VERSIONS_MAX).await?;
+    let then = versions
+        .iter()
+        .rfind(|it| it.provenance.iter().all(|it| it.time_ms <= time_ms));
+    Ok(history::differences(
+        page,
+        then.or(versions.first()).unwrap_or(subject),
+        subject,
+    ))
 }

@@ -88,23 +88,23 @@ test("the counter", async (t) => {
     await page.click("button[value=import]");
     await page.getByText("Import finished").waitFor();
     await shows(page, /5\s+Imported\s+499\s+Imported earlier\s+1\s+Rejected/);
-    await shows(page, /Problem\s+4\s+DC-2\s.*another record\s+6\s+DC-4\s+Rejected birth_date.*\s*$/);
+    await shows(page, /DC-2\s.*another record\s+6\s+Vũ Văn Sai\s+DC-4\s+Rejected Date of birth/);
     await inspectBoth(page, "import");
   });
 
-  await t.test("finds by QR string, CMND and name", async () => {
-    for (const query of [`${HUSBAND}||Trần Văn Mẫu|09031988|Nam`, "012 345 678"]) {
+  await t.test("finds by number, CMND and name", async () => {
+    for (const query of [HUSBAND, "012 345 678"]) {
       await search(query);
       assert.equal(await page.innerText("h1"), "Trần Văn Mẫu");
     }
-    await follow(page, "Phạm Thị Lan");
+    await follow(page, "Phạm Thị Lan · 001160930005");
     assert.equal(await page.inputValue("#query"), "001160930005");
     await shows(page, /No one matches/);
     await search("le thi hoa 1990");
     await inspectBoth(page, "search");
     await shows(page, /Results \(2\)/);
     // A scanner types into the focused box.
-    await Promise.all([page.waitForEvent("load"), page.keyboard.type(`${LODGER}|\n`)]);
+    await Promise.all([page.waitForEvent("load"), page.keyboard.type(`${LODGER}\n`)]);
     await shows(page, /Vũ Văn Thử/);
     await page.goBack();
     await shows(page, /Find a person/);
@@ -112,7 +112,7 @@ test("the counter", async (t) => {
 
   await t.test("reports a duplicate from the queue, and the centre merges it", async () => {
     await follow(page, "Tasks");
-    await shows(page, /504\s+Residents/);
+    await follow(page, "Possible duplicates 1");
     await inspectBoth(page, "tasks");
     await follow(page, "Compare the records");
     const comparison = new URL(page.url()).pathname;
@@ -139,7 +139,6 @@ test("the counter", async (t) => {
       name: "Trần Bảo Ngọc",
       birth_date: "05/06/2019",
       sex: "Female",
-      "father.name": "Trần Văn Mẫu",
       "father.pin": HUSBAND,
     });
     const child = await page.innerText(".person-header strong");
@@ -163,6 +162,8 @@ test("the counter", async (t) => {
     await follow(page, "Reply");
     const reply = page.url();
     await follow(page, "Correct the record first");
+    await fill(page, { "change.blood_group": true });
+    await follow(page, "Continue");
     await inspectBoth(page, "correction");
     await review({ blood_group: "O", reason: "Bổ sung theo yêu cầu" });
     await inspectBoth(page, "review");
@@ -179,7 +180,7 @@ test("the counter", async (t) => {
     await page.goto(reply);
     await inspectBoth(page, "reply");
     await save({ upheld: "Upheld", reply: "Đã bổ sung" });
-    await shows(page, /No correction requests/);
+    await shows(page, /Correction requests \(0\)/);
   });
 
   await t.test("registers and ends residences on a phone", async () => {

@@ -1,0 +1,159 @@
+//! Forms that create a record: a birth, and the first registration of an older person.
+
+use banyan_domain::PersonField::{self, *};
+use banyan_wire::person::{Entry, Slot, slot, take_birth};
+use banyan_wire::v1::{self, command::Kind};
+
+use super::events::Draft;
+use super::{person_form, relatives};
+use crate::form::{Field, own_place};
+use crate::{Input, Page, person};
+
+const CARERS: [PersonField; 3] = [Mother, Father, LegalRepresentative];
+
+/// Starts a birth from a parent's record, with the spouse as the other parent.
+pub(super) fn suggest_parents(parent: &v1::PersonVersion, input: &mut Input) {
+    let data = parent.data.clone().unwrap_or_default();
+    let [own, other] = match data.sex() {
+        v1::Sex::Male => ["father.pin", "mother.pin"],
+        _ => ["mother.pin", "father.pin"],
+    };
+    let spouse = parent
+        .links
+        .iter()
+        .find(|it| it.tie() == v1::Tie::Spouse && it.ended.is_none());
+    input.set("pin", "");
+    input.set(own, person::number(parent));
+    input.set(other, spouse.map_or("", |it| &it.pin));
+    input.set("ethnicity", data.ethnicity);
+    input.set_place("native_place", data.native_place.as_ref());
+}
+
+pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {
+    let mut data = v1::PersonData::default();
+    person_form::apply_edits(&mut data, input, Entry::all().filter(|it| it.is_at_birth()));
+    let mut is_named = false;
+    for field in CARERS {
+        let path = format!("{}.nationality", field.info().name);
+        if input.part(field.info().name, "name").is_empty() {
+            // The default that this form filled in does not keep a relative who was then removed.
+            if input.get(&path) == "VN"
+                && let Slot::Relative(relative) = slot(&mut data, field)
+            {
+                relative.take_if(|it| it.pin.is_empty());
+                input.set(&path, "");
+            }
+        } else {
+            is_named = true;
+        }
+    }
+    Entry::fill_birth_defaults(&mut data, |entry| input.checked(&entry.path()));
+    // Shows each default that applies, so that the officer reviews what will be saved.
+    let filled = person_form::filled(data.clone());
+    input.set("nationalities", filled.get("nationalities"));
+    for name in CARERS.map(|it| it.info().name) {
+        if !input.part(name, "name").is_empty() {
+            input.set(
+                &format!("{name}.nationality"),
+                filled.part(name, "nationality"),
+            );
+        }
+    }
+    relatives::fill_in(&mut data, input);
+    if input.is_new() {
+        input.set_place("birth_registration_place", own_place(page).as_ref());
+    }
+    (
+        birth_fields(page, input, is_named),
+        Kind::RegisterBirth(take_birth(&mut data).into()),
+    )
+}
+
+fn birth_fields(page: &Page, input: &Input, is_named: bool) -> Vec<Field> {
+    let control = |field, part| person_form::control(page, input, Entry { field, part });
+    let mut fields = vec![
+        Field::heading("counter.child"),
+        Field::hidden(relatives::FOUND),
+    ];
+    fields.extend(
+        [Name, BirthDate, Ethnicity, Sex, BirthPlace, NativePlace].map(|it| control(it, "")),
+    );
+    fields.push(Field::heading("civil.parents"));
+    fields.extend([Mother, Father].map(|it| control(it, "pin")));
+    fields.push(Field::folded(
+        "civil.by_name",
+        is_named || input.checked("legal_representative.pin"),
+    ));
+    fields.extend(
+        CARERS
+            .into_iter()
+            .flat_map(|it| ["name", "nationality"].map(|part| control(it, part))),
+    );
+    fields.extend([
+        control(LegalRepresentative, "pin"),
+        Field::folded(
+            "civil.registration",
+            input.part("birth_registration_place", "ward").is_empty(),
+        ),
+        Field::unit("birth_registration_place", "field.birth_registration_place"),
+        control(Nationalities, ""),
+    ]);
+    fields
+}
+
+pub(super) fn adult(page: &Page, input: &mut Input) -> Draft {
+    const PERSONAL: &[PersonField] = &[
+        Name,
+        BirthDate,
+        Sex,
+        Cmnd,
+        Ethnicity,
+        Religion,
+        MaritalStatus,
+        Nationalities,
+    ];
+    const PLACES: &[PersonField] = &[PermanentResidence, NativePlace];
+    const FAMILY: &[PersonField] = &[Mother, Father, Spouse, LegalRepresentative];
+    input.suggest("nationalities", "VN");
+    if input.is_new() {
+        input.set_place("permanent_residence", own_place(page).as_ref());
+    }
+    let mut data = v1::PersonData::default();
+    person_form::apply_edits(&mut data, input, Entry::all());
+    relatives::fill_in(&mut data, input);
+    let entries = |all: &'static [PersonField]| all.iter().flat_map(|it| Entry::of(it.info()));
+    let control = |entry| person_form::control(page, input, entry);
+    let mut fields = vec![
+        Field::heading("counter.personal"),
+        Field::hidden(relatives::FOUND),
+        Field::digits("pin", "field.pin")
+            .optional()
+            .hint("civil.pin_hint"),
+    ];
+    fields.extend(entries(PERSONAL).map(control));
+    fields.extend([
+        Field::heading("counter.places"),
+        Field::unit("birth_registration_place", "field.birth_registration_place")
+            .optional()
+            .hint("civil.birth_place_hint"),
+    ]);
+    fields.extend(entries(PLACES).map(control));
+    let placed = [PERSONAL, PLACES, FAMILY, &[BirthRegistrationPlace]].concat();
+    let rest: Vec<_> = Entry::all()
+        .filter(|it| !placed.contains(&it.field))
+        .collect();
+    for (heading, entries) in [
+        ("counter.family", entries(FAMILY).collect()),
+        ("civil.more", rest),
+    ] {
+        let is_used = |entry: &Entry| input.under(&entry.path()).next().is_some();
+        fields.push(Field::folded(heading, entries.iter().any(is_used)));
+        fields.extend(entries.into_iter().map(control));
+    }
+    let person = v1::RegisterPerson {
+        data: Some(data),
+        pin: input.digits("pin"),
+        ..Default::default()
+    };
+    (fields, Kind::RegisterPerson(person.into()))
+}
