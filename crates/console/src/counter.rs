@@ -1,18 +1,28 @@
-//! The counter: search, records, registration forms, task queues and file import.
+//! The counter: search, records, registration forms and task queues.
 
 mod civil_status;
 mod correction;
+mod decisions;
 pub(crate) mod duplicates;
 mod events;
+mod family;
 mod history;
-mod import;
+mod households;
+pub(crate) mod jobs;
+mod kinship;
+pub(crate) mod moves;
+mod past;
 mod person_form;
 mod record;
+mod registration;
+mod relatives;
 mod requests;
 mod residence;
-mod search;
-mod tasks;
-mod upload;
+pub(crate) mod saved;
+pub(crate) mod search;
+mod short_stays;
+mod subject;
+pub(crate) mod tasks;
 
 use axum::Router;
 use axum::routing::get;
@@ -23,12 +33,13 @@ pub(crate) const OFFICES: &[&str] = &["registrar", "centre"];
 
 pub(crate) const GROUP: Group = Group {
     routes,
-    messages: include_str!("counter/messages.txt"),
-    style: include_str!("counter/style.css"),
-    script: concat!(
-        include_str!("counter/search.js"),
-        include_str!("counter/import.js")
+    messages: concat!(
+        include_str!("counter/messages.txt"),
+        include_str!("counter/civil.txt"),
+        include_str!("counter/moves/messages.txt")
     ),
+    style: include_str!("counter/style.css"),
+    script: concat!(include_str!("counter/search.js"),),
     navigation: &[
         Link {
             label: "counter.title",
@@ -38,11 +49,6 @@ pub(crate) const GROUP: Group = Group {
         Link {
             label: "tasks.title",
             path: "/console/tasks",
-            roles: OFFICES,
-        },
-        Link {
-            label: "import.nav",
-            path: "/console/import",
             roles: OFFICES,
         },
     ],
@@ -55,6 +61,12 @@ fn routes() -> Router<Console> {
             "/console/counter/{event}",
             get(events::form).post(events::form),
         )
+        .route("/console/counter/moves", get(moves::list))
+        .route("/console/counter/moves/view", get(moves::show))
+        .route(
+            "/console/counter/moves/{step}",
+            get(moves::answer).post(moves::answer),
+        )
         .route("/console/persons/{id}", get(record::show))
         .route("/console/persons/{id}/history", get(history::show))
         .route("/console/persons/{id}/duplicate", get(duplicates::compare))
@@ -62,11 +74,11 @@ fn routes() -> Router<Console> {
             "/console/persons/{id}/correct",
             get(correction::form).post(correction::form),
         )
-        .route("/console/tasks", get(tasks::list).post(tasks::list))
-        .route("/console/tasks/requests", get(requests::list))
+        .route("/console/tasks", get(tasks::list))
+        .route("/console/persons/{id}/past", get(past::show))
+        .route("/console/tasks/requests", get(tasks::requests))
         .route(
             "/console/tasks/requests/{id}/{number}",
             get(requests::resolve).post(requests::resolve),
         )
-        .route("/console/import", get(import::show).post(import::step))
 }

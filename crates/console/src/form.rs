@@ -4,24 +4,33 @@
 //! The key changes only after the registry has definitely refused a command under it.
 
 mod field;
+mod finder;
+mod pages;
 mod picker;
+mod source;
 
-use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use banyan_domain::CommandName;
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::Markup;
 
-use crate::failure::{is_temporary, status};
-use crate::{Failure, Input, Page, person, ui};
+use crate::drafts::Step;
+use crate::failure::{self, is_temporary, status};
+use crate::page::accepted;
+use crate::{Failure, Input, Page, effects, ui};
 pub(crate) use field::{Field, choices};
+pub(crate) use finder::find_person;
 pub(crate) use picker::{own_place, wards};
+pub(crate) use source::source_fields;
 
+#[derive(Default)]
 pub(crate) struct Form {
     title: String,
     fields: Vec<Field>,
     intro: Markup,
+    review_note: Markup,
+    danger: bool,
+    refusal: Option<&'static str>,
 }
 
 /// A message, and the index of the field that it belongs to.
@@ -32,13 +41,35 @@ impl Form {
         Self {
             title: title.to_owned(),
             fields,
-            intro: html! {},
+            ..Self::default()
         }
     }
 
     /// Adds content above the fields and the review.
     pub(crate) fn intro(self, intro: Markup) -> Self {
         Self { intro, ..self }
+    }
+
+    /// Adds content above the review's buttons.
+    pub(crate) fn review_note(self, review_note: Markup) -> Self {
+        Self {
+            review_note,
+            ..self
+        }
+    }
+
+    /// Refuses the form as a whole with this message, if `bad` is true.
+    pub(crate) fn refuse_if(self, bad: bool, key: &'static str) -> Self {
+        let refusal = bad.then_some(key);
+        Self { refusal, ..self }
+    }
+
+    /// Marks a step that cannot be undone, whatever its dry run shows.
+    pub(crate) fn danger(self) -> Self {
+        Self {
+            danger: true,
+            ..self
+        }
     }
 
     /// Returns the next page as an error until the command is accepted. `command` must depend
@@ -49,137 +80,147 @@ impl Form {
         input: &Input,
         command: v1::Command,
     ) -> Result<v1::Accepted, Failure> {
-        if input.is_new() {
-            return Err(self.edit(page, input, &page.new_key(), &[]).into());
-        }
-        let (key, step) = (input.get("key"), input.get("step"));
-        if !matches!(step, "review" | "confirm") {
-            return Err(self.edit(page, input, key, &[]).into());
-        }
-        let fields = self.fields.iter().enumerate();
-        let mut problems: Vec<Problem> = fields
-            .filter_map(|(at, field)| Some((Some(at), field.validate(page, input)?)))
-            .collect();
-        let confirmed = step == "confirm" && problems.is_empty();
-        let result = if confirmed {
-            page.submit(key, command).await
-        } else {
-            page.dry_run(key, command).await
-        };
-        let response = match result {
-            Ok(accepted) if confirmed => return Ok(accepted),
-            Ok(accepted) if problems.is_empty() => {
-                self.review(page, input, person::findings(page, &accepted.findings))
-                    .await
-            }
-            Ok(_) => self.edit(page, input, key, &problems),
-            Err(detail) if confirmed && is_temporary(&detail) => {
-                let text = if detail.outcome_unknown {
-                    "form.unknown"
-                } else {
-                    "form.unavailable"
-                };
-                let notice = html! { .notice.bad role="alert" { strong { (page.t(text)) } " " (page.t("form.kept")) " (" (detail.code) ")" } };
-                (status(&detail), self.review(page, input, notice).await).into_response()
-            }
-            Err(detail) => {
-                self.add_problems(page, &detail, &mut problems);
-                let key = if spends_key(&detail, confirmed) {
-                    page.new_key()
-                } else {
-                    key.to_owned()
-                };
-                self.edit(page, input, &key, &problems)
-            }
-        };
-        Err(response.into())
+        let accepted = Box::pin(self.decide(page, input, command)).await?;
+        page.visit.reach(&self.title, Step::Saved, input);
+        Ok(accepted)
     }
 
-    fn add_problems(&self, page: &Page, detail: &ErrorDetail, problems: &mut Vec<Problem>) {
-        if detail.faults.is_empty() && problems.is_empty() {
-            problems.push((
-                None,
-                format!("{} ({})", page.error_text(detail), detail.code),
-            ));
+    /// The same steps for an operation that is no command, and so has no dry run.
+    pub(crate) async fn confirm(&self, page: &Page, input: &Input) -> Result<(), Failure> {
+        let problems = self.validate(page, input)?;
+        if !problems.is_empty() || input.get("step") == "check" {
+            return Err(self.edit(page, input, &problems).into());
         }
-        for fault in &detail.faults {
-            let at = self
-                .fields
-                .iter()
-                .position(|field| field.owns(&fault.field));
+        if !is_confirmed(page, input) {
+            return Err(Box::pin(self.review(page, input, None)).await.into());
+        }
+        page.visit.reach(&self.title, Step::Saved, input);
+        match page.visit.saved_ms() {
+            Some(_) => Err(ui::redirect(&page.visit.address()).into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Shows the form again after the operation that followed [`Self::confirm`] has failed.
+    pub(crate) fn refused(&self, page: &Page, input: &Input, detail: &ErrorDetail) -> Response {
+        let faults = detail.faults.iter();
+        let faults = faults.map(|it| (it.field.clone(), page.language.fault_text(detail, it)));
+        let mut problems = self.place(Vec::new(), faults.collect());
+        if problems.is_empty() {
+            problems.push((None, page.error_text(detail)));
+        }
+        self.edit(page, input, &problems)
+    }
+
+    /// Checks the notation of each field, unless the request only asks for the fields.
+    fn validate(&self, page: &Page, input: &Input) -> Result<Vec<Problem>, Failure> {
+        if input.is_new() {
+            return Err(self.edit(page, &with_new_key(page, input), &[]).into());
+        }
+        if !matches!(input.get("step"), "check" | "review" | "confirm") {
+            return Err(self.edit(page, input, &[]).into());
+        }
+        let fields = self.fields.iter().enumerate();
+        Ok(fields
+            .filter_map(|(at, field)| Some((Some(at), field.validate(page, input)?)))
+            .chain(self.refusal.map(|key| (None, page.t(key).to_owned())))
+            .collect())
+    }
+
+    async fn decide(
+        &self,
+        page: &Page,
+        input: &Input,
+        command: v1::Command,
+    ) -> Result<v1::Accepted, Failure> {
+        let (problems, key) = (self.validate(page, input)?, input.get("key"));
+        let (mut shown, mut delay, mut refusal) = (input.clone(), None, None);
+        if problems.is_empty() && is_confirmed(page, input) {
+            match Box::pin(effects::submit(page, input, key, command.clone())).await {
+                Ok(Some(accepted)) => return Ok(accepted),
+                Ok(None) => {}
+                Err(detail) if is_temporary(&detail) => {
+                    // A later failure says nothing about an attempt whose outcome is unknown.
+                    let unknown = detail.outcome_unknown || input.get("unconfirmed") == "unknown";
+                    shown.set(
+                        "unconfirmed",
+                        if unknown { "unknown" } else { "unavailable" },
+                    );
+                    shown.set("reviewed", "");
+                    delay = Some(status(&detail));
+                }
+                Err(detail) => refusal = Some(detail),
+            }
+        }
+        // A dry run also tells whether the registry has decided anything under this key.
+        let outcome = page.send(key, command.clone(), true).await;
+        let was_decided = outcome.as_ref().is_ok_and(|outcome| outcome.replayed);
+        let response = match refusal.map_or(outcome.and_then(accepted), Err) {
+            Ok(accepted) if was_decided => return Ok(accepted),
+            Ok(accepted) if problems.is_empty() && input.get("step") != "check" => {
+                let effects = Box::pin(effects::Review::of(page, &command, &accepted)).await;
+                self.review(page, &shown, Some(&effects)).await
+            }
+            Ok(_) => self.edit(page, input, &problems),
+            Err(_) if delay.is_some() => self.review(page, &shown, None).await,
+            Err(detail) => {
+                self.explain(page, input, &command, &detail, problems, was_decided)
+                    .await
+            }
+        };
+        Err((delay.unwrap_or(response.status()), response)
+            .into_response()
+            .into())
+    }
+
+    /// Shows the fields with the reasons for a refusal.
+    async fn explain(
+        &self,
+        page: &Page,
+        input: &Input,
+        command: &v1::Command,
+        detail: &ErrorDetail,
+        problems: Vec<Problem>,
+        submitted: bool,
+    ) -> Response {
+        let reasons = if detail.known_code() == Some(Code::IdempotencyKeyReused) {
+            vec![(String::new(), page.t("form.sent_before").to_owned())]
+        } else if detail.faults.is_empty() && !problems.is_empty() {
+            Vec::new()
+        } else {
+            Box::pin(failure::problems(page, command, detail)).await
+        };
+        let problems = self.place(problems, reasons);
+        if spends_key(detail, submitted) {
+            self.edit(page, &with_new_key(page, input), &problems)
+        } else {
+            self.edit(page, input, &problems)
+        }
+    }
+
+    /// Adds reasons, given with the paths of their fields. A field shows only its first problem.
+    fn place(&self, mut problems: Vec<Problem>, reasons: Vec<(String, String)>) -> Vec<Problem> {
+        for (path, text) in reasons {
+            let at = self.fields.iter().position(|field| field.owns(&path));
             if at.is_none() || problems.iter().all(|(other, _)| *other != at) {
-                problems.push((at, page.language.fault_text(detail, &fault.message)));
+                problems.push((at, text));
             }
         }
         problems.sort();
+        problems.dedup();
+        problems
     }
+}
 
-    fn edit(&self, page: &Page, input: &Input, key: &str, problems: &[Problem]) -> Response {
-        let problem = |at| {
-            problems
-                .iter()
-                .find(|(field, _)| *field == Some(at))
-                .map(|(_, text)| text.as_str())
-        };
-        let body = html! {
-            @if page.service().consensus.leader().is_none() {
-                .notice.warn.narrow role="status" { (page.t("form.no_leader")) }
-            }
-            @if !problems.is_empty() {
-                .notice.bad.narrow role="alert" tabindex="-1" autofocus {
-                    h2 { (page.t("form.problem")) }
-                    ul {
-                        @for (at, text) in problems {
-                            @match at.map(|at| &self.fields[at]) {
-                                Some(field) => li { a href={ "#" (field.name) } { (page.t(&field.label)) ": " (text) } },
-                                None => li { (text) },
-                            }
-                        }
-                    }
-                }
-            }
-            (self.intro)
-            form.card.narrow method="post" autocomplete="off" novalidate data-keep="edit" {
-                (ui::hidden("key", key))
-                // Enter activates a form's first submit button.
-                button hidden name="step" value="review" {}
-                @for (at, field) in self.fields.iter().enumerate() { (field.render(page, input, problem(at))) }
-                .actions { button.button name="step" value="review" { (page.t("form.continue")) } }
-            }
-        };
-        let status = if problems.is_empty() {
-            StatusCode::OK
-        } else {
-            StatusCode::UNPROCESSABLE_ENTITY
-        };
-        (status, page.render(page.t(&self.title), body)).into_response()
-    }
+fn is_confirmed(page: &Page, input: &Input) -> bool {
+    input.get("step") == "confirm" && !page.is_replay()
+}
 
-    async fn review(&self, page: &Page, input: &Input, notice: Markup) -> Response {
-        let mut rows = Vec::new();
-        for field in &self.fields {
-            let answer = field.answer(page, input).await;
-            if !answer.is_empty() {
-                rows.push((page.t(&field.label), answer));
-            }
-        }
-        let body = html! {
-            p.caption { (page.t(&self.title)) }
-            h1 { (page.t("form.review")) }
-            .narrow { (notice) }
-            (self.intro)
-            form.card.narrow method="post" data-keep="review" {
-                (ui::hidden("key", input.get("key")))
-                @for (name, value) in self.fields.iter().flat_map(|field| input.under(&field.name)) { (ui::hidden(name, value)) }
-                (ui::summary(rows))
-                .actions {
-                    button.button name="step" value="confirm" { (page.t("form.confirm")) }
-                    button.button.secondary name="step" value="edit" { (page.t("form.change")) }
-                }
-            }
-        };
-        page.render_bare(page.t("form.review"), body)
-    }
+fn with_new_key(page: &Page, input: &Input) -> Input {
+    let mut input = input.clone();
+    input.set("key", page.new_key());
+    input.set("unconfirmed", "");
+    input
 }
 
 /// Whether no command can be accepted under the form's key any more.
@@ -191,37 +232,6 @@ fn spends_key(detail: &ErrorDetail, submitted: bool) -> bool {
                 Code::IdempotencyKeyReused | Code::IdempotencyKeyInvalid | Code::KeyExpired
             )
     })
-}
-
-/// The fields that every command has, limited to the choices that the command table allows.
-pub(crate) fn source_fields(page: &Page, command: CommandName, input: &mut Input) -> Vec<Field> {
-    let row = command.metadata();
-    let bases = choices(
-        page,
-        row.legal_bases.iter().map(|basis| basis.code()),
-        v1::LegalBasis::as_str_name,
-    );
-    let documents = choices(
-        page,
-        row.documents.iter().map(|kind| kind.code()),
-        v1::DocumentKind::as_str_name,
-    );
-    input.suggest("office", page.office());
-    for (name, choices) in [("legal_basis", &bases), ("document.kind", &documents)] {
-        input.suggest(name, choices.first().map_or("", |(value, _)| value));
-    }
-    vec![
-        Field::heading("form.source"),
-        Field::select("document.kind", "field.document_kind", documents),
-        Field::text("document.number", "field.document_number"),
-        Field::date("document.issued", "field.document_issued").optional(),
-        if bases.len() == 1 {
-            Field::hidden("legal_basis")
-        } else {
-            Field::select("legal_basis", "field.legal_basis", bases)
-        },
-        Field::text("office", "field.office"),
-    ]
 }
 
 #[cfg(test)]

@@ -8,22 +8,36 @@ use crate::Console;
 /// In navigation order.
 pub(crate) const GROUPS: &[&Group] = &[
     &SHELL,
+    &crate::effects::GROUP,
+    &crate::work::GROUP,
     &crate::counter::GROUP,
+    &crate::import::GROUP,
+    &crate::attachments::GROUP,
     &crate::cards::GROUP,
     &crate::portal::GROUP,
+    &crate::documents::GROUP,
+    &crate::reports::GROUP,
     &crate::audit::GROUP,
     &crate::cluster::GROUP,
     &crate::map::GROUP,
+    &crate::admin::GROUP,
 ];
 
 const SHELL: Group = Group {
     messages: concat!(
         include_str!("shell/messages.txt"),
+        include_str!("shell/forms.txt"),
         include_str!("shell/record.txt"),
         include_str!("shell/errors.txt"),
+        include_str!("shell/causes.txt"),
+        include_str!("shell/faults.txt"),
     ),
     style: include_str!("shell/style.css"),
-    script: include_str!("shell/script.js"),
+    script: concat!(
+        include_str!("shell/script.js"),
+        include_str!("shell/pickers.js"),
+        include_str!("shell/session.js"),
+    ),
     ..Group::EMPTY
 };
 

@@ -12,7 +12,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 
 use crate::{Failure, ui};
 
-const FORM_BYTES_MAX: usize = 256 << 10;
+pub(crate) const FORM_BYTES_MAX: usize = 256 << 10;
 const PARTS_MAX: usize = 200;
 /// The value of a province picker for a place outside Viet Nam.
 pub(crate) const ABROAD: &str = "abroad";
@@ -45,6 +45,13 @@ impl<S: Sync> FromRequest<S> for Input {
 }
 
 impl Input {
+    /// Reads URL-encoded values.
+    pub(crate) fn parse(encoded: impl AsRef<[u8]>) -> Self {
+        let mut input = Self::default();
+        input.decode(encoded.as_ref());
+        input
+    }
+
     /// Reads the text fields and the files of an upload. A file field's value is its file name.
     pub(crate) async fn multipart(
         mut parts: Multipart,
@@ -74,9 +81,18 @@ impl Input {
         Err(unreadable(()))
     }
 
+    /// Controls named `name[]` make one value, separated by commas.
     fn decode(&mut self, bytes: &[u8]) {
         for (name, value) in form_urlencoded::parse(bytes) {
-            self.set_typed(&name, &value);
+            let Some(name) = name.strip_suffix("[]") else {
+                self.set_typed(&name, &value);
+                continue;
+            };
+            let list = self.values.entry(name.to_owned()).or_default();
+            if !list.is_empty() && !value.is_empty() {
+                list.push_str(", ");
+            }
+            list.push_str(&value);
         }
     }
 
@@ -132,8 +148,25 @@ impl Input {
         !self.get(name).is_empty()
     }
 
+    /// The values of the ticked boxes of [`crate::form::Field::checks`].
+    pub(crate) fn ticked(&self, name: &str) -> Vec<String> {
+        let paths = self.under(name).map(|(path, _)| &path[name.len()..]);
+        paths
+            .filter_map(|rest| Some(rest.strip_prefix('.')?.to_owned()))
+            .collect()
+    }
+
+    /// A number without its spaces, or the PIN on a scanned card.
     pub(crate) fn digits(&self, name: &str) -> String {
-        values::compact(self.get(name))
+        let text = self.get(name);
+        crate::cards::scan::pin(text).unwrap_or_else(|| values::compact(text))
+    }
+
+    /// The code of the lowest unit in a place picker.
+    pub(crate) fn unit(&self, name: &str) -> String {
+        let place = self.place(name).unwrap_or_default();
+        let mut codes = [place.ward, place.district, place.province].into_iter();
+        codes.find(|code| !code.is_empty()).unwrap_or_default()
     }
 
     pub(crate) fn date(&self, name: &str) -> Option<v1::Date> {
@@ -227,6 +260,13 @@ mod tests {
             assert_eq!(input.place("home"), Some(place), "{codes:?}");
             assert_eq!(input.under("hom").count(), 0);
         }
+    }
+
+    #[test]
+    fn lists_and_boxes_are_collected() {
+        let input = Input::parse("a[]=&a[]=VN&a[]=LA&a[]=&b.x=on&b.y=&bb.z=on");
+        assert_eq!(input.get("a"), "VN, LA");
+        assert_eq!(input.ticked("b"), ["x"]);
     }
 
     #[test]

@@ -10,20 +10,26 @@ use crate::router::ASSET_VERSION;
 use crate::{Page, ui};
 
 /// Older data gets a warning at the top of the page.
-const STALE_MS: u64 = 5000;
+pub(crate) const STALE_MS: u64 = 5000;
 
 pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Markup) -> Markup {
     let actor = page.actor();
+    let here = match page.uri.path().split('/').nth(2) {
+        Some("persons" | "scans" | "documents") => "/console/counter",
+        _ => page.uri.path(),
+    };
+    let is_citizen = actor.citizen().is_some();
+    let writes = is_citizen || crate::counter::OFFICES.contains(&actor.role.word());
     let current = navigation(&actor.role)
         .map(|link| link.path)
-        .filter(|path| page.uri.path().starts_with(path))
+        .filter(|path| here.starts_with(path))
         .max();
     let header = html! {
         .account {
             span {
                 strong { (page.label("role", actor.role.word())) }
                 @if let Some(area) = actor.role.area() { " · " (page.unit_name(area.as_str())) }
-                @if actor.citizen().is_none() { small { (actor.principal.as_str()) } }
+                @if !is_citizen { " " small { (actor.principal.as_str()) } }
             }
             (language_switch(page))
             form method="post" action="/console/sign-out" { button.link { (page.t("shell.sign_out")) } }
@@ -38,14 +44,23 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
             }
         }
         main.container id="main" {
+            @if writes && !page.can_save() {
+                .notice.bad role="status" { strong { (page.t("shell.cannot_save")) } " " (page.t("shell.cannot_save.help")) }
+            }
+            @if page.visit.is_lost() { p.notice.warn role="status" { (page.t("draft.lost")) } }
             @if let Some(as_of) = as_of.filter(|it| it.staleness_ms.is_none_or(|ms| ms > STALE_MS)) {
                 .notice.warn role="status" { strong { (page.t("shell.stale")) } " " (freshness(page, as_of)) }
             }
             (body)
         }
+        dialog id="timeout" role="alertdialog" aria-labelledby="timeout-title" aria-describedby="timeout-text" {
+            h2 id="timeout-title" { (page.t("session.ending")) }
+            p id="timeout-text" { (page.t("session.ending.help")) " " strong role="timer" {} }
+            button.button { (page.t("session.stay")) }
+        }
         footer.site {
             .container {
-                span { @if let Some(as_of) = as_of { (freshness(page, as_of)) } }
+                span { @if let Some(as_of) = as_of.filter(|_| !is_citizen) { (freshness(page, as_of)) } }
                 span { "Banyan " (banyan_service::VERSION) " · " (page.service().facts.name) }
             }
         }
@@ -54,7 +69,7 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
 }
 
 /// A page for a visitor without a session, with an optional sign-in link.
-pub(crate) fn notice(headers: &HeaderMap, key: &str, links: &[(&str, &str)]) -> Markup {
+pub(crate) fn notice(headers: &HeaderMap, key: &str, links: &[(&str, String)]) -> Markup {
     let language = Language::of(headers, &Uri::default());
     let content = html! {
         main.container id="main" {
@@ -86,19 +101,17 @@ fn language_switch(page: &Page) -> Markup {
         Language::English => Language::Vietnamese,
         Language::Vietnamese => Language::English,
     };
-    let pairs = page
-        .uri
-        .query()
-        .into_iter()
-        .flat_map(|query| query.split('&'));
-    let kept: String = pairs
-        .filter(|pair| !pair.starts_with("lang="))
-        .flat_map(|pair| [pair, "&"])
-        .collect();
-    html! { a id="language" href={ "?" (kept) "lang=" (other.tag()) } lang=(other.tag()) { (other.t("shell.language")) } }
+    let address = ui::with_query(&page.visit.address(), &format!("lang={}", other.tag()));
+    // The address of a page that was not found can be anything.
+    let address = if ui::is_console_path(&address) {
+        &address
+    } else {
+        "/console"
+    };
+    html! { a id="language" href=(address) lang=(other.tag()) { (other.t("shell.language")) } }
 }
 
-fn document(language: Language, title: &str, header: Markup, content: Markup) -> Markup {
+pub(crate) fn document(language: Language, title: &str, header: Markup, content: Markup) -> Markup {
     let asset = |name: &str| format!("/console/assets/{name}?v={}", *ASSET_VERSION);
     html! {
         (DOCTYPE)
@@ -111,7 +124,7 @@ fn document(language: Language, title: &str, header: Markup, content: Markup) ->
                 link rel="stylesheet" href=(asset("console.css"));
                 script type="module" src=(asset("console.js")) {}
             }
-            body data-offline-text=(language.t("shell.offline")) {
+            body data-offline-text=(language.t("shell.offline")) data-search-text=(language.t("form.type_to_search")) data-no-option-text=(language.t("form.no_option")) {
                 a.skip href="#main" { (language.t("shell.skip")) }
                 header.site {
                     .container {

@@ -3,23 +3,36 @@
 //! Each group of pages declares its routes, messages and assets as a `Group`. Handlers take a
 //! `Page`, which calls the service as the signed-in user and renders the layout.
 
+mod admin;
+mod attachments;
 mod audit;
 mod cards;
 mod cluster;
 mod counter;
+#[cfg(test)]
+mod coverage;
+mod documents;
+mod download;
+mod drafts;
+mod effects;
 mod failure;
+mod filter;
 mod form;
 mod group;
 mod i18n;
+mod import;
 mod input;
 mod layout;
 mod map;
 mod page;
 mod person;
 mod portal;
+mod queue;
+mod reports;
 mod router;
 pub mod session;
 mod ui;
+mod work;
 
 pub use banyan_import::table::isolate_workbooks;
 use failure::{Failure, Reply};

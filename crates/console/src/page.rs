@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -11,7 +12,7 @@ use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse as _, Response};
 use banyan_domain::policy::Denial;
 use banyan_domain::{Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, Timestamp};
-use banyan_service::operation::Operation;
+use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
@@ -19,13 +20,19 @@ use banyan_wire::person::{date_from_wire, date_to_wire, place_from_wire, place_t
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
+use crate::drafts::{Views, Visit};
 use crate::i18n::Language;
 use crate::{Console, Failure, layout, ui};
 
 /// Long enough for an election.
 const CALL_TIMEOUT: Duration = Duration::from_secs(8);
 
+/// Marks a response as a whole page, unlike a fragment or a download.
+#[derive(Clone)]
+pub(crate) struct Rendered;
+
 pub(crate) struct Page {
+    pub(crate) visit: Arc<Visit>,
     pub(crate) language: Language,
     pub(crate) uri: Uri,
     console: Console,
@@ -46,6 +53,7 @@ impl Page {
         Some(Self {
             caller: parts.extensions.get().cloned()?,
             language: Language::of(&parts.headers, &parts.uri),
+            visit: parts.extensions.get().cloned().unwrap_or_default(),
             uri: parts.uri.clone(),
             console: console.clone(),
             stalest: Mutex::default(),
@@ -60,20 +68,63 @@ impl Page {
         &self.console.service
     }
 
+    pub(crate) fn searches(&self) -> &crate::queue::Searches {
+        &self.console.searches
+    }
+
+    pub(crate) fn views(&self) -> &Views {
+        &self.console.views[usize::from(self.actor().citizen().is_some())]
+    }
+
+    /// Whether Back, a reload or a link is showing the result of an earlier POST.
+    pub(crate) fn is_replay(&self) -> bool {
+        self.visit.is_replay()
+    }
+
+    /// Whether a write could succeed, as far as this node knows.
+    pub(crate) fn can_save(&self) -> bool {
+        self.service().writes_stopped().is_none()
+    }
+
     /// Refuses a page that the caller could fill in but never submit.
     pub(crate) fn require(&self, roles: &[&str]) -> Result<(), Failure> {
         if roles.contains(&self.actor().role.word()) {
             return Ok(());
         }
-        Err(ErrorDetail::new(Code::NotAuthorised, Denial::Role.reason()).into())
+        Err(ErrorDetail::denied(Denial::Role).into())
     }
 
     pub(crate) async fn call<O: Operation>(&self, request: O) -> Result<O::Response, ErrorDetail> {
+        if request.row().effect == Effect::Writes {
+            self.before_write()?;
+        }
+        self.serve(request).await
+    }
+
+    fn before_write(&self) -> Result<(), ErrorDetail> {
+        if self.is_replay() {
+            return Err(ErrorDetail::new(Code::NotAuthorised, "a link cannot write")
+                .because("console.replay", &[]));
+        }
+        self.visit.note_write();
+        Ok(())
+    }
+
+    pub(crate) async fn serve<O: Operation>(&self, request: O) -> Result<O::Response, ErrorDetail> {
+        self.call_within(CALL_TIMEOUT, request).await
+    }
+
+    /// Like [`Self::serve`], this has no guard against replays, so it must not submit a command.
+    pub(crate) async fn call_within<O: Operation>(
+        &self,
+        timeout: Duration,
+        request: O,
+    ) -> Result<O::Response, ErrorDetail> {
         let caller = Arc::clone(&self.caller);
         Box::pin(self.service().call(
             &self.console.gate,
             caller,
-            Some(CALL_TIMEOUT),
+            Some(timeout),
             Arrival::Direct,
             request,
         ))
@@ -85,7 +136,7 @@ impl Page {
         "console".to_owned()
     }
 
-    /// The default office code of commands.
+    /// The caller's office code: the directory's, or else their area or role.
     pub(crate) fn office(&self) -> String {
         let role = &self.actor().role;
         let default = || {
@@ -97,6 +148,15 @@ impl Page {
         self.service()
             .office_of(&self.actor().principal)
             .unwrap_or_else(default)
+    }
+
+    /// Names an office whose code is a unit or a role. Other codes have no name.
+    pub(crate) fn office_name(&self, code: &str) -> String {
+        self.label("role", &self.unit_name(code)).to_owned()
+    }
+
+    pub(crate) fn country(&self, code: &str) -> String {
+        ui::country(self.language, code).to_owned()
     }
 
     /// Notes a read. The page reports the freshness of its stalest one.
@@ -164,12 +224,18 @@ impl Page {
         accepted(self.send(key, command, true).await?)
     }
 
-    async fn send(
+    pub(crate) async fn send(
         &self,
         key: &str,
-        command: v1::Command,
+        mut command: v1::Command,
         dry_run: bool,
     ) -> Result<v1::Outcome, ErrorDetail> {
+        if !dry_run {
+            self.before_write()?;
+        }
+        if self.actor().citizen().is_none() {
+            command.office = self.office();
+        }
         let idempotency_key = hex::decode(key).unwrap_or_default().into();
         let request = v1::SubmitRequest {
             idempotency_key,
@@ -177,10 +243,10 @@ impl Page {
             dry_run,
             hint_leader: false,
         };
-        Ok(self.call(request).await?.outcome.unwrap_or_default())
+        Ok(self.serve(request).await?.outcome.unwrap_or_default())
     }
 
-    async fn catch_up(&self, token: Bytes) {
+    pub(crate) async fn catch_up(&self, token: Bytes) {
         let level = Some(v1::consistency::Level::Session(v1::Session { token }));
         let consistency = Some(v1::Consistency {
             level,
@@ -278,7 +344,8 @@ impl Page {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
-        Html(layout::signed_in(self, title, as_of.as_ref(), body).into_string()).into_response()
+        let document = layout::signed_in(self, title, as_of.as_ref(), body);
+        (Extension(Rendered), Html(document.into_string())).into_response()
     }
 }
 
@@ -286,18 +353,7 @@ impl Page {
 pub(crate) fn accepted(outcome: v1::Outcome) -> Result<v1::Accepted, ErrorDetail> {
     match outcome.result {
         Some(v1::outcome::Result::Accepted(accepted)) => Ok(accepted),
-        Some(v1::outcome::Result::Rejected(v1::Rejected {
-            code,
-            name,
-            message,
-            faults,
-        })) => Err(ErrorDetail {
-            code,
-            name,
-            message,
-            faults,
-            ..Default::default()
-        }),
+        Some(v1::outcome::Result::Rejected(rejected)) => Err(ErrorDetail::rejected(rejected)),
         None => Err(ErrorDetail::new(
             Code::OutcomeUnknown,
             "the response has no outcome",

@@ -1,18 +1,19 @@
 //! Assembles the page groups, the embedded assets and the error pages.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use axum::Router;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::get;
+use axum::routing::{get, post};
 use banyan_service::Service;
 use banyan_service::pipeline::admission::Gate;
 use maud::html;
 use tokio::sync::Semaphore;
 
+use crate::drafts::{self, Views};
 use crate::group::{GROUPS, navigation};
 use crate::i18n::Language;
 use crate::{Page, failure, form, ui};
@@ -30,13 +31,18 @@ pub(crate) static ASSET_VERSION: LazyLock<String> = LazyLock::new(|| {
     hex::encode(&hash.as_bytes()[..6])
 });
 
-/// The state that handlers share. No page depends on an earlier request to the same node.
+/// The state that handlers share. No POST depends on an earlier request to the same node.
 #[derive(Clone)]
 pub(crate) struct Console {
     pub(crate) service: Service,
     pub(crate) gate: Arc<Gate>,
+    /// The views of officers, and those of citizens, who must not crowd them out.
+    pub(crate) views: Arc<[Views; 2]>,
+    /// A random name of this process.
+    pub(crate) instance: Arc<OnceLock<String>>,
     /// Uploads are parsed one at a time, because a small workbook can unpack to 128 MiB.
     pub(crate) parser: Arc<Semaphore>,
+    pub(crate) searches: Arc<crate::queue::Searches>,
 }
 
 /// Returns every page under `/console`. Except for assets, a request must carry its caller as an
@@ -45,9 +51,12 @@ pub fn pages(service: Service, gate: Arc<Gate>) -> Router {
     let console = Console {
         service,
         gate,
+        views: Arc::default(),
+        instance: Arc::default(),
         parser: Arc::new(Semaphore::new(1)),
+        searches: Arc::default(),
     };
-    GROUPS
+    let routes: Router = GROUPS
         .iter()
         .fold(Router::new(), |router, group| {
             router.merge((group.routes)())
@@ -55,9 +64,18 @@ pub fn pages(service: Service, gate: Arc<Gate>) -> Router {
         .route("/console", get(home))
         .route("/console/assets/{name}", get(asset))
         .route("/console/units/{province}", get(form::wards))
+        .route("/console/find-person", post(form::find_person))
+        .route("/console/drafts", post(drafts::restore))
+        .route("/console/drafts/{id}", post(drafts::keep))
+        .route("/console/drafts/{id}/discard", post(drafts::discard))
         .fallback(async || StatusCode::NOT_FOUND)
         .layer(middleware::from_fn_with_state(console.clone(), finish))
-        .with_state(console)
+        .with_state(console.clone());
+    // Outside the routes, because showing a view again changes the method.
+    Router::new()
+        .fallback_service(routes)
+        .layer(middleware::from_fn_with_state(console, drafts::after_post))
+        .layer(middleware::from_fn(remember_language))
 }
 
 async fn home(page: Page) -> Response {
@@ -87,15 +105,20 @@ async fn asset(Path(name): Path<String>) -> Response {
         .into_response()
 }
 
-/// Renders failures and remembers the choice of language.
+/// Renders failures.
 async fn finish(State(console): State<Console>, request: Request, next: Next) -> Response {
     let (head, body) = request.into_parts();
     let page = Page::new(&console, &head);
-    let chosen = Language::from_query(&head.uri);
     let mut response = next.run(Request::from_parts(head, body)).await;
     if let Some(page) = page {
         response = failure::render(&page, response);
     }
+    response
+}
+
+async fn remember_language(request: Request, next: Next) -> Response {
+    let chosen = Language::from_query(request.uri());
+    let mut response = next.run(request).await;
     if let Some(Ok(cookie)) = chosen.map(|language| HeaderValue::try_from(language.cookie())) {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }

@@ -24,9 +24,9 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::WhoAmIRequest;
 use tower::ServiceExt as _;
 
+use crate::input::FORM_BYTES_MAX;
 use sign_in::SignIn;
 
-const FORM_BYTES_MAX: usize = 256 << 10;
 const UPLOAD_BYTES_MAX: usize = 32 << 20;
 /// Uploads held in memory at one time. One caller gets half of them.
 const UPLOADS_MAX: usize = 8;
@@ -53,6 +53,7 @@ struct Notice(StatusCode, &'static str);
 const WELCOME: Notice = Notice(StatusCode::UNAUTHORIZED, "session.welcome");
 const USE_LINK: Notice = Notice(StatusCode::UNAUTHORIZED, "session.use_link");
 const EXPIRED: Notice = Notice(StatusCode::UNAUTHORIZED, "session.expired");
+const LINK_EXPIRED: Notice = Notice(StatusCode::UNAUTHORIZED, "session.link_expired");
 const FAILED: Notice = Notice(StatusCode::UNAUTHORIZED, "session.failed");
 const NOT_REGISTERED: Notice = Notice(StatusCode::FORBIDDEN, "session.not_registered");
 const OTHER_SITE: Notice = Notice(StatusCode::FORBIDDEN, "session.other_site");
@@ -116,8 +117,20 @@ impl Console {
             let direct =
                 direct.filter(|caller| self.service.clock.now_ms() / 1000 <= caller.not_after);
             let (headers, cacheable) = (request.headers().clone(), is_asset(&request));
+            let address = request.uri().path_and_query().map(ToString::to_string);
+            let address = address.filter(|it| crate::ui::is_console_path(it));
+            let is_form =
+                request.method() == Method::POST && text(&headers, "accept").contains("text/html");
             let served = self.route(direct, &headers, request).await;
-            let mut response = served.unwrap_or_else(|notice| self.render(notice, &headers));
+            let mut response = served.unwrap_or_else(|notice| {
+                let resumes =
+                    [WELCOME.1, USE_LINK.1, EXPIRED.1, LINK_EXPIRED.1].contains(&notice.1);
+                match address.filter(|_| resumes) {
+                    // Otherwise the browser would keep the answers, and send them for its next user.
+                    Some(address) if is_form => Redirect::to(&address).into_response(),
+                    address => self.render(notice, &headers, address.as_deref()),
+                }
+            });
             let headers = response.headers_mut();
             for (name, value) in SECURITY_HEADERS {
                 headers.insert(name, HeaderValue::from_static(value));
@@ -136,6 +149,9 @@ impl Console {
         request: Request,
     ) -> Result<Response, Notice> {
         let (method, uri) = (request.method().clone(), request.uri().clone());
+        if uri.path().starts_with(crate::documents::public::PATH) {
+            return Ok(crate::documents::public::respond(&self.service, request).await);
+        }
         if !matches!(method, Method::GET | Method::HEAD)
             && text(headers, "origin") != origin(headers)
         {
@@ -147,7 +163,10 @@ impl Console {
         let segments: Vec<&str> = uri.path().split('/').skip(2).collect();
         match (method.as_str(), segments.as_slice()) {
             ("GET", [""]) => Ok(Redirect::to("/console").into_response()),
-            ("GET", ["sign-in", realm]) => self.sign_in.begin(realm, headers).await,
+            ("GET", ["sign-in", realm]) => {
+                let query = crate::Input::parse(uri.query().unwrap_or_default());
+                self.sign_in.begin(realm, headers, query.get("next")).await
+            }
             ("GET", ["callback", realm]) => {
                 let session =
                     self.sign_in
@@ -161,10 +180,18 @@ impl Console {
             ("POST", ["sign-out"]) => Ok(self.sign_in.sign_out(headers)),
             ("GET", ["signed-out"]) if direct.is_some() => Err(CLOSE_BROWSER),
             ("GET", ["signed-out"]) => Err(SIGNED_OUT),
+            // The milliseconds until the session ends. A certificate or token has no session.
+            ("GET" | "POST", ["session"]) => match self.sign_in.remaining(headers).await? {
+                Some(left) => Ok(left.as_millis().to_string().into_response()),
+                None if direct.is_some() => Ok(StatusCode::NO_CONTENT.into_response()),
+                None => Err(EXPIRED),
+            },
             _ => {
                 let caller = self.sign_in.caller(headers).await?.or(direct);
                 let anonymous = || {
-                    if self.sign_in.links(headers).is_empty() {
+                    if text(headers, "x-banyan-loopback") == "expired" {
+                        LINK_EXPIRED
+                    } else if self.sign_in.links(headers, None).is_empty() {
                         USE_LINK
                     } else {
                         WELCOME
@@ -226,12 +253,17 @@ impl Console {
                 .is_err_and(|detail| detail.known_code() == Some(Code::Suspended))
     }
 
-    fn render(&self, Notice(status, key): Notice, headers: &HeaderMap) -> Response {
+    fn render(
+        &self,
+        Notice(status, key): Notice,
+        headers: &HeaderMap,
+        next: Option<&str>,
+    ) -> Response {
         let about_the_request = [CROSS_SITE.1, TOO_LARGE.1, BUSY.1].contains(&key);
         let links = if about_the_request {
             Vec::new()
         } else {
-            self.sign_in.links(headers)
+            self.sign_in.links(headers, next)
         };
         (
             status,

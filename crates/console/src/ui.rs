@@ -29,6 +29,11 @@ pub(crate) fn time(ms: i64) -> String {
     )
 }
 
+/// Formats `dd/mm/yyyy hh:mm:ss`.
+pub(crate) fn exact_time(ms: i64) -> String {
+    format!("{}:{:02}", time(ms), ms.rem_euclid(60_000) / 1000)
+}
+
 pub(crate) fn name(name: Option<&v1::PersonName>) -> String {
     name.map(|name| join(" ", [&name.family, &name.middle, &name.given]))
         .unwrap_or_default()
@@ -54,7 +59,7 @@ pub(crate) fn place(language: Language, units: UnitsOn<'_>, place: &v1::Place) -
         .filter(|code| written.iter().all(|(unit, _)| unit.as_str() != *code));
     let names = join(", ", written.iter().rev().map(|(_, name)| *name));
     let country = if parsed.is_abroad() {
-        place.country.as_str()
+        country(language, &place.country)
     } else {
         ""
     };
@@ -65,6 +70,30 @@ pub(crate) fn place(language: Language, units: UnitsOn<'_>, place: &v1::Place) -
     } else {
         language.tf("shell.now_in", &[&text, &today])
     }
+}
+
+/// Each country's code and name.
+pub(crate) fn countries(language: Language) -> impl Iterator<Item = (&'static str, &'static str)> {
+    banyan_wire::text::country_names().map(move |(code, vietnamese, english)| match language {
+        Language::English => (code, english),
+        Language::Vietnamese => (code, vietnamese),
+    })
+}
+
+/// A country's name, or its code if it has none.
+pub(crate) fn country(language: Language, code: &str) -> &str {
+    let found = countries(language).find(|(known, _)| known.eq_ignore_ascii_case(code));
+    found.map_or(code, |(_, name)| name)
+}
+
+/// Whether an address that came from a browser is safe to link or redirect to.
+pub(crate) fn is_console_path(path: &str) -> bool {
+    path.split(['/', '?']).take(2).eq(["", "console"])
+        && path.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+pub(crate) fn with_query(path: &str, pairs: &str) -> String {
+    join(if path.contains('?') { "&" } else { "?" }, [path, pairs])
 }
 
 pub(crate) fn person_path(person_id: u64) -> String {
@@ -94,7 +123,7 @@ pub(crate) fn page_tabs(page: &crate::Page, label: &str, tabs: &[(&str, &str)]) 
     }
 }
 
-/// A table that scrolls sideways on a narrow screen, also by keyboard.
+/// A table. On a phone the script stacks its cells; without scripts it scrolls, also by keyboard.
 pub(crate) fn table(caption: &str, heads: &[&str], rows: Markup) -> Markup {
     html! {
         .table role="group" aria-label=(caption) tabindex="0" {
@@ -112,6 +141,22 @@ mod tests {
     use banyan_domain::Units;
 
     use super::*;
+
+    #[test]
+    fn only_the_consoles_own_addresses_are_followed() {
+        assert!(is_console_path("/console") && is_console_path("/console/counter?view=1"));
+        for path in ["", "//console", "/consoles", "a:/console", "/console/\n"] {
+            assert!(!is_console_path(path), "{path}");
+        }
+    }
+
+    #[test]
+    fn countries_are_named_in_each_language() {
+        let names = |code| [Language::English, Language::Vietnamese].map(|it| country(it, code));
+        assert_eq!(names("LA"), ["Laos", "Lào"]);
+        assert_eq!(names("SG"), ["Singapore"; 2]);
+        assert_eq!(names("XX"), ["XX"; 2]);
+    }
 
     #[test]
     fn times_are_day_first_in_viet_nam() {

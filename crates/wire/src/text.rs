@@ -8,6 +8,7 @@ mod date;
 mod words;
 
 use banyan_domain::FIELDS;
+use banyan_domain::reasons;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
@@ -79,9 +80,7 @@ pub fn place(text: &str) -> Result<v1::Place, &'static str> {
 /// # Errors
 /// A message that describes the notation.
 pub fn name(text: &str) -> Result<v1::PersonName, &'static str> {
-    split_name(text).ok_or(
-        "must be a name: `Family Middle Given`, or `family|middle|given` to separate the parts explicitly",
-    )
+    split_name(text).ok_or(reasons::NAME_NOTATION)
 }
 
 /// Parses countries separated by commas or semicolons.
@@ -103,18 +102,30 @@ pub fn compact(text: &str) -> String {
     text.split_whitespace().collect()
 }
 
+fn country_rows() -> impl Iterator<Item = (&'static str, &'static str)> {
+    include_str!("text/countries.txt")
+        .lines()
+        .filter_map(|line| line.split_once(' ').filter(|(code, _)| *code != "#"))
+}
+
+/// Each country's code, Vietnamese name and English name. Viet Nam is first.
+pub fn country_names() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
+    country_rows().map(|(code, names)| {
+        let mut names = names.split('|');
+        let vietnamese = names.next().unwrap_or(code);
+        (code, vietnamese, names.next().unwrap_or(vietnamese))
+    })
+}
+
 /// Normalises a country code, or returns the code for a Vietnamese or English name. Two ASCII
 /// letters are always a code.
 #[must_use]
 pub fn country(text: &str) -> String {
     let text = text.trim();
-    let mut countries = include_str!("text/countries.txt")
-        .lines()
-        .filter_map(|line| line.split_once(' ').filter(|(code, _)| *code != "#"));
     let named = if text.is_ascii() && text.len() <= 2 {
         None
     } else {
-        countries.find(|(_, names)| is_one_of(text, names))
+        country_rows().find(|(_, names)| is_one_of(text, names))
     };
     named.map_or(text, |(code, _)| code).to_ascii_uppercase()
 }

@@ -3,12 +3,13 @@
 //! Anyone on this machine, and any page in the browser, can reach the port. So the proxy checks
 //! `Host` and `Origin`, and uses the principal's credential only for the browser that opened the link.
 
+mod copies;
 mod link;
 mod upstream;
 
 use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use axum::Router;
 use axum::extract::{Request, State};
@@ -23,7 +24,7 @@ use crate::global::Global;
 use crate::output::{Output, note, put};
 use crate::session::{Session, Usual};
 use link::OneTimeLink;
-use upstream::Upstream;
+use upstream::{Upstream, Visitor};
 
 /// Browsers share cookies between ports, so the port completes the name.
 const COOKIE_PREFIX: &str = "banyan-console-";
@@ -33,6 +34,16 @@ pub(crate) struct Console {
     /// Port to listen on at 127.0.0.1 [default: any free port]
     #[arg(long)]
     port: Option<u16>,
+    /// End the session after this long without activity, from 10s to 12h
+    #[arg(long, value_name = "DURATION", default_value = "15m", value_parser = idle_timeout)]
+    idle_timeout: Duration,
+}
+
+fn idle_timeout(text: &str) -> Result<Duration, String> {
+    match humantime::parse_duration(text).map_err(|error| error.to_string())? {
+        time if (10..=12 * 3600).contains(&time.as_secs()) => Ok(time),
+        _ => Err("must be from 10s to 12h".to_owned()),
+    }
 }
 
 struct Proxy {
@@ -61,7 +72,7 @@ pub(crate) async fn run(global: &Global, arguments: &Console) -> Result<Exit, Fa
     let proxy = Proxy {
         host: address.to_string(),
         cookie: format!("{COOKIE_PREFIX}{}=", address.port()),
-        link: Mutex::default(),
+        link: Mutex::new(OneTimeLink::new(arguments.idle_timeout)),
         upstream,
         output: global.output(),
     };
@@ -95,6 +106,7 @@ async fn respond(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
             .query()
             .filter(|_| head.method == Method::GET)
             .and_then(|key| proxy.link().open(key, Instant::now()));
+        let resume = session.as_ref().and_then(|_| proxy.link().last_page.take());
         let cookie = session.map(|it| {
             [(
                 header::SET_COOKIE,
@@ -104,23 +116,59 @@ async fn respond(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
                 ),
             )]
         });
-        return (cookie, Redirect::to("/console")).into_response();
+        return (
+            cookie,
+            Redirect::to(resume.as_deref().unwrap_or("/console")),
+        )
+            .into_response();
     }
     let session = text("cookie")
         .split(';')
         .find_map(|pair| pair.trim().strip_prefix(&proxy.cookie));
-    let signed_in = {
+    let remaining = {
         let (mut link, now) = (proxy.link(), Instant::now());
         if link.is_idle(now) {
             proxy.print_new_link(&mut link);
         }
-        session.is_some_and(|it| link.admits(it, text("x-banyan-poll").is_empty(), now))
+        session.and_then(|it| link.admits(it, text("x-banyan-poll").is_empty(), now))
     };
-    if signed_in && !is_read && path == "/console/sign-out" {
-        proxy.print_new_link(&mut proxy.link());
-        return Redirect::to("/console/signed-out").into_response();
+    if !is_read && path == "/console/sign-out" {
+        if remaining.is_some() {
+            let mut link = proxy.link();
+            link.last_page = None;
+            proxy.print_new_link(&mut link);
+        }
+        let cookie = format!("{}; Path=/console; Max-Age=0", proxy.cookie);
+        return (
+            [(header::SET_COOKIE, cookie)],
+            Redirect::to("/console/signed-out"),
+        )
+            .into_response();
     }
-    proxy.upstream.relay(&head, signed_in.then_some(body)).await
+    if path == "/console/session" {
+        let left = remaining.map(|it| it.as_millis().to_string());
+        return (
+            [(header::CACHE_CONTROL, "no-store")],
+            left.ok_or(StatusCode::UNAUTHORIZED),
+        )
+            .into_response();
+    }
+    let visitor = match (remaining, session) {
+        (Some(_), _) => Visitor::SignedIn,
+        (None, Some(_)) => Visitor::Expired,
+        (None, None) => Visitor::Unknown,
+    };
+    let response = Box::pin(proxy.upstream.relay(&head, visitor, body)).await;
+    let media_type = response.headers().get(header::CONTENT_TYPE);
+    if visitor == Visitor::SignedIn
+        && is_read
+        && path.starts_with("/console/")
+        && text("accept").contains("text/html")
+        && media_type.is_some_and(|it| it.as_bytes().starts_with(b"text/html"))
+    {
+        proxy.link().last_page = head.uri.path_and_query().map(ToString::to_string);
+    }
+    response
 }
 
 impl Proxy {

@@ -112,7 +112,7 @@ fn by_osia(desk: &Desk, origin: &str) {
 
 fn by_console(desk: &Desk, origin: &str) {
     let form = format!(
-        "step=confirm&key={}&name=Lò+Thị+Mai&birth_date=9/8/2024&sex=2&ethnicity=02\
+        "key={}&name=Lò+Thị+Mai&birth_date=9/8/2024&sex=2&ethnicity=02\
          &birth_registration_place.province=40&birth_registration_place.ward=412.16681\
          &native_place.province=abroad&native_place.country=la&native_place.detail=Pakse\
          &mother.name=Vi+Thị+Na&mother.pin=040+190+000+001&mother.nationality=\
@@ -121,7 +121,16 @@ fn by_console(desk: &Desk, origin: &str) {
          &office=HT.40&legal_basis=2&document.kind=3&document.number=4",
         key()
     );
-    let request = client(desk, CENTRE).post(format!("{origin}/console/counter/birth"));
-    let (status, _, body) = send(request.header("Origin", origin).body(form));
-    assert!(status < 400, "{status} {body}");
+    let web = client(desk, CENTRE);
+    let post = |step: &str| {
+        let request = web.post(format!("{origin}/console/counter/birth"));
+        let request = request.header("Origin", origin);
+        let (status, headers, body) = send(request.body(format!("{form}&step={step}")));
+        assert_eq!(status, 303, "{body}");
+        headers["location"].to_str().unwrap().to_owned()
+    };
+    let (_, _, review) = send(web.get(format!("{origin}{}", post("review"))));
+    let (_, digest) = review.split_once(r#""reviewed" value=""#).expect(&review);
+    let step = format!("confirm&acknowledged=on&reviewed={}", &digest[..64]);
+    assert!(post(&step).ends_with("at=saved"));
 }

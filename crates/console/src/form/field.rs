@@ -3,19 +3,29 @@
 use banyan_import::values;
 use maud::{Markup, html};
 
-use super::picker;
+use super::finder::is_number;
+use super::picker::{self, Extent};
 use crate::input::{ABROAD, is_under};
 use crate::{Input, Page, person, ui};
+
+/// A longer list is searched by typing.
+const PLAIN_LIST_MAX: usize = 12;
 
 /// Submitted values and their translated labels.
 pub(crate) type Choices = Vec<(String, String)>;
 
 pub(crate) struct Field {
     /// The field's path in the command, so that the service's faults can be placed beside it.
-    pub(super) name: String,
+    pub(crate) name: String,
     pub(super) label: String,
     hint: Option<String>,
     optional: bool,
+    /// The message key of a fault that the form's builder has found.
+    refusal: Option<String>,
+    /// The path in the command, if it is not the name.
+    sent_as: Option<String>,
+    /// For the heading of a section that can be folded: whether it starts open.
+    pub(super) unfolded: Option<bool>,
     control: Control,
 }
 
@@ -32,7 +42,12 @@ enum Control {
     Person,
     Name,
     Date,
-    Place,
+    Place(Extent),
+    Country,
+    Countries,
+    /// The caller's office, which only the review shows.
+    Office,
+    Checks(Choices),
     Check,
     File,
     Select(Choices),
@@ -52,20 +67,71 @@ impl Field {
         Self {
             name: name.to_owned(),
             label: label.to_owned(),
-            hint: (control == Control::Date).then(|| "form.date_hint".to_owned()),
+            hint: match control {
+                Control::Date => Some("form.date_hint".to_owned()),
+                Control::Person => Some("form.person_hint".to_owned()),
+                _ => None,
+            },
+            refusal: None,
+            sent_as: None,
+            unfolded: None,
             optional: matches!(
                 control,
-                Control::Heading | Control::Hidden | Control::Button | Control::Check
+                Control::Heading
+                    | Control::Hidden
+                    | Control::Button
+                    | Control::Check
+                    | Control::Office
             ),
             control,
         }
     }
 
     constructors!(text: Text, textarea: Textarea, digits: Digits, person: Person, name: Name);
-    constructors!(date: Date, place: Place, check: Check, file: File, button: Button);
+    constructors!(date: Date, check: Check, file: File, button: Button);
+
+    constructors!(country: Country, countries: Countries);
+
+    pub(crate) fn place(name: &str, label: &str) -> Self {
+        Self::new(name, label, Control::Place(Extent::Address))
+    }
+
+    /// A place without a street.
+    pub(crate) fn unit(name: &str, label: &str) -> Self {
+        Self::new(name, label, Control::Place(Extent::Unit))
+    }
+
+    /// A province, district or ward of Viet Nam.
+    pub(crate) fn area(name: &str, label: &str) -> Self {
+        Self::new(name, label, Control::Place(Extent::Area))
+    }
+
+    pub(crate) fn office() -> Self {
+        Self::new("office", "form.office", Control::Office)
+    }
+
+    pub(crate) fn checks(name: &str, label: &str, choices: Choices) -> Self {
+        Self::new(name, label, Control::Checks(choices))
+    }
 
     pub(crate) fn heading(label: &str) -> Self {
         Self::new(label, label, Control::Heading)
+    }
+
+    /// The heading of fields that are seldom needed. They also open when one has a problem.
+    pub(crate) fn folded(label: &str, open: bool) -> Self {
+        Self {
+            unfolded: Some(open),
+            ..Self::heading(label)
+        }
+    }
+
+    /// Derives the field's path in the command from its name.
+    pub(crate) fn sent_as(self, path: fn(&str) -> String) -> Self {
+        Self {
+            sent_as: Some(path(&self.name)),
+            ..self
+        }
     }
 
     pub(crate) fn hidden(name: &str) -> Self {
@@ -101,32 +167,81 @@ impl Field {
         }
     }
 
+    /// Shows a message beside the field, if it has a value and `bad` is true.
+    pub(crate) fn refuse_if(self, bad: bool, key: &str) -> Self {
+        let refusal = self.refusal.or_else(|| bad.then(|| key.to_owned()));
+        Self { refusal, ..self }
+    }
+
+    pub(super) fn is_heading(&self) -> bool {
+        self.control == Control::Heading
+    }
+
+    pub(super) fn is_editable(&self) -> bool {
+        !matches!(
+            self.control,
+            Control::Hidden | Control::Heading | Control::Office
+        )
+    }
+
+    /// Says what to do about an empty field.
+    pub(super) fn missing(&self, page: &Page) -> String {
+        let key = match self.control {
+            Control::Check => "form.tick",
+            Control::Select(_)
+            | Control::Radios(_)
+            | Control::Checks(_)
+            | Control::Country
+            | Control::Countries => "form.choose",
+            _ => "form.enter",
+        };
+        let own = page.language.find(&format!("required.{}", self.label));
+        own.map_or_else(|| page.tf(key, &[&page.t(&self.label)]), str::to_owned)
+    }
+
+    /// Says whether a card that was scanned into this field is valid.
+    pub(super) async fn scanned_card(&self, page: &Page, input: &Input) -> Option<Markup> {
+        match self.control {
+            Control::Person => crate::cards::scan::verdict(page, input.get(&self.name)).await,
+            _ => None,
+        }
+    }
+
     /// Whether a fault at this path is shown beside this field.
     pub(super) fn owns(&self, path: &str) -> bool {
         let path = path.strip_prefix("data.").unwrap_or(path);
-        !matches!(self.control, Control::Hidden | Control::Heading)
-            && (is_under(path, &self.name) || is_under(&self.name, path))
+        let own = self.sent_as.as_ref().unwrap_or(&self.name);
+        self.is_editable() && (is_under(path, own) || is_under(own, path))
     }
 
     /// Finds input that would be lost in the conversion to a command. The service checks the rest.
     pub(super) fn validate(&self, page: &Page, input: &Input) -> Option<String> {
         let name = &self.name;
         if input.under(name).next().is_none() {
-            return (!self.optional).then(|| page.t("form.required").to_owned());
+            return (!self.optional).then(|| self.missing(page));
         }
-        match self.control {
-            Control::Date => values::date(input.get(name))
-                .err()
-                .map(|rule| page.language.rules(rule)),
-            Control::Name if input.name(name).is_none() => Some(page.t("form.bad_name").to_owned()),
-            Control::Place
-                if input.part(name, "province") == ABROAD
-                    && input.part(name, "country").is_empty() =>
-            {
-                Some(page.t("form.no_country").to_owned())
+        let province = input.part(name, "province");
+        let key = match (&self.refusal, &self.control) {
+            (Some(key), _) => key.as_str(),
+            (_, Control::Date) => {
+                let fault = values::date(input.get(name)).err()?;
+                return Some(page.language.parser_text(fault));
             }
-            _ => None,
-        }
+            (_, Control::Name) if input.name(name).is_none() => "form.bad_name",
+            (_, Control::Person) if !is_number(&input.digits(name)) => "form.not_chosen",
+            (_, Control::Place(_))
+                if province == ABROAD && input.part(name, "country").is_empty() =>
+            {
+                "form.no_country"
+            }
+            (_, Control::Place(_))
+                if !self.optional && province.is_empty() && input.unit(name).is_empty() =>
+            {
+                "form.no_province"
+            }
+            _ => return None,
+        };
+        Some(page.t(key).to_owned())
     }
 
     pub(super) async fn answer(&self, page: &Page, input: &Input) -> String {
@@ -134,7 +249,19 @@ impl Field {
         match &self.control {
             Control::Heading | Control::Hidden | Control::Button => String::new(),
             Control::Date => ui::date(input.date(&self.name).as_ref()),
-            Control::Place => page.dated_place(
+            Control::Office => page.office_name(&page.office()),
+            Control::Country | Control::Countries => ui::join(
+                ", ",
+                banyan_wire::text::countries(value)
+                    .iter()
+                    .map(|it| page.country(it)),
+            ),
+            Control::Checks(choices) => {
+                let ticked = input.ticked(&self.name);
+                let ticked = choices.iter().filter(|(it, _)| ticked.contains(it));
+                ui::join(", ", ticked.map(|(_, label)| label))
+            }
+            Control::Place(_) => page.dated_place(
                 input.place(&self.name).as_ref(),
                 input.date("document.issued"),
             ),
@@ -184,10 +311,21 @@ impl Field {
             Control::Button => html! {
                 p { button.button.secondary name="step" value=(name) autofocus[input.get("step") == name] { (page.t(&self.label)) } }
             },
-            Control::Place => group(picker::controls(page, input, name)),
+            Control::Office => ui::hidden(name, &page.office()),
+            Control::Place(extent) => group(picker::controls(page, input, name, *extent)),
+            Control::Countries => group(picker::nationalities(page, name, &self.label, value)),
             Control::Radios(choices) => group(html! {
-                @for (choice, text) in choices {
-                    label.choice { input type="radio" name=(name) value=(choice) checked[choice == value]; (text) }
+                .choices.inline[choices.len() <= 3] {
+                    @for (choice, text) in choices {
+                        label.choice { input type="radio" name=(name) value=(choice) checked[choice == value]; (text) }
+                    }
+                }
+            }),
+            Control::Checks(choices) => group(html! {
+                .choices.many {
+                    @for (choice, text) in choices {
+                        label.choice { input type="checkbox" name={ (name) "." (choice) } checked[!input.part(name, choice).is_empty()]; (text) }
+                    }
                 }
             }),
             Control::Check => html! {
@@ -197,19 +335,34 @@ impl Field {
                 }
             },
             _ => html! {
-                .field.invalid[error.is_some()] { label for=(name) { (label) } (help) (self.input(value, &help_id, error.is_some())) }
+                .field.half[self.control != Control::Textarea].invalid[error.is_some()] { label for=(name) { (label) } (help) (self.input(page, value, &help_id, error.is_some())) }
             },
         }
     }
 
-    fn input(&self, value: &str, help: &str, invalid: bool) -> Markup {
+    fn input(&self, page: &Page, value: &str, help: &str, invalid: bool) -> Markup {
         let name = &self.name;
-        let numeric = matches!(self.control, Control::Digits | Control::Person);
-        match &self.control {
-            Control::Select(choices) => html! {
-                select id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid) {
+        let numeric = self.control == Control::Digits;
+        let select = |choices: &Choices| {
+            html! {
+                select id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid) data-search[choices.len() > PLAIN_LIST_MAX] {
                     @if self.optional || value.is_empty() { option value="" { "—" } }
-                    (options(choices, value))
+                    (options_keeping(page, choices, value))
+                }
+            }
+        };
+        let text = html! {
+            input.short[numeric || self.control == Control::Date] type="text" id=(name) name=(name) value=(value)
+                inputmode=[numeric.then_some("numeric")] spellcheck="false" aria-describedby=(help) aria-invalid=(invalid);
+        };
+        match &self.control {
+            Control::Select(choices) => select(choices),
+            Control::Country => select(&picker::countries(page)),
+            Control::Person => html! {
+                .finder data-failed=(page.t("form.find_failed")) {
+                    (text)
+                    button.button.secondary type="button" hidden { (page.t("form.find")) }
+                    div aria-live="polite" {}
                 }
             },
             Control::Textarea => {
@@ -218,11 +371,17 @@ impl Field {
             Control::File => {
                 html! { input type="file" id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid); }
             }
-            control => html! {
-                input.short[numeric || *control == Control::Date] type="text" id=(name) name=(name) value=(value)
-                    inputmode=[numeric.then_some("numeric")] spellcheck="false" aria-describedby=(help) aria-invalid=(invalid);
-            },
+            _ => text,
         }
+    }
+}
+
+/// Also lists a stored value that is no choice today, so that an untouched field keeps it.
+pub(super) fn options_keeping(page: &Page, choices: &Choices, value: &str) -> Markup {
+    let is_listed = value.is_empty() || choices.iter().any(|(choice, _)| choice == value);
+    html! {
+        (options(choices, value))
+        @if !is_listed { option value=(value) selected { (page.tf("shell.code", &[&value])) } }
     }
 }
 

@@ -15,6 +15,8 @@ use super::{BUSY, EXPIRED, FAILED, NOT_REGISTERED, Notice, OTHER_SITE, UNAVAILAB
 
 const SESSION_COOKIE: &str = "__Host-banyan-session";
 const SIGN_IN_COOKIE: &str = "__Host-banyan-sign-in";
+/// The page to return to after signing in, in hexadecimal.
+const NEXT_COOKIE: &str = "__Host-banyan-next";
 const DELETE: &str = "; Max-Age=0";
 /// A token is renewed this many seconds before it expires, so that it outlasts a forwarded call.
 const RENEW_BEFORE: i64 = 30;
@@ -52,7 +54,11 @@ impl SignIn {
     }
 
     /// The message key and path of each sign-in button. `banyan console` has its own sign-in.
-    pub(super) fn links(&self, headers: &HeaderMap) -> Vec<(&'static str, &'static str)> {
+    pub(super) fn links(
+        &self,
+        headers: &HeaderMap,
+        next: Option<&str>,
+    ) -> Vec<(&'static str, String)> {
         let offered = self
             .realms
             .iter()
@@ -61,10 +67,19 @@ impl SignIn {
             Realm::Officers => ("session.officers", "/console/sign-in/officers"),
             Realm::Citizens => ("session.citizens", "/console/sign-in/citizens"),
         });
-        links.collect()
+        let next = next.map(|it| String::from_iter(form_urlencoded::byte_serialize(it.as_bytes())));
+        let query = next.map(|it| format!("?next={it}")).unwrap_or_default();
+        links
+            .map(|(label, path)| (label, format!("{path}{query}")))
+            .collect()
     }
 
-    pub(super) async fn begin(&self, realm: &str, headers: &HeaderMap) -> Result<Response, Notice> {
+    pub(super) async fn begin(
+        &self,
+        realm: &str,
+        headers: &HeaderMap,
+        next: &str,
+    ) -> Result<Response, Notice> {
         let (sessions, callback) = self.realm(realm, headers)?;
         let secret = Secret::generate().ok_or(UNAVAILABLE)?;
         let url = sessions
@@ -72,8 +87,9 @@ impl SignIn {
             .authorization_url(&callback, &secret)
             .await
             .map_err(failure)?;
-        let cookie = set_cookie(SIGN_IN_COOKIE, &format!("{}; Max-Age=600", secret.0));
-        Ok(([cookie], Redirect::to(&url)).into_response())
+        let cookies = [(SIGN_IN_COOKIE, secret.0), (NEXT_COOKIE, hex::encode(next))]
+            .map(|(name, value)| set_cookie(name, &format!("{value}; Max-Age=600")));
+        Ok((AppendHeaders(cookies), Redirect::to(&url)).into_response())
     }
 
     pub(super) async fn complete(
@@ -110,8 +126,16 @@ impl SignIn {
         let cookies = [
             set_cookie(SESSION_COOKIE, &session.0),
             set_cookie(SIGN_IN_COOKIE, DELETE),
+            set_cookie(NEXT_COOKIE, DELETE),
         ];
-        Ok((AppendHeaders(cookies), Redirect::to("/console")).into_response())
+        let next = cookie(headers, NEXT_COOKIE)
+            .and_then(|it| String::from_utf8(hex::decode(it.0).ok()?).ok())
+            .filter(|it| crate::ui::is_console_path(it));
+        Ok((
+            AppendHeaders(cookies),
+            Redirect::to(next.as_deref().unwrap_or("/console")),
+        )
+            .into_response())
     }
 
     pub(super) fn sign_out(&self, headers: &HeaderMap) -> Response {
@@ -131,15 +155,10 @@ impl SignIn {
         let Some(session) = cookie(headers, SESSION_COOKIE) else {
             return Ok(None);
         };
-        let (clock, is_activity) = (&self.service.clock, !headers.contains_key("x-banyan-poll"));
-        let found = self
-            .realms
-            .iter()
-            .find_map(|it| Some((it, it.store.get(&session, is_activity, clock.monotonic())?)));
-        let (Sessions { provider, store }, tokens) = found.ok_or(EXPIRED)?;
+        let (Sessions { provider, store }, tokens) = self.find(&session, headers)?;
         // Held during renewal, because a refresh token may be usable only once.
         let mut tokens = tokens.lock().await;
-        let remaining = tokens.account.expires() - clock.now_ms() / 1000;
+        let remaining = tokens.account.expires() - self.service.clock.now_ms() / 1000;
         if remaining <= RENEW_BEFORE {
             match tokens.renew(provider).await {
                 Err(error) if !is_transient(&error) => {
@@ -151,6 +170,35 @@ impl SignIn {
             }
         }
         self.resolve(&tokens.account).map(Some)
+    }
+
+    /// The time until the session ends, or `None` if there is no session cookie.
+    pub(super) async fn remaining(&self, headers: &HeaderMap) -> Result<Option<Duration>, Notice> {
+        let Some(session) = cookie(headers, SESSION_COOKIE) else {
+            return Ok(None);
+        };
+        let (Sessions { store, .. }, tokens) = self.find(&session, headers)?;
+        let (tokens, clock) = (tokens.lock().await, &self.service.clock);
+        let mut left = store
+            .remaining(&session, clock.monotonic())
+            .ok_or(EXPIRED)?;
+        if tokens.refresh_token.is_none() {
+            let seconds = u64::try_from(tokens.account.expires() - clock.now_ms() / 1000);
+            left = left.min(Duration::from_secs(seconds.or(Err(EXPIRED))?));
+        }
+        Ok(Some(left))
+    }
+
+    fn find(
+        &self,
+        session: &Secret,
+        headers: &HeaderMap,
+    ) -> Result<(&Sessions, Arc<Mutex<Tokens>>), Notice> {
+        let is_activity = !headers.contains_key("x-banyan-poll");
+        let now = self.service.clock.monotonic();
+        let mut realms = self.realms.iter();
+        let found = realms.find_map(|it| Some((it, it.store.get(session, is_activity, now)?)));
+        found.ok_or(EXPIRED)
     }
 
     fn resolve(&self, account: &Account) -> Result<Arc<Authenticated>, Notice> {

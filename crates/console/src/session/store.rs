@@ -71,6 +71,13 @@ impl<T: Clone> Store<T> {
         Some(session.value.clone())
     }
 
+    pub(super) fn remaining(&self, cookie: &Secret, now: Instant) -> Option<Duration> {
+        self.lock()
+            .get(&key(cookie))?
+            .expires
+            .checked_duration_since(now)
+    }
+
     pub(super) fn remove(&self, cookie: &Secret) {
         self.lock().remove(&key(cookie));
     }

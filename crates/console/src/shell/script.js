@@ -1,21 +1,32 @@
 // Enhancements shared by all pages.
 
 /**
- * Loads the wards of the chosen province into its picker.
- * @param {HTMLSelectElement} province
- * @returns {Promise<void>}
+ * Gives each cell the heading of its column, so that a phone can show the cells stacked.
+ * @returns {void}
  */
-async function loadWards(province) {
-  const wards = province.closest(".picker").querySelector(".ward select");
-  const chosen = province.value;
-  wards.replaceChildren(new Option("—", ""));
-  if (!/^\d+$/.test(chosen)) return;
-  const options = await fetch(`/console/units/${chosen}`, { redirect: "error" })
-    .then((response) => (response.ok ? response.text() : null))
-    .catch(() => null);
-  if (province.value !== chosen) return;
-  if (options) wards.innerHTML = options;
-  else wards.replaceChildren(new Option(wards.dataset.failed, ""));
+function labelCells() {
+  for (const table of document.querySelectorAll(".table > table")) {
+    const heads = [...(table.tHead?.rows[0].cells ?? [])].map((cell) => cell.textContent);
+    for (const cell of table.querySelectorAll("tbody > tr > td:not([data-label], [colspan])")) {
+      cell.dataset.label = heads[cell.cellIndex] ?? "";
+    }
+    table.classList.toggle("stacks", heads.length > 2);
+  }
+}
+
+/**
+ * Lets a phone fold a long menu into one button, which names the current page.
+ * @param {HTMLElement} menu
+ * @returns {void}
+ */
+function foldMenu(menu) {
+  if (menu.querySelectorAll("a").length <= 3) return;
+  const textContent = menu.querySelector("[aria-current]")?.textContent ?? menu.ariaLabel;
+  const button = document.createElement("button");
+  const ariaLabel = `${menu.ariaLabel}: ${textContent}`;
+  Object.assign(button, { type: "button", className: "fold", textContent, ariaLabel, ariaExpanded: false });
+  button.addEventListener("click", () => (button.ariaExpanded = button.ariaExpanded !== "true"));
+  menu.prepend(button);
 }
 
 /**
@@ -46,18 +57,8 @@ async function keepFresh(element) {
 }
 
 document.querySelectorAll("[data-refresh]").forEach(keepFresh);
+document.querySelectorAll("nav.primary, nav.tabs").forEach(foldMenu);
+labelCells();
+new MutationObserver(labelCells).observe(document.body, { childList: true, subtree: true });
 
-document.addEventListener("change", ({ target }) => {
-  if (target.matches("[data-province]")) loadWards(target);
-});
-
-// Switching the language resubmits the form, to keep what was typed.
-document.getElementById("language")?.addEventListener("click", (event) => {
-  const form = document.querySelector("form[data-keep]");
-  if (!form) return;
-  event.preventDefault();
-  const button = document.createElement("button");
-  const formAction = event.currentTarget.href;
-  Object.assign(button, { name: "step", value: form.dataset.keep, formAction, hidden: true });
-  form.appendChild(button).click();
-});
+document.addEventListener("click", ({ target }) => target.closest("[data-print]") && print());

@@ -19,8 +19,9 @@ test("a birth is written once, markup stays text, and other roles are refused", 
     "document.number": "KS-1",
   });
   await follow(page, "Continue");
-  assert.match(await page.innerText("#birth_date-help"), /Day must be 1 to 29/);
-  assert.match(await page.innerText("#sex-help"), /required/);
+  assert.match(await page.innerText("#birth_date-help"), /day must be 1 to 29/);
+  assert.match(await page.innerText("#sex-help"), /Choose the sex/);
+  assert.match(await page.title(), /^Error: Birth/);
   await inspect(page, "birth-errors");
 
   await fill(page, { sex: "Female", birth_date: "3/2/2024" });
@@ -30,12 +31,14 @@ test("a birth is written once, markup stays text, and other roles are refused", 
   assert.deepEqual(await find(), []);
 
   // Chromium merges a fast double click into one request, so the extra one is sent by script.
+  // Its office is ignored, so both are the same command.
   const first = await page.$eval("main form", async (form) => {
-    const body = new URLSearchParams([...new FormData(form), ["step", "confirm"]]);
+    const body = new URLSearchParams([...new FormData(form), ["step", "confirm"], ["office", "C06"]]);
     return (await fetch(form.action, { method: "POST", body })).text();
   });
   await follow(page, "Confirm and save");
   const pin = await page.innerText(".panel strong");
+  await shows(page, /Lê Thị Mẫu.*03\/02\/2024[^]*What to do next[^]*Office\s+Hà Nội/);
   assert.ok(first.includes(pin));
   assert.deepEqual((await find()).map((person) => person.pin), [pin]);
 

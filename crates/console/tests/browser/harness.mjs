@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -20,6 +20,12 @@ const { chromium } = require("playwright-core");
 const axe = await readFile(require.resolve("axe-core/axe.min.js"), "utf8");
 const { BANYAN, CHROMIUM, SCREENSHOTS } = process.env;
 
+/** Options for `open`. */
+export const PHONE = { viewport: { width: 360, height: 740 } };
+
+/** @type {WeakMap<Page, () => Promise<string>>} Reads the next link that `banyan console` prints. */
+export const nextLink = new WeakMap();
+
 /** @type {WeakMap<Page, string[]>} Script errors, policy violations and PINs in URLs. */
 const faults = new WeakMap();
 
@@ -33,8 +39,8 @@ async function freePort() {
 }
 
 /**
- * One voter at each of the first `nodes` sites, on a loopback network of their own.
- * @param {1 | 3} nodes
+ * One node at each of the first `nodes` sites, on a loopback network of their own.
+ * @param {1 | 3 | 4} nodes The fourth is a provincial learner.
  * @returns {Promise<string>}
  */
 async function topology(nodes) {
@@ -43,6 +49,7 @@ async function topology(nodes) {
     ["central", "Hà Nội", "central", "01"],
     ["recovery", "Thành phố Hồ Chí Minh", "recovery", "79"],
     ["da-nang", "Đà Nẵng", "quorum", "48"],
+    ["nghe-an", "Nghệ An", "province", "40"],
   ];
   const tables = sites.slice(0, nodes).map(
     async ([name, title, role, province], at) => `
@@ -57,7 +64,7 @@ async function topology(nodes) {
       name = "${name}-1"
       site = "${name}"
       health_port = ${await freePort()}
-      role = "voter"`,
+      role = "${role === "province" ? "learner" : "voter"}"`,
   );
   return `
     timing = { heartbeat_ms = 200, election_min_ms = 1500, election_max_ms = 3000 }
@@ -105,32 +112,47 @@ class Cluster {
    * Signs in through `banyan console`, in English.
    * @param {string} principal
    * @param {import("playwright-core").BrowserContextOptions} [options]
+   * @param {string[]} [flags] For `banyan console`.
    * @returns {Promise<Page>}
    */
-  async open(principal, options = {}) {
-    const args = ["--as", principal, "--json", "console"];
+  async open(principal, options = {}, flags = []) {
+    const args = ["--as", principal, "--json", "console", ...flags];
     const child = spawn(BANYAN, args, { env: this.env, stdio: ["pipe", "pipe", "inherit"] });
     this.#consoles.push(child);
-    const line = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
-    const { url } = JSON.parse(line.value ?? "{}");
-    assert.ok(url, `banyan console printed no link: ${line.value}`);
+    const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+    const link = async () => JSON.parse((await lines.next()).value ?? "{}").url;
+    const url = await link();
+    assert.ok(url, "banyan console printed no link");
+    const page = await this.browse(url, options);
+    await page.locator("nav.primary").waitFor({ state: "attached" });
+    nextLink.set(page, link);
+    return page;
+  }
+
+  /**
+   * Opens an address in a browser without cookies.
+   * @param {string} url
+   * @param {import("playwright-core").BrowserContextOptions} [options]
+   * @returns {Promise<Page>}
+   */
+  async browse(url, options = {}) {
     this.#browser ??= await chromium.launch({
       executablePath: CHROMIUM,
       args: ["--disable-gpu", "--disable-quic"],
     });
-    const page = await this.#browser.newPage({
+    const context = await this.#browser.newContext({
       baseURL: new URL(url).origin,
       locale: "en-GB",
       viewport: { width: 1280, height: 800 },
       ...options,
     });
+    const page = await context.newPage();
     page.setDefaultTimeout(30_000);
     const seen = [];
     faults.set(page, seen);
     page.on("pageerror", (error) => seen.push(error.message));
     page.on("console", (it) => /Content.Security.Policy/.test(it.text()) && seen.push(it.text()));
     await page.goto(url);
-    await page.locator("nav.primary").waitFor({ state: "attached" });
     page.on("framenavigated", (it) => /[/=]\d{12}\b/.test(it.url()) && seen.push(it.url()));
     return page;
   }
@@ -145,6 +167,19 @@ class Cluster {
     process.kill(state.nodes[node].pid, signal);
   }
 
+  /**
+   * Restarts every node with one more section in its configuration.
+   * @param {string} section
+   * @returns {Promise<void>}
+   */
+  async configure(section) {
+    await this.banyan("cluster", "down", "--dir", this.dir);
+    for (const node of await readdir(join(this.dir, "nodes"))) {
+      await appendFile(join(this.dir, "nodes", node, "node.toml"), `\n${section}\n`);
+    }
+    await this.banyan("cluster", "up", "--dir", this.dir);
+  }
+
   /** @returns {Promise<void>} */
   async stop() {
     for (const child of this.#consoles) child.kill();
@@ -157,7 +192,7 @@ class Cluster {
 /**
  * Starts a cluster that stops with the test. `registrar@central` serves Hà Nội.
  * @param {import("node:test").TestContext} t
- * @param {{ nodes?: 1 | 3, persons?: number, abis?: boolean }} [options]
+ * @param {{ nodes?: 1 | 3 | 4, persons?: number, abis?: boolean }} [options]
  * @returns {Promise<Cluster>}
  */
 export async function startCluster(t, { nodes = 1, persons = 0, abis = false } = {}) {
@@ -196,6 +231,8 @@ export async function inspect(page, name) {
     const root = document.documentElement;
     if (root.outerHTML.includes("⟦?⟧")) problems.push("a message is missing");
     if (root.scrollWidth > root.clientWidth) problems.push("the page scrolls sideways");
+    const isCut = (table) => root.clientWidth < 576 && table.scrollWidth > table.clientWidth;
+    if ([...document.querySelectorAll(".table")].some(isCut)) problems.push("a table is cut off");
     return problems;
   });
   assert.deepEqual([...found, ...faults.get(page)].map((problem) => `${name}: ${problem}`), []);
@@ -217,6 +254,19 @@ export async function inspectBoth(page, name) {
 }
 
 /**
+ * Inspects a page at the size of a phone, and restores the size.
+ * @param {Page} page
+ * @param {string} name
+ * @returns {Promise<void>}
+ */
+export async function inspectPhone(page, name) {
+  const size = page.viewportSize();
+  await page.setViewportSize(PHONE.viewport);
+  await inspect(page, `${name}-phone`);
+  await page.setViewportSize(size);
+}
+
+/**
  * Activates a link or button and waits for the next page.
  * @param {Page} page
  * @param {string} name
@@ -225,6 +275,8 @@ export async function inspectBoth(page, name) {
 export async function follow(page, name) {
   const named = { name, exact: true };
   const control = page.getByRole("link", named).or(page.getByRole("button", named)).first();
+  const folded = page.locator(".fold[aria-expanded=false]:visible");
+  while ((await folded.count()) && !(await control.isVisible())) await folded.first().click();
   await Promise.all([page.waitForEvent("load"), control.click()]);
 }
 
@@ -236,9 +288,12 @@ export async function follow(page, name) {
  */
 export async function fill(page, values) {
   for (const [name, value] of Object.entries(values)) {
-    const control = page.locator(`[name="${name}"]`);
-    const type = await control.first().evaluate((element) => element.type);
-    if (type === "select-one") await control.selectOption({ label: value });
+    const control = page.locator(`[name="${name}"], [name="${name}[]"]`);
+    const type = await control.first().evaluate((element) => {
+      element.closest("details:not([open])")?.querySelector("summary").click();
+      return element.type;
+    });
+    if (type === "select-one") await control.first().selectOption({ label: value });
     else if (type === "radio") await control.and(page.getByLabel(value, { exact: true })).check();
     else if (type === "checkbox") await control.check();
     else await control.fill(value);
@@ -259,13 +314,16 @@ export async function shows(page, pattern) {
  * Fills in the open form, reviews it and saves it.
  * @param {Page} page
  * @param {Record<string, string>} [values]
+ * @param {{ acknowledge?: boolean }} [options]
  * @returns {Promise<void>}
  */
-export async function save(page, values = {}) {
+export async function save(page, values = {}, { acknowledge = false } = {}) {
   await fill(page, values);
-  await follow(page, "Continue");
-  await shows(page, /Check your answers/);
-  await follow(page, "Confirm and save");
+  const english = (await page.getAttribute("html", "lang")) === "en";
+  await follow(page, english ? "Continue" : "Tiếp tục");
+  await shows(page, /Check your answers|Kiểm tra lại thông tin/);
+  if (acknowledge) await fill(page, { acknowledged: true });
+  await follow(page, english ? "Confirm and save" : "Xác nhận và lưu");
 }
 
 /**

@@ -4,19 +4,22 @@
 
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::{IntoResponse as _, Response};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::{Html, IntoResponse as _, Response};
 use banyan_client::{CallError, Client, Context, Options};
 use reqwest::Url;
 
 use super::COOKIE_PREFIX;
+use super::copies::Copies;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::output::note;
 use crate::session::Session;
 
 /// The nodes' limit for uploads.
@@ -31,7 +34,18 @@ const RELAYED_HEADERS: [&str; 5] = [
     "x-banyan-poll",
 ];
 
+/// A node refuses a request that names another process here, and names its own.
+const STORE_HEADER: &str = "x-banyan-store";
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Visitor {
+    SignedIn,
+    Expired,
+    Unknown,
+}
+
 pub(super) struct Upstream {
+    copies: Mutex<Copies>,
     grpc: Client,
     identified: reqwest::Client,
     /// For visitors without a session, to whom nodes serve only notices and style sheets.
@@ -60,6 +74,7 @@ impl Upstream {
             nodes: session.node.map_or(session.nodes, |node| vec![node]),
             current: context.home().first().copied().unwrap_or(0).into(),
             patience,
+            copies: Mutex::default(),
         };
         match upstream.with_failover(|_| async { Ok(()) }).await {
             Ok(()) => Ok(upstream),
@@ -69,15 +84,14 @@ impl Upstream {
         }
     }
 
-    /// `body` is `None` for a visitor without a session, whose request goes without credentials.
-    pub(super) async fn relay(&self, head: &Parts, body: Option<Body>) -> Response {
-        let signed_in = body.is_some();
+    /// The request of a visitor without a session goes without its body and without credentials.
+    pub(super) async fn relay(&self, head: &Parts, visitor: Visitor, body: Body) -> Response {
+        let body = (visitor == Visitor::SignedIn).then_some(body);
         let Ok(body) = to_bytes(body.unwrap_or_default(), BODY_BYTES_MAX).await else {
-            let text = "Tệp vượt quá 32 MiB.\nThe upload exceeds 32 MiB.\n";
-            return (StatusCode::PAYLOAD_TOO_LARGE, text).into_response();
+            return notice(StatusCode::PAYLOAD_TOO_LARGE);
         };
         let relayed = self
-            .with_failover(|origin| self.send(origin, head, signed_in, body.clone()))
+            .with_failover(|origin| self.send(origin, head, visitor, body.clone()))
             .await;
         // A learner asks for this, because it cannot show the whole cluster.
         if relayed
@@ -87,23 +101,17 @@ impl Upstream {
             self.current.fetch_add(1, Ordering::Relaxed);
         }
         relayed.unwrap_or_else(|error| {
-            let (status, text) = if is_refusal(&error) {
-                (
-                    StatusCode::FORBIDDEN,
-                    "Truy cập bị từ chối.\nAccess is denied.",
-                )
+            note(&format!("A page could not be loaded: {error:#}"));
+            notice(if is_refusal(&error) {
+                StatusCode::FORBIDDEN
             } else {
-                let text = "Không kết nối được máy chủ. Hãy tải lại trang để thử lại.\n\
-                            No node is reachable. Reload this page to try again.";
-                (StatusCode::SERVICE_UNAVAILABLE, text)
-            };
-            (
-                status,
-                [(header::CACHE_CONTROL, "no-store")],
-                format!("{text}\n\n{error:#}\n"),
-            )
-                .into_response()
+                StatusCode::SERVICE_UNAVAILABLE
+            })
         })
+    }
+
+    fn copies(&self) -> MutexGuard<'_, Copies> {
+        self.copies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A health check precedes each attempt, so a silent node costs seconds, not a response timeout.
@@ -140,7 +148,7 @@ impl Upstream {
         &self,
         origin: String,
         head: &Parts,
-        signed_in: bool,
+        visitor: Visitor,
         body: Bytes,
     ) -> Result<Response> {
         let mut url = Url::parse(&origin)?;
@@ -150,29 +158,99 @@ impl Upstream {
         if url.path().split('/').nth(1) != Some("console") {
             return Ok(StatusCode::NOT_FOUND.into_response());
         }
+        let signed_in = visitor == Visitor::SignedIn;
         let client = if signed_in {
             &self.identified
         } else {
             &self.anonymous
         };
-        let mut request = client
-            .request(head.method.clone(), url.clone())
-            .headers(relayed_headers(&head.headers))
-            .header(header::ORIGIN, url.origin().ascii_serialization())
-            .header("x-banyan-loopback", "1");
-        if let Some(token) = self.grpc.context().token().filter(|_| signed_in) {
-            request = request.bearer_auth(token.current()?);
+        let token = self.grpc.context().token().filter(|_| signed_in);
+        let token = token.map(|token| token.current()).transpose()?;
+        let send =
+            |method: Method, url: Url, headers: HeaderMap, store: &HeaderValue, body: Bytes| {
+                let mut request = client
+                    .request(method, url.clone())
+                    .headers(headers)
+                    .header(header::ORIGIN, url.origin().ascii_serialization())
+                    .header(
+                        "x-banyan-loopback",
+                        if visitor == Visitor::Expired {
+                            "expired"
+                        } else {
+                            "1"
+                        },
+                    )
+                    .header(STORE_HEADER, store);
+                if let Some(token) = &token {
+                    request = request.bearer_auth(token);
+                }
+                let sent = request.body(body).send();
+                async { sent.await.map_err(reqwest::Error::without_url) }
+            };
+        let relay = |store: &HeaderValue| {
+            send(
+                head.method.clone(),
+                url.clone(),
+                relayed_headers(&head.headers),
+                store,
+                body.clone(),
+            )
+        };
+        let holder = self.copies().holder.clone();
+        let mut response = relay(&holder.unwrap_or(HeaderValue::from_static("none"))).await?;
+        if let Some(store) = response.headers().get(STORE_HEADER).cloned() {
+            let batches = self.copies().batches();
+            for batch in batches {
+                let drafts = url.join("/console/drafts")?;
+                send(Method::POST, drafts, HeaderMap::new(), &store, batch.into())
+                    .await?
+                    .error_for_status()?;
+            }
+            self.copies().holder = Some(store.clone());
+            response = relay(&store).await?;
+            anyhow::ensure!(
+                !response.headers().contains_key(STORE_HEADER),
+                "the node has restarted"
+            );
         }
-        let response = request
-            .body(body)
-            .send()
-            .await
-            .map_err(reqwest::Error::without_url)?;
         let (status, mut headers) = (response.status(), response.headers().clone());
+        if let Some(copy) = headers.remove("x-banyan-view") {
+            self.copies()
+                .keep(&String::from_utf8_lossy(copy.as_bytes()));
+        }
         headers.remove(header::CONNECTION);
         headers.remove(header::TRANSFER_ENCODING);
         Ok((status, headers, Body::from(response.bytes().await?)).into_response())
     }
+}
+
+/// A page in both languages for a request that no node has served.
+fn notice(status: StatusCode) -> Response {
+    let [title, help, english_title, english_help] = match status {
+        StatusCode::PAYLOAD_TOO_LARGE => [
+            "Tệp vượt quá 32 MiB",
+            "Hãy quay lại và chọn tệp nhỏ hơn.",
+            "The upload exceeds 32 MiB",
+            "Go back and choose a smaller file.",
+        ],
+        StatusCode::FORBIDDEN => [
+            "Truy cập bị từ chối",
+            "Hãy liên hệ cán bộ quản trị.",
+            "Access is denied",
+            "Contact your administrator.",
+        ],
+        _ => [
+            "Không kết nối được máy chủ",
+            "Bản nháp của bạn vẫn được giữ. Hãy tải lại trang sau ít phút.",
+            "The registry cannot be reached",
+            "Your drafts are kept. Reload this page in a few minutes.",
+        ],
+    };
+    let page = format!(
+        include_str!("notice.html"),
+        title, help, english_title, english_help
+    );
+    (status, [(header::CACHE_CONTROL, "no-store")], Html(page)).into_response()
 }
 
 fn is_refusal(error: &anyhow::Error) -> bool {

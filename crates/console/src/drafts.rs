@@ -1,0 +1,108 @@
+//! Drafts of forms, and the redirect after every POST.
+//!
+//! A node remembers what each user posted as a *view*, which the browser knows only by a random id.
+//! A draft is the view of a form that is not saved yet.
+
+mod redirect;
+mod store;
+mod visit;
+
+use axum::Extension;
+use axum::body::Bytes;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use maud::{Markup, html};
+
+use crate::{Input, Page, ui};
+pub(crate) use redirect::after_post;
+pub(crate) use store::Views;
+use store::{DRAFT_DAYS, DRAFTS_MAX, Stage, View};
+pub(crate) use visit::{Step, Visit};
+
+/// The user's drafts, newest first.
+pub(crate) fn list(page: &Page) -> Markup {
+    let drafts = page.views().drafts(&owner(page), page.now_ms());
+    let rows = html! {
+        @for draft in &drafts {
+            @let input = Input::parse(&draft.values);
+            @let unconfirmed = input.checked("unconfirmed");
+            @let step = if unconfirmed { Step::Review } else { Step::Edit };
+            tr {
+                th scope="row" {
+                    a href=(visit::address(&draft.path, &draft.id, Some(step))) { (page.t(&draft.title)) }
+                    @if unconfirmed { " " span.tag.warn { (page.t("draft.unconfirmed")) } }
+                }
+                td { (ui::join(" · ", [input.get("name"), &input.digits("pin"), input.get("document.number")])) }
+                td { (ui::time(draft.changed_ms)) }
+                td {
+                    form method="post" action={ "/console/drafts/" (draft.id) "/discard" } {
+                        button.link { (page.t("draft.discard")) }
+                    }
+                }
+            }
+        }
+    };
+    let heads = ["draft.form", "draft.about", "draft.changed", "draft.action"];
+    html! {
+        @if !drafts.is_empty() {
+            section id="drafts" {
+                h2 { (page.t("draft.title")) " (" (drafts.len()) ")" }
+                p.hint { (page.tf("draft.limits", &[&DRAFTS_MAX, &DRAFT_DAYS])) }
+                (ui::table(page.t("draft.title"), &heads.map(|key| page.t(key)), rows))
+            }
+        }
+    }
+}
+
+/// Keeps a form while it is being typed. The query names the form.
+pub(crate) async fn keep(page: Page, Path(id): Path<String>, body: Bytes) -> Response {
+    let form = Input::parse(page.uri.query().unwrap_or_default());
+    let view = View {
+        id,
+        owner: owner(&page),
+        path: form.get("path").to_owned(),
+        title: form.get("title").to_owned(),
+        stage: Stage::Draft,
+        values: visit::answers(&Input::parse(&body)),
+        ..View::default()
+    };
+    let is_form = page.language.find(&view.title).is_some();
+    match is_form
+        .then(|| page.views().put(view, page.now_ms()))
+        .flatten()
+    {
+        Some(kept) => (StatusCode::NO_CONTENT, Extension(kept)).into_response(),
+        None => StatusCode::UNPROCESSABLE_ENTITY.into_response(),
+    }
+}
+
+/// Leaves an empty view behind, which replaces the copies on other nodes.
+pub(crate) async fn discard(page: Page, Path(id): Path<String>) -> Response {
+    let view = View {
+        id,
+        owner: owner(&page),
+        path: "/console".to_owned(),
+        ..View::default()
+    };
+    let kept = page.views().put(view, page.now_ms());
+    (kept.map(Extension), ui::redirect("/console")).into_response()
+}
+
+/// Takes the copies that `banyan console` brings from another node, one on each line.
+pub(crate) async fn restore(page: Page, body: Bytes) -> StatusCode {
+    let (lines, owner) = (body.split(|byte| *byte == b'\n'), owner(&page));
+    let views = lines.filter_map(|line| serde_json::from_slice::<View>(line).ok());
+    for view in views.filter(|view| view.owner == owner) {
+        page.views().restore(view, page.now_ms());
+    }
+    StatusCode::NO_CONTENT
+}
+
+/// An officer who gets another role or area loses the views of the old one.
+fn owner(page: &Page) -> String {
+    let (principal, role) = (&page.actor().principal, &page.actor().role);
+    let area = role.area();
+    let area = area.as_ref().map_or("", |area| area.as_str());
+    format!("{} {area} {}", role.word(), principal.as_str())
+}
