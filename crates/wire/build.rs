@@ -9,13 +9,17 @@ use prost_types::DescriptorProto;
 /// Every file that this crate compiles, relative to the proto folder.
 const FILES: &[&str] = &[
     "banyan/v1/person.proto",
+    "banyan/v1/attachment.proto",
     "banyan/v1/card.proto",
     "banyan/v1/directory.proto",
     "banyan/v1/draft.proto",
     "banyan/v1/identification.proto",
     "banyan/v1/statistics.proto",
     "banyan/v1/confirmation.proto",
+    "banyan/v1/document.proto",
+    "banyan/v1/move.proto",
     "banyan/v1/overview.proto",
+    "banyan/v1/work.proto",
     "banyan/v1/registry.proto",
     "banyan/v1/cluster.proto",
     "banyan/v1/upgrade.proto",
@@ -43,6 +47,7 @@ const WITH_DEBUG: &[&str] = &[
     // Outcomes and errors
     "v1.BatchAnswer",
     "v1.CallAnswer",
+    "v1.Cause",
     "v1.ErrorDetail",
     "v1.FieldFault",
     "v1.Outcome",
@@ -104,6 +109,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut config = tonic_prost_build::Config::new();
     config.enable_type_names();
     for name in [
+        "Cause",
         "DirectoryEntry",
         "Organisation",
         "Officer",
@@ -116,6 +122,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         "ListSubscriptionsResponse",
         "ChangeSubscriptionResponse",
         "ChangeTopicResponse",
+        "IssuedDocument",
+        "DocumentFact",
     ] {
         let derive = "#[derive(serde::Serialize, schemars::JsonSchema)]";
         config.type_attribute(format!(".banyan.v1.{name}"), derive);

@@ -298,6 +298,7 @@ mod tests {
         detail.faults.push(v1::FieldFault {
             field: "pin".into(),
             message: "must be 12 digits".into(),
+            cause: None,
         });
         let text = Failure::refused(&detail).text();
         for part in [
@@ -317,7 +318,7 @@ mod tests {
             code: Code::PersonNotFound.label().to_owned(),
             name: Code::PersonNotFound.name().to_owned(),
             message: "no such person".to_owned(),
-            faults: Vec::new(),
+            ..Default::default()
         };
         assert_eq!(Failure::rejected(&rejected).exit, Exit::NotFound);
     }

@@ -3,11 +3,13 @@
 use axum::Extension;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use banyan_domain::Role;
+use banyan_wire::command::command_from_wire;
 use banyan_wire::errors::Kind;
-use banyan_wire::v1::ErrorDetail;
+use banyan_wire::v1::{self, ErrorDetail};
 use maud::html;
 
-use crate::Page;
+use crate::{Page, person};
 
 pub(crate) type Reply = Result<Response, Failure>;
 
@@ -55,6 +57,50 @@ pub(crate) fn is_temporary(detail: &ErrorDetail) -> bool {
             .is_none_or(|code| matches!(code.kind(), Kind::Unavailable | Kind::Fault))
 }
 
+/// What is wrong with a command: the path of a field, if any, and a sentence that names the persons.
+pub(crate) async fn problems(
+    page: &Page,
+    command: &v1::Command,
+    detail: &ErrorDetail,
+) -> Vec<(String, String)> {
+    if detail.causes.is_empty() && detail.faults.is_empty() {
+        return vec![(String::new(), page.error_text(detail))];
+    }
+    if detail.causes.is_empty() || detail.faults.len() > 1 {
+        let faults = detail.faults.iter();
+        return faults
+            .map(|it| (it.field.clone(), page.language.fault_text(detail, it)))
+            .collect();
+    }
+    let parties = command_from_wire(command)
+        .map(|(_, it)| it.parties())
+        .unwrap_or_default();
+    let field = detail.faults.first().map_or("", |it| &it.field);
+    let mut problems = Vec::new();
+    for cause in &detail.causes {
+        let mut names = Vec::new();
+        let is_named = |path| cause.persons.contains(path) && page.actor().role != Role::Citizen;
+        for (path, whose) in &parties {
+            // Errors carry no personal data, so the name comes from an ordinary, logged read.
+            if is_named(path)
+                && let Ok(Some(found)) = page.look_up(&whose.text()).await
+            {
+                names.push(format!("{} ({})", person::name(&found), whose.text()));
+            }
+        }
+        if let Some(v1::command::Kind::ConfirmMove(it)) = &command.kind {
+            names.extend(crate::counter::moves::name_at(page, it.number, field).await);
+        }
+        names.dedup();
+        let text = page.language.explain(detail, Some(cause));
+        problems.push((
+            field.to_owned(),
+            crate::ui::join(": ", [names.join(", "), text]),
+        ));
+    }
+    problems
+}
+
 /// Replaces an error response that is not HTML, including axum's own, with an error page.
 pub(crate) fn render(page: &Page, response: Response) -> Response {
     let status = response.status();
@@ -75,7 +121,7 @@ pub(crate) fn render(page: &Page, response: Response) -> Response {
             @if let Some(detail) = detail {
                 p.lead { (page.error_text(detail)) }
                 @if is_temporary(detail) { p { (page.t("failure.reload")) } }
-                p.muted { (page.tf("failure.code", &[&detail.code])) }
+                @if page.actor().role == Role::Operator { p.muted { (page.tf("failure.code", &[&detail.code])) } }
             } @else {
                 p.lead { (page.t(if status.is_server_error() { "failure.retry" } else { "failure.check_address" })) }
             }

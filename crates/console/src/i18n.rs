@@ -1,14 +1,13 @@
 //! Languages and message catalogues. A catalogue line reads `key | English | Vietnamese`.
 
+mod errors;
+
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::LazyLock;
 
 use axum::http::{HeaderMap, Uri, header};
-use banyan_wire::errors::Code;
-use banyan_wire::v1::ErrorDetail;
 
-use crate::failure::is_temporary;
 use crate::group::GROUPS;
 
 const COOKIE: &str = "banyan_lang=";
@@ -102,44 +101,6 @@ impl Language {
         }
         text
     }
-
-    /// Describes an error. A catalogue text that ends in a colon is followed by the broken rules.
-    pub(crate) fn error_text(self, detail: &ErrorDetail) -> String {
-        match self.find(&detail.name) {
-            Some(text) if text.ends_with(':') => format!("{text} {}", self.rules(&detail.message)),
-            Some(text) => text.to_owned(),
-            None if is_temporary(detail) => self.t("failure.retry").to_owned(),
-            None => self.rules(&detail.message),
-        }
-    }
-
-    /// Describes the fault of one field.
-    pub(crate) fn fault_text(self, detail: &ErrorDetail, message: &str) -> String {
-        match detail.known_code() {
-            Some(Code::InvalidFields) => self.rules(message),
-            _ => self.error_text(detail),
-        }
-    }
-
-    /// Turns a service message, which is English, into a sentence. For Vietnamese, it lists the
-    /// `rule` entries whose English text occurs in the message; without one, it stays English.
-    pub(crate) fn rules(self, message: &str) -> String {
-        let translated: Vec<&str> = MESSAGES
-            .iter()
-            .filter(|(key, [english, _])| {
-                self == Self::Vietnamese && key.starts_with("rule.") && message.contains(english)
-            })
-            .map(|(_, [_, vietnamese])| *vietnamese)
-            .collect();
-        let text = if translated.is_empty() {
-            message.to_owned()
-        } else {
-            translated.join("; ")
-        };
-        let mut letters = text.trim_end_matches('.').chars();
-        let first = letters.next().into_iter().flat_map(char::to_uppercase);
-        first.chain(letters).chain(['.']).collect()
-    }
 }
 
 fn lines() -> impl Iterator<Item = &'static str> {
@@ -156,4 +117,4 @@ fn parse(line: &str) -> Option<(&str, [&str; 2])> {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -10,6 +10,7 @@
 #![deny(missing_docs)]
 
 mod apply;
+pub mod attachments;
 pub mod cards;
 mod command;
 mod compat;
@@ -18,8 +19,10 @@ pub mod drafts;
 pub mod indexes;
 pub mod law;
 pub mod limits;
+pub mod moves;
 mod persons;
 pub mod policy;
+pub mod reasons;
 mod residence;
 mod state;
 pub mod statistics;
@@ -27,7 +30,8 @@ mod units;
 mod values;
 
 pub use apply::{
-    ApplyContext, LookUp, apply, dated_key, expire, migrate, migrate_families, prefetch_keys,
+    ApplyContext, LookUp, apply, dated_key, expire, migrate, migrate_families, persons_concerned,
+    prefetch_keys,
 };
 pub use command::idempotency::{IdempotencyKey, KeyValidity};
 pub use command::metadata::{CommandFamily, CommandMetadata, CommandName, Submitters};

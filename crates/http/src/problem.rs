@@ -3,7 +3,7 @@
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use banyan_wire::errors::Code;
-use banyan_wire::v1::ErrorDetail;
+use banyan_wire::v1::{Cause, ErrorDetail};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -19,6 +19,9 @@ pub(crate) struct Problem {
     /// For example BNY-0101. `banyan explain CODE` describes it.
     code: String,
     faults: Vec<Fault>,
+    /// One for each broken rule.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    causes: Vec<Cause>,
     /// The write may have taken effect. Repeat it with the same key to find out.
     outcome_unknown: bool,
 }
@@ -27,6 +30,8 @@ pub(crate) struct Problem {
 struct Fault {
     field: String,
     message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<Cause>,
 }
 
 impl Problem {
@@ -42,8 +47,10 @@ impl Problem {
                 .map(|it| Fault {
                     field: it.field,
                     message: it.message,
+                    cause: it.cause,
                 })
                 .collect(),
+            causes: detail.causes.clone(),
             outcome_unknown: detail.outcome_unknown,
         }
     }

@@ -3,9 +3,12 @@
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
 use banyan_wire::json::access;
+use banyan_wire::json::attachments::{Attachment, Attachments};
 use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::directory;
 use banyan_wire::json::identification;
+use banyan_wire::json::imports::ImportSummary;
+use banyan_wire::json::moves::MovePage;
 use banyan_wire::json::residence::{Residence, Task};
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
@@ -53,13 +56,7 @@ impl Sent {
             (Some(outcome::Result::Accepted(it)), Some((key, dry_run))) => {
                 Ok(Accepted::of(outcome, &it, key, dry_run))
             }
-            (Some(outcome::Result::Rejected(it)), _) => Err(ErrorDetail {
-                code: it.code,
-                name: it.name,
-                message: it.message,
-                faults: it.faults,
-                ..ErrorDetail::default()
-            }),
+            (Some(outcome::Result::Rejected(it)), _) => Err(ErrorDetail::rejected(it)),
             _ => Err(ErrorDetail::new(
                 Code::OutcomeUnknown,
                 "the leader returned no outcome",
@@ -136,7 +133,9 @@ shapes! {
     ChangeCustomersResponse as v1::ChangeCustomersResponse = Ok(it);
     ApproveIdentificationResponse as identification::SearchApproved = Ok(Self::Shape::of(it));
     IdentifyResponse as identification::Identification = Ok(Self::Shape::of(it));
+    ListAttachmentsResponse as Attachments = Ok(Self::Shape::of(&it));
     ListDraftsResponse as drafts::DraftPage = Ok(Self::Shape::of(it));
+    ListMovesResponse as MovePage = Ok(Self::Shape::of(it));
     ListCorrectionsResponse as directory::CorrectionPage = Ok(Self::Shape::of(it));
 }
 
@@ -160,6 +159,7 @@ shapes! {
         persons: Vec<Person> = each(&it.persons, Person::of),
         matches: Vec<Vec<&'static str>> = differences(&it),
         approximate: bool = it.approximate,
+        total: Option<u32> = given(it.total),
         more: bool = it.more,
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
@@ -212,9 +212,45 @@ shapes! {
         cursor: Option<String> = given(it.cursor),
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
+    ListWorkResponse => WorkPage {
+        items: Vec<WorkItem> = list(it.items, sent)?,
+        cursor: Option<String> = given(it.cursor),
+        counts: Vec<WorkCount> = list(it.counts, sent)?,
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    WorkCount => WorkCount {
+        queue: String = word(it.queue().as_str_name(), "WORK_QUEUE_"),
+        items: u64 = it.items,
+        at_least: bool = it.at_least,
+    }
+    WorkItem => WorkItem {
+        person: Option<Person> = it.person.as_ref().map(Person::of),
+        task: Option<Task> = it.task.as_ref().map(Task::of),
+        card: Option<cards::Card> = it.card.as_ref().map(cards::Card::of),
+        findings: Vec<String> =
+            it.findings().map(|it| word(it.as_str_name(), "FINDING_KIND_")).collect(),
+        correction: Option<directory::Correction> = it.correction.map(directory::Correction::of),
+        command: Option<String> = given(it.command),
+        time: Option<String> = banyan_wire::json::timestamp(it.time_ms),
+    }
     ListCustomersResponse => CustomerPage {
         pins: Vec<String> = it.pins,
         cursor: Option<String> = given(it.cursor),
+    }
+    ListImportsResponse => ImportPage {
+        imports: Vec<ImportSummary> = each(&it.imports, ImportSummary::of),
+        cursor: Option<u64> = given(it.cursor),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
+    }
+    PutAttachmentResponse => Uploaded {
+        upload: String = it.upload,
+        id: String = it.id,
+        version: u32 = it.version,
+    }
+    GetAttachmentResponse => AttachedFile {
+        attachment: Option<Attachment> = it.attachment.as_ref().map(Attachment::of),
+        content: String = token(&it.content).unwrap_or_default(),
+        as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     PutCardImagesResponse => Stored {}
     VerifyCardHolderResponse => HolderCheck {
@@ -234,6 +270,7 @@ shapes! {
         orphans: u64 = it.orphans,
         repaired: u64 = it.repaired,
         damaged_cards: Vec<u64> = it.damaged_cards,
+        damaged_attachments: Vec<String> = it.damaged_attachments,
         unreachable_sites: Vec<String> = it.unreachable_sites,
         next_page: Option<u64> = given(it.next_page),
     }
@@ -270,5 +307,6 @@ fn position(position: v1::ImagePosition) -> String {
 
 // Declared after `shapes!`, which they use.
 pub(crate) mod confirmation;
+pub(crate) mod documents;
 pub(crate) mod drafts;
 pub(crate) mod overview;

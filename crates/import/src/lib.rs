@@ -4,6 +4,7 @@
 
 pub mod forms;
 pub mod pipeline;
+pub mod reasons;
 pub mod reforms;
 pub mod table;
 pub mod values;

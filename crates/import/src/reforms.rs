@@ -7,6 +7,7 @@ use banyan_wire::v1;
 
 use crate::forms::{HeaderFault, OpenError};
 use crate::pipeline::Fault;
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{ZEROS_LOST, is_digits, is_one_of, same_words};
 
@@ -135,7 +136,7 @@ fn check(column: &str, cell: &str, ends: bool) -> Result<(), String> {
         "reform" | "name" => Ok(()),
         "unit" => check_code(cell),
         _ if cell.is_empty() => Ok(()),
-        _ if ends => Err("must be empty: a unit without a name ends and inherits nothing".into()),
+        _ if ends => Err(reasons::REFORM_ENDS.into()),
         "above" => check_code(cell),
         _ => codes(cell).try_for_each(check_code),
     }
@@ -143,10 +144,12 @@ fn check(column: &str, cell: &str, ends: bool) -> Result<(), String> {
 
 /// Codes are never padded here, because only the width tells a ward from a province.
 fn check_code(code: &str) -> Result<(), String> {
-    let rule = "must be a code of 2, 3 or 5 digits";
+    let rule = reasons::REFORM_CODE;
     match AreaCode::parse(code) {
         Ok(_) => Ok(()),
-        Err(_) if is_digits(code) && code.len() < 5 => Err(format!("{rule}; {ZEROS_LOST}")),
+        Err(_) if is_digits(code) && code.len() < 5 => {
+            Err(reasons::fill(reasons::REFORM_ZEROS, &[&ZEROS_LOST]))
+        }
         Err(_) => Err(rule.to_owned()),
     }
 }

@@ -20,6 +20,7 @@ use std::io::{self, BufRead};
 use std::sync::Arc;
 
 use crate::forms::{LINE_BYTES_MAX, OpenError};
+use crate::reasons;
 pub use child::isolate_workbooks;
 use sheet::Marks;
 use splitter::Splitter;
@@ -84,7 +85,7 @@ impl<R: BufRead> Table<R> {
         match <[Self; 1]>::try_from(Self::open_all(input, options, &|| false)?) {
             Ok([table]) => Ok(table),
             Err(tables) if tables.is_empty() => Err(OpenError::Empty),
-            Err(_) => Err(OpenError::Malformed("--sheet must name one sheet".into())),
+            Err(_) => Err(OpenError::Malformed(reasons::ONE_SHEET.into())),
         }
     }
 
@@ -144,9 +145,9 @@ impl<R: BufRead> Table<R> {
             let cells = self.splitter.iter().flat_map(Splitter::cells);
             let numbers = cells.filter(|cell| cell.bytes().any(|byte| byte.is_ascii_digit()));
             if numbers.count() >= 3 {
-                return Err(OpenError::Malformed(format!(
-                    "line {} looks like data, but the header is on line {line}: move or delete it",
-                    self.record.line
+                return Err(OpenError::Malformed(reasons::fill(
+                    reasons::ABOVE_HEADER,
+                    &[&self.record.line, &line],
                 )));
             }
         }
@@ -234,26 +235,21 @@ impl<R: BufRead> Table<R> {
     /// The record as text, or why it is unreadable.
     pub(crate) fn text(&self) -> Result<&str, String> {
         if self.record.too_long {
-            return Err(format!("line is longer than {LINE_BYTES_MAX} bytes"));
+            return Err(reasons::fill(reasons::LINE_LONG, &[&LINE_BYTES_MAX]));
         }
-        std::str::from_utf8(&self.record.raw).map_err(|error| {
-            format!(
-                "byte {} of the line is not UTF-8: save the file as UTF-8 or .xlsx, or name its \
-                 encoding, as in --encoding windows-1258",
-                error.valid_up_to() + 1
-            )
-        })
+        std::str::from_utf8(&self.record.raw)
+            .map_err(|error| reasons::fill(reasons::NOT_UTF8, &[&(error.valid_up_to() + 1)]))
     }
 
     /// One cell for each column of the header, or why the record is unreadable.
     pub(crate) fn cells(&self) -> Result<impl Iterator<Item = &str>, String> {
         self.text()?;
         let splitter = self.splitter.as_ref().filter(|splitter| splitter.count > 0);
-        let splitter = splitter.ok_or("quotation mark is not closed in its row")?;
+        let splitter = splitter.ok_or(reasons::QUOTE)?;
         let (found, width) = (splitter.count, self.width);
         // A workbook omits trailing empty cells. In text, another width may mean shifted cells.
         if width > 0 && (found > width || (found < width && self.sheet.is_none())) {
-            return Err(format!("row has {found} fields, the header {width}"));
+            return Err(reasons::fill(reasons::WIDTH, &[&found, &width]));
         }
         Ok(splitter
             .cells()
@@ -267,17 +263,10 @@ impl<R: BufRead> Table<R> {
         }
         let is_date = cell.find('-') == Some(4) && crate::values::date(cell).is_ok();
         match cell {
-            sheet::NO_VALUE => Err("the cell holds a formula error or a time of day"),
-            sheet::YEAR_OR_DATE => {
-                Err("may be a year in a cell formatted as a date: retype it in a text cell")
-            }
-            _ if takes_date && cell.contains(sheet::EITHER) => Err(
-                "the spreadsheet may have swapped day and month, because it left dates with later \
-                 days as text: retype the date in a text cell",
-            ),
-            _ if is_date && !takes_date => {
-                Err("the spreadsheet has turned this into a date: retype it in a text cell")
-            }
+            sheet::NO_VALUE => Err(reasons::FORMULA),
+            sheet::YEAR_OR_DATE => Err(reasons::YEAR_AS_DATE),
+            _ if takes_date && cell.contains(sheet::EITHER) => Err(reasons::SWAPPED),
+            _ if is_date && !takes_date => Err(reasons::TURNED_DATE),
             _ => Ok(()),
         }
     }

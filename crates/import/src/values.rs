@@ -1,5 +1,7 @@
 //! Parsers for the cells of files: those of [`banyan_wire::text`], and what only files need.
 
+use crate::reasons;
+
 mod date_order;
 mod font;
 mod place;
@@ -23,10 +25,10 @@ pub(crate) fn personal_number(text: &str, width: usize) -> Result<String, String
     let number = compact(text);
     if is_digits(&number) && !number.starts_with('0') && (width - 2..width).contains(&number.len())
     {
-        return Err(format!("must be {width} digits; {ZEROS_LOST}"));
+        return Err(reasons::fill(reasons::ZEROS, &[&width, &ZEROS_LOST]));
     }
     if number.contains("E+") || number.contains("e+") {
-        return Err("was rounded by a spreadsheet: format the column as text and retype it".into());
+        return Err(reasons::ROUNDED.into());
     }
     Ok(number)
 }

@@ -220,6 +220,7 @@ impl Request {
                 name,
                 mut message,
                 faults,
+                causes,
             })) => {
                 if code == Code::DocumentInsufficient.label() {
                     message += "; name the document in the header Banyan-Document";
@@ -229,6 +230,7 @@ impl Request {
                     name,
                     message,
                     faults,
+                    causes,
                     ..Default::default()
                 }
                 .into())

@@ -5,6 +5,7 @@ pub(crate) mod monthly;
 use std::cmp::Reverse;
 
 use banyan_domain::policy::{Action, Resource, decide};
+use banyan_domain::reasons;
 use banyan_domain::statistics::{AGE_GROUP_YEARS, AGE_GROUPS, FIRST_YEAR, Figures, Report};
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, FeatureLevel, Timestamp, UnitsOn, ValueFault, View,
@@ -104,8 +105,14 @@ fn unit_in_force(units: UnitsOn<'_>, code: &str) -> Result<Option<AreaCode>, Val
     let unit = AreaCode::parse(code)?;
     match units.today(unit) {
         Some(today) if today == unit => Ok(Some(unit)),
-        Some(today) => Err(ValueFault::new(format!("{unit} is now part of {today}"))),
-        None => Err(ValueFault::new(format!("no unit has the code {unit}"))),
+        Some(today) => Err(ValueFault::new(reasons::fill(
+            reasons::UNIT_MERGED,
+            &[&unit, &today],
+        ))),
+        None => Err(ValueFault::new(reasons::fill(
+            reasons::UNIT_UNKNOWN,
+            &[&unit],
+        ))),
     }
 }
 
@@ -113,8 +120,9 @@ fn year(asked: u32, last: u16) -> Result<Option<u16>, ValueFault> {
     match u16::try_from(asked) {
         Ok(0) => Ok(None),
         Ok(year) if (FIRST_YEAR..=last).contains(&year) => Ok(Some(year)),
-        _ => Err(ValueFault::new(format!(
-            "must be {FIRST_YEAR} to {last}, got {asked}"
+        _ => Err(ValueFault::new(reasons::fill(
+            reasons::REPORT_YEAR,
+            &[&FIRST_YEAR, &last, &asked],
         ))),
     }
 }

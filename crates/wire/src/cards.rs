@@ -7,6 +7,7 @@ use banyan_domain::cards::{
     CardId, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard, MissingReason,
     ReviewDecision,
 };
+use banyan_domain::reasons;
 use banyan_domain::{
     AreaCode, FieldFault, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp,
     ValueFault, VersionNumber,
@@ -50,9 +51,7 @@ pub fn given<T: Default + PartialEq>(value: T) -> Option<T> {
 }
 
 pub(crate) fn read_hash(bytes: &[u8]) -> Result<Hash, ValueFault> {
-    bytes
-        .try_into()
-        .map_err(|_| ValueFault::new("must be 32 bytes"))
+    bytes.try_into().map_err(|_| ValueFault::new(reasons::HASH))
 }
 
 pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<FieldFault>> {
@@ -75,7 +74,7 @@ pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<Fie
         };
         let field = position.word();
         if !seen.insert((position, image.hash.is_empty())) {
-            gather.add(&field, "is given twice");
+            gather.add(&field, reasons::GIVEN_TWICE);
         }
         let reason = gather.maybe_code(&field, image.missing, MissingReason::from_code);
         capture

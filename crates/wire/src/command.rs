@@ -10,6 +10,8 @@ mod void;
 
 use std::num::NonZeroU64;
 
+use banyan_domain::moves::MoveAnswer;
+use banyan_domain::reasons;
 use banyan_domain::{
     Actor, AllotPin, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson,
     DuplicateStep, EndLink, Envelope, Ethnicity, FieldFault, Fingerprint, IdempotencyKey, ImportId,
@@ -24,6 +26,7 @@ use crate::directory;
 use crate::drafts;
 use crate::gather::Gather;
 use crate::internal_v1::{self, CommandEnvelope};
+use crate::moves;
 use crate::person::{
     date_to_wire, death_to_wire, document_to_wire, name_to_wire, nationalities_to_wire,
     person_data_to_wire, pin_to_wire, place_to_wire, read_date, read_death, read_document,
@@ -32,7 +35,7 @@ use crate::person::{
 };
 use crate::v1::{self, command::Kind};
 
-pub(crate) use residence::words;
+pub(crate) use residence::{read_to_head, words};
 pub(crate) use units::read_reform;
 pub use units::reform_to_wire;
 
@@ -69,7 +72,7 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
     if legal_basis == Some(LegalBasis::IdentityCard)
         && !matches!(command.kind, Some(Kind::Card(_) | Kind::ConfigureCards(_)))
     {
-        gather.add("legal_basis", "is only allowed for card commands");
+        gather.add("legal_basis", reasons::CARDS_ONLY);
     }
     let document = gather.required("document", command.document.as_ref(), read_document);
     let kind = gather.required("kind", command.kind.as_ref(), |_| Ok(()));
@@ -96,6 +99,12 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
                 Kind::EndGuardianship(end) => read_end(RelationshipKind::Guardianship, end),
                 Kind::RegisterHousehold(register) => residence::read_household(register),
                 Kind::JoinHousehold(join) => residence::read_join(join),
+                Kind::RequestMove(request) => moves::read_request(request)
+                    .map(Box::new)
+                    .map(Command::RequestMove),
+                Kind::ConfirmMove(answer) => moves::read_answer(MoveAnswer::Confirm, answer),
+                Kind::RefuseMove(answer) => moves::read_answer(MoveAnswer::Refuse, answer),
+                Kind::WithdrawMove(answer) => moves::read_answer(MoveAnswer::Withdraw, answer),
                 Kind::EndResidence(end) => residence::read_end_residence(end),
                 Kind::RegisterStay(register) => residence::read_stay(register),
                 Kind::EndStay(end) => residence::read_end_stay(end),
@@ -115,6 +124,8 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
                     .map(Command::SaveDraft),
                 Kind::SearchApproval(approval) => directory::read_approval(approval),
                 Kind::ReservePin(reserve) => drafts::read_reservation(reserve),
+                Kind::AttachScan(scan) => crate::attachments::read_attach(scan),
+                Kind::WithdrawScan(scan) => crate::attachments::read_withdraw(scan),
                 Kind::NameOfficer(name) => officer::read(name),
                 Kind::RequestVoid(record) => void::read(VoidStep::Request, record),
                 Kind::ConfirmVoid(record) => void::read(VoidStep::Confirm, record),
@@ -144,7 +155,7 @@ fn read_register_person(register: &v1::RegisterPerson) -> Result<Command, Faults
     let data = gather.required("data", register.data.as_ref(), read_person_data);
     let pin = gather.optional("pin", &register.pin, Pin::parse);
     if register.pin_later && !register.pin.is_empty() {
-        gather.add("pin_later", "must not be set with a number");
+        gather.add("pin_later", reasons::PIN_AND_LATER);
     }
     let number = match pin {
         Some(pin) => Numbering::Issued(pin),
@@ -317,7 +328,7 @@ fn read_end(bond: RelationshipKind, end: &v1::EndLink) -> Result<Command, Faults
     let how = how.filter(|how| {
         let fits = bond.ends_by(*how);
         if !fits {
-            gather.add("how", "is not a valid way to end this relationship");
+            gather.add("how", reasons::ENDING);
         }
         fits
     });
@@ -396,6 +407,8 @@ fn kind_to_wire(command: &Command) -> Kind {
         }
         Command::RegisterHousehold(register) => residence::household_to_wire(register),
         Command::JoinHousehold(join) => residence::join_to_wire(join),
+        Command::RequestMove(request) => Kind::RequestMove(moves::request_to_wire(request).into()),
+        Command::AnswerMove(answer) => moves::answer_to_kind(answer),
         Command::EndResidence(end) => residence::end_residence_to_wire(end),
         Command::RegisterStay(register) => residence::stay_to_wire(register),
         Command::EndStay(end) => residence::end_stay_to_wire(end),
@@ -416,6 +429,7 @@ fn kind_to_wire(command: &Command) -> Kind {
             Kind::ReservePin(Box::new(drafts::reservation_to_wire(reserve)))
         }
         Command::NameOfficer(name) => officer::to_kind(name),
+        Command::Attachment(scan) => crate::attachments::to_kind(scan),
         Command::VoidRecord(record) => void::to_kind(record),
         Command::NameForeigner(foreigner) => unregistered::foreigner_to_kind(foreigner),
         Command::EndNamedMarriage(end) => unregistered::end_to_kind(end),

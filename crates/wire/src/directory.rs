@@ -8,6 +8,7 @@ use banyan_domain::directory::{
     Entry, EntryId, EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Terms,
     Title,
 };
+use banyan_domain::reasons;
 use banyan_domain::{
     Actor, Command, FieldFault, Office, Pin, Reason, Role, ValueFault, VersionNumber,
 };
@@ -27,7 +28,7 @@ const DELAY_DAYS_MAX: u32 = 365;
 /// # Errors
 /// It could not be the principal of a certificate.
 pub fn entry_id(text: &str) -> Result<EntryId, ValueFault> {
-    principal_of(text).map_err(|_| ValueFault::new("must be 1 to 80 letters, digits or @ . - _"))
+    principal_of(text).map_err(|_| ValueFault::new(reasons::ACCOUNT_ID))
 }
 
 pub(crate) fn read_change(change: &v1::ChangeDirectory) -> Result<Command, Faults> {
@@ -53,11 +54,11 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     terms.fold_names = given.fold_names;
     terms.customers_only = given.customers_only;
     if entry.purpose.is_none() && terms != Terms::default() {
-        gather.add("", "has settings that only a purpose can have");
+        gather.add("", reasons::PURPOSES_ONLY);
     }
     terms.office = gather.optional("office", &given.office, Office::new);
     if entry.officer.is_none() && terms.office.is_some() {
-        gather.add("office", "is only for officers");
+        gather.add("office", reasons::OFFICERS_ONLY);
     }
     gather.finish(Some(terms))
 }
@@ -86,14 +87,14 @@ pub(crate) fn read_entry(entry: &v1::DirectoryEntry) -> Result<Entry, Faults> {
     let mut gather = Gather::default();
     let id = gather.value("id", entry_id(&entry.id));
     if entry.officer.is_some() && entry.id.starts_with(Actor::CITIZEN_PREFIX) {
-        gather.add("id", "is reserved for citizens");
+        gather.add("id", reasons::ID_RESERVED);
     }
     let details = match (&entry.organisation, &entry.officer, &entry.purpose) {
         (Some(it), None, None) => gather.nested("organisation", read_organisation(it)),
         (None, Some(it), None) => gather.nested("officer", read_officer(it).map(Details::Officer)),
         (None, None, Some(it)) => gather.nested("purpose", read_purpose(it)),
         _ => {
-            gather.add("", "needs exactly one of organisation, officer and purpose");
+            gather.add("", reasons::ENTRY_KIND);
             None
         }
     };
@@ -112,7 +113,7 @@ pub(crate) fn read_set<T: Ord>(
     parse: fn(&str) -> Result<T, ValueFault>,
 ) -> BTreeSet<T> {
     if items.len() > LIST_MAX {
-        gather.add(field, format!("has more than {LIST_MAX} elements"));
+        gather.add(field, reasons::fill(reasons::LIST_TOO_LONG, &[&LIST_MAX]));
         return BTreeSet::new();
     }
     let read = |(at, item): (usize, &String)| gather.value(&format!("{field}[{at}]"), parse(item));
@@ -132,7 +133,7 @@ pub(crate) fn read_officer(officer: &v1::Officer) -> Result<Officer, Faults> {
     let organisation = gather.value("organisation", entry_id(&officer.organisation));
     let role = gather.value("role", Role::parse(&officer.role, &officer.area));
     if matches!(role, Some(Role::Operator | Role::Citizen)) {
-        gather.add("role", "operators and citizens are not in the directory");
+        gather.add("role", reasons::ROLE_UNLISTED);
     }
     let subject = gather.optional("subject", &officer.subject, Subject::new);
     let (organisation, role) = gather.finish(organisation.zip(role))?;
@@ -160,20 +161,20 @@ fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
         SharedField::parse,
     );
     if !released.is_disjoint(&verified) {
-        gather.add("verified", "must not repeat a released field");
+        gather.add("verified", reasons::RELEASED_AND_VERIFIED);
     }
     for (field, limit) in [
         ("daily_limit", purpose.daily_limit),
         ("miss_limit", purpose.miss_limit),
     ] {
         if limit == 0 {
-            gather.add(field, "must be at least 1");
+            gather.add(field, reasons::AT_LEAST_ONE);
         }
     }
     if purpose.disclosure_delay_days > DELAY_DAYS_MAX {
         gather.add(
             "disclosure_delay_days",
-            format!("must be at most {DELAY_DAYS_MAX}"),
+            reasons::fill(reasons::AT_MOST, &[&DELAY_DAYS_MAX]),
         );
     }
     let feed = gather.maybe("feed", purpose.feed.as_ref(), crate::feed::read_grant);
@@ -255,7 +256,7 @@ pub(crate) fn change_to_kind(change: &DirectoryChange, terms: Option<&Terms>) ->
 }
 
 pub(crate) fn read_search(bytes: &[u8]) -> Result<Hash, Faults> {
-    Hash::try_from(bytes).map_err(|_| vec![FieldFault::new("search", "must be 32 bytes")])
+    Hash::try_from(bytes).map_err(|_| vec![FieldFault::new("search", reasons::HASH)])
 }
 
 pub(crate) fn read_approval(command: &v1::SearchApproval) -> Result<Command, Faults> {

@@ -1,6 +1,7 @@
 //! Drafts and PIN reservations between the wire and the domain.
 
 use banyan_domain::drafts::{CONTENT_BYTES_MAX, Draft, DraftKind, ReservePin};
+use banyan_domain::reasons;
 use banyan_domain::{Command, FieldFault, Pin, Sex, VersionNumber};
 
 use crate::directory::entry_id;
@@ -18,7 +19,7 @@ pub(crate) fn read_draft(draft: &v1::Draft) -> Result<Draft, Vec<FieldFault>> {
     if draft.content.len() > CONTENT_BYTES_MAX {
         gather.add(
             "content",
-            format!("has more than {CONTENT_BYTES_MAX} bytes"),
+            reasons::fill(reasons::CONTENT_TOO_LONG, &[&CONTENT_BYTES_MAX]),
         );
     }
     let (kind, id) = gather.finish(kind.zip(id))?;

@@ -7,6 +7,7 @@
 //! On the wire the details are a `google.rpc.Status` with one `banyan.v1.ErrorDetail` in it, the form that gRPC tools
 //! know how to show. The text of an error never holds data about a person.
 
+mod causes;
 mod rejections;
 mod table;
 
@@ -14,7 +15,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use banyan_domain::FieldFault;
+use banyan_domain::{FieldFault, reasons};
 use prost::Message;
 use prost_types::Any;
 use tonic::Status;
@@ -88,6 +89,7 @@ impl ErrorDetail {
             name: code.name().to_owned(),
             message: message.into(),
             faults: Vec::new(),
+            causes: Vec::new(),
             leader_endpoint: String::new(),
             retry_after_ms: 0,
             outcome_unknown: code == Code::OutcomeUnknown,
@@ -162,6 +164,7 @@ pub fn faults_to_wire(faults: &[FieldFault]) -> Vec<v1::FieldFault> {
         .map(|fault| v1::FieldFault {
             field: fault.field.clone(),
             message: fault.message.clone(),
+            cause: v1::Cause::decode_from("fault", reasons::ALL, &fault.message),
         })
         .collect()
 }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::LazyLock;
 
 use banyan_domain::directory::FeedGrant;
+use banyan_domain::reasons;
 use banyan_domain::{AreaCode, EventKind, FieldFault};
 
 use crate::directory::read_set;
@@ -17,14 +18,14 @@ pub(crate) fn read_grant(grant: &v1::FeedGrant) -> Result<FeedGrant, Vec<FieldFa
     let mut gather = Gather::default();
     let kinds = read_set(&mut gather, "kinds", &grant.kinds, EventKind::parse);
     if grant.kinds.is_empty() {
-        gather.add("kinds", "must name at least one kind of event");
+        gather.add("kinds", reasons::EVENT_KINDS);
     }
     let area = AreaCode::parse(&grant.area).ok();
     if area.is_none() && grant.area != ANYWHERE {
-        gather.add("area", "must be `all` or a unit code of 2, 3 or 5 digits");
+        gather.add("area", reasons::FEED_AREA);
     }
     if grant.daily_limit == 0 {
-        gather.add("daily_limit", "must be at least 1");
+        gather.add("daily_limit", reasons::AT_LEAST_ONE);
     }
     gather.finish(Some(FeedGrant {
         kinds,

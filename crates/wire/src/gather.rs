@@ -1,5 +1,6 @@
 //! Gathers the faults of a message, so that one answer names all of them.
 
+use banyan_domain::reasons;
 use banyan_domain::{FieldFault, ValueFault};
 
 /// Faults found so far. Paths are built only once there is a fault.
@@ -80,7 +81,7 @@ impl Gather {
         }
         let value = read(code);
         if value.is_none() {
-            self.add(field, format!("value {code} is unknown to this version"));
+            self.add(field, reasons::fill(reasons::UNKNOWN_VALUE, &[&code]));
         }
         value
     }
@@ -100,7 +101,7 @@ impl Gather {
 
     /// Notes a field that must be given.
     pub(crate) fn missing(&mut self, field: &str) {
-        self.add(field, "must be given");
+        self.add(field, reasons::REQUIRED);
     }
 
     /// Notes a fault.
@@ -114,7 +115,7 @@ impl Gather {
             Some(value) if self.found.is_empty() => Ok(value),
             _ => {
                 if self.found.is_empty() {
-                    self.add("", "is incomplete");
+                    self.add("", reasons::INCOMPLETE);
                 }
                 Err(self.found)
             }

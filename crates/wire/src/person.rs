@@ -8,6 +8,7 @@ mod slot;
 mod write;
 
 use banyan_domain::limits::NATIONALITIES_MAX;
+use banyan_domain::reasons;
 use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, Cmnd, CountryCode, Death, DeathKind, DistrictCode,
     DocumentKind, DocumentNumber, FieldFault, Household, Nationalities, PersonData, PersonName,
@@ -92,10 +93,7 @@ pub(crate) fn read_birth_date(date: &v1::Date) -> Result<BirthDate, Faults> {
 pub(crate) fn read_date(date: &v1::Date) -> Result<CalendarDate, Faults> {
     match read_birth_date(date)? {
         BirthDate::Full(date) => Ok(date),
-        BirthDate::YearOnly(_) => Err(vec![FieldFault::new(
-            "month",
-            "must be given: the date must be a full one",
-        )]),
+        BirthDate::YearOnly(_) => Err(vec![FieldFault::new("month", reasons::YEAR_ONLY)]),
     }
 }
 
@@ -139,9 +137,9 @@ pub(crate) fn read_nationalities(gather: &mut Gather, codes: &[String]) -> Optio
         // Said before the codes are read: a list of thousands gets one fault, not thousands.
         gather.add(
             "nationalities",
-            format!(
-                "has {} codes, the maximum is {NATIONALITIES_MAX}",
-                codes.len()
+            reasons::fill(
+                reasons::NATIONALITIES_MAX,
+                &[&codes.len(), &NATIONALITIES_MAX],
             ),
         );
         return None;
@@ -187,10 +185,7 @@ fn read_household(household: &v1::Household) -> Result<Household, Faults> {
     if household.members.len() > bound {
         gather.add(
             "members",
-            format!(
-                "has {} members, the maximum is {bound}",
-                household.members.len()
-            ),
+            reasons::fill(reasons::MEMBERS_MAX, &[&household.members.len(), &bound]),
         );
         return gather.finish(None);
     }

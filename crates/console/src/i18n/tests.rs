@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use banyan_domain::law::Rule;
 use banyan_domain::{CommandFamily, CommandName, FindingCode, PersonField};
 use banyan_wire::person::{Entry, Slot};
 
 use super::*;
 
-fn sources(folder: &Path) -> String {
+pub(crate) fn sources(folder: &Path) -> String {
     let paths = folder
         .read_dir()
         .unwrap()
@@ -59,16 +58,16 @@ fn every_key_in_the_source_is_in_a_catalogue() {
                     .all(|sign| sign.is_alphanumeric() || "._".contains(sign))
         })
     };
-    let (known, missing): (Vec<&str>, Vec<&str>) = source
-        .split('"')
-        .filter(is_key)
-        .partition(|key| MESSAGES.contains_key(key));
+    let (known, missing): (Vec<&str>, Vec<&str>) =
+        source.split('"').filter(is_key).partition(|key| {
+            MESSAGES.contains_key(key) || MESSAGES.contains_key(&*format!("cause.{key}"))
+        });
     assert!(known.contains(&"form.confirm"));
     assert!(missing.is_empty(), "{missing:#?}");
 }
 
 #[test]
-fn findings_record_commands_and_legal_rules_are_translated() {
+fn findings_and_record_commands_are_translated() {
     let commands = CommandName::ALL.iter().filter(|name| {
         name.is_of_links()
             || name.is_of_residence()
@@ -80,12 +79,8 @@ fn findings_record_commands_and_legal_rules_are_translated() {
     let keys = commands
         .map(|name| format!("command.{name}"))
         .chain(findings);
-    let rules = Rule::ALL
-        .iter()
-        .map(|rule| Language::Vietnamese.rules(rule.words()));
     let missing: Vec<String> = keys
         .filter(|key| Language::English.find(key).is_none())
-        .chain(rules.filter(|text| text.is_ascii()))
         .collect();
     assert!(missing.is_empty(), "{missing:#?}");
 }

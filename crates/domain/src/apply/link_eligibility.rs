@@ -73,6 +73,39 @@ pub(super) fn judge<V: View>(
     })
 }
 
+/// Whether a broken rule is due to one of the two. A rule about the pair is due to both.
+pub(super) fn is_due_to<V: View>(
+    work: &Work<'_, V>,
+    command: &LinkPersons,
+    rule: Rule,
+    [one, other]: [&PersonVersion; 2],
+    is_first: bool,
+) -> Result<bool, ViewFault> {
+    let case = Case {
+        work,
+        command,
+        one,
+        other,
+        decides: decides(work, command),
+        broken: Vec::new(),
+    };
+    let (person, partner) = if is_first { (one, other) } else { (other, one) };
+    Ok(match rule {
+        Rule::MarriageAge => case.is_under(rule, person),
+        Rule::OneSpouse => case.is_married(person, partner)?,
+        Rule::BothLive if command.bond != RelationshipKind::Parentage => !case.lives(person),
+        Rule::BothLive
+        | Rule::OneParentOfASex
+        | Rule::AdoptedAsChild
+        | Rule::OneAdoptiveFamily
+        | Rule::Consent
+        | Rule::WardNeedsOne
+        | Rule::OneGuardian => is_first,
+        Rule::ParentIsOlder | Rule::AdoptiveParentAge | Rule::GuardianAge => !is_first,
+        _ => true,
+    })
+}
+
 /// Whether an office decides today, and does not enter what has happened: by a paper of another country, by an older certificate, or by an extract or a court's
 /// decision about an earlier day.
 fn decides<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> bool {
@@ -111,6 +144,10 @@ impl<V: View> Case<'_, V> {
         is_under(rule, person, self.command.date)
     }
 
+    fn lives(&self, person: &PersonVersion) -> bool {
+        lived_on(person, self.command.date) && (person.death.is_none() || !self.decides)
+    }
+
     fn common(&mut self) {
         let (one, other, day) = (self.one, self.other, self.command.date);
         let tie = self.command.bond.tie();
@@ -124,10 +161,7 @@ impl<V: View> Case<'_, V> {
         });
         self.check(Rule::LinkedOnce, linked || one.person == other.person);
         // A father can be recognised after his death, or after that of his child (Law 52/2014/QH13 Art. 91 and 92).
-        let lives = |person: &PersonVersion| {
-            lived_on(person, day) && (person.death.is_none() || !self.decides)
-        };
-        let both = lives(one) && lives(other);
+        let both = self.lives(one) && self.lives(other);
         self.check(
             Rule::BothLive,
             !both && self.command.bond != RelationshipKind::Parentage,

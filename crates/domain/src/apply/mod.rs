@@ -8,9 +8,11 @@
 
 mod allotment;
 mod annulment;
+mod attachments;
 mod birth;
 mod cards;
 mod change;
+mod concerned;
 mod correction;
 mod correction_request;
 mod death;
@@ -31,6 +33,7 @@ mod link_eligibility;
 mod link_reassignment;
 mod merged_fields;
 mod migration;
+mod moves;
 mod notice;
 mod officer;
 mod plausibility;
@@ -50,6 +53,7 @@ mod void;
 mod work;
 mod writes;
 
+pub use concerned::persons_concerned;
 pub use expiry::expire;
 pub use migration::{migrate, migrate_families};
 pub use prefetch::{LookUp, prefetch_keys};
@@ -208,6 +212,8 @@ fn decide_new<V: View>(
             Command::ReestablishPin(command) => reestablishment::decide(work, command)?,
             Command::RegisterHousehold(command) => residence::register(work, command)?,
             Command::JoinHousehold(command) => residence::join(work, command)?,
+            Command::RequestMove(command) => moves::request(work, command)?,
+            Command::AnswerMove(command) => moves::answer(work, command)?,
             Command::EndResidence(command) => residence::end(work, command)?,
             Command::RegisterStay(command) => stay::register(work, command)?,
             Command::EndStay(command) => stay::end(work, command)?,
@@ -223,6 +229,7 @@ fn decide_new<V: View>(
                 directory::decide(work, command, Some(terms))?
             }
             Command::CorrectionRequest(command) => correction_request::decide(work, command)?,
+            Command::Attachment(command) => attachments::decide(work, command)?,
             Command::SaveDraft(draft) => drafts::save(work, draft)?,
             Command::ReservePin(command) => drafts::reserve(work, command)?,
             Command::Approval(command) => directory::decide_approval(work, command)?,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::reasons;
 use crate::values::codes::coded;
 use crate::{FieldFault, Text};
 
@@ -132,15 +133,13 @@ impl Capture {
             };
             let rule = match self.images.get(position) {
                 _ if fingers.len() != 1 && self.missing.contains_key(position) => {
-                    "only a single finger can be declared missing"
+                    reasons::FINGER_EXCUSE
                 }
-                Some(_) if excused => "has an image but is declared missing",
-                Some(hash) if repeats(hash) => "is the same file as another image",
-                None if !excused && fingers.len() == 1 => {
-                    "needs an image, or a reason why it is missing"
-                }
+                Some(_) if excused => reasons::IMAGE_EXCUSED,
+                Some(hash) if repeats(hash) => reasons::IMAGE_TWICE,
+                None if !excused && fingers.len() == 1 => reasons::IMAGE_OR_EXCUSE,
                 None if fingers.is_empty() && !needs_portrait => return None,
-                None if !excused => "needs an image",
+                None if !excused => reasons::IMAGE_REQUIRED,
                 _ => return None,
             };
             Some(FieldFault::new(position.word(), rule))

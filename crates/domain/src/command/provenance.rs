@@ -4,6 +4,7 @@ use crate::CommandName;
 use crate::limits::{
     DOCUMENT_NUMBER_CHARS_MAX, OFFICE_CHARS_MAX, PRINCIPAL_CHARS_MAX, REASON_CHARS_MAX,
 };
+use crate::reasons;
 use crate::units::Units;
 use crate::values::codes::{DeathKind, coded};
 use crate::values::date::CalendarDate;
@@ -89,10 +90,8 @@ impl Role {
         ];
         match others.into_iter().find(|role| role.word() == word) {
             Some(role) if area.is_empty() => Ok(role),
-            Some(_) => Err(ValueFault::new("only a registrar has an area")),
-            None => Err(ValueFault::new(
-                "role must be registrar, centre, operator, auditor, planner, agency or citizen",
-            )),
+            Some(_) => Err(ValueFault::new(reasons::AREA_OF_ROLE)),
+            None => Err(ValueFault::new(reasons::ROLE)),
         }
     }
 }

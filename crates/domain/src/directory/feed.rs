@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::reasons;
 use crate::{AreaCode, EventKind, ValueFault};
 
 /// A purpose's access to the change feed. It is separate from queries, because a feed names persons
@@ -25,7 +26,7 @@ impl EventKind {
         let found = Self::ALL.iter().find(|kind| kind.label() == label);
         found.copied().ok_or_else(|| {
             let labels: Vec<_> = Self::ALL.iter().map(|kind| kind.label()).collect();
-            ValueFault::new(format!("must be one of {}", labels.join(", ")))
+            ValueFault::new(reasons::fill(reasons::ONE_OF, &[&labels.join(", ")]))
         })
     }
 }

@@ -4,6 +4,7 @@
 use crate::law::Item;
 use crate::persons::record::{Household, Nationalities, PersonData, RelatedPerson, TemporaryStay};
 use crate::policy::Fields;
+use crate::reasons;
 use crate::values::codes::coded;
 use crate::{BirthDate, Cmnd, Contact, PersonName, Place, Text, ValueFault};
 
@@ -180,7 +181,7 @@ impl PersonField {
         let found = FIELDS.iter().find(|info| info.name == name);
         found.map(|info| info.field).ok_or_else(|| {
             let names: Vec<_> = FIELDS.iter().map(|info| info.name).collect();
-            ValueFault::new(format!("must be one of {}", names.join(", ")))
+            ValueFault::new(reasons::fill(reasons::ONE_OF, &[&names.join(", ")]))
         })
     }
 }
@@ -288,7 +289,7 @@ impl SharedField {
         let found = Self::ALL.iter().find(|field| field.label() == label);
         found.copied().ok_or_else(|| {
             let labels: Vec<_> = Self::ALL.iter().map(|field| field.label()).collect();
-            ValueFault::new(format!("must be one of {}", labels.join(", ")))
+            ValueFault::new(reasons::fill(reasons::ONE_OF, &[&labels.join(", ")]))
         })
     }
 }

@@ -1,6 +1,7 @@
 //! A reference to a person, by PIN or by record number.
 
 use crate::persons::pin::Pin;
+use crate::reasons;
 use crate::values::faults::ValueFault;
 use crate::values::ids::PersonId;
 
@@ -29,9 +30,7 @@ impl PersonRef {
         let digits = record.bytes().all(|byte| byte.is_ascii_digit());
         match record.parse() {
             Ok(number) if digits && number > 0 => Ok(Self::Record(PersonId(number))),
-            _ => Err(ValueFault::new(
-                "a person without a number must be named by R and the number of the record, for instance R4711",
-            )),
+            _ => Err(ValueFault::new(reasons::RECORD_NUMBER)),
         }
     }
 

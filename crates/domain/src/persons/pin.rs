@@ -14,6 +14,7 @@ use std::fmt;
 
 use crate::command::rejection::PlaceProblem;
 use crate::limits::BUCKET_NUMBERS;
+use crate::reasons;
 use crate::units::{Units, UnitsOn};
 use crate::values::codes::Sex;
 use crate::values::date::BirthDate;
@@ -85,7 +86,7 @@ impl Pin {
     /// # Errors
     /// Another length or another character. Any 12 digits have the legal form; see [`Pin::contradicts`].
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let rule = || ValueFault::new("a personal identification number must be 12 digits");
+        let rule = || ValueFault::new(reasons::PIN);
         let digits: [u8; 12] = text.as_bytes().try_into().map_err(|_| rule())?;
         if digits.iter().all(u8::is_ascii_digit) {
             Ok(Self(digits))
@@ -346,7 +347,7 @@ impl Cmnd {
     /// # Errors
     /// Another length or another character.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let rule = || ValueFault::new("an identity card number must be 9 digits");
+        let rule = || ValueFault::new(reasons::CMND);
         let digits: [u8; 9] = text.as_bytes().try_into().map_err(|_| rule())?;
         if digits.iter().all(u8::is_ascii_digit) {
             Ok(Self(digits))

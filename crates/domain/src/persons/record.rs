@@ -8,6 +8,7 @@ use crate::limits::{
     OTHER_NAME_CHARS_MAX, RELATION_TEXT_CHARS_MAX,
 };
 use crate::persons::pin::{Cmnd, Pin};
+use crate::reasons;
 use crate::residence::household::AbsenceCase;
 use crate::units::UnitsOn;
 use crate::values::codes::{BloodGroup, DeathKind, FindingCode, MaritalStatus, Relation, Sex};
@@ -74,7 +75,7 @@ impl Ethnicity {
         two_digits(text)
             .filter(|code| (1..=55).contains(code))
             .map(Self)
-            .ok_or_else(|| ValueFault::new("must be a code of two digits, 01 to 55"))
+            .ok_or_else(|| ValueFault::new(reasons::ETHNICITY))
     }
 
     /// The code, 1 to 55.
@@ -103,7 +104,7 @@ impl Religion {
     pub fn new(text: &str) -> Result<Self, ValueFault> {
         two_digits(text)
             .map(Self)
-            .ok_or_else(|| ValueFault::new("must be a code of two digits, 00 to 99"))
+            .ok_or_else(|| ValueFault::new(reasons::RELIGION))
     }
 
     /// Whether the code means "none" or a recognised religion.
@@ -144,9 +145,9 @@ impl Nationalities {
     /// None, more than [`NATIONALITIES_MAX`], or one twice.
     pub fn new(codes: Vec<CountryCode>) -> Result<Self, ValueFault> {
         if codes.is_empty() || codes.len() > NATIONALITIES_MAX {
-            return Err(ValueFault::new(format!(
-                "must be 1 to {NATIONALITIES_MAX} country codes, got {}",
-                codes.len()
+            return Err(ValueFault::new(reasons::fill(
+                reasons::NATIONALITIES,
+                &[&NATIONALITIES_MAX, &codes.len()],
             )));
         }
         let twice = codes
@@ -154,7 +155,7 @@ impl Nationalities {
             .enumerate()
             .any(|(index, code)| codes[..index].contains(code));
         if twice {
-            Err(ValueFault::new("must not name one country twice"))
+            Err(ValueFault::new(reasons::COUNTRY_TWICE))
         } else {
             Ok(Self(codes))
         }
@@ -211,22 +212,19 @@ impl Household {
     ) -> Result<Self, Vec<FieldFault>> {
         let mut faults = Vec::new();
         if (relation == Relation::Other) != relation_text.is_some() {
-            faults.push(FieldFault::new(
-                "relation_text",
-                "must be given for the relation OTHER, and only then",
-            ));
+            faults.push(FieldFault::new("relation_text", reasons::RELATION_TEXT));
         }
         if (relation == Relation::Head) == head.is_some() {
             let message = match head {
-                Some(_) => "must be empty for the head of the household",
-                None => "must be named by every member but the head",
+                Some(_) => reasons::HEAD_OF_HEAD,
+                None => reasons::HEAD_REQUIRED,
             };
             faults.push(FieldFault::new("head", message));
         }
         if members.len() > HOUSEHOLD_MEMBERS_MAX {
-            let message = format!(
-                "has {} members, the maximum is {HOUSEHOLD_MEMBERS_MAX}",
-                members.len()
+            let message = reasons::fill(
+                reasons::MEMBERS_MAX,
+                &[&members.len(), &HOUSEHOLD_MEMBERS_MAX],
             );
             faults.push(FieldFault::new("members", message));
         }
@@ -302,7 +300,7 @@ impl TemporaryStay {
         if let (Some(from), Some(until)) = (from, until)
             && until < from
         {
-            return Err(vec![FieldFault::new("until", "must not be before `from`")]);
+            return Err(vec![FieldFault::new("until", reasons::PERIOD)]);
         }
         Ok(Self {
             place,

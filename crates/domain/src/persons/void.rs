@@ -3,6 +3,7 @@
 use std::fmt;
 use std::num::NonZeroU64;
 
+use crate::reasons;
 use crate::values::codes::coded;
 use crate::{CommandName, PersonRef, Provenance, Reason, ValueFault};
 
@@ -24,7 +25,7 @@ impl ImportId {
         number
             .and_then(NonZeroU64::new)
             .map(Self)
-            .ok_or_else(|| ValueFault::new("must be the 16 characters that the import printed"))
+            .ok_or_else(|| ValueFault::new(reasons::IMPORT_ID))
     }
 
     /// The import that made a version, if one did.

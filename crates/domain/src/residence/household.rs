@@ -7,6 +7,7 @@ use std::fmt;
 
 use crate::limits::RELATION_TEXT_CHARS_MAX;
 use crate::persons::record::Household;
+use crate::reasons;
 use crate::residence::domicile::Locality;
 use crate::values::codes::{Relation, coded};
 use crate::values::date::CalendarDate;
@@ -55,16 +56,10 @@ impl RelationToHead {
     ) -> Result<Self, Vec<FieldFault>> {
         let mut faults = Vec::new();
         if relation == Relation::Head {
-            faults.push(FieldFault::new(
-                "relation",
-                "must not be HEAD: the head is specified separately",
-            ));
+            faults.push(FieldFault::new("relation", reasons::SECOND_HEAD));
         }
         if (relation == Relation::Other) != words.is_some() {
-            faults.push(FieldFault::new(
-                "relation_text",
-                "must be given for the relation OTHER, and only then",
-            ));
+            faults.push(FieldFault::new("relation_text", reasons::RELATION_TEXT));
         }
         if faults.is_empty() {
             Ok(Self { relation, words })

@@ -5,6 +5,7 @@
 use std::fmt;
 
 use crate::limits::EMAIL_BYTES_MAX;
+use crate::reasons;
 use crate::values::faults::ValueFault;
 
 /// Digits of an international number, with those of the country (ITU-T E.164).
@@ -22,11 +23,7 @@ impl MobileNumber {
     /// # Errors
     /// Anything else.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let fault = || {
-            ValueFault::new(
-                "must be ten digits starting with 0, or + and 8 to 15 digits including the country code",
-            )
-        };
+        let fault = || ValueFault::new(reasons::MOBILE);
         if text.len() > 2 * DIGITS.end() {
             return Err(fault());
         }
@@ -75,7 +72,7 @@ impl EmailAddress {
     /// Anything else, white space or a control character in it, or more than [`EMAIL_BYTES_MAX`] bytes.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
         if text.len() > EMAIL_BYTES_MAX {
-            let text = format!("must not have more than {EMAIL_BYTES_MAX} bytes");
+            let text = reasons::fill(reasons::EMAIL_TOO_LONG, &[&EMAIL_BYTES_MAX]);
             return Err(ValueFault::new(text));
         }
         let printed = !text
@@ -86,9 +83,7 @@ impl EmailAddress {
         if printed && hosted && !name.is_empty() {
             Ok(Self(text.to_owned()))
         } else {
-            Err(ValueFault::new(
-                "must be an address such as name@example.vn",
-            ))
+            Err(ValueFault::new(reasons::EMAIL))
         }
     }
 

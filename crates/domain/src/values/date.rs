@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::limits::{YEAR_MAX, YEAR_MIN};
+use crate::reasons;
 use crate::values::faults::ValueFault;
 use crate::values::ids::Timestamp;
 
@@ -34,12 +35,13 @@ impl CalendarDate {
     pub fn new(year: u16, month: u8, day: u8) -> Result<Self, ValueFault> {
         year_in_range(year)?;
         if !(1..=12).contains(&month) {
-            return Err(ValueFault::new("month must be 1 to 12"));
+            return Err(ValueFault::new(reasons::MONTH));
         }
         let last = days_in_month(year, month);
         if day == 0 || day > last {
-            return Err(ValueFault::new(format!(
-                "day must be 1 to {last} in that month"
+            return Err(ValueFault::new(reasons::fill(
+                reasons::DAY_OF_MONTH,
+                &[&last],
             )));
         }
         Ok(Self { year, month, day })
@@ -52,7 +54,7 @@ impl CalendarDate {
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
         match BirthDate::parse(text)? {
             BirthDate::Full(date) => Ok(date),
-            BirthDate::YearOnly(_) => Err(ValueFault::new("a full date is needed, yyyy-mm-dd")),
+            BirthDate::YearOnly(_) => Err(ValueFault::new(reasons::FULL_DATE)),
         }
     }
 
@@ -180,12 +182,10 @@ impl BirthDate {
         if month == 0 && day == 0 {
             return Self::year_only(year);
         }
-        let month = u8::try_from(month).map_err(|_| ValueFault::new("month must be 1 to 12"))?;
-        let day = u8::try_from(day).map_err(|_| ValueFault::new("day must be 1 to 31"))?;
+        let month = u8::try_from(month).map_err(|_| ValueFault::new(reasons::MONTH))?;
+        let day = u8::try_from(day).map_err(|_| ValueFault::new(reasons::DAY))?;
         if month == 0 || day == 0 {
-            return Err(ValueFault::new(
-                "month and day must both be given, or neither",
-            ));
+            return Err(ValueFault::new(reasons::MONTH_AND_DAY));
         }
         CalendarDate::new(year, month, day).map(Self::Full)
     }
@@ -195,7 +195,7 @@ impl BirthDate {
     /// # Errors
     /// The text has another form, or there is no such date.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let form = || ValueFault::new("a date must read yyyy-mm-dd, yyyymmdd or yyyy");
+        let form = || ValueFault::new(reasons::DATE_ISO);
         if !text.is_ascii() {
             return Err(form());
         }
@@ -214,9 +214,7 @@ impl BirthDate {
         };
         let (month, day) = (number(month)?, number(day)?);
         if month == 0 || day == 0 {
-            return Err(ValueFault::new(
-                "month and day must not be zero; give the year alone where no more is known",
-            ));
+            return Err(ValueFault::new(reasons::DATE_ZERO));
         }
         Self::from_parts(number(year)?, month, day)
     }
@@ -302,7 +300,7 @@ impl fmt::Debug for BirthDate {
 }
 
 fn year_fault() -> ValueFault {
-    ValueFault::new(format!("year must be {YEAR_MIN} to {YEAR_MAX}"))
+    ValueFault::new(reasons::fill(reasons::YEAR, &[&YEAR_MIN, &YEAR_MAX]))
 }
 
 fn year_in_range(year: u16) -> Result<(), ValueFault> {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
+use crate::reasons;
 use crate::state::features::FeatureLevel;
 use crate::values::date::BirthDate;
 use crate::values::faults::{FieldFault, ValueFault};
@@ -43,7 +44,7 @@ impl PersonName {
             given: part("given", given),
         };
         if name.given.is_empty() && !faults.iter().any(|fault| fault.field == "given") {
-            faults.push(FieldFault::new("given", "must not be empty"));
+            faults.push(FieldFault::new("given", reasons::EMPTY));
         }
         if faults.is_empty()
             && name.family.len() + name.middle.len() + name.given.len() + 2 > NAME_CHARS_MAX
@@ -52,7 +53,7 @@ impl PersonName {
             if chars > NAME_CHARS_MAX {
                 faults.push(FieldFault::new(
                     "",
-                    format!("has {chars} characters, the maximum is {NAME_CHARS_MAX}"),
+                    reasons::fill(reasons::TOO_LONG, &[&chars, &NAME_CHARS_MAX]),
                 ));
             }
         }
@@ -179,12 +180,10 @@ fn part(raw: &str) -> Result<String, ValueFault> {
             || matches!(character, ' ' | '\'' | '’' | '-' | '.' | ','))
     };
     if text.chars().any(foreign) {
-        return Err(ValueFault::new(
-            "must contain letters, spaces, apostrophes, hyphens, full stops and commas only",
-        ));
+        return Err(ValueFault::new(reasons::NAME_SIGNS));
     }
     if !text.is_empty() && !text.chars().any(is_letter) {
-        return Err(ValueFault::new("must contain a letter"));
+        return Err(ValueFault::new(reasons::NAME_LETTER));
     }
     Ok(text)
 }

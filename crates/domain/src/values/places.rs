@@ -3,11 +3,12 @@
 use std::fmt;
 
 use crate::limits::PLACE_DETAIL_CHARS_MAX;
+use crate::reasons;
 use crate::values::faults::ValueFault;
 use crate::values::text::Text;
 
 macro_rules! digits {
-    ($(#[$doc:meta])* $name:ident, $length:literal, $rule:literal) => {
+    ($(#[$doc:meta])* $name:ident, $length:literal, $rule:expr) => {
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         pub struct $name([u8; $length]);
@@ -53,7 +54,7 @@ macro_rules! digits {
 
 digits! {
     /// Code of a province or a city under the central government: 2 digits (General Statistics Office).
-    ProvinceCode, 2, "must be 2 digits"
+    ProvinceCode, 2, reasons::PROVINCE_CODE
 }
 impl ProvinceCode {
     /// Where persons are born who do not exist: whoever rehearses something registers them there (ADR 0040). No province has this code, and the
@@ -63,11 +64,11 @@ impl ProvinceCode {
 
 digits! {
     /// Code of a district: 3 digits (General Statistics Office).
-    DistrictCode, 3, "must be 3 digits"
+    DistrictCode, 3, reasons::DISTRICT_CODE
 }
 digits! {
     /// Code of a ward, commune or town: 5 digits (General Statistics Office).
-    WardCode, 5, "must be 5 digits"
+    WardCode, 5, reasons::WARD_CODE
 }
 
 /// ISO 3166-1 alpha-2 code of a country, upper case. Its form is checked, not its membership in the list.
@@ -87,9 +88,7 @@ impl CountryCode {
             [first, second] if first.is_ascii_uppercase() && second.is_ascii_uppercase() => {
                 Ok(Self([*first, *second]))
             }
-            _ => Err(ValueFault::new(
-                "must be a country code of two upper-case letters (ISO 3166-1)",
-            )),
+            _ => Err(ValueFault::new(reasons::COUNTRY)),
         }
     }
 
@@ -118,9 +117,9 @@ impl CountryNumber {
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
         let digits = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_digit());
         let number = text.parse().ok().filter(|number| digits && *number >= 100);
-        number.map(Self).ok_or_else(|| {
-            ValueFault::new("must be three digits, 100 to 999: those below are provinces")
-        })
+        number
+            .map(Self)
+            .ok_or_else(|| ValueFault::new(reasons::COUNTRY_NUMBER))
     }
 
     /// The number.
@@ -204,9 +203,7 @@ impl AreaCode {
             2 => ProvinceCode::new(text).map(Self::Province),
             3 => DistrictCode::new(text).map(Self::District),
             5 => WardCode::new(text).map(Self::Ward),
-            _ => Err(ValueFault::new(
-                "an area must be a unit code of 2, 3 or 5 digits",
-            )),
+            _ => Err(ValueFault::new(reasons::UNIT_CODE)),
         }
     }
 

@@ -7,6 +7,7 @@ use unicode_normalization::{
 };
 
 use crate::limits::{COMBINING_RUN_MAX, RAW_TEXT_CHARS_MAX};
+use crate::reasons;
 use crate::values::faults::ValueFault;
 use crate::values::letters::is_space;
 
@@ -18,8 +19,9 @@ use crate::values::letters::is_space;
 pub(crate) fn normalise(raw: &str, chars_max: usize) -> Result<String, ValueFault> {
     // Bytes bound characters from above, so that short texts are not counted.
     if raw.len() > RAW_TEXT_CHARS_MAX && raw.chars().count() > RAW_TEXT_CHARS_MAX {
-        return Err(ValueFault::new(format!(
-            "must not have more than {RAW_TEXT_CHARS_MAX} characters as sent"
+        return Err(ValueFault::new(reasons::fill(
+            reasons::RAW_TOO_LONG,
+            &[&RAW_TEXT_CHARS_MAX],
         )));
     }
     if is_normal_already(raw) {
@@ -52,8 +54,9 @@ fn bounded(text: String, chars_max: usize) -> Result<String, ValueFault> {
     if text.len() > chars_max {
         let count = text.chars().count();
         if count > chars_max {
-            return Err(ValueFault::new(format!(
-                "has {count} characters, the maximum is {chars_max}"
+            return Err(ValueFault::new(reasons::fill(
+                reasons::TOO_LONG,
+                &[&count, &chars_max],
             )));
         }
     }
@@ -75,9 +78,9 @@ fn fold_spaces(
             continue;
         }
         if character.is_control() || is_invisible_or_private(character) {
-            return Err(ValueFault::new(format!(
-                "must not contain control, invisible or private-use characters (U+{:04X})",
-                u32::from(character)
+            return Err(ValueFault::new(reasons::fill(
+                reasons::CONTROL,
+                &[&format!("{:04X}", u32::from(character))],
             )));
         }
         marks = if is_combining_mark(character) {
@@ -86,8 +89,9 @@ fn fold_spaces(
             0
         };
         if marks > COMBINING_RUN_MAX {
-            return Err(ValueFault::new(format!(
-                "must not have more than {COMBINING_RUN_MAX} combining marks on one letter"
+            return Err(ValueFault::new(reasons::fill(
+                reasons::MARKS,
+                &[&COMBINING_RUN_MAX],
             )));
         }
         text.push(character);
@@ -122,7 +126,7 @@ impl<const MAX: usize> Text<MAX> {
     /// Nothing is left after trimming; more than [`RAW_TEXT_CHARS_MAX`] characters as sent, or than `MAX` after normalisation; a
     /// control, invisible or private-use character; more than [`COMBINING_RUN_MAX`] combining marks on one letter.
     pub fn new(raw: &str) -> Result<Self, ValueFault> {
-        Self::optional(raw)?.ok_or_else(|| ValueFault::new("must not be empty"))
+        Self::optional(raw)?.ok_or_else(|| ValueFault::new(reasons::EMPTY))
     }
 
     /// The same, but an empty text is no text.
@@ -163,12 +167,12 @@ impl<const MAX: usize> AsciiCode<MAX> {
     /// Empty, longer than `MAX`, with a character outside printable ASCII, or with a space at either end.
     pub fn new(raw: &str) -> Result<Self, ValueFault> {
         if raw.is_empty() {
-            return Err(ValueFault::new("must not be empty"));
+            return Err(ValueFault::new(reasons::EMPTY));
         }
         if raw.len() > MAX {
-            return Err(ValueFault::new(format!(
-                "has {} bytes, the maximum is {MAX}",
-                raw.len()
+            return Err(ValueFault::new(reasons::fill(
+                reasons::CODE_TOO_LONG,
+                &[&raw.len(), &MAX],
             )));
         }
         if !raw
@@ -176,9 +180,7 @@ impl<const MAX: usize> AsciiCode<MAX> {
             .all(|byte| byte.is_ascii_graphic() || byte == b' ')
             || raw.trim() != raw
         {
-            return Err(ValueFault::new(
-                "must be printable ASCII without spaces around it",
-            ));
+            return Err(ValueFault::new(reasons::ASCII));
         }
         Ok(Self(raw.to_owned()))
     }

@@ -9,6 +9,7 @@ use banyan_wire::{text, v1};
 use super::reader::key_bits;
 use super::tally::Tally;
 use super::{Column, EthnicCodes, Form, FormFault, Row, placeholder, repair};
+use crate::reasons;
 use crate::table::{Options, Window};
 use crate::values::{self, RELATIONS};
 
@@ -77,7 +78,7 @@ impl<R: BufRead> Collection<R> {
     /// What the reader assumes, and what it has reinterpreted so far.
     #[must_use]
     pub fn notes(&self) -> Vec<String> {
-        let assumed = "a CongDan without QuocTich gets VN".to_owned();
+        let assumed = reasons::NOTE_XML_NATIONALITY.to_owned();
         [assumed].into_iter().chain(self.tally.notes()).collect()
     }
 

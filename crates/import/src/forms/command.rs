@@ -8,6 +8,7 @@ use banyan_wire::v1;
 use v1::command::Kind;
 
 use super::{COLUMNS, Column, Form, FormFault};
+use crate::reasons;
 use crate::values::{self, DEATH_KINDS, RELATIONS};
 
 /// The command that a form asks for: registration from a collected form (DC01).
@@ -248,7 +249,7 @@ fn members(form: &Form, faults: &mut Vec<FormFault>) -> Vec<v1::RelatedPerson> {
     {
         let parts: Vec<&str> = entry.split('|').map(str::trim).collect();
         let [family, middle, given, pin, cmnd, nationality] = parts.as_slice() else {
-            let message = "each member must be family|middle|given|pin|cmnd|nationality, members separated by ;";
+            let message = reasons::MEMBERS;
             faults.push(FormFault::of(Column::HouseholdMembers, message));
             return Vec::new();
         };

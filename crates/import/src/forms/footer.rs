@@ -4,6 +4,7 @@ use std::io::{self, BufRead};
 
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::reasons;
 use crate::table::Table;
 use crate::values::{self, Font, SEXES};
 
@@ -46,9 +47,7 @@ pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<String> {
     while table.advance()? {
         count += 1;
     }
-    Ok(format!(
-        "rows of the footer from line {line} on, skipped: {count}"
-    ))
+    Ok(reasons::fill(reasons::NOTE_FOOTER, &[&line, &count]))
 }
 
 fn is_opening<R: BufRead>(table: &Table<R>, font: Option<Font>) -> bool {

@@ -4,6 +4,7 @@ use std::str::FromStr;
 
 use super::names::Target;
 use super::{COLUMNS, Column, OpenError, Settings};
+use crate::reasons;
 use crate::table::HEADER_NAMES_MIN;
 use crate::values::same_words;
 
@@ -19,10 +20,10 @@ impl FromStr for Mapping {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (source, target) = text.rsplit_once('=').ok_or("must be SOURCE=TARGET")?;
+        let (source, target) = text.rsplit_once('=').ok_or(reasons::MAP_NOTATION)?;
         let target = match target.trim() {
             "-" => Target::Ignored,
-            name => Target::of_name(name).ok_or("the target must be a column name or -")?,
+            name => Target::of_name(name).ok_or(reasons::MAP_TARGET)?,
         };
         Ok(Self {
             source: source.trim().to_owned(),
@@ -68,13 +69,22 @@ impl std::fmt::Display for HeaderFault {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let mut parts = Vec::new();
         if !self.unknown.is_empty() {
-            parts.push(format!("unknown columns: {}", self.unknown.join(", ")));
+            parts.push(reasons::fill(
+                reasons::COLUMNS_UNKNOWN,
+                &[&self.unknown.join(", ")],
+            ));
         }
         if !self.repeated.is_empty() {
-            parts.push(format!("columns named twice: {}", self.repeated.join(", ")));
+            parts.push(reasons::fill(
+                reasons::COLUMNS_TWICE,
+                &[&self.repeated.join(", ")],
+            ));
         }
         if !self.missing.is_empty() {
-            parts.push(format!("missing columns: {}", self.missing.join(", ")));
+            parts.push(reasons::fill(
+                reasons::COLUMNS_MISSING,
+                &[&self.missing.join(", ")],
+            ));
         }
         formatter.write_str(&parts.join("; "))
     }
@@ -153,9 +163,9 @@ fn apply(
             }
             None if names.iter().any(|name| same_words(&mapping.source, name)) => {}
             _ => {
-                return Err(OpenError::Malformed(format!(
-                    "--map {} matches no column",
-                    mapping.source
+                return Err(OpenError::Malformed(reasons::fill(
+                    reasons::MAP_SOURCE,
+                    &[&mapping.source],
                 )));
             }
         }
@@ -166,23 +176,22 @@ fn apply(
             Some(Some(Target::FullName(_) | Target::NameEnd))
         );
         let cause = match target {
-            Some(Target::NameEnd) if !follows_name => "continues a name, but follows no full name",
+            Some(Target::NameEnd) if !follows_name => reasons::NAME_END_ALONE,
             Some(Target::Ignored)
                 if follows_name && Target::of_name(name) == Some(Target::NameEnd) =>
             {
-                "holds the end of the name before it and cannot be ignored: remove its --map"
+                reasons::NAME_END_IGNORED
             }
             Some(Target::FullName(Column::FamilyName))
                 if targets.get(index + 1) == Some(&Some(Target::Column(Column::GivenName))) =>
             {
-                "is a full name before a given name: if it lacks the given name, use --map to read \
-                 it as family_and_middle_name; if it is complete, ignore the next column"
+                reasons::NAME_TWICE
             }
             _ => continue,
         };
-        return Err(OpenError::Malformed(format!(
-            "column {} {cause}",
-            index + 1
+        return Err(OpenError::Malformed(reasons::fill(
+            reasons::IN_COLUMN,
+            &[&(index + 1), &cause],
         )));
     }
     Ok(())
@@ -231,9 +240,7 @@ fn check(
             && crate::values::date(name).is_ok()
     };
     if names.iter().zip(&targets).any(is_data) {
-        return Err(OpenError::Malformed(
-            "the first row is data: add a header above it".into(),
-        ));
+        return Err(OpenError::Malformed(reasons::NO_HEADER.into()));
     }
     Ok(targets.into_iter().flatten().collect())
 }
@@ -247,8 +254,8 @@ pub(super) fn label(position: usize, name: &str, is_header: bool) -> String {
     {
         name.to_owned()
     } else if is_header {
-        format!("column {position} ({name:.40})")
+        reasons::fill(reasons::COLUMN, &[&position, &format!("{name:.40}")])
     } else {
-        format!("column {position}")
+        reasons::fill(reasons::COLUMN_NUMBER, &[&position])
     }
 }

@@ -4,6 +4,7 @@ use std::io::BufRead;
 
 use super::names::{CONTINUED, Target};
 use super::{Column, OpenError};
+use crate::reasons;
 use crate::table::Table;
 use crate::values::Font;
 
@@ -38,9 +39,9 @@ pub(super) fn read<R: BufRead>(
         .filter(|name| !is_name(name))
         .find_map(|name| font_of(name).filter(|it| Font::detect(name) == Some(*it)))
     {
-        return Err(OpenError::Malformed(format!(
-            "the header {}",
-            needed.advice()
+        return Err(OpenError::Malformed(reasons::fill(
+            reasons::IN_HEADER,
+            &[&needed.advice()],
         )));
     }
     let (first_line, mut spans) = (table.record.line, Vec::from_iter(table.spans()));

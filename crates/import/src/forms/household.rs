@@ -8,12 +8,12 @@ use banyan_wire::v1::Relation;
 use super::layout::Layout;
 use super::tally::Tally;
 use super::{Column, Form, FormFault};
+use crate::reasons;
 use crate::values::{self, RELATIONS, same_words};
 
 /// Bounds the memory for a long file.
 const HEADS_MAX: usize = 100_000;
-const NO_HEAD: &str = "must be given, because no single row marked Chủ hộ belongs to this \
-    member, or that row is refused";
+const NO_HEAD: &str = reasons::NO_HEAD;
 
 /// What members take from their head.
 #[derive(Clone)]
@@ -124,9 +124,7 @@ impl Households {
                     && is_blank(form, Column::HeadPin, 1)
                     && is_blank(form, Column::HouseholdNumber, 1)
                 {
-                    tally.count(
-                        "members who join no household without its number or the head's PIN",
-                    );
+                    tally.count(reasons::COUNT_NO_HOUSEHOLD);
                 }
                 return Ok(fault);
             }
@@ -149,7 +147,7 @@ impl Households {
             .map(|it| form.get(it));
             let hash = blake3::hash(source.join("\n").as_bytes()).to_hex();
             form.set(Column::HouseholdNumber, format!("L-{}", &hash[..10]));
-            tally.count("households given a number, because the list has neither numbers nor PINs");
+            tally.count(reasons::COUNT_NUMBERED);
         }
         self.current = Head::of(form, faults);
         // Lists repeat the head's name on every row, but a head's own form names none.
@@ -187,7 +185,7 @@ impl Households {
                 && lacks_pin(Column::FatherPin)
                 && lacks_pin(Column::MotherPin)
         {
-            tally.count("spouses and children of a head who get no family link without the relative's name and PIN");
+            tally.count(reasons::COUNT_UNLINKED);
         }
         let lacks_place = (self.has_supplied_place || is_blank(form, Column::PermanentProvince, 5))
             && is_blank(form, Column::DeathKind, 2);
@@ -201,7 +199,7 @@ impl Households {
         let Some(head) = self.current.as_ref().filter(|head| head.fits(form)) else {
             self.interrupt();
             if !lacks_head && is_blank(form, Column::PermanentProvince, 5) {
-                tally.count("members without an address whose head was not found");
+                tally.count(reasons::COUNT_NO_ADDRESS);
             }
             return Ok(lacks_head.then(|| FormFault::of(Column::HeadFamilyName, NO_HEAD)));
         };
@@ -212,11 +210,11 @@ impl Households {
             .all(|(own, of_head)| own.trim().is_empty() || own == of_head);
         let takes_place = lacks_place && agrees && own != head.place;
         if takes_place {
-            tally.count("members given the address of their head");
+            tally.count(reasons::COUNT_ADDRESS);
             fill(form, Column::PermanentProvince, &head.place);
         }
         if lacks_head {
-            tally.count("members given the head from the row marked Chủ hộ");
+            tally.count(reasons::COUNT_HEAD);
             fill(form, Column::HeadFamilyName, &head.name);
         }
         for (column, value) in [

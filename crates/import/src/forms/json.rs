@@ -1,5 +1,6 @@
 //! One line of JSON Lines as a form.
 
+use crate::reasons;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;
 
@@ -28,9 +29,7 @@ pub(super) fn cells_of(
     let mut faults = Vec::new();
     for (name, member) in members(line)? {
         let Some(at) = position(&name) else {
-            faults.push(FormFault::of_row(
-                "object has a member that is not a known column",
-            ));
+            faults.push(FormFault::of_row(reasons::JSON_UNKNOWN));
             continue;
         };
         let fault = |message: &str| FormFault {
@@ -38,11 +37,11 @@ pub(super) fn cells_of(
             message: message.to_owned(),
         };
         if std::mem::replace(&mut seen[at], true) {
-            faults.push(fault("appears more than once in the object"));
+            faults.push(fault(reasons::JSON_TWICE));
         }
         match member {
             Member::Text(text) => cells[at] = text,
-            Member::Other => faults.push(fault("must be a string")),
+            Member::Other => faults.push(fault(reasons::JSON_STRING)),
         }
     }
     if faults.is_empty() {
@@ -64,7 +63,7 @@ fn members(line: &str) -> Result<Vec<(String, Member)>, Vec<FormFault>> {
                 ),
                 Category::Data => "row must be a JSON object".to_owned(),
                 Category::Syntax | Category::Io => {
-                    format!("JSON syntax error at character {}", error.column())
+                    reasons::fill(reasons::JSON_SYNTAX, &[&error.column()])
                 }
             };
             Err(vec![FormFault::of_row(message)])

@@ -7,6 +7,7 @@ use super::names::{REFUSAL, Target};
 use super::placeholder::{DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark, tells_of_death};
 use super::tally::Tally;
 use super::{Column, Form, FormFault, OpenError, Settings, header, repair};
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
 
@@ -49,7 +50,7 @@ impl Layout {
             supplied: positions.into_iter().zip(values).collect(),
             font: options.encoding.as_deref().and_then(Font::of_label),
             detects_font: options.encoding.is_none(),
-            is_corrections: names.iter().any(|name| name == REFUSAL),
+            is_corrections: names.iter().any(|name| REFUSAL.contains(&name.as_str())),
             dates_deaths: !has(Column::DeathKind)
                 && !names.iter().any(|name| name == Column::DeathDate.name()),
             lacks_nationality: !has(Column::Nationalities),
@@ -170,14 +171,17 @@ impl Layout {
             let text = filling.form.get(column);
             text.trim().is_empty() || is_placeholder(column, text)
         };
-        let is_death =
-            |at: &usize| self.targets[*at] == Target::Ignored && tells_of_death(&cells[*at]);
+        let is_death = |at: &usize| {
+            self.targets[*at] == Target::Ignored
+                && !REFUSAL.contains(&self.names[*at].as_str())
+                && tells_of_death(&cells[*at])
+        };
         if lacks(Column::DeathDate)
             && let Some(index) = (0..cells.len()).find(is_death)
         {
-            filling.faults.push(FormFault::of_row(format!(
-                "column {} tells of a death: give its date under Ngày chết, or remove the remark",
-                index + 1
+            filling.faults.push(FormFault::of_row(reasons::fill(
+                reasons::DEATH_REMARK,
+                &[&(index + 1)],
             )));
         }
         Ok((filling.form, filling.faults))
@@ -186,12 +190,10 @@ impl Layout {
     fn unnamed(&self, index: usize) -> FormFault {
         let position = index + 1;
         FormFault::of_row(match self.targets[..index].last() {
-            Some(Target::FullName(_)) => format!(
-                "column {position} has no name: if it continues the name before it, use --map {position}=name_continued"
-            ),
-            _ => format!(
-                "column {position} has no name: name it, or assign it with --map {position}=COLUMN"
-            ),
+            Some(Target::FullName(_)) => {
+                reasons::fill(reasons::UNNAMED_AFTER_NAME, &[&position, &position])
+            }
+            _ => reasons::fill(reasons::UNNAMED, &[&position, &position]),
         })
     }
 
@@ -232,7 +234,7 @@ impl Layout {
             match read {
                 Ok(None) => {}
                 Ok(Some(text)) => {
-                    filling.tally.count("cells converted from a legacy font");
+                    filling.tally.count(reasons::COUNT_FONT);
                     *cell = text.into();
                 }
                 Err(cause) => filling.faults.push(FormFault::of(column, cause)),
@@ -267,8 +269,7 @@ impl Filling<'_> {
             Target::Column(_) => form.set(column, cell),
             _ if cell.trim().is_empty() => {}
             Target::FullName(_) => {
-                let name = values::split_name(cell)
-                    .ok_or("must be a full name, or family|middle|given")?;
+                let name = values::split_name(cell).ok_or(reasons::FULL_NAME)?;
                 form.set(column, name.family);
                 form.set(column.offset(1), name.middle);
                 form.set(column.offset(2), name.given);
@@ -285,25 +286,23 @@ impl Filling<'_> {
             Target::Address(_) => match values::split_address(cell, repair::lookup(form, column)) {
                 Some(parts) => {
                     if !parts[4].is_empty() {
-                        self.tally.count("addresses read as abroad");
+                        self.tally.count(reasons::COUNT_ABROAD);
                     } else if parts[2].is_empty() && !parts[3].is_empty() {
-                        self.tally
-                            .count("addresses with a province but no known ward, kept in no ward");
+                        self.tally.count(reasons::COUNT_NO_WARD);
                     }
                     (0..)
                         .zip(parts)
                         .for_each(|(part, text)| form.set(column.offset(part), text));
                 }
                 None => {
-                    self.tally
-                        .count("addresses that end with no province, kept as text in no unit");
+                    self.tally.count(reasons::COUNT_NO_PROVINCE);
                     form.set(column.offset(3), cell);
                 }
             },
             Target::BirthDateOf(_) | Target::MarkOf(_)
                 if is_placeholder(Column::BirthDate, cell) => {}
             Target::BirthDateOf(_) | Target::MarkOf(_) if !form.get(Column::Sex).is_empty() => {
-                return Err("must be given under either Nam or Nữ, not both");
+                return Err(reasons::BOTH_SEXES);
             }
             Target::BirthDateOf(sex) => {
                 form.set(Column::BirthDate, cell);
@@ -312,7 +311,7 @@ impl Filling<'_> {
             Target::MarkOf(sex) if ["x", "X", "1", "v", "✓", "×"].contains(&cell.trim()) => {
                 form.set(Column::Sex, sex)
             }
-            Target::MarkOf(_) => return Err("must be marked with x under Nam or Nữ"),
+            Target::MarkOf(_) => return Err(reasons::SEX_MARK),
             Target::NameEnd | Target::Ignored | Target::Unnamed => {}
         }
         Ok(())
@@ -338,7 +337,7 @@ impl Filling<'_> {
         if is_empty && !column.name().starts_with("head_") {
             return Err(DITTO_REFUSED);
         }
-        self.tally.count("ditto marks read as the value above");
+        self.tally.count(reasons::COUNT_DITTO);
         target
             .columns()
             .iter()

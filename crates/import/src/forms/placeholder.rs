@@ -1,5 +1,6 @@
 //! Words and signs that stand for no value, or for the value above.
 
+use crate::reasons;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
@@ -115,14 +116,14 @@ pub(super) fn is_placeholder(column: Column, text: &str) -> bool {
 
 /// Empties the placeholders of a form, and refuses the ditto marks that remain in it.
 pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFault>) {
-    const CLEARED: &str = "placeholders such as “không rõ”, “-” and 0 read as empty";
+    const CLEARED: &str = reasons::COUNT_CLEARED;
     for family in RELATIVES {
         drop_title(form, family, tally);
         drop_remark(form, family, tally);
     }
     drop_title(form, Column::FamilyName, tally);
     if before_remark(form, Column::FamilyName).is_some() {
-        let cause = "ends with a remark such as “đã chết”: remove it, and give a death by its date";
+        let cause = reasons::NAME_REMARK;
         faults.push(FormFault::of(Column::GivenName, cause));
     }
     for family in [Column::FamilyName].into_iter().chain(RELATIVES) {
@@ -209,7 +210,7 @@ fn drop_remark(form: &mut Form, family: Column, tally: &mut Tally) {
         {
             form.set(family.offset(part), text);
         }
-        tally.count("remarks such as “(đã chết)” removed from relatives' names");
+        tally.count(reasons::COUNT_REMARKS);
     }
 }
 
@@ -239,7 +240,7 @@ pub(super) fn tells_of_death(note: &str) -> bool {
         })
 }
 
-pub(super) const DITTO_REFUSED: &str = "is a ditto mark that cannot be resolved: write the value";
+pub(super) const DITTO_REFUSED: &str = reasons::DITTO;
 
 #[cfg(test)]
 mod tests {

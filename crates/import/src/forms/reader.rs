@@ -15,29 +15,29 @@ use super::{
     COLUMNS, Column, Form, FormFault, Format, HeaderFault, Mapping, Settings, command, footer,
     header, json, placeholder, repair,
 };
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
 
 /// Longest line that is read, in bytes. A longer one is refused and skipped without being held in memory.
 pub const LINE_BYTES_MAX: usize = 64 * 1024;
 
-pub(super) const HIDDEN: &str =
-    "is hidden or struck out: delete it, restore it, or use --include-hidden";
+pub(super) const HIDDEN: &str = reasons::HIDDEN;
 
 /// Why a file cannot be read as forms at all.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The input failed.
-    #[error("cannot read the header")]
+    #[error("{}", reasons::HEADER_UNREAD)]
     Io(#[from] io::Error),
     /// The file holds nothing.
-    #[error("file is empty: a CSV file starts with a line that names its columns")]
+    #[error("{}", reasons::FILE_EMPTY)]
     Empty,
     /// The file or its header is unreadable, or does not fit the options.
-    #[error("file cannot be read: {0}")]
+    #[error("{}", reasons::fill(reasons::IN_FILE, &[.0]))]
     Malformed(String),
     /// The header's names do not fit.
-    #[error("invalid header: {0}")]
+    #[error("{}", reasons::fill(reasons::HEADER_FAULTS, &[.0]))]
     Header(HeaderFault),
 }
 
@@ -174,9 +174,7 @@ impl<R: BufRead> Reader<R> {
                 }
             }
             Format::JsonLines => {
-                return Err(OpenError::Malformed(
-                    "--map does not apply to JSON, nor do supplied values and fonts".into(),
-                ));
+                return Err(OpenError::Malformed(reasons::MAP_JSON.into()));
             }
         };
         let table = sheets.tables.pop_front().ok_or(OpenError::Empty)?;
@@ -195,6 +193,25 @@ impl<R: BufRead> Reader<R> {
             has_tall_header: sheets.has_tall_header,
             earlier_blank_rows: 0,
         })
+    }
+
+    /// The names in a table's header, each with what it is read as if it is known. This also
+    /// reads a header that [`Self::open`] refuses.
+    ///
+    /// # Errors
+    /// The file cannot be read as a table.
+    pub fn header(
+        input: R,
+        options: &Options,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Vec<(String, Option<String>)>, OpenError> {
+        let font = options.encoding.as_deref().and_then(Font::of_label);
+        let is_name = |name: &str| Target::of_name(name).is_some();
+        let names = sheets::read(Table::open_all(input, options, stop)?, &is_name, font)?.names;
+        Ok(names
+            .iter()
+            .map(|it| (it.clone(), Target::of_name(it).map(Target::name)))
+            .collect())
     }
 
     /// Each name in the header, then each supplied column, and what it is read as; `-` if it is
@@ -216,18 +233,18 @@ impl<R: BufRead> Reader<R> {
         let (mut notes, layout) = (self.notes.clone(), &self.layout);
         for (position, (name, target)) in (1..).zip(layout.names.iter().zip(&layout.targets)) {
             match target {
-                Target::Ignored => notes.push(format!("column {position} ({name}) is ignored")),
-                Target::NameEnd => {
-                    notes.push(format!("column {position} continues the name before it"))
+                Target::Ignored => {
+                    notes.push(reasons::fill(reasons::NOTE_IGNORED, &[&position, &name]))
                 }
+                Target::NameEnd => notes.push(reasons::fill(reasons::NOTE_CONTINUES, &[&position])),
                 _ => {}
             }
         }
         if layout.lacks_nationality {
-            notes.push("there is no nationalities column, so every row gets VN".to_owned());
+            notes.push(reasons::NOTE_NATIONALITY.to_owned());
         }
         if layout.takes_province_from_pin {
-            notes.push("the province of birth registration is taken from the PIN".to_owned());
+            notes.push(reasons::NOTE_PROVINCE.to_owned());
         }
         if self.context.is_some() && layout.position(Column::Ethnicity).is_some() {
             notes.push(self.settings.ethnic_codes.note().to_owned());
@@ -238,10 +255,7 @@ impl<R: BufRead> Reader<R> {
                 .into_iter()
                 .any(has)
         {
-            notes.push(
-                "relations to the head link no spouses or parents: that needs their names and PINs"
-                    .to_owned(),
-            );
+            notes.push(reasons::NOTE_RELATIONS.to_owned());
         }
         notes.extend(self.tally.notes());
         notes
@@ -380,9 +394,9 @@ impl<R: BufRead> Reader<R> {
             .unwrap_or_else(|cause| (Form::new(), vec![FormFault::of_row(cause)]));
         placeholder::clear(&mut form, tally, &mut faults);
         if table.is_hidden() && self.settings.include_hidden {
-            tally.count("hidden or struck-out rows, included");
+            tally.count(reasons::COUNT_INCLUDED);
         } else if table.is_hidden() {
-            tally.count("hidden or struck-out rows, refused");
+            tally.count(reasons::COUNT_REFUSED);
             faults.push(FormFault::of_row(HIDDEN));
         }
         if std::mem::replace(&mut context.blank_rows, table.blank_rows) != table.blank_rows
@@ -424,9 +438,7 @@ impl<R: BufRead> Reader<R> {
             && record.lacks_line_end
             && faults.iter().any(|fault| fault.column == "row")
         {
-            faults.push(FormFault::of_row(
-                "file ends inside this row: it may have been cut off",
-            ));
+            faults.push(FormFault::of_row(reasons::CUT_OFF));
         }
         Ok(Row {
             line: self.table.line(),

@@ -3,10 +3,10 @@
 use banyan_wire::{text, v1};
 
 use super::{COLUMNS, Column, Form, FormFault, command};
+use crate::reasons;
 use crate::values;
 
-pub(super) const AMBIGUOUS: &str =
-    "is ambiguous, because other dates in the file have the month first: write yyyy-mm-dd";
+pub(super) const AMBIGUOUS: &str = reasons::DATE_ORDER;
 
 /// Normalises every cell and builds the command.
 pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<FormFault>> {

@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use crate::reasons;
 use banyan_wire::text::ethnicity_of_1979;
 
 use super::names::Target;
@@ -76,12 +77,8 @@ impl EthnicCodes {
     #[must_use]
     pub fn note(self) -> &'static str {
         match self {
-            Self::Qcvn => {
-                "ethnic codes are read as in QCVN 109, where 04 is Mường; if 04 is Hoa, use --ethnic-codes 1979"
-            }
-            Self::List1979 => {
-                "ethnic codes are read as in the 1979 list, where 04 is Hoa, and stored as in QCVN 109"
-            }
+            Self::Qcvn => reasons::NOTE_QCVN,
+            Self::List1979 => reasons::NOTE_1979,
         }
     }
 

@@ -5,6 +5,7 @@ use std::io::BufRead;
 
 use super::OpenError;
 use super::heading::{self, Heading};
+use crate::reasons;
 use crate::table::Table;
 use crate::values::{Font, same_words};
 
@@ -34,14 +35,17 @@ pub(super) fn read<R: BufRead>(
         if let Some(count @ 1..) = table.sheet.as_ref().map(|it| it.skipped_sheets) {
             sheets
                 .notes
-                .push(format!("hidden sheets and charts, skipped: {count}"));
+                .push(reasons::fill(reasons::NOTE_HIDDEN_SHEETS, &[&count]));
         }
         let Heading {
             names,
             lines: (first, last),
         } = match heading::read(&mut table, is_name, font) {
             Err(OpenError::Malformed(cause)) if !is_alone => {
-                return Err(OpenError::Malformed(format!("sheet {number}: {cause}")));
+                return Err(OpenError::Malformed(reasons::fill(
+                    reasons::IN_SHEET,
+                    &[&number, &cause],
+                )));
             }
             Err(OpenError::Empty) => continue,
             heading => heading?,
@@ -50,7 +54,7 @@ pub(super) fn read<R: BufRead>(
         if !is_alone && known.count() < table.names_min {
             sheets
                 .notes
-                .push(format!("sheet {number} has no header and is skipped"));
+                .push(reasons::fill(reasons::NOTE_SHEET, &[&number]));
             continue;
         }
         if sheets.tables.is_empty() {
@@ -61,29 +65,27 @@ pub(super) fn read<R: BufRead>(
                 .zip(&sheets.names)
                 .all(|(one, other)| same_words(one, other))
         {
-            return Err(OpenError::Malformed(format!(
-                "sheet {number} has other columns than the sheets before it: import each with --sheet"
+            return Err(OpenError::Malformed(reasons::fill(
+                reasons::OTHER_COLUMNS,
+                &[&number],
             )));
         }
         let base = table.line_base;
         if !is_alone {
-            sheets.notes.push(format!(
-                "row 1 of sheet {number} is reported as line {}",
-                base + 1
-            ));
+            sheets
+                .notes
+                .push(reasons::fill(reasons::NOTE_LINE, &[&number, &(base + 1)]));
         }
         if first > 1 {
-            sheets.notes.push(format!(
-                "the header is on line {}; the lines above it are skipped",
-                base + first
-            ));
+            sheets
+                .notes
+                .push(reasons::fill(reasons::NOTE_HEADER, &[&(base + first)]));
         }
         if last > first {
             sheets.has_tall_header = true;
-            sheets.notes.push(format!(
-                "lines {} to {} are read as one header",
-                base + first,
-                base + last
+            sheets.notes.push(reasons::fill(
+                reasons::NOTE_HEADERS,
+                &[&(base + first), &(base + last)],
             ));
         }
         sheets.tables.push_back(table);

@@ -1,5 +1,7 @@
 //! Counts what the reader skips or reinterprets, for its notes.
 
+use crate::reasons;
+
 use std::collections::BTreeMap;
 
 #[derive(Default)]
@@ -13,6 +15,6 @@ impl Tally {
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
         self.0
             .iter()
-            .map(|(what, count)| format!("{what}: {count}"))
+            .map(|(what, count)| reasons::fill(reasons::IN_COUNT, &[&what, &count]))
     }
 }

@@ -3,6 +3,7 @@
 use super::placeholder::{is_in, is_placeholder, names_nobody, simplified};
 use super::tally::Tally;
 use super::{Column, Form};
+use crate::reasons;
 
 const COMMON_FAMILY_NAMES: &str =
     "nguyễn|trần|lê|phạm|hoàng|huỳnh|phan|vũ|võ|đặng|bùi|đỗ|hồ|ngô|dương|lý";
@@ -63,8 +64,8 @@ pub(super) fn drop_title(form: &mut Form, family: Column, tally: &mut Tally) {
         for (part, text) in [*start, &middle.join(" "), *end].into_iter().enumerate() {
             form.set(family.offset(part), text);
         }
-        tally.count("titles such as “Ông” and “Bà” removed from names");
+        tally.count(reasons::COUNT_TITLES);
     } else {
-        tally.count("names in which “Ông”, “Bà” or “Cụ” was read as the family name");
+        tally.count(reasons::COUNT_FAMILY_NAMES);
     }
 }

@@ -119,6 +119,7 @@ mod tests {
         let fault = |field: &str| v1::FieldFault {
             field: field.to_owned(),
             message: "must be a date".to_owned(),
+            cause: None,
         };
         let told = reject_each(&mark, "BNY-0101", "two faults", &[fault("a"), fault("b")]);
         assert_eq!(told.len(), 2);

@@ -6,6 +6,7 @@ use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 use super::sheet::Sheet;
 use super::{LINE_BYTES_MAX, OpenError, Options, child, workbook};
+use crate::reasons;
 use crate::values::Font;
 
 /// Enough for the longest line and its line end.
@@ -71,7 +72,7 @@ impl<R: BufRead> Window<R> {
         let label = options.encoding.as_deref().unwrap_or("utf-8");
         let encoding = match self.buffer[..] {
             [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
-                return Err(malformed("the file is in UTF-32: save it as UTF-8"));
+                return Err(malformed(reasons::UTF32));
             }
             [0xef, 0xbb, 0xbf, ..] => UTF_8,
             [0xff, 0xfe, ..] | [_, 0, ..] => UTF_16LE,
@@ -82,9 +83,9 @@ impl<R: BufRead> Window<R> {
                 _ => UTF_8,
             },
             // Single-byte code pages cannot be told apart, so the user has to name them.
-            _ => Encoding::for_label(label.as_bytes()).ok_or_else(|| {
-                malformed("--encoding must be a name such as windows-1258, tcvn3 or vni")
-            })?,
+            _ => {
+                Encoding::for_label(label.as_bytes()).ok_or_else(|| malformed(reasons::ENCODING))?
+            }
         };
         if encoding != UTF_8 {
             let raw = std::mem::take(&mut self.buffer);

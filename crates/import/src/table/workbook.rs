@@ -2,6 +2,7 @@
 
 use std::io::{self, Cursor, Read as _};
 
+use crate::reasons;
 use calamine::{Reader as _, SheetType, SheetVisible, Xlsx};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
 
@@ -21,29 +22,25 @@ const COPY_VALUES: &str = "paste only its values into a new workbook, or save it
 /// Library errors are left out because they can quote cells.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadError {
-    #[error(
-        "the file is damaged or is not an .xlsx workbook, .xls or .ods: save it as .xlsx or CSV"
-    )]
+    #[error("{}", reasons::DAMAGED)]
     Damaged,
-    #[error(
-        "the workbook is encrypted or older than Excel 97: save it as .xlsx without a password"
-    )]
+    #[error("{}", reasons::ENCRYPTED)]
     Unsupported,
-    #[error("more than {SHEETS_MAX} sheets have data: split the workbook")]
+    #[error("{}", reasons::fill(reasons::SHEETS_MAX, &[&SHEETS_MAX]))]
     TooManySheets,
-    #[error("the workbook or the text of a sheet exceeds {} MiB when unpacked: save it as CSV", BYTES_MAX >> 20)]
+    #[error("{}", reasons::fill(reasons::UNPACKED, &[&(BYTES_MAX >> 20)]))]
     TooLarge,
-    #[error("several sheets have data: choose one with --sheet, or all with --sheet '*'")]
+    #[error("{}", reasons::SEVERAL_SHEETS)]
     SeveralSheets,
-    #[error("--sheet matches no sheet of the workbook")]
+    #[error("{}", reasons::NO_SHEET)]
     NoSuchSheet,
-    #[error("the workbook has a cell format or other content that cannot be read: {COPY_VALUES}")]
+    #[error("{}", reasons::fill(reasons::UNREADABLE, &[&COPY_VALUES]))]
     Unreadable,
-    #[error("the workbook needs too much memory, usually because of cell formats: {COPY_VALUES}")]
+    #[error("{}", reasons::fill(reasons::MEMORY, &[&COPY_VALUES]))]
     OutOfMemory,
-    #[error("the workbook takes too long to read: {COPY_VALUES}")]
+    #[error("{}", reasons::fill(reasons::SLOW, &[&COPY_VALUES]))]
     TooSlow,
-    #[error("the process that reads workbooks failed ({0}): try again, or save the file as CSV")]
+    #[error("{}", reasons::fill(reasons::PROCESS, &[.0]))]
     Process(#[from] io::Error),
     /// One of the other errors, as the child process worded it.
     #[error("{0}")]

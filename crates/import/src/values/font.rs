@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use crate::reasons;
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Each word is the stored characters followed by the letter shown. UniKey and Bamboo agree on both
@@ -58,8 +59,8 @@ impl Font {
 
     pub(crate) fn advice(self) -> &'static str {
         match self {
-            Self::Tcvn3 => "is typed in a TCVN3 font: convert it with --encoding tcvn3",
-            Self::Vni => "is typed in a VNI font: convert it with --encoding vni",
+            Self::Tcvn3 => reasons::TCVN3,
+            Self::Vni => reasons::VNI,
         }
     }
 
@@ -77,9 +78,7 @@ impl Font {
         match (is_vietnamese(text), is_vietnamese(&converted)) {
             (true, _) if converted == text => Ok(None),
             (true, false) => Ok(None),
-            (true, true) if has_unicode => {
-                Err("may be in Unicode, like other cells of its row: retype the row in one font")
-            }
+            (true, true) if has_unicode => Err(reasons::MIXED_FONTS),
             (false, false) => match Self::detect(text) {
                 Some(other) => Err(other.advice()),
                 None => Ok((converted != text).then_some(converted)),

@@ -1,5 +1,6 @@
 //! Resolves the units of a place on the date of its form, and splits an address in one cell.
 
+use crate::reasons;
 use banyan_wire::v1;
 
 use super::unit::{AFTER, BEFORE, List, SEVERAL, UNKNOWN, has_kind, is_unchanged};
@@ -7,10 +8,8 @@ use super::{country, is_digits};
 
 /// Digits in the code of a province, a district and a ward.
 const WIDTHS: [usize; 3] = [2, 3, 5];
-const ENDED: &str = "this unit changed in July 2025 and the form has no earlier date: \
-    enter today's name, the former district too, or the code";
-const UNDATED: &str = "names different units before and after July 2025: \
-    give the form's date, as in --set issued=2025-12-31, or enter the code";
+const ENDED: &str = reasons::UNIT_CHANGED;
+const UNDATED: &str = reasons::UNIT_UNDATED;
 
 /// The codes of a province, a district and a ward, or the level at fault and the cause.
 type Codes = Result<[String; 3], (usize, &'static str)>;

@@ -7,6 +7,7 @@ use banyan_domain::{AreaCode, Units};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::{is_digits, letters, same_words};
+use crate::reasons;
 use crate::{reforms, table};
 
 /// The kinds of unit and their abbreviations.
@@ -27,9 +28,8 @@ const OTHER_NAMES: [(&str, &str); 4] = [
     ("79", "HCM"),
 ];
 
-pub(super) const UNKNOWN: &str = "names no unit of this area on the form's date: enter the code";
-pub(super) const SEVERAL: &str =
-    "several units have this name: add the province and district, or enter the code";
+pub(super) const UNKNOWN: &str = reasons::UNIT_UNKNOWN;
+pub(super) const SEVERAL: &str = reasons::UNIT_SEVERAL;
 
 /// The units in force at one time.
 #[derive(Default)]
@@ -118,14 +118,12 @@ impl List {
             // "4" is ward 00004 in Hà Nội, but means Phường 4 or Quận 4 elsewhere.
             let is_short = width > 2 && text.len() < width.min(4);
             if is_short && (parent.is_empty() || !self.is_within(&code, parent)) {
-                return Err(
-                    "may be a numbered unit or a code without its leading zeros: enter the full name or code",
-                );
+                return Err(reasons::UNIT_NUMBER);
             }
             return Ok(code);
         }
         if !text.starts_with(char::is_alphabetic) {
-            return Err("must be a name, or a code of plain digits without separators or decimals");
+            return Err(reasons::UNIT_NOTATION);
         }
         let named = self.by_name.get(&letters(text).collect::<String>());
         let mut found: Vec<_> = named.into_iter().flatten().collect();

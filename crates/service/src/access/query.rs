@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use banyan_domain::reasons;
 use banyan_domain::{FieldFault, PersonId, PersonRef, View as _, ViewFault};
 use banyan_storage::{ChainError, ReadView};
 use banyan_wire::errors::Code;
@@ -74,10 +75,9 @@ pub(super) fn parse_times(
 ) -> RangeInclusive<i64> {
     let times = since_ms..=if until_ms == 0 { i64::MAX } else { until_ms };
     if since_ms < 0 || times.is_empty() {
-        faults.0.push(FieldFault::new(
-            "since_ms",
-            "must be between 1970 and the end of the range",
-        ));
+        faults
+            .0
+            .push(FieldFault::new("since_ms", reasons::TIME_RANGE));
     }
     times
 }
@@ -86,6 +86,13 @@ pub(super) fn parse_person(faults: &mut Faults, pin: &str) -> Option<PersonRef> 
     Some(pin)
         .filter(|pin| !pin.is_empty())
         .and_then(|pin| faults.take("pin", PersonRef::parse(pin)))
+}
+
+pub(super) fn check_outcome(faults: &mut Faults, outcome: &str, known: &[&str]) {
+    if !outcome.is_empty() && !known.contains(&outcome) {
+        let rule = format!("must be one of {}", known.join(", "));
+        faults.0.push(FieldFault::new("outcome", rule));
+    }
 }
 
 pub(super) fn not_found() -> ErrorDetail {

@@ -3,6 +3,7 @@
 use banyan_domain::cards::{
     Card, CardRule, CardState, CardStep, CardView as _, FindingKind, Serial,
 };
+use banyan_domain::reasons;
 use banyan_domain::{Command, Office, Pin, Reason, Rejection, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::v1;
@@ -28,10 +29,7 @@ pub(crate) async fn verify_card_holder(
         return Err(v1::ErrorDetail::invalid_fields(&faults.0));
     };
     if request.images.is_empty() == reason.is_none() {
-        return Err(invalid(
-            "images",
-            "give either the holder's fingers or a reason why there are none",
-        ));
+        return Err(invalid("images", reasons::PRINTS_OR_EXCUSE));
     }
     let card = produced_card(service, context, &pin, Serial(request.serial)).await?;
     let finding = if request.images.is_empty() {
@@ -92,19 +90,13 @@ async fn compare(
         let hash = image_hash(&image.content);
         for (position, captured) in card.capture.iter().flat_map(|it| &it.images) {
             if *captured == hash {
-                return Err(invalid(
-                    "images",
-                    "are files of the application; scan the holder's fingers now",
-                ));
+                return Err(invalid("images", reasons::PRINTS_OLD));
             }
             is_comparable |= position.is_finger() && [0, position.code()].contains(&image.position);
         }
     }
     if !is_comparable {
-        return Err(invalid(
-            "images",
-            "show none of the fingers that the application has",
-        ));
+        return Err(invalid("images", reasons::PRINTS_OTHER));
     }
     let gallery = Gallery::open(service)?;
     let fingers = gallery.without_repeats(&fingers).await?;

@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 use banyan_abis_client::{Kind, Sample};
 use banyan_card::image;
 use banyan_domain::cards::{CardView as _, ImagePosition};
+use banyan_domain::reasons;
 use banyan_domain::{FieldFault, PersonId};
 use banyan_wire::cards::IMAGE_BYTES_PER_CALL;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::gallery::{Gallery, Result, incomplete, kept_record};
 use crate::Service;
+use crate::cards::image_faults::ImageFaults;
 use crate::cards::images::decode_apart;
-use crate::pipeline::validation::Faults;
 
 /// More than a caller gets, because a person has several captures and not all were delivered.
 const CANDIDATES_MAX: usize = 100;
@@ -29,26 +30,28 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
     if !(1..=10).contains(&images.len()) || bytes > IMAGE_BYTES_PER_CALL {
         return Err(invalid(
             "images",
-            format!("must be 1 to 10 prints, of at most {IMAGE_BYTES_PER_CALL} bytes in all"),
+            reasons::fill(reasons::PRINTS_COUNT, &[&IMAGE_BYTES_PER_CALL]),
         ));
     }
     decode_apart(images, |images| {
-        let (mut faults, mut samples) = (Faults::default(), Vec::<Sample>::new());
+        let (mut faults, mut samples) = (ImageFaults::default(), Vec::<Sample>::new());
         for (at, image) in images.iter().enumerate() {
             let kind = Kind::Finger(image.position as u8);
             let fault = if !(0..=ImagePosition::LeftLittle.code()).contains(&image.position) {
-                Some("must be the print of a single finger".to_owned())
+                Some(reasons::PRINT_SINGLE.to_owned())
             } else if samples
                 .iter()
                 .any(|it| it.image == image.content || image.position != 0 && it.kind == kind)
             {
-                Some("repeats a finger or a file".to_owned())
+                Some(reasons::PRINT_TWICE.to_owned())
             } else {
-                image::check(image::Kind::Fingerprint, &image.content)
-                    .err()
-                    .map(|error| error.to_string())
+                if let Err(error) = image::check(image::Kind::Fingerprint, &image.content) {
+                    faults.add(format!("images[{at}]"), &error);
+                }
+                None
             };
             faults
+                .faults
                 .0
                 .extend(fault.map(|rule| FieldFault::new(format!("images[{at}]"), rule)));
             samples.push(Sample {
@@ -100,8 +103,7 @@ pub(crate) async fn identify(
     gallery.require_intact(progress).await?;
     let found = Box::pin(gallery.search(&fingers, CANDIDATES_MAX)).await?;
     gallery.require_intact(progress).await?;
-    let (hits, _) =
-        found.ok_or_else(|| invalid("images", "have too little detail to be searched"))?;
+    let (hits, _) = found.ok_or_else(|| invalid("images", reasons::PRINTS_POOR))?;
     let mut seen = BTreeSet::new();
     let hits = hits
         .into_iter()

@@ -1,9 +1,12 @@
 //! Portraits and fingerprints in object storage. Only their hashes enter the log.
 
 use banyan_card::image::{self, Kind};
+use banyan_domain::attachments::AttachmentStep;
 use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
+use banyan_domain::reasons;
 use banyan_domain::{Command, Envelope, FieldFault, Rejection, Role, ValueFault, View as _};
 use banyan_objects::{Error, Objects};
+use banyan_wire::attachments;
 use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, given, image_hash, object_name};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
@@ -51,9 +54,7 @@ async fn open_file(
     context: &CallContext,
     id: u64,
 ) -> Result<(Viewer, Card), ErrorDetail> {
-    let unknown = || {
-        ErrorDetail::invalid_fields(&[FieldFault::new("card", "must be the number of a card file")])
-    };
+    let unknown = || ErrorDetail::invalid_fields(&[FieldFault::new("card", reasons::CARD_FILE)]);
     let id = given(id).map(CardId).ok_or_else(unknown)?;
     let viewer = Viewer::new(service, context, service.open_latest(context).await?);
     match viewer.reading.read(|view| view.card(id))? {
@@ -85,9 +86,8 @@ pub(crate) async fn put_card_images(
         let rule = card
             .next_round()
             .map_or(CardRule::State, |_| CardRule::Round);
-        return Err(ErrorDetail::new(
-            Code::CardRefused,
-            Rejection::CardRefused { rule, state: None }.to_string(),
+        return Err(ErrorDetail::rejected(
+            banyan_wire::errors::rejected_to_wire(&Rejection::CardRefused { rule, state: None }),
         ));
     }
     let store = store(service)?;
@@ -118,14 +118,24 @@ pub(crate) async fn decode_apart<T: Send + 'static>(
     images: &[v1::CardImage],
     decode: fn(&[v1::CardImage]) -> Result<T, ErrorDetail>,
 ) -> Result<T, ErrorDetail> {
-    let (permit, images) = (DECODERS.acquire().await, images.to_vec());
+    let images = images.to_vec();
+    let undecodable =
+        || ErrorDetail::invalid_fields(&[FieldFault::new("images", reasons::UNDECODABLE)]);
+    run_decoder(move || decode(&images))
+        .await
+        .ok_or_else(undecodable)?
+}
+
+/// Returns `None` if the decoder panics.
+pub(crate) async fn run_decoder<T: Send + 'static>(
+    decode: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let permit = DECODERS.acquire().await;
     let decoded = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        crate::pipeline::panics::contain(|| decode(&images)).ok()
+        crate::pipeline::panics::contain(decode).ok()
     });
-    let undecodable =
-        || ErrorDetail::invalid_fields(&[FieldFault::new("images", "cannot be decoded")]);
-    decoded.await.ok().flatten().ok_or_else(undecodable)?
+    decoded.await.ok().flatten()
 }
 
 fn read_position(code: i32) -> Result<ImagePosition, ValueFault> {
@@ -134,10 +144,13 @@ fn read_position(code: i32) -> Result<ImagePosition, ValueFault> {
 
 /// Returns what to store for each image. The hash is that of the upload, which the caller knows.
 fn validate(images: &[v1::CardImage]) -> Result<Vec<(ImagePosition, Hash, Bytes)>, ErrorDetail> {
-    let mut faults = Faults::default();
+    let mut faults = super::image_faults::ImageFaults::default();
     let mut valid = Vec::new();
     for image in images {
-        let Some(position) = faults.take("images.position", read_position(image.position)) else {
+        let Some(position) = faults
+            .faults
+            .take("images.position", read_position(image.position))
+        else {
             continue;
         };
         let stored = if position == ImagePosition::Portrait {
@@ -147,27 +160,35 @@ fn validate(images: &[v1::CardImage]) -> Result<Vec<(ImagePosition, Hash, Bytes)
         };
         match stored {
             Ok(content) => valid.push((position, image_hash(&image.content), content)),
-            Err(error) => faults
-                .0
-                .push(FieldFault::new(position.word(), error.to_string())),
+            Err(error) => faults.add(position.word(), &error),
         }
     }
     faults.none(valid)
 }
 
-/// Keeps a capture out of the log until two sites hold each of its images.
+/// Keeps a capture or a scan out of the log until two sites hold each of its files.
 pub(crate) async fn require_images(
     service: &Service,
     envelope: &Envelope,
 ) -> Result<(), ErrorDetail> {
-    let Command::Card(command) = &envelope.command else {
+    let mut needed = Vec::new();
+    if let Command::Card(command) = &envelope.command {
+        // No step may overtake a new leader's first report that it has a matcher.
+        Box::pin(crate::biometrics::require_matching(service)).await?;
+        if let CardStep::Capture(capture) = &command.step {
+            let card = command.card.unwrap_or_default();
+            for (at, hash) in &capture.images {
+                needed.push((at.word(), object_name(card, capture.round, *at, hash)));
+            }
+        }
+    } else if let Command::Attachment(command) = &envelope.command
+        && let AttachmentStep::Attach(upload) = command.step
+    {
+        needed.push(("the scan".into(), attachments::object_name(upload.id)));
+    }
+    if needed.is_empty() {
         return Ok(());
-    };
-    // No step may overtake a new leader's first report that it has a matcher.
-    Box::pin(crate::biometrics::require_matching(service)).await?;
-    let CardStep::Capture(capture) = &command.step else {
-        return Ok(());
-    };
+    }
     // A retry gets its stored outcome, whatever the state of the store.
     let decided = service
         .view()?
@@ -180,13 +201,7 @@ pub(crate) async fn require_images(
     }
     let store = store(service)?;
     let mut checks = Vec::new();
-    for (position, hash) in &capture.images {
-        let name = object_name(
-            command.card.unwrap_or_default(),
-            capture.round,
-            *position,
-            hash,
-        );
+    for (subject, name) in needed {
         checks.push(async move {
             match store.is_durable(&name).await {
                 Ok(true) => Ok(false),
@@ -194,7 +209,7 @@ pub(crate) async fn require_images(
                 _ => store
                     .repair(&name)
                     .await
-                    .map_err(|error| store_error(&position.word(), &error)),
+                    .map_err(|error| store_error(&subject, &error)),
             }
         });
     }

@@ -1,6 +1,7 @@
 //! Reads of cards, and their images. Card commands take the common write path.
 
 pub(crate) mod collect;
+pub(crate) mod image_faults;
 pub(crate) mod images;
 pub(crate) mod lookup;
 pub(crate) mod printable;

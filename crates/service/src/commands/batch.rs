@@ -63,7 +63,7 @@ pub(crate) fn prepare(
 fn refused(actor: &Actor, command: CommandName, denial: Denial) -> ErrorDetail {
     let (principal, command) = (actor.principal.as_str(), command.label());
     tracing::warn!(principal, command, reason = denial.reason(), "denied");
-    ErrorDetail::new(Code::NotAuthorised, denial.reason())
+    ErrorDetail::denied(denial)
 }
 
 pub(crate) fn parse(

@@ -22,6 +22,7 @@ const CALLERS_MAX: usize = 16;
 
 /// The state of a request.
 #[derive(Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "a released type")]
 pub enum Progress {
     /// It was accepted. Findings are omitted, and the PIN is the current one.
     Accepted(v1::Accepted),

@@ -1,10 +1,12 @@
 //! Keeps dry runs from confirming guesses about records outside the caller's area.
 
+use banyan_domain::law::Rule;
 use banyan_domain::{
-    Accepted, CalendarDate, Envelope, FindingCode, Mutation, Outcome, PersonId, Pin, View as _,
-    ViewFault,
+    Accepted, ApplyContext, CalendarDate, Envelope, FindingCode, Mutation, Outcome, PersonId, Pin,
+    Rejection, View as _, ViewFault, persons_concerned,
 };
 use banyan_storage::ReadView;
+use banyan_wire::v1;
 
 use super::effects::Reader;
 
@@ -63,4 +65,29 @@ pub(super) fn withhold_findings(
     }
     made.findings = shown;
     Ok(duplicates)
+}
+
+/// Says whom each cause of a rejection is about.
+pub(super) fn name_persons(
+    view: &ReadView,
+    context: &ApplyContext,
+    envelope: &Envelope,
+    strangers: &[PersonId],
+    rejection: &Rejection,
+    rejected: &mut v1::Rejected,
+) -> Result<(), ViewFault> {
+    let rules = match rejection {
+        Rejection::LinkRefused { rules } | Rejection::ResidenceRefused { rules } => &rules[..],
+        _ => &[],
+    };
+    for (at, cause) in rejected.causes.iter_mut().enumerate() {
+        let rule = rules.get(at).copied();
+        let mut persons = persons_concerned(view, context, envelope, rejection, rule)?;
+        // If a readable record explains the refusal, it reveals nothing about the other one.
+        if persons.len() > 1 && matches!(rule, Some(Rule::OneSpouse | Rule::BothLive)) {
+            persons.retain(|(_, person)| !strangers.contains(person));
+        }
+        cause.persons = persons.into_iter().map(|(path, _)| path).collect();
+    }
+    Ok(())
 }

@@ -1,10 +1,12 @@
 //! What a command does to other records, households and cards, as far as a caller may see it.
 
-use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
+use banyan_domain::cards::{Card, CardId, CardKey, CardValue, CardView as _};
+use banyan_domain::directory::DirectoryValue;
+use banyan_domain::moves::MoveState;
 use banyan_domain::policy::{Action, Fields, Resource, decide};
 use banyan_domain::{
-    Accepted, Actor, CalendarDate, Finding, HouseholdVersion, Mutation, Outcome, PersonId,
-    PersonVersion, UnitsOn, View as _, ViewFault,
+    Accepted, Actor, CalendarDate, Envelope, Finding, HouseholdVersion, Mutation, Outcome,
+    PersonId, PersonRef, PersonVersion, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::v1;
@@ -34,10 +36,7 @@ impl<'a> Reader<'a> {
     }
 
     fn fields(&self, person: &PersonVersion) -> Option<Fields> {
-        let record = Resource::Record {
-            data: &person.data,
-            day: self.day,
-        };
+        let record = Resource::record(self.actor, person, self.day);
         decide(self.units, self.actor, Action::ReadPerson, &record).ok()
     }
 
@@ -47,6 +46,15 @@ impl<'a> Reader<'a> {
             .view
             .version(person)?
             .filter(|it| self.fields(it) == Some(Fields::All)))
+    }
+
+    /// An office also sees the applications that it is processing.
+    fn sees_card(&self, card: &Card) -> Result<bool, ViewFault> {
+        let areas = card.processed_in().zip(self.actor.role.area());
+        Ok(
+            areas.is_some_and(|(office, area)| self.units.is_within(office, area))
+                || self.record(card.person)?.is_some(),
+        )
     }
 
     fn household(
@@ -71,6 +79,7 @@ impl<'a> Reader<'a> {
             members_after: count(after),
             head_changes: before.as_ref().is_some_and(|it| it.head() != after.head()),
             head_missing: after.task().is_some(),
+            place: banyan_wire::person::place_to_wire(&after.place),
         }))
     }
 }
@@ -79,11 +88,16 @@ impl<'a> Reader<'a> {
 /// may not read is left out without a trace.
 pub(super) fn of(
     view: &ReadView,
-    actor: &Actor,
+    envelope: &Envelope,
     day: CalendarDate,
     mutations: &[Mutation],
 ) -> Result<(v1::Effects, Vec<PersonId>), ViewFault> {
-    let (reader, counters) = (Reader::new(view, actor, day)?, view.counters()?);
+    let subject = match envelope.command.subject() {
+        Some(PersonRef::Pin(pin)) => view.person_by_pin(&pin)?,
+        Some(PersonRef::Record(person)) => Some(person),
+        None => None,
+    };
+    let (reader, counters) = (Reader::new(view, &envelope.actor, day)?, view.counters()?);
     let (mut effects, mut persons, mut room) = (
         v1::Effects::default(),
         Vec::new(),
@@ -92,25 +106,25 @@ pub(super) fn of(
     for mutation in mutations {
         let (id, after) = match mutation {
             Mutation::PutVersion(after) if let Some(before) = reader.record(after.person)? => {
-                let mut after = with_fields(after, Fields::All);
-                // A real submission may get other identifiers.
-                after.pin = banyan_wire::person::pin_to_wire(before.pin.as_ref());
-                for link in after
-                    .links
-                    .iter_mut()
-                    .filter(|it| it.person_id >= counters.next_person)
-                {
-                    (link.person_id, link.pin) = (0, String::new());
-                }
-                let effect = v1::RecordEffect {
-                    before: Some(with_fields(&before, Fields::All)),
-                    after: Some(after),
-                };
+                let effect = of_record(&before, after, counters.next_person, mutations);
                 effects.more = effects.more || !room.takes(&effect);
                 if !effects.more {
                     effects.records.push(effect);
                     persons.push(before.person);
                 }
+                continue;
+            }
+            Mutation::PutVersion(after) if Some(after.person) == subject => {
+                let effect = view.version(after.person)?.and_then(|before| {
+                    let fields = reader.fields(&before)?;
+                    let [before, after] = [&before, &**after].map(|it| with_fields(it, fields));
+                    (before.life_status != after.life_status).then(|| v1::RecordEffect {
+                        before: Some(before),
+                        after: Some(after),
+                        ..Default::default()
+                    })
+                });
+                effects.outside.extend(effect);
                 continue;
             }
             Mutation::PutHousehold(after) => {
@@ -124,20 +138,57 @@ pub(super) fn of(
             _ => continue,
         };
         if let Some(before) = view.card(id)?
-            && reader.record(before.person)?.is_some()
+            && reader.sees_card(&before)?
         {
-            let after = after.unwrap_or(&before);
+            let (passes, after) = (after.is_none(), after.unwrap_or(&before));
             effects.cards.push(v1::CardEffect {
                 card: id.0,
                 pin: before.pin.as_str().to_owned(),
                 before: before.state.code(),
                 after: after.state.code(),
                 outdated: after.outdated,
+                passes,
             });
             persons.push(before.person);
         }
     }
     Ok((effects, persons))
+}
+
+fn of_record(
+    before: &PersonVersion,
+    after: &PersonVersion,
+    next_person: u64,
+    mutations: &[Mutation],
+) -> v1::RecordEffect {
+    let mut shown = with_fields(after, Fields::All);
+    // A real submission may get other identifiers.
+    shown.pin = banyan_wire::person::pin_to_wire(before.pin.as_ref());
+    for link in shown
+        .links
+        .iter_mut()
+        .filter(|it| it.person_id >= next_person)
+    {
+        (link.person_id, link.pin) = (0, String::new());
+    }
+    let tasks = mutations.iter().filter_map(|it| match it {
+        Mutation::ListTask { task, person } if *person == after.person => Some(task.kind.code()),
+        _ => None,
+    });
+    v1::RecordEffect {
+        before: Some(with_fields(before, Fields::All)),
+        after: Some(shown),
+        new_pin: after.pin.is_some() && after.pin != before.pin,
+        pin_due: after.awaits_number() && !before.awaits_number(),
+        tasks: tasks.collect(),
+        move_lapses: mutations.iter().any(|it| match it {
+            Mutation::SetDirectory(_, Some(DirectoryValue::Move(it))) => {
+                it.state == MoveState::Lapsed
+                    && it.movers.iter().any(|it| it.person == after.person)
+            }
+            _ => false,
+        }),
+    }
 }
 
 /// The records that a new person's findings flag as probable duplicates.

@@ -293,7 +293,7 @@ fn require_printable(service: &Service, envelope: &Envelope) -> Result<(), Error
     fault.map_or(Ok(()), |fault| {
         let rule = banyan_domain::cards::CardRule::Unprintable;
         let text = format!("{}: {fault}", Rejection::CardRefused { rule, state: None });
-        Err(ErrorDetail::new(Code::CardRefused, text))
+        Err(ErrorDetail::new(Code::CardRefused, text).because("card.unprintable", &[]))
     })
 }
 
@@ -434,15 +434,29 @@ fn judge(
     let (mut shown, mut candidates) = (None, Vec::new());
     if in_full && accepted {
         let day = CalendarDate::in_viet_nam(outcome.time);
-        shown =
-            Some(effects::of(view, &envelope.actor, day, &transition.mutations).map_err(unread)?);
+        shown = Some(effects::of(view, envelope, day, &transition.mutations).map_err(unread)?);
         candidates = effects::candidates(view, &envelope.actor, &outcome).map_err(unread)?;
     }
     let (effects, affected) = shown.unzip();
     let redacted = candidates.iter().filter(|it| !it.withheld.is_empty());
     let redacted = Vec::from_iter(redacted.map(|it| PersonId(it.person_id)));
     strangers.extend(&redacted);
-    let mut outcome = outcome_to_wire(&outcome);
+    let (mut outcome, result) = (outcome_to_wire(&outcome), outcome.result);
+    if in_full
+        && !replayed
+        && let (Err(rejection), Some(v1::outcome::Result::Rejected(rejected))) =
+            (&result, &mut outcome.result)
+    {
+        super::dry_run::name_persons(
+            view,
+            &apply_context,
+            envelope,
+            &strangers,
+            rejection,
+            rejected,
+        )
+        .map_err(unread)?;
+    }
     if !replayed {
         outcome.position = 0;
         outcome.term = 0;

@@ -133,9 +133,10 @@ impl Edit<'_> {
             }
             (Action::Resume, Some(old)) if is_centre => {
                 if old.paused && !old.held {
-                    return Err(refused(
-                        "the centre resumes only what the centre has paused",
-                    ));
+                    return Err(
+                        refused("the centre resumes only what the centre has paused")
+                            .because("subscription.not_paused", &[]),
+                    );
                 }
                 StoredSubscription {
                     paused: old.gone,
@@ -156,7 +157,8 @@ impl Edit<'_> {
                 let stored = old.webhook.get_or_insert_default();
                 stored.on_reject.clone_from(&webhook.on_reject);
                 if *stored != webhook {
-                    return Err(refused("a subscription with this id has other settings"));
+                    return Err(refused("a subscription with this id has other settings")
+                        .because("subscription.taken", &[]));
                 }
                 old
             }
@@ -186,7 +188,8 @@ impl Edit<'_> {
                         return Err(refused(format!(
                             "the current secret_version is {}",
                             old.secret_version
-                        )));
+                        ))
+                        .because("subscription.secret", &[]));
                     }
                 }
             }
@@ -202,7 +205,8 @@ impl Edit<'_> {
                 }
             }
             (_, None) | (Action::Unspecified, _) => {
-                return Err(refused("the organisation has no subscription with this id"));
+                return Err(refused("the organisation has no subscription with this id")
+                    .because("subscription.unknown", &[]));
             }
         };
         Ok((old.as_ref() != Some(&new)).then(|| Change::PutSubscription(Box::new(new))))
@@ -213,7 +217,8 @@ impl Edit<'_> {
         let sequence = self.request.sequence;
         if self.request.action() == Action::Retry {
             if sequence != 0 && !it.parked.contains(&sequence) {
-                return Err(refused("no event with this sequence is parked"));
+                return Err(refused("no event with this sequence is parked")
+                    .because("subscription.not_parked", &[]));
             }
             let again =
                 |parked: &u64| [0, *parked].contains(&sequence) || it.retrying.contains(parked);
@@ -233,9 +238,10 @@ impl Edit<'_> {
                     .max(it.skipped)
                     .max(progress.map_or(0, |it| it.delivered))
         {
-            return Err(refused(
-                "only a parked event, or the one that is failing, can be skipped",
-            ));
+            return Err(
+                refused("only a parked event, or the one that is failing, can be skipped")
+                    .because("subscription.not_failing", &[]),
+            );
         }
         Ok(it)
     }
@@ -261,7 +267,7 @@ impl Edit<'_> {
         if all.len() >= TOTAL_MAX || own.count() >= PER_ORGANISATION_MAX {
             return Err(refused(format!(
                 "at most {PER_ORGANISATION_MAX} subscriptions per organisation and {TOTAL_MAX} in all"
-            )));
+            )).because("subscription.limit", &[]));
         }
         let mut new = StoredSubscription {
             name: Some(self.name.clone()),
@@ -343,7 +349,7 @@ impl Edit<'_> {
             .webhooks()?
             .transport
             .check(&it.url)
-            .map_err(|rule| refused(format!("the URL {rule}")))?;
+            .map_err(|rule| refused(format!("the URL {rule}")).because("subscription.url", &[]))?;
         Ok(it)
     }
 

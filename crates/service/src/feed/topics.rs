@@ -28,7 +28,7 @@ impl Service {
 }
 
 pub(super) fn unknown() -> ErrorDetail {
-    refused("the organisation has no topic with this name")
+    refused("the organisation has no topic with this name").because("subscription.no_topic", &[])
 }
 
 pub(crate) async fn change_topic(
@@ -86,14 +86,15 @@ fn plan(
         (TopicAction::Create, Some(_)) | (TopicAction::Delete, None) => Ok(None),
         (TopicAction::Create, None) => {
             if reading.read(|view| view.topics(&name.organisation))?.len() >= TOPICS_MAX {
-                return Err(refused(format!(
-                    "an organisation has at most {TOPICS_MAX} topics"
-                )));
+                return Err(
+                    refused(format!("an organisation has at most {TOPICS_MAX} topics"))
+                        .because("subscription.topics", &[]),
+                );
             }
             Ok(Some(Change::CreateTopic(name)))
         }
         (TopicAction::Delete, _) if slowest.is_some() => {
-            Err(refused("the topic has subscriptions"))
+            Err(refused("the topic has subscriptions").because("subscription.topic_in_use", &[]))
         }
         (TopicAction::Delete, _) => Ok(Some(Change::DeleteTopic(name))),
         (TopicAction::Publish, Some(head)) => {

@@ -4,14 +4,16 @@ use std::sync::OnceLock;
 
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
+use banyan_domain::reasons;
 use banyan_domain::{
     AreaCode, CalendarDate, Domicile, FieldFault, HouseholdKey, ImportId, Locality, PersonId,
     PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, ValueFault, ViewFault,
 };
-use banyan_storage::ReadView;
+use banyan_storage::{Guest, ReadView, schema};
 use banyan_wire::person::{self, date_to_wire};
 use banyan_wire::v1::{self, ScanPersonsRequest};
 
+use super::guests::Guests;
 use crate::pipeline::validation::Faults;
 
 pub(crate) enum Scope {
@@ -26,6 +28,8 @@ pub(crate) enum Scope {
     },
     /// Those who are to get a number: a first one, or another one.
     Due,
+    /// By units: those who stay in the area.
+    Guests(Guests),
     /// By record: those that an import made.
     Import(ImportId),
     /// By units and day: what offices in the area have to look at.
@@ -44,9 +48,40 @@ pub(crate) enum Stand {
     Resident(Domicile, PersonId),
     Record(PersonId),
     Task(Task, PersonId),
+    Guest(Guest),
 }
 
 impl Stand {
+    /// The `resume` value of a scan. Each kind has its own length.
+    pub(super) fn encode(self) -> Vec<u8> {
+        match self {
+            Self::Number(pin) => pin.as_str().into(),
+            Self::Resident(domicile, person) => schema::domicile_key(&domicile, person).into(),
+            Self::Record(person) => person.get().to_be_bytes().into(),
+            Self::Task(task, person) => schema::task_key(&task, person).into(),
+            Self::Guest(guest) => guest.key().into(),
+        }
+    }
+
+    pub(super) fn decode(bytes: &[u8], scope: &Scope) -> Option<Self> {
+        // Storage continues at the following record, so there must be one.
+        let last = u64::from_be_bytes(*bytes.last_chunk()?);
+        last.checked_add(1)?;
+        match scope {
+            Scope::Numbers(_) => Pin::parse(str::from_utf8(bytes).ok()?)
+                .ok()
+                .map(Self::Number),
+            Scope::Residents { .. } => {
+                schema::parse_domicile_key(bytes).map(|it| Self::Resident(it.0, it.1))
+            }
+            Scope::Due | Scope::Import(_) => {
+                (bytes.len() == 8).then_some(Self::Record(PersonId(last)))
+            }
+            Scope::Guests(_) => Guest::parse(bytes).map(Self::Guest),
+            Scope::Tasks { .. } => schema::parse_task_key(bytes).map(|it| Self::Task(it.0, it.1)),
+        }
+    }
+
     /// What is to be done, where a scan is about that.
     pub(crate) fn task(self) -> Option<v1::Task> {
         let Self::Task(task, _) = self else {
@@ -67,6 +102,16 @@ impl Scope {
         units: UnitsOn<'_>,
         faults: &mut Faults,
     ) -> Option<Self> {
+        // A task can name a person whose record the caller may not read, or filter by.
+        if !request.only.is_empty() && request.tasks_by.is_some() {
+            faults.0.push(FieldFault::new(
+                "only",
+                "cannot be combined with `tasks_by`",
+            ));
+        }
+        if matches!(&*request.only, "temporary" | "short_stays") {
+            return Guests::parse(request, faults).map(Self::Guests);
+        }
         if !request.import_id.is_empty() {
             let others = [&request.province, &request.unit, &request.household];
             if request.due || request.tasks_by.is_some() || others.iter().any(|it| !it.is_empty()) {
@@ -142,6 +187,7 @@ impl Scope {
             Self::Numbers(province) => Resource::Scope(*province),
             Self::Residents { area, .. } | Self::Tasks { area, .. } => Resource::Residents(*area),
             Self::Due => Resource::Scope(None),
+            Self::Guests(guests) => Resource::Residents(guests.area),
             Self::Import(_) => Resource::UnreadRecord,
         }
     }
@@ -157,7 +203,7 @@ impl Scope {
             Self::Tasks { .. } => {
                 "only the centre and the area's registrars may list a unit's tasks"
             }
-            Self::Residents { .. } => {
+            Self::Residents { .. } | Self::Guests(_) => {
                 "only the centre and the area's registrars may list a unit's residents"
             }
         }
@@ -183,6 +229,7 @@ impl Scope {
                     visit(Stand::Number(*pin), person, holds)
                 })
             }
+            Self::Guests(guests) => guests.visit(view, units, after, visit),
             Self::Due | Self::Import(_) => {
                 let after = match after {
                     Some(Stand::Record(person)) => Some(person),
@@ -232,7 +279,7 @@ impl Scope {
 }
 
 /// The places of a scan, looked for once.
-fn found(
+pub(super) fn found(
     places: &OnceLock<Vec<Locality>>,
     look: impl FnOnce() -> Result<Vec<Locality>, ViewFault>,
 ) -> Result<&[Locality], ViewFault> {
@@ -273,6 +320,46 @@ fn province(text: &str, units: UnitsOn<'_>) -> Result<Option<ProvinceCode>, Valu
     if units.knows(AreaCode::Province(code)) || code == ProvinceCode::TEST {
         Ok(Some(code))
     } else {
-        Err(ValueFault::new("must be the code of a province"))
+        Err(ValueFault::new(reasons::PROVINCE))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+
+    use super::*;
+
+    #[test]
+    fn a_changed_resume_value_is_refused_or_read_exactly() {
+        let area = AreaCode::parse("40").unwrap();
+        let residents = Scope::Residents {
+            area,
+            household: None,
+            places: OnceLock::new(),
+        };
+        let domicile = Domicile {
+            locality: Locality::default(),
+            household: HouseholdKey(7),
+        };
+        let mut rng = StdRng::seed_from_u64(1);
+        for (scope, stand) in [
+            (residents, Stand::Resident(domicile, PersonId(3))),
+            (Scope::Due, Stand::Record(PersonId(3))),
+            (
+                Scope::Numbers(None),
+                Stand::Number(Pin::parse("040090000001").unwrap()),
+            ),
+        ] {
+            assert!(Stand::decode(&stand.encode(), &scope).is_some());
+            assert!(Stand::decode(&[u8::MAX; 8], &scope).is_none());
+            for _ in 0..500 {
+                let mut bytes = stand.encode();
+                let at = rng.random_range(0..bytes.len());
+                bytes[at] = rng.random();
+                bytes.truncate(rng.random_range(0..60));
+                assert!(Stand::decode(&bytes, &scope).is_none_or(|it| it.encode() == bytes));
+            }
+        }
     }
 }

@@ -2,7 +2,6 @@
 
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, CalendarDate, PersonRef, PersonVersion, UnitsOn};
-use banyan_wire::errors::Code;
 use banyan_wire::person;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail};
@@ -58,7 +57,7 @@ pub(crate) fn is_found(whose: &PersonRef, fields: Fields) -> bool {
 pub(crate) fn denied(actor: &Actor, denial: Denial) -> ErrorDetail {
     let principal = actor.principal.as_str();
     tracing::warn!(principal, reason = denial.reason(), "read denied");
-    ErrorDetail::new(Code::NotAuthorised, denial.reason())
+    ErrorDetail::denied(denial)
 }
 
 /// A person as this caller may see it.

@@ -7,6 +7,7 @@ use banyan_domain::cards::{
     EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, MatchResult, MatchingMode, ReviewDecision,
     Serial, StatedExpiry,
 };
+use banyan_domain::reasons;
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
 
 use super::Faults;
@@ -32,7 +33,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     if command.lease_seconds > LEASE_SECONDS_MAX {
         gather.add(
             "lease_seconds",
-            format!("must be at most {LEASE_SECONDS_MAX}"),
+            reasons::fill(reasons::AT_MOST, &[&LEASE_SECONDS_MAX]),
         );
     }
     let step = match gather
@@ -68,7 +69,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
         Step::Import => existing.map(|it| CardStep::Import(Box::new(it))),
         Step::RemoveImport => existing.map(|it| {
             if it != ExistingCard::new(it.issued) {
-                gather.add("existing", "takes only `issued` for this step");
+                gather.add("existing", reasons::ISSUED_ONLY);
             }
             CardStep::RemoveImport(it.issued)
         }),
@@ -77,7 +78,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     if matches!(&step, Some(CardStep::Capture(it)) if !it.has_portrait())
         && pin.is_some_and(|it| it.bucket().birth_year() < FIRST_BIRTH_YEAR_WITHOUT_PORTRAIT)
     {
-        gather.add("capture.portrait", "needs an image");
+        gather.add("capture.portrait", reasons::IMAGE_REQUIRED);
     }
     gather.finish(pin.zip(step).map(|(pin, step)| {
         Command::Card(Box::new(CardCommand {
@@ -99,17 +100,14 @@ fn read_existing(message: &v1::ExistingCard) -> Result<ExistingCard, Faults> {
         gather.maybe("expires", message.expires.as_ref(), read_date),
         message.never_expires,
     ) {
-        (Some(_), true) => gather.add("never_expires", "cannot be combined with `expires`"),
+        (Some(_), true) => gather.add("never_expires", reasons::NEVER_EXPIRES),
         (Some(day), false) => card.expiry = StatedExpiry::On(day),
         (None, true) => card.expiry = StatedExpiry::Never,
         (None, false) => {}
     }
     if message.expired {
         if card.expiry != StatedExpiry::ByLaw {
-            gather.add(
-                "expired",
-                "cannot be combined with `expires` or `never_expires`",
-            );
+            gather.add("expired", reasons::EXPIRED);
         }
         card.expiry = StatedExpiry::Passed;
     }
@@ -117,11 +115,11 @@ fn read_existing(message: &v1::ExistingCard) -> Result<ExistingCard, Faults> {
         .maybe_code("state", message.state, CardState::from_code)
         .unwrap_or(card.state);
     if !card.state.was_delivered() {
-        gather.add("state", "must be active, held, replaced, lost or revoked");
+        gather.add("state", reasons::CARD_STATE);
     }
     card.on_hold = message.on_hold;
     if card.on_hold && card.state.is_current() {
-        gather.add("on_hold", "needs the state replaced, lost or revoked");
+        gather.add("on_hold", reasons::ON_HOLD);
     }
     card.name = gather.maybe("name", message.name.as_ref(), read_name);
     card.birth_date = gather.maybe("birth_date", message.birth_date.as_ref(), read_birth_date);
@@ -216,7 +214,7 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
         ),
     ] {
         if present && !allowed {
-            gather.add(field, "is not allowed for this step");
+            gather.add(field, reasons::NOT_FOR_STEP);
         } else if required && !present {
             gather.missing(field);
         }
@@ -311,7 +309,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
         let (least, most) = CHIP_BYTES.into_inner();
         gather.add(
             "chip_bytes",
-            format!("must be from {least} to {most} bytes"),
+            reasons::fill(reasons::BYTES_RANGE, &[&least, &most]),
         );
     }
     for (at, holidays) in message.holidays.iter().enumerate() {
@@ -323,7 +321,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
             .working_days
             .extend(given(worked).map(|days| (year, days)));
         if settings.holidays.insert(year, days).is_some() {
-            gather.add(&field, "repeats a year");
+            gather.add(&field, reasons::YEAR_TWICE);
         }
     }
     for (at, target) in message.targets.iter().enumerate() {
@@ -331,7 +329,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
         if let Some(province) = gather.value(&field, ProvinceCode::new(&target.province))
             && settings.targets.insert(province, target.cards).is_some()
         {
-            gather.add(&field, "repeats a province");
+            gather.add(&field, reasons::PROVINCE_TWICE);
         }
     }
     gather.finish(Some(Command::ConfigureCards(Box::new(settings))))
@@ -351,13 +349,13 @@ fn read_holidays(holidays: &v1::HolidayYear) -> Result<(u16, [BTreeSet<CalendarD
             let field = format!("{name}[{at}]");
             days.extend(gather.nested(&field, read_date(day)));
             if day.year != holidays.year {
-                gather.add(&field, format!("must be in {}", holidays.year));
+                gather.add(&field, reasons::fill(reasons::IN_YEAR, &[&holidays.year]));
             }
         }
         days
     });
     if !days[0].is_disjoint(&days[1]) {
-        gather.add("working_days", "must not include a holiday");
+        gather.add("working_days", reasons::WORKING_HOLIDAY);
     }
     gather.finish(year.map(|year| (year.year(), days)))
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use banyan_domain::reasons;
 use banyan_domain::{
     Command, Duplicate, DuplicateStep, PersonField, PersonRef, Pin, Text, VersionNumber,
 };
@@ -25,13 +26,10 @@ pub(super) fn read_choices(merge: &v1::MergeWithChoices) -> Result<Command, Faul
         Vec::from_iter(gather.value(list, fields).unwrap_or_default())
     });
     if take.contains(&PersonField::Cmnd) {
-        gather.add(
-            "take",
-            "cannot have cmnd: both numbers will lead to the person",
-        );
+        gather.add("take", reasons::TAKE_CMND);
     }
     if take.iter().any(|field| keep.contains(field)) {
-        gather.add("keep", "must not repeat a field of `take`");
+        gather.add("keep", reasons::TAKE_AND_KEEP);
     }
     gather.finish(records.map(|two| Command::Duplicate(Box::new(Duplicate { take, keep, ..two }))))
 }

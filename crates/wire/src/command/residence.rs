@@ -1,5 +1,6 @@
 //! Commands about where somebody lives.
 
+use banyan_domain::reasons;
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, EndResidence, EndStay, FieldFault, JoinHousehold, NewMember,
     NotifyStay, Pin, RegisterHousehold, RegisterStay, Relation, RelationToHead, ResidenceEnding,
@@ -23,7 +24,7 @@ pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command
         let count = register.members.len();
         gather.add(
             "members",
-            format!("names {count} beside the head, the maximum is {OTHERS_MAX}"),
+            reasons::fill(reasons::OTHERS_MAX, &[&count, &OTHERS_MAX]),
         );
         return gather.finish(None);
     }
@@ -53,7 +54,11 @@ fn read_member(member: &v1::NamedMember) -> Result<NewMember, Faults> {
     )
 }
 
-fn read_to_head(gather: &mut Gather, relation: i32, words: &str) -> Option<RelationToHead> {
+pub(crate) fn read_to_head(
+    gather: &mut Gather,
+    relation: i32,
+    words: &str,
+) -> Option<RelationToHead> {
     let relation = gather.code("relation", relation, Relation::from_code);
     let words = gather.value("relation_text", Text::optional(words));
     let (relation, words) = relation.zip(words)?;
@@ -156,7 +161,7 @@ pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
     }
     let until = gather.maybe("until", amend.until.as_ref(), read_date);
     if amend.withdrawn == amend.until.is_some() {
-        gather.add("until", "must be given unless the stay is withdrawn");
+        gather.add("until", reasons::STAY_END);
     }
     let reason = gather.value("reason", Text::new(&amend.reason));
     let whole = move || {

@@ -1,6 +1,7 @@
 //! Reforms of administrative units, between the wire and the domain.
 
 use banyan_domain::limits::{REFORM_GIVERS_MAX, REFORM_UNITS_MAX};
+use banyan_domain::reasons;
 use banyan_domain::{
     AreaCode, Command, CountryChange, CountryCode, CountryNumber, Reform, UnitChange, UnitName,
 };
@@ -33,7 +34,7 @@ pub(crate) fn read_reform(reform: &v1::ReformUnits) -> Result<Reform, Faults> {
         ("units that give area", givers, 0, REFORM_GIVERS_MAX),
     ] {
         if !(least..=most).contains(&named) {
-            let text = format!("must name {least} to {most} {what}, and names {named}");
+            let text = reasons::fill(reasons::UNIT_COUNT, &[&least, &most, &what, &named]);
             gather.add("units", text);
             return gather.finish(None);
         }
@@ -65,11 +66,11 @@ fn read_countries(
         let country = gather.value(&field("country"), CountryCode::new(&change.country));
         let number = gather.value(&field("number"), CountryNumber::parse(&change.number));
         if country == Some(CountryCode::VN) {
-            gather.add(&field("country"), "must not be VN");
+            gather.add(&field("country"), reasons::NOT_ABROAD);
         }
         let named = changes[..at].iter();
         if named.filter(|one| one.country == change.country).count() > 0 {
-            gather.add(&field("country"), "is named twice");
+            gather.add(&field("country"), reasons::NAMED_TWICE);
         }
         let whole = country.zip(number);
         read.push(whole.map(|(country, number)| CountryChange { country, number }));

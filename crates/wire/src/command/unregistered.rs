@@ -1,5 +1,6 @@
 //! Commands about persons who have no record, or no known identity.
 
+use banyan_domain::reasons;
 use banyan_domain::{
     BirthDate, Command, CountryCode, EndNamedMarriage, LinkEnding, NameForeigner, Pin,
     RecordUnidentifiedDeath, RelatedPerson, Sex, Text,
@@ -19,17 +20,11 @@ pub(super) fn read_foreigner(it: &v1::NameForeigner, is_parent: bool) -> Result<
     let name = gather.required("name", it.name.as_ref(), read_name);
     let nationality = gather.value("nationality", CountryCode::new(&it.nationality));
     if nationality == Some(CountryCode::VN) {
-        gather.add(
-            "nationality",
-            "must not be VN: register a citizen first, and give the PIN",
-        );
+        gather.add("nationality", reasons::NOT_FOREIGN);
     }
     let parent = Sex::from_code(it.sex).filter(|sex| *sex != Sex::Unknown);
     if is_parent && parent.is_none() || !is_parent && it.sex != 0 {
-        gather.add(
-            "sex",
-            "must be male or female for a parent, and absent for a spouse",
-        );
+        gather.add("sex", reasons::FOREIGNER_SEX);
     }
     let date = gather.required("date", it.date.as_ref(), read_date);
     let place = read_place_or_none(&mut gather, "place", it.place.as_ref());
@@ -78,7 +73,7 @@ pub(super) fn read_end(it: &v1::EndNamedMarriage) -> Result<Command, Faults> {
             LinkEnding::Death | LinkEnding::Divorce | LinkEnding::Annulment
         )
     }) {
-        gather.add("how", "is not a valid way to end this relationship");
+        gather.add("how", reasons::ENDING);
     }
     let date = gather.required("date", it.date.as_ref(), read_date);
     let whole = move || {

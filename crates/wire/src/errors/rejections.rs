@@ -3,7 +3,7 @@
 use banyan_domain::Rejection;
 use banyan_domain::policy::Denial;
 
-use super::Code;
+use super::{Code, causes};
 use crate::v1;
 
 /// The code of a rejection. The match names every variant: a new one does not compile until it has a code.
@@ -38,7 +38,9 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::CorrectionPending => Code::CorrectionPending,
         Rejection::CorrectionNotOpen => Code::CorrectionNotOpen,
         Rejection::DraftRefused => Code::DraftRefused,
+        Rejection::MoveRefused { .. } => Code::MoveRefused,
         Rejection::VoidRefused { .. } => Code::VoidRefused,
+        Rejection::AttachmentRefused { .. } => Code::AttachmentRefused,
         Rejection::NotLinked => Code::NotLinked,
         Rejection::LinksFull => Code::LinksFull,
         Rejection::HeldByLink { .. } => Code::HeldByLink,
@@ -62,9 +64,11 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
 pub fn rejected_to_wire(rejection: &Rejection) -> v1::Rejected {
     let code = code_of_rejection(rejection);
     let message = rejection.to_string();
+    let causes = causes::of_rejection(rejection);
     let named = field_of(rejection).map(|field| v1::FieldFault {
         field: field.to_owned(),
         message: message.clone(),
+        cause: causes.first().cloned(),
     });
     let units = match rejection {
         Rejection::ReformRefused { faults } => faults.as_slice(),
@@ -73,6 +77,7 @@ pub fn rejected_to_wire(rejection: &Rejection) -> v1::Rejected {
     let units = units.iter().map(|fault| v1::FieldFault {
         field: format!("unit {}", fault.unit),
         message: fault.problem.words().to_owned(),
+        cause: Some(causes::of_unit(fault)),
     });
     let faults = named.into_iter().chain(units).collect();
     v1::Rejected {
@@ -80,6 +85,7 @@ pub fn rejected_to_wire(rejection: &Rejection) -> v1::Rejected {
         name: code.name().to_owned(),
         message,
         faults,
+        causes,
     }
 }
 
@@ -91,6 +97,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::HeldByLink { field }
         | Rejection::NotChangeable { field }
         | Rejection::CountryNumberTaken { field }
+        | Rejection::MoveRefused { field, .. }
         | Rejection::MemberNotFound { field } => Some(field),
         Rejection::ReformOutOfOrder { .. } => Some("since"),
         Rejection::OtherPersonNotFound | Rejection::NotLinked => Some("other_pin"),
@@ -128,6 +135,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::CorrectionNotOpen
         | Rejection::DraftRefused
         | Rejection::VoidRefused { .. }
+        | Rejection::AttachmentRefused { .. }
         | Rejection::LinksFull
         | Rejection::ResidenceRefused { .. }
         | Rejection::ReformRefused { .. }

@@ -20,6 +20,8 @@ pub struct Effects {
 struct RecordEffect {
     before: Person,
     after: Person,
+    /// The record gets a first or another PIN, which `after` does not show.
+    new_pin: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -40,6 +42,8 @@ struct CardEffect {
     before: String,
     after: String,
     outdated: bool,
+    /// It becomes the card of the record that a merge keeps.
+    passes: bool,
 }
 
 impl Effects {
@@ -50,6 +54,7 @@ impl Effects {
             Some(RecordEffect {
                 before: Person::of(it.before.as_ref()?),
                 after: Person::of(it.after.as_ref()?),
+                new_pin: it.new_pin,
             })
         };
         let household = |it: &v1::HouseholdEffect| HouseholdEffect {
@@ -65,6 +70,7 @@ impl Effects {
             before: cards::state(it.before()),
             after: cards::state(it.after()),
             outdated: it.outdated,
+            passes: it.passes,
         };
         Self {
             records: effects.records.iter().filter_map(record).collect(),

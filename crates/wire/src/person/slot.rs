@@ -2,6 +2,7 @@
 
 use std::mem::swap;
 
+use banyan_domain::reasons;
 use banyan_domain::{FIELDS, FieldInfo, FieldKind, PersonField};
 
 use super::slot;
@@ -68,7 +69,7 @@ impl Slot<'_> {
             Self::Countries(codes) => *codes = text::countries(typed),
             Self::Place(place) => *place = Some(text::place(typed)?),
             Self::Stay(_) | Self::Relative(_) | Self::Household(_) | Self::Contact(_) => {
-                return Err("cannot be given as one value".to_owned());
+                return Err(reasons::NOT_ONE_VALUE.to_owned());
             }
         }
         Ok(())

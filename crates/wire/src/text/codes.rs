@@ -1,6 +1,7 @@
 //! Ethnic groups and religions: their codes, names and usual spellings.
 
 use super::{is_digits, is_one_of, same_words};
+use banyan_domain::reasons;
 
 /// Names for consecutive two-digit codes. Codes without a name are still valid.
 #[derive(Debug)]
@@ -154,9 +155,7 @@ impl CodeList {
         let mut found = self.spellings().filter(|(_, names)| is_one_of(text, names));
         match (found.next(), found.next()) {
             (Some((code, _)), None) => Ok(code),
-            _ => Err(
-                "must be a code of two digits, or a name listed by `banyan explain ethnicity` or `religion`",
-            ),
+            _ => Err(reasons::LISTED_NAME),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use banyan_domain::BirthDate;
+use banyan_domain::reasons;
 
 use crate::person::birth_date_to_wire;
 use crate::v1;
@@ -11,10 +12,9 @@ use crate::v1;
 pub const YEARS: RangeInclusive<u32> = 1800..=2399;
 
 const SEPARATORS: [char; 3] = ['-', '/', '.'];
-const NOTATION: &str = "must be a date written dd/mm/yyyy, yyyy-mm-dd, yyyymmdd or yyyy";
-const TIME_OF_DAY: &str =
-    "must be a date without a time of day, which a time zone may have shifted";
-const INCOMPLETE: &str = "lacks the day or the month: if either is unknown, enter only the year";
+const NOTATION: &str = reasons::DATE_NOTATION;
+const TIME_OF_DAY: &str = reasons::DATE_WITH_TIME;
+const INCOMPLETE: &str = reasons::DATE_PARTIAL;
 
 /// Parses a date or a year. Only the notation is checked, not the calendar.
 ///
@@ -48,17 +48,17 @@ pub fn date(text: &str) -> Result<v1::Date, &'static str> {
         (&[all], 8) if YEARS.contains(&number(&all[4..])?) => (&all[4..], &all[2..4], &all[..2]),
         (&[all], 8) => (&all[..4], &all[4..6], &all[6..]),
         (&[_], 5) => {
-            return Err("looks like a spreadsheet's day number: format the cell as a date");
+            return Err(reasons::DATE_SERIAL);
         }
         (&[one, other], _) if one.len() == 4 || other.len() == 4 => return Err(INCOMPLETE),
         (&[year, month, day], 4) => (year, month, day),
         (&[day, month, year], _) if year.len() == 4 => {
             if number(month)? > 12 {
-                return Err("seems to have the month first: write dd/mm/yyyy");
+                return Err(reasons::DATE_ORDER);
             }
             (year, month, day)
         }
-        (&[_, _, _], _) => return Err("the year must have four digits"),
+        (&[_, _, _], _) => return Err(reasons::YEAR_DIGITS),
         _ => return Err(NOTATION),
     };
     let (year, month, day) = (number(year)?, number(month)?, number(day)?);

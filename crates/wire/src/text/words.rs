@@ -2,6 +2,7 @@
 
 use super::{is_one_of, same_words};
 use crate::v1;
+use banyan_domain::reasons;
 
 /// Sexes and their protocol numbers.
 pub const SEXES: [(&str, i32); 3] = [
@@ -123,6 +124,17 @@ const EVERYDAY: &[(&str, &str)] = &[
     ),
 ];
 
+/// A Vietnamese word that [`word`] reads as this value.
+#[must_use]
+pub fn in_vietnamese(value: &str) -> Option<&'static str> {
+    VIETNAMESE
+        .iter()
+        .find(|it| it.0 == value)?
+        .1
+        .split('|')
+        .next()
+}
+
 /// Whether [`word`] knows this text only as an everyday word. Release 0.2 knew none of them.
 #[must_use]
 pub fn is_everyday_word(text: &str) -> bool {
@@ -151,7 +163,7 @@ pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, String> {
         Some((_, number)) if !is_unclear => Ok(*number),
         _ => {
             let known: Vec<&str> = words.iter().map(|(known, _)| *known).collect();
-            Err(format!("must be one of {}", known.join(", ")))
+            Err(reasons::fill(reasons::ONE_OF, &[&known.join(", ")]))
         }
     }
 }

@@ -186,6 +186,7 @@ pub(super) async fn submit(
                     name,
                     message,
                     faults,
+                    causes,
                     ..
                 } = *detail;
                 Ok(Some(v1::Rejected {
@@ -193,6 +194,7 @@ pub(super) async fn submit(
                     name,
                     message,
                     faults,
+                    causes,
                 }))
             }
             Err(error) => Err(stopped(error)),

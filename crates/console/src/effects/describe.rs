@@ -1,0 +1,243 @@
+//! Turns the before and after of a dry run into sentences. Nothing here depends on the command.
+
+use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, Tie};
+use maud::{Markup, html};
+
+use crate::Page;
+use crate::person::{self, word};
+
+#[derive(Default)]
+pub(super) struct Description {
+    pub(super) irreversible: Vec<String>,
+    /// A person, household or card, and what happens to it.
+    changes: Vec<(String, Vec<String>)>,
+    notes: Vec<&'static str>,
+}
+
+struct Writer<'a> {
+    page: &'a Page,
+    effects: &'a v1::Effects,
+    newcomer: &'a str,
+    out: Description,
+}
+
+impl Description {
+    /// `newcomer` is the name of the person whom the command registers.
+    pub(super) fn of(page: &Page, effects: &v1::Effects, newcomer: &str) -> Self {
+        let mut writer = Writer {
+            page,
+            effects,
+            newcomer,
+            out: Self::default(),
+        };
+        for record in effects.records.iter().chain(&effects.outside) {
+            writer.record(record);
+        }
+        for household in &effects.households {
+            writer.household(household);
+        }
+        for card in &effects.cards {
+            writer.card(card);
+        }
+        let mut out = writer.out;
+        out.changes.retain(|(_, lines)| !lines.is_empty());
+        let is_empty = out.changes.is_empty() && out.irreversible.is_empty();
+        out.notes.extend(effects.more.then_some("effects.more"));
+        out.notes
+            .extend(match (page.actor().role.area(), is_empty) {
+                (Some(_), true) => Some("effects.none_here"),
+                (Some(_), false) => Some("effects.only_here"),
+                (None, true) => Some("effects.none"),
+                (None, false) => None,
+            });
+        out
+    }
+
+    pub(super) fn render(&self, page: &Page) -> Markup {
+        let list = |lines: &[String]| html! { ul { @for line in lines { li { (line) } } } };
+        html! {
+            @if !self.changes.is_empty() {
+                h2 { (page.t("effects.title")) }
+                @for (subject, lines) in &self.changes { h3 { (subject) } (list(lines)) }
+            }
+            @for note in &self.notes { p.muted { (page.t(note)) } }
+            @if !self.irreversible.is_empty() {
+                .notice.bad.irreversible { h2 { (page.t("effects.irreversible")) } (list(&self.irreversible)) }
+            }
+        }
+    }
+}
+
+fn named(person: &v1::PersonVersion) -> String {
+    format!("{} ({})", person::name(person), person::number(person))
+}
+
+impl Writer<'_> {
+    fn find(&self, is_it: impl Fn(&v1::PersonVersion) -> bool) -> Option<String> {
+        let records = self.effects.records.iter().chain(&self.effects.outside);
+        records
+            .filter_map(|it| it.before.as_ref())
+            .find(|it| is_it(it))
+            .map(named)
+    }
+
+    fn record(&mut self, effect: &v1::RecordEffect) {
+        let (page, Some(before), Some(after)) = (self.page, &effect.before, &effect.after) else {
+            return;
+        };
+        let (who, mut lines) = (named(before), Vec::new());
+        let status = (after.life_status != before.life_status).then(|| after.life_status());
+        let steps = [
+            ("effects.dead", status == Some(LifeStatus::Deceased)),
+            ("effects.missing", status == Some(LifeStatus::Missing)),
+            ("effects.move_lapses", effect.move_lapses),
+            ("effects.voided", status == Some(LifeStatus::Voided)),
+            (
+                "effects.elsewhere",
+                !after.withheld.is_empty() && status != Some(LifeStatus::Alive),
+            ),
+            (
+                "effects.pin_replaced",
+                effect.new_pin && !before.pin.is_empty(),
+            ),
+        ];
+        let steps = steps.iter().filter(|it| it.1);
+        self.out
+            .irreversible
+            .extend(steps.map(|it| page.tf(it.0, &[&who])));
+        for link in after.links.iter().filter(|it| !before.links.contains(it)) {
+            lines.extend(self.link(before, link));
+        }
+        if person::is_closed(after) {
+            return;
+        }
+        let shown = |text: &str| match text {
+            "" => page.t("effects.empty").to_owned(),
+            _ => text.replace('\n', "; "),
+        };
+        // A registered household replaces what a form said of it. Nobody loses their head by that.
+        let mut compared = before.clone();
+        if let (Some(old), Some(new)) = (&mut compared.data, &after.data) {
+            old.household
+                .take_if(|_| new.household.is_none() && after.residence.is_some());
+        }
+        for ((label, old), (_, new)) in person::rows(page, &compared)
+            .into_iter()
+            .zip(person::rows(page, after))
+        {
+            if old.is_empty() && !new.is_empty() {
+                lines.push(format!("{label}: {}", shown(&new)));
+            } else if old != new {
+                lines.push(format!("{label}: {} → {}", shown(&old), shown(&new)));
+            }
+        }
+        let facts = [
+            ("effects.alive", status == Some(LifeStatus::Alive)),
+            ("effects.reopened", person::is_closed(before)),
+            ("effects.first_pin", effect.new_pin && before.pin.is_empty()),
+            ("effects.pin_due", effect.pin_due),
+            ("effects.officer", before.officer != after.officer),
+        ];
+        lines.extend(
+            facts
+                .iter()
+                .filter(|it| it.1)
+                .map(|it| page.t(it.0).to_owned()),
+        );
+        lines.extend(
+            effect
+                .tasks()
+                .map(|it| page.tf("effects.task", &[&word(page, it.as_str_name())])),
+        );
+        self.out.changes.push((who, lines));
+    }
+
+    /// Describes a new or changed link, unless it goes among the irreversible steps.
+    fn link(&mut self, owner: &v1::PersonVersion, link: &v1::Link) -> Option<String> {
+        let page = self.page;
+        let shown = self.find(|it| it.person_id == link.person_id);
+        let is_told_twice = shown.is_some() && link.person_id < owner.person_id;
+        let other = shown.unwrap_or_else(|| match (link.person_id, link.pin.as_str()) {
+            (0, _) => self.newcomer.to_owned(),
+            (id, "") => format!("R{id}"),
+            (_, pin) => pin.to_owned(),
+        });
+        let tie = word(page, link.tie().as_str_name());
+        let step = match (link.tie(), link.ended.as_ref().map(v1::LinkEnd::how)) {
+            (Tie::KeptRecord, None) => "effects.merged",
+            (Tie::KeptRecord | Tie::ClosedRecord, _) | (_, Some(LinkEnding::Moved)) => return None,
+            (Tie::MayBeSame, None) => return Some(page.tf("effects.reported", &[&other])),
+            (Tie::MayBeSame, _) => return Some(page.tf("effects.report_closed", &[&other])),
+            (Tie::Spouse, Some(how)) if how != LinkEnding::Corrected => {
+                (!is_told_twice).then_some("effects.marriage_ends")?
+            }
+            (_, None) => return Some(page.tf("effects.linked", &[&tie.to_lowercase(), &other])),
+            (_, Some(_)) => {
+                return Some(page.tf("effects.unlinked", &[&tie.to_lowercase(), &other]));
+            }
+        };
+        self.out
+            .irreversible
+            .push(page.tf(step, &[&named(owner), &other]));
+        None
+    }
+
+    fn household(&mut self, effect: &v1::HouseholdEffect) {
+        let page = self.page;
+        let (before, after) = (effect.members_before, effect.members_after);
+        let is_new = effect.household_id == 0;
+        let facts = [
+            ("effects.founded", is_new),
+            ("effects.emptied", !is_new && after == 0),
+            ("effects.members", !is_new && after > 0 && before != after),
+            ("effects.no_head", effect.head_missing),
+            (
+                "effects.new_head",
+                effect.head_changes && !effect.head_missing && after > 0,
+            ),
+        ];
+        let lines = facts
+            .iter()
+            .filter(|it| it.1)
+            .map(|it| page.tf(it.0, &[&before, &after]));
+        let subject = page.tf("effects.household", &[&page.place(effect.place.as_ref())]);
+        self.out.changes.push((subject, lines.collect()));
+    }
+
+    fn card(&mut self, effect: &v1::CardEffect) {
+        let page = self.page;
+        let holder = self
+            .find(|it| it.pin == effect.pin)
+            .unwrap_or_else(|| effect.pin.clone());
+        let changes = effect.before != effect.after;
+        let step = match effect.after() {
+            CardState::Revoked => Some("effects.card_revoked"),
+            CardState::Lost | CardState::Replaced => Some("effects.card_ends"),
+            CardState::Cancelled | CardState::Rejected | CardState::Withdrawn => {
+                Some("effects.application_ends")
+            }
+            _ => None,
+        };
+        if let Some(step) = step.filter(|_| changes) {
+            self.out
+                .irreversible
+                .push(page.tf(step, &[&effect.card, &holder]));
+            return;
+        }
+        let [before, after] =
+            [effect.before(), effect.after()].map(|it| word(page, it.as_str_name()));
+        let facts = [
+            ("effects.card_state", changes),
+            ("effects.card_passes", effect.passes),
+            ("effects.card_outdated", effect.outdated),
+        ];
+        let lines = facts
+            .iter()
+            .filter(|it| it.1)
+            .map(|it| page.tf(it.0, &[&before, &after]));
+        self.out.changes.push((
+            page.tf("effects.card", &[&effect.card, &holder]),
+            lines.collect(),
+        ));
+    }
+}

@@ -1,0 +1,126 @@
+//! Sentences for errors, chosen by code and cause. The service's English message is never shown.
+
+use std::fmt::Display;
+
+use banyan_domain::reasons;
+use banyan_wire::errors::Code;
+use banyan_wire::text::{
+    BLOOD_GROUPS, DEATH_KINDS, MARITAL_STATUSES, RELATIONS, SEXES, in_vietnamese,
+};
+use banyan_wire::v1::{Cause, ErrorDetail, FieldFault};
+
+use super::Language;
+use crate::failure::is_temporary;
+use crate::ui;
+
+impl Language {
+    /// Describes an error by its causes, or else by its code.
+    pub(crate) fn error_text(self, detail: &ErrorDetail) -> String {
+        let of_faults = detail.faults.iter().filter_map(|it| it.cause.as_ref());
+        let causes = detail
+            .causes
+            .iter()
+            .chain(of_faults.filter(|_| detail.causes.is_empty()));
+        let mut texts = Vec::from_iter(causes.filter_map(|it| self.cause_text(it)));
+        texts.dedup();
+        if texts.is_empty() {
+            self.explain(detail, None)
+        } else {
+            texts.join(" ")
+        }
+    }
+
+    /// Describes the fault of one field.
+    pub(crate) fn fault_text(self, detail: &ErrorDetail, fault: &FieldFault) -> String {
+        self.explain(detail, fault.cause.as_ref())
+    }
+
+    /// Describes one cause. The code stands in if a node of another release sent no known one.
+    pub(crate) fn explain(self, detail: &ErrorDetail, cause: Option<&Cause>) -> String {
+        cause.and_then(|it| self.cause_text(it)).unwrap_or_else(|| {
+            let other = if is_temporary(detail) {
+                "failure.retry"
+            } else {
+                "failure.other"
+            };
+            self.find(&detail.name)
+                .unwrap_or_else(|| self.t(other))
+                .to_owned()
+        })
+    }
+
+    /// Describes the error or note of a parser that runs in the console itself.
+    pub(crate) fn parser_text(self, message: &str) -> String {
+        self.parsed(message)
+            .unwrap_or_else(|| self.t(Code::InvalidFields.name()).to_owned())
+    }
+
+    fn parsed(self, message: &str) -> Option<String> {
+        let cause = Cause::decode_from("fault", reasons::ALL, message)
+            .or_else(|| Cause::decode_from("import", banyan_import::reasons::ALL, message))?;
+        self.cause_text(&cause)
+    }
+
+    fn cause_text(self, cause: &Cause) -> Option<String> {
+        let key = format!("cause.{}", cause.reason);
+        let text = self.find(&key)?;
+        let reason = cause.reason.split_once('.').unwrap_or_default();
+        match (reason, &cause.arguments[..]) {
+            (("card", _), [state]) if let Some(state) = self.find(state) => Some(format!(
+                "{text} {}",
+                self.tf("failure.card_state", &[&state])
+            )),
+            (("fault", "one_of"), [words]) if let Some(choices) = self.choices(words) => {
+                Some(self.tf("failure.one_of", &[&choices]))
+            }
+            (_, arguments) => {
+                let texts = Vec::from_iter(arguments.iter().map(|it| self.argument(reason, it)));
+                Some(self.tf(
+                    &key,
+                    &Vec::from_iter(texts.iter().map(|it| it as &dyn Display)),
+                ))
+            }
+        }
+    }
+
+    fn argument(self, reason: (&str, &str), text: &str) -> String {
+        let column = |name: &str| {
+            self.parsed(name)
+                .unwrap_or_else(|| crate::import::column_label(self, name))
+        };
+        match reason {
+            _ if text.parse::<u64>().is_ok() => text.to_owned(),
+            ("import", "header_faults") => {
+                ui::join(" ", text.split("; ").filter_map(|it| self.parsed(it)))
+            }
+            ("import", name) if name.starts_with("columns_") => {
+                ui::join(", ", text.split(", ").map(column))
+            }
+            ("import", name) if name.starts_with("in_") => self.parsed(text).unwrap_or_default(),
+            _ => banyan_wire::text::iso_date(text)
+                .map_or_else(|| text.to_owned(), |it| ui::date(Some(&it))),
+        }
+    }
+
+    /// The spellings that a list may use for the item whose values are `words`.
+    fn choices(self, words: &str) -> Option<String> {
+        let lists: [&[(&str, i32)]; 5] = [
+            &SEXES,
+            &MARITAL_STATUSES,
+            &BLOOD_GROUPS,
+            &RELATIONS,
+            &DEATH_KINDS,
+        ];
+        let list = lists
+            .into_iter()
+            .find(|list| list.iter().map(|it| it.0).eq(words.split(", ")))?;
+        let spellings = list.iter().filter_map(|(value, _)| match self {
+            Self::Vietnamese if list != BLOOD_GROUPS => in_vietnamese(value).map(str::to_owned),
+            _ => Some(value.replace('_', " ")),
+        });
+        Some(ui::join(", ", spellings))
+    }
+}
+
+#[cfg(test)]
+mod tests;

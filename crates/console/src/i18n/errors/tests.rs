@@ -1,0 +1,133 @@
+//! Every error that a page can meet has a translation, whatever its English message says.
+
+use std::fmt::Debug;
+use std::path::Path;
+
+use banyan_domain::policy::Denial;
+use banyan_domain::{
+    MergeObstacle, Rejection, Text, UnitProblem, VoidRule, attachments, cards, directory, law,
+    moves,
+};
+use banyan_wire::errors::{Kind, rejected_to_wire};
+
+use super::*;
+use crate::i18n::tests::sources;
+
+fn source_of(name: &str) -> String {
+    sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name))
+}
+
+fn family(name: &str, all: &[impl Debug]) -> Vec<String> {
+    all.iter().map(|it| Cause::of(name, it).reason).collect()
+}
+
+/// The reasons of an enum that has no list of its variants.
+fn declared(source: &str, name: &str, family: &str) -> Vec<String> {
+    let body = source.split_once(&format!("pub enum {name} {{")).unwrap().1;
+    let lines = body.lines().take_while(|it| *it != "}").map(str::trim);
+    let variants = lines.filter(|it| it.starts_with(char::is_uppercase));
+    variants
+        .map(|it| Cause::of(family, &format_args!("{}", it.trim_end_matches(','))).reason)
+        .collect()
+}
+
+#[test]
+fn every_rejection_rule_denial_and_fault_is_translated() {
+    let (domain, service) = (source_of("domain/src"), source_of("service/src"));
+    let mut all = [
+        family("rule", law::Rule::ALL),
+        family("merge", MergeObstacle::ALL),
+        family("void", VoidRule::ALL),
+        family("unit", UnitProblem::ALL),
+        family("card", cards::CardRule::ALL),
+        family("directory", directory::DirectoryRule::ALL),
+        family("move", moves::MoveRule::ALL),
+        family("attachment", attachments::AttachmentRule::ALL),
+        declared(&domain, "Denial", "denial"),
+        declared(&domain, "Contradiction", "contradiction"),
+        declared(&domain, "PlaceProblem", "no_pin"),
+        declared(&source_of("fingerprint/src"), "Refusal", "print"),
+    ]
+    .concat();
+    for (family, table) in [
+        ("fault", reasons::ALL),
+        ("import", banyan_import::reasons::ALL),
+    ] {
+        for (name, template) in table {
+            let message = reasons::fill(template, &[&1, &2, &3, &4]);
+            let reason = Cause::decode_from(family, table, &message).unwrap().reason;
+            assert_eq!(reason, format!("{family}.{}", name.to_lowercase()));
+            all.push(reason);
+        }
+    }
+    for call in [".because(", "Cause::new("] {
+        let literals = service
+            .split(call)
+            .filter_map(|it| it.trim_start().strip_prefix('"'));
+        all.extend(literals.filter_map(|it| Some(it.split_once('"')?.0.to_owned())));
+    }
+    assert!(all.iter().any(|it| it == "denial.own_affair"));
+    let rejections = Code::ALL.iter().filter(|it| it.kind() == Kind::Rejection);
+    let keys = all
+        .iter()
+        .map(|it| format!("cause.{it}"))
+        .chain(rejections.map(|it| it.name().to_owned()));
+    let missing = Vec::from_iter(keys.filter(|key| Language::Vietnamese.find(key).is_none()));
+    assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn faults_of_commands_come_from_the_table_of_reasons() {
+    let folders = [
+        "domain/src/values",
+        "domain/src/persons",
+        "domain/src/residence",
+        "wire/src/command",
+    ];
+    let source = folders.map(source_of).concat();
+    let calls = ["Fault::new(", "gather.add("]
+        .into_iter()
+        .flat_map(|call| source.split(call).skip(1));
+    let literals = calls.flat_map(|it| it.split(')').next().unwrap().split('"').skip(1).step_by(2));
+    let sentences = Vec::from_iter(literals.filter(|it| it.trim().contains(' ')));
+    assert!(sentences.is_empty(), "{sentences:#?}");
+}
+
+#[test]
+fn the_cause_decides_and_the_message_is_never_shown() {
+    let text = |mut detail: ErrorDetail| {
+        detail.message = Denial::OutsideArea.reason().to_owned();
+        Language::Vietnamese.error_text(&detail)
+    };
+    let denial = Denial::NumberUnconfirmed;
+    let expected = Language::Vietnamese.t("cause.denial.number_unconfirmed");
+    assert_eq!(text(ErrorDetail::denied(denial)), expected);
+    assert_eq!(
+        text(ErrorDetail::rejected(rejected_to_wire(
+            &Rejection::NotAllowed { denial }
+        ))),
+        expected
+    );
+    let fault = Text::<3>::new("Vinh").unwrap_err().at("name");
+    assert_eq!(
+        text(ErrorDetail::invalid_fields(&[fault])),
+        "Đã nhập 4 ký tự, tối đa là 3 ký tự."
+    );
+    for code in Code::ALL {
+        let shown = text(ErrorDetail::new(*code, "").because("of_a_newer_release", &[]));
+        assert!(
+            !shown.contains("actor") && !shown.contains(['_', '⟦']),
+            "{code}"
+        );
+    }
+}
+
+#[test]
+fn nested_messages_of_a_list_are_translated_throughout() {
+    use banyan_import::reasons::{IN_FILE, IN_SHEET, NO_HEADER};
+    let message = reasons::fill(IN_FILE, &[&reasons::fill(IN_SHEET, &[&2, &NO_HEADER])]);
+    let text = Language::Vietnamese.parser_text(&message);
+    assert!(text.contains("Trang tính 2: Dòng đầu là dữ liệu"), "{text}");
+    let sex = reasons::fill(reasons::ONE_OF, &[&"male, female, unknown"]);
+    assert!(Language::Vietnamese.parser_text(&sex).contains("nam, nữ"));
+}
