@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use banyan_consensus::{Clock as _, SystemClock, restore};
 use banyan_domain::Position;
+use banyan_domain::attachments::{AttachmentView as _, Upload};
 use banyan_storage::{LogRecord, ReadView};
 use banyan_wire::internal_v1::{ArchivedPayload, ArchivedRecord};
 use prost::Message as _;
@@ -311,7 +312,7 @@ impl Replica {
         read(first, bytes)
     }
 
-    /// Uploads the images that an entry captures, before the entry itself is archived.
+    /// Uploads the images and scans that an entry adds, before the entry itself is archived.
     async fn save_captures(
         &self,
         repository: &Repository,
@@ -319,7 +320,14 @@ impl Replica {
     ) -> Result<Vec<String>> {
         let mut names = Vec::new();
         for envelope in payload.batch.unwrap_or_default().commands {
-            if let Some(step) = envelope.command.and_then(|command| command.card)
+            let command = envelope.command.unwrap_or_default();
+            if let Some(Ok(Upload { id, .. })) =
+                command.attach_scan.map(|it| Upload::parse(&it.upload))
+                && self.view()?.attachment(id).map_err(local)?.is_some()
+            {
+                names.push(banyan_wire::attachments::object_name(id));
+            }
+            if let Some(step) = command.card
                 && step.capture.is_some()
             {
                 names.extend(images::referenced(

@@ -102,7 +102,7 @@ impl Replica {
         result.map_err(local)
     }
 
-    /// Card files never drop a reference, so the current state lists all the checkpoint's images.
+    /// No reference is ever dropped, so the current state lists all the checkpoint's images.
     /// With a `sample` seed, only some of the images of earlier backups are read again.
     async fn upload_images(
         &self,
@@ -114,14 +114,17 @@ impl Replica {
         let list_name =
             |names: &[String]| format!("chunks/{}", blake3::hash(names.join("\n").as_bytes()));
         let (groups, mut lists) = (images::groups(&self.view()?)?, Vec::new());
-        for (number, group) in groups.iter().enumerate() {
-            let mut names = images::referenced(&self.view()?, group.clone())?;
+        let hours = self.view()?.attachment_hours().map_err(local)?;
+        let count = groups.len() + hours.len();
+        for number in 0..count {
+            let mut names = match groups.get(number) {
+                Some(group) => images::referenced(&self.view()?, group.clone())?,
+                None => images::scans(&self.view()?, hours[number - groups.len()])?,
+            };
             let name = list_name(&names);
             let is_listed =
                 present.contains(&name) && or_damage(repository.get(&name).await)?.is_ok();
-            if !is_listed
-                || sample.is_none_or(|seed| images::is_sampled(number, groups.len(), seed))
-            {
+            if !is_listed || sample.is_none_or(|seed| images::is_sampled(number, count, seed)) {
                 let (wanted, store) = (names.len(), self.images.as_ref());
                 summary.uploaded_bytes += repository.save_images(store, &mut names, reuse).await?;
                 summary.images_missing += (wanted - names.len()) as u64;

@@ -1,10 +1,12 @@
-//! Copies card images between the image store and a repository.
+//! Copies card images and scans between the image store and a repository.
 
 use std::ops::Range;
 
+use banyan_domain::attachments::Hour;
 use banyan_domain::cards::{CardId, CardKey, CardView as _};
 use banyan_objects::{Error, Objects};
 use banyan_storage::{ReadView, Series};
+use banyan_wire::attachments;
 use banyan_wire::cards::object_name;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
@@ -55,8 +57,15 @@ pub(crate) fn referenced(view: &ReadView, ids: impl Iterator<Item = u64>) -> Res
     Ok(names)
 }
 
+/// The names of the scans that were uploaded in an hour. They share a list.
+pub(crate) fn scans(view: &ReadView, hour: Hour) -> Result<Vec<String>> {
+    let ids = view.attachments_of_hour(hour).map_err(local)?;
+    Ok(ids.into_iter().map(attachments::object_name).collect())
+}
+
 pub(crate) fn required(store: Option<&Objects>) -> Result<&Objects> {
-    let cause = "the registry has card images, but this node has no [images] configuration";
+    let cause =
+        "the registry has card images or scans, but this node has no [images] configuration";
     store.ok_or_else(|| BackupError::Invalid(cause.into()))
 }
 

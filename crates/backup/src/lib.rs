@@ -8,6 +8,7 @@
 //! backups/ID               a backup's manifest, written last
 //! chunks/HASH[.N]          parts of state files and lists of images, shared between backups
 //! cards/...                card images, named as in the image store
+//! attachments/...          scans, likewise
 //! log/HISTORY/...          committed log entries
 //! access/journals/CHAIN/.. access records, from each node's journal
 //! access/shipped/CHAIN/... access records, from the leader's access store

@@ -34,7 +34,15 @@ impl Repository {
         let mut result = Rekeyed::default();
         result.dry_run = dry_run;
         let mut names = Vec::from([MARKER, SPARE_MARKER, VERIFIED, CONFLICT].map(String::from));
-        let tops = ["access", "backups", "cards", "chunks", "log", "spares"];
+        let tops = [
+            "access",
+            "attachments",
+            "backups",
+            "cards",
+            "chunks",
+            "log",
+            "spares",
+        ];
         let mut directories = Vec::from(tops.map(String::from));
         loop {
             let rekey = |name: String| async move {

@@ -3,6 +3,7 @@
 mod finger;
 mod jpeg;
 mod jpeg2000;
+pub mod paper;
 mod portrait;
 mod resample;
 mod resolution;

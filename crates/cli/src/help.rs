@@ -8,9 +8,12 @@ use clap::Command;
 const GROUPS: &[(&str, &str)] = &[
     (
         "For civil registrars",
-        "person birth death marriage parentage adoption guardianship correction",
+        "person birth death marriage parentage adoption guardianship correction document attachment",
     ),
-    ("For residence officers", "residence household stay absence"),
+    (
+        "For residence officers",
+        "residence household move stay absence",
+    ),
     ("For card offices", "card biometric"),
     ("For agencies", "events subscription customer"),
     ("For auditors", "access audit"),

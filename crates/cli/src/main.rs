@@ -27,8 +27,8 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use commands::{
-    access, backup, biometric, birth, card, cluster, completions, correction, customer, death,
-    demo, digest, directory, drill, duplicate, events, explain, household, import, job, key,
+    access, attachment, backup, biometric, birth, card, cluster, completions, correction, customer,
+    death, demo, digest, directory, drill, duplicate, events, explain, household, import, job, key,
     leader, link, member, officer, person, pin, pki, quality, recover, residence, stats, stay,
     subscription, synth, unit, upgrade, verify, whoami,
 };
@@ -79,6 +79,9 @@ enum Noun {
     /// Households: register, join, head
     #[command(subcommand)]
     Household(household::Command),
+    /// Moves between wards: request, confirm, refuse, withdraw, list, show
+    #[command(subcommand)]
+    Move(commands::moves::Command),
     /// Temporary residences and short stays: register, end, notify, amend, withdraw
     #[command(subcommand)]
     Stay(stay::Stay),
@@ -109,6 +112,9 @@ enum Noun {
     /// Citizens' correction requests: request, list, uphold, decline
     #[command(subcommand)]
     Correction(correction::Command),
+    /// Scans of supporting documents: add, list, get, withdraw
+    #[command(subcommand)]
+    Attachment(attachment::Command),
     /// The change feed: watch
     #[command(subcommand)]
     Events(events::Command),
@@ -118,6 +124,9 @@ enum Noun {
     /// Persons whom your change feed follows: add, remove, list
     #[command(subcommand)]
     Customer(customer::Command),
+    /// Signed extracts, notices and confirmations: issue, verify, keys
+    #[command(subcommand)]
+    Document(commands::document::Command),
     /// Show your role, organisation and purposes
     Whoami,
     /// Administrative units: get, list, count, reforms, merge, split, rename, move, country, reform
@@ -168,7 +177,7 @@ enum Noun {
     /// Failure drills: list, plan, run, all, recover, report, verify
     #[command(subcommand)]
     Drill(drill::Command),
-    /// Certificates: init, add, issue, renew, revoke
+    /// Certificates: init, add, issue, renew, revoke, document-key
     #[command(subcommand)]
     Pki(pki::Command),
     /// Run an end-to-end demo and check the system's guarantees
@@ -261,13 +270,16 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Events(command) => Box::pin(events::run(global, command)).await,
         Noun::Customer(command) => Box::pin(customer::run(global, command)).await,
         Noun::Subscription(command) => Box::pin(subscription::run(global, command)).await,
+        Noun::Attachment(command) => Box::pin(attachment::run(global, command)).await,
         Noun::Correction(command) => Box::pin(correction::run(global, command)).await,
+        Noun::Document(command) => commands::document::run(global, command).await,
         Noun::Whoami => whoami::run(global).await,
         Noun::Officer(command) => officer::run(global, command).await,
         Noun::Duplicate(command) => duplicate::run(global, command).await,
         Noun::Link(noun) => link::run(global, noun).await,
         Noun::Residence(command) => residence::run(global, command).await,
         Noun::Household(command) => household::run(global, command).await,
+        Noun::Move(command) => Box::pin(commands::moves::run(global, command)).await,
         Noun::Stay(command) => stay::stay(global, command).await,
         Noun::Absence(command) => stay::absence(global, command).await,
         Noun::Biometric(command) => Box::pin(biometric::run(global, command)).await,
@@ -475,6 +487,7 @@ mod tests {
             "pki issue",
             "pki renew",
             "pki revoke",
+            "pki document-key",
         ] {
             let line = grammar
                 .lines()

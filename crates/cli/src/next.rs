@@ -28,6 +28,7 @@ const OF_PERSONS: &[&str] = &[
     "guardianship",
     "residence",
     "household",
+    "move",
     "stay",
     "absence",
     "duplicate",
@@ -51,7 +52,8 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::LinkRefused
         | Code::MemberNotFound
         | Code::ItemNotListed => "banyan COMMAND --help",
-        Code::ConfirmationRefused => "banyan residence get -",
+        Code::ConfirmationRefused => "banyan person get -",
+        Code::DocumentKeyMissing => "banyan pki document-key --help",
         Code::CardRefused | Code::ImageNotStored => "banyan card get -",
         Code::ImageStoreUnavailable => "banyan explain BNY-0418",
         Code::MatchingOff | Code::MatcherUnavailable => "banyan biometric status",
@@ -63,6 +65,8 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::ApprovalRequired => "banyan biometric approve --help",
         Code::NotComparable => "banyan explain BNY-0355",
         Code::CorrectionPending | Code::CorrectionNotOpen => "banyan correction list",
+        Code::AttachmentRefused => "banyan attachment list --help",
+        Code::MoveRefused => "banyan move list",
         Code::VoidRefused => "banyan person void --help",
         Code::DraftRefused => "banyan explain BNY-0350",
         Code::CountryNumberTaken => "banyan unit reforms",

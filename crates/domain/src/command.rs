@@ -12,6 +12,7 @@ mod unregistered;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::attachments::AttachmentCommand;
 use crate::cards::{CardCommand, CardSettings};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::metadata::CommandName;
@@ -20,6 +21,7 @@ use crate::directory::{
     ApprovalCommand, CorrectionCommand, CorrectionStep, DirectoryChange, Terms,
 };
 use crate::drafts::{Draft, ReservePin};
+use crate::moves::{AnswerMove, Destination, RequestMove};
 use crate::persons::duplicate::{Duplicate, DuplicateStep};
 use crate::persons::link::{LinkEnding, RelationshipKind};
 use crate::persons::officer::NameOfficer;
@@ -281,6 +283,12 @@ pub enum Command {
     EndNamedMarriage(Box<EndNamedMarriage>),
     /// See [`RecordUnidentifiedDeath`].
     RecordUnidentifiedDeath(Box<RecordUnidentifiedDeath>),
+    /// See [`RequestMove`].
+    RequestMove(Box<RequestMove>),
+    /// See [`AnswerMove`].
+    AnswerMove(Box<AnswerMove>),
+    /// See [`AttachmentCommand`].
+    Attachment(Box<AttachmentCommand>),
 }
 
 impl Command {
@@ -325,6 +333,8 @@ impl Command {
                 Some(_) => CommandName::RegisterHousehold,
                 None => CommandName::ChangeHead,
             },
+            Self::RequestMove(_) => CommandName::RequestMove,
+            Self::AnswerMove(command) => command.answer.name(),
             Self::JoinHousehold(_) => CommandName::JoinHousehold,
             Self::EndResidence(_) => CommandName::EndResidence,
             Self::RegisterStay(command) => match command.absence {
@@ -345,6 +355,7 @@ impl Command {
             Self::Card(command) => command.step.name(),
             Self::ConfigureCards(settings) => settings.name(),
             Self::Directory(_) | Self::DirectoryWithTerms(..) => CommandName::ChangeDirectory,
+            Self::Attachment(command) => command.step.name(),
             Self::SaveDraft(_) => CommandName::SaveDraft,
             Self::ReservePin(_) => CommandName::ReservePin,
             Self::Approval(command) => match command.officer {
@@ -375,6 +386,7 @@ impl Command {
             | Self::VoidRecord(_)
             | Self::AnnulDeath(_)
             | Self::SaveDraft(_)
+            | Self::Attachment(_)
             | Self::Approval(_)
             | Self::ReservePin(_)
             | Self::NotifyStay(_)
@@ -384,6 +396,7 @@ impl Command {
             | Self::ConfigureCards(_)
             | Self::Directory(_)
             | Self::DirectoryWithTerms(..)
+            | Self::AnswerMove(_)
             | Self::CorrectionRequest(_)
             | Self::Duplicate(_) => None,
             Self::RegisterBirth(command) => Some(command.birth_date),
@@ -402,6 +415,7 @@ impl Command {
                 (command.how != LinkEnding::Annulment).then_some(command.date)
             }
             Self::RegisterHousehold(command) => Some(command.date),
+            Self::RequestMove(command) => Some(command.date),
             Self::JoinHousehold(command) => Some(command.date),
             Self::EndResidence(command) => {
                 (command.how != ResidenceEnding::Annulled).then_some(command.date)
@@ -428,6 +442,7 @@ impl Command {
             Self::RecordDeath(command) => return Some(command.whose),
             Self::AnnulDeath(command) => return Some(command.whose),
             Self::AllotPin(command) => return Some(PersonRef::Record(command.person)),
+            Self::Attachment(command) => return Some(command.whose),
             Self::VoidRecord(command) => return Some(command.whose),
             Self::NameForeigner(command) => command.pin,
             Self::EndNamedMarriage(command) => command.pin,
@@ -435,6 +450,11 @@ impl Command {
             Self::EndLink(command) => command.pin,
             Self::ReestablishPin(command) => command.pin,
             Self::RegisterHousehold(command) => command.pin,
+            Self::RequestMove(command) => match command.members.as_slice() {
+                [first, ..] => first.pin,
+                [] => return None,
+            },
+            Self::AnswerMove(command) => command.pin,
             Self::JoinHousehold(command) => command.pin,
             Self::EndResidence(command) => command.pin,
             Self::RegisterStay(command) => command.pin,
@@ -459,6 +479,10 @@ impl Command {
         let pin = match self {
             Self::LinkPersons(command) => command.other,
             Self::EndLink(command) => command.other,
+            Self::RequestMove(command) => match command.destination {
+                Destination::HouseholdOf(pin) => pin,
+                _ => return None,
+            },
             Self::JoinHousehold(command) => command.with,
             Self::Duplicate(command) => return Some(command.other),
             _ => return None,
@@ -481,6 +505,7 @@ impl Command {
             _ => (None, None),
         };
         let members = match self {
+            Self::RequestMove(command) => command.members.get(1..).unwrap_or_default(),
             Self::RegisterHousehold(command) => command.members.as_slice(),
             _ => &[],
         };
@@ -532,6 +557,8 @@ impl Command {
             Self::NameOfficer(command) => Some(&command.reason),
             Self::VoidRecord(command) => Some(&command.reason),
             Self::RecordUnidentifiedDeath(command) => Some(&command.description),
+            Self::Attachment(command) => command.note.as_ref(),
+            Self::AnswerMove(command) => command.reason.as_ref(),
             Self::Card(command) => command.reason.as_ref(),
             Self::NotifyStay(command) => Some(&command.reason),
             Self::AmendStay(command) => Some(&command.reason),

@@ -19,6 +19,8 @@
 //! | say under which name a person acts in the registry | no | yes | no |
 //! | reform administrative units | no | yes | no |
 //! | register a household, a new member, a temporary residence | place in the area, and home there, or let go to there | yes | no |
+//! | request a move, or withdraw that | new address in the area | yes | no |
+//! | confirm or refuse a move | old home in the area | yes | no |
 //! | enter that somebody stays for fewer than 30 days | place in the area | yes | no |
 //! | say that such a stay is longer, shorter or none | place or home in the area | yes | no |
 //! | name another head, end a residence, declare an absence, end it | home in the area | yes | no |
@@ -33,6 +35,8 @@
 //! | open or resolve a correction request | record in the area | yes | no |
 //! | reserve a PIN | birth registration in the area | yes | no |
 //! | save a draft | its person, or else its creator, in the area | yes | no |
+//! | attach a scan | record in the area, or event registered there | yes | no |
+//! | withdraw a scan | attached in the area | yes | no |
 //! | change the directory | no | yes | no |
 //!
 //! Auditors read the logs and the directory, planners read statistics, and agencies query persons
@@ -173,7 +177,7 @@ pub enum Resource<'a> {
         /// The day in Viet Nam.
         day: CalendarDate,
     },
-    /// A person's card file.
+    /// A person's card file, or the scans of an event.
     Card {
         /// The person's record.
         data: &'a PersonData,
@@ -197,6 +201,8 @@ pub enum Resource<'a> {
     Cluster,
     /// A record that a citizen claims as their own.
     Own(PersonId),
+    /// The new address or an old home in a move request.
+    Address(&'a Place),
 }
 
 impl<'a> Resource<'a> {
@@ -407,7 +413,10 @@ fn may_submit(
             }
             inside
         }
-        (CommandName::SaveDraft, Resource::Residents(unit)) => units.is_within(*unit, area),
+        (CommandName::AttachScan, Resource::Card { .. }) => card_lies_in(units, resource, area),
+        (CommandName::SaveDraft | CommandName::WithdrawScan, Resource::Residents(unit)) => {
+            units.is_within(*unit, area)
+        }
         (
             CommandName::RegisterBirth
             | CommandName::ReservePin
@@ -517,6 +526,13 @@ fn may_submit(
             let at_home = |guest: &PersonData| is_at_home(units, guest, area, *day);
             units.lies_in(place, area) || guest.is_some_and(at_home)
         }
+        (
+            CommandName::RequestMove
+            | CommandName::ConfirmMove
+            | CommandName::RefuseMove
+            | CommandName::WithdrawMove,
+            Resource::Address(place),
+        ) => units.lies_in(place, area),
         (CommandName::EndStay, Resource::Record { data, day }) => {
             let stay = data.temporary_residence.as_ref();
             is_at_home(units, data, area, *day)

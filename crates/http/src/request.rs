@@ -10,7 +10,7 @@ use banyan_service::{MESSAGE_BYTES_MAX, UPLOAD_BYTES_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;
 use banyan_wire::text;
-use banyan_wire::v1::{ErrorDetail, PutCardImagesRequest};
+use banyan_wire::v1::{ErrorDetail, PutAttachmentRequest, PutCardImagesRequest};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::encoding::{bytes, uint64};
@@ -43,7 +43,7 @@ pub(crate) fn parse<M: Message + Name + Default>(json: &[u8]) -> Result<M, Error
             ErrorDetail::new(Code::InvalidFields, text)
         }));
     }
-    let bytes_max = if M::NAME == PutCardImagesRequest::NAME {
+    let bytes_max = if [PutCardImagesRequest::NAME, PutAttachmentRequest::NAME].contains(&M::NAME) {
         UPLOAD_BYTES_MAX
     } else {
         MESSAGE_BYTES_MAX

@@ -133,6 +133,24 @@ impl Objects {
         })
     }
 
+    /// The full names of the directories directly below one, at any site. Some may be empty.
+    pub async fn directories(&self, parent: &str) -> Result<BTreeSet<String>, Error> {
+        let path = parse_name(parent)?;
+        let replies = gather(&self.sites, self.sites.len(), |site| {
+            site.directories(&path)
+        })
+        .await;
+        if replies.succeeded.is_empty() {
+            return Err(replies.unavailable());
+        }
+        Ok(replies
+            .succeeded
+            .into_values()
+            .flatten()
+            .map(String::from)
+            .collect())
+    }
+
     /// Deletes the object, if present, at every reachable site. A site that fails keeps its copy,
     /// which appears in later listings. Returns an error only if every site fails.
     pub async fn delete(&self, name: &str) -> Result<(), Error> {

@@ -4,6 +4,7 @@
 //! [`pipeline`] the stages that they share. The other folders hold the handlers, by feature.
 
 mod access;
+mod attachments;
 mod backup;
 mod biometrics;
 mod caller;
@@ -13,6 +14,7 @@ pub mod cluster;
 pub mod commands;
 pub mod confirmation;
 mod directory;
+pub mod documents;
 mod drafts;
 pub mod feed;
 pub mod health;
@@ -26,6 +28,7 @@ mod residence;
 mod service;
 mod statistics;
 mod units;
+mod work;
 
 pub use caller::{Authenticated, CallContext, Deadline};
 pub use cards::images::prepare_portrait;
@@ -40,5 +43,5 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The largest request or response, in bytes. A batch of 1,000 full forms is about 1 MiB.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
-/// The limit of `PutCardImages`, which may carry a phone photo. It fits a frame between nodes.
+/// The limit of a message with a phone photo or a scan. It fits a frame between nodes.
 pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;

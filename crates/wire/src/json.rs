@@ -3,6 +3,7 @@
 
 mod accepted;
 pub mod access;
+pub mod attachments;
 pub mod biometrics;
 pub mod cards;
 mod data;
@@ -10,6 +11,8 @@ pub mod directory;
 mod effects;
 pub mod feed;
 pub mod identification;
+pub mod imports;
+pub mod moves;
 pub mod residence;
 pub mod statistics;
 pub mod units;

@@ -14,6 +14,7 @@
 //! - [`unsent`] lets an answer keep its place among those under way until it has been sent.
 #![deny(missing_docs)]
 
+pub mod attachments;
 pub mod backup;
 pub mod bounded;
 pub mod cards;
@@ -30,6 +31,7 @@ mod gather;
 mod generated;
 pub mod identity;
 pub mod json;
+pub mod moves;
 pub mod operations;
 pub mod outcome;
 pub mod person;

@@ -47,6 +47,10 @@ macro_rules! operations {
                 GetPersons(GetPersonsRequest) -> GetPersonsResponse
                     = get_persons in persons::batch_get: READ_PERSON, Reads, read, personal,
                     "/persons/batch-get", custom, other;
+                /// Counts an office's work queues, and lists one of them.
+                ListWork(ListWorkRequest) -> ListWorkResponse
+                    = list_work in work: OFFICES, Reads, read, personal,
+                    "/work/list", unary, other;
                 /// Finds persons by number, name and birth date.
                 FindPersons(FindPersonsRequest) -> FindPersonsResponse
                     = find_persons in persons::find: FIND_PERSONS, Reads, read, personal,
@@ -63,6 +67,10 @@ macro_rules! operations {
                 GetResidence(GetResidenceRequest) -> GetResidenceResponse
                     = get_residence in residence::lookup: READ_RECORD, Reads, read, personal,
                     "/residence/get", stream, pin;
+                /// Returns one move request, or a list of those that concern the caller's area.
+                ListMoves(ListMovesRequest) -> ListMovesResponse
+                    = list_moves in residence::moves: OFFICES, Reads, read, personal,
+                    "/moves/list", unary, pin;
                 /// Counts the residents of a unit and of each of its parts.
                 CountResidents(CountResidentsRequest) -> CountResidentsResponse
                     = count_residents in residence::counts: COUNT_RESIDENTS, Reads, read, public,
@@ -75,6 +83,24 @@ macro_rules! operations {
                 ListReforms(ListReformsRequest) -> ListReformsResponse
                     = list_reforms in units: READ_UNITS, Reads, read, public,
                     "/units/reforms", unary, other;
+                /// Lists the imports that offices in the caller's area made, newest first.
+                ListImports(ListImportsRequest) -> ListImportsResponse
+                    = list_imports in persons::imports: OFFICES, Reads, read, public,
+                    "/imports/list", unary, other;
+            }
+            Documents {
+                /// Issues a signed document as a PDF.
+                IssueDocument(IssueDocumentRequest) -> IssueDocumentResponse
+                    = issue_document in documents::issue: READ_RECORD, Reads, local, personal,
+                    "/documents/issue", unary, pin;
+                /// Checks the code of a document against the registry.
+                VerifyDocument(VerifyDocumentRequest) -> VerifyDocumentResponse
+                    = verify_document in documents::verify: READ_UNITS, Reads, local, personal,
+                    "/documents/verify", unary, other;
+                /// Returns the public keys that verify documents.
+                GetDocumentKeys(GetDocumentKeysRequest) -> GetDocumentKeysResponse
+                    = get_document_keys in documents::keys: READ_UNITS, Reads, local, public,
+                    "/documents/keys", unary, other;
             }
             Confirmations {
                 /// Issues a signed residence confirmation.
@@ -131,7 +157,7 @@ macro_rules! operations {
                 GetCardImages(GetCardImagesRequest) -> GetCardImagesResponse
                     = get_card_images in cards::images: READ_PERSON, Reads, leader, personal,
                     "/cards/images/get", unary, other;
-                /// Deletes orphaned images and restores missing copies, 100 files per call. Centre only.
+                /// Deletes orphaned images and scans and restores missing copies, by page. Centre only.
                 CollectCardImages(CollectCardImagesRequest) -> CollectCardImagesResponse
                     = collect_card_images in cards::collect: OFFICES, Reads, leader, public,
                     "/cards/images/collect", unary, other;
@@ -177,6 +203,20 @@ macro_rules! operations {
                 ListCorrections(ListCorrectionsRequest) -> ListCorrectionsResponse
                     = list_corrections in directory::corrections: READ_RECORD, Reads, read, personal,
                     "/corrections/list", stream, other;
+            }
+            Attachments {
+                /// Validates a scan and stores it, encrypted, at two sites. Safe to repeat.
+                PutAttachment(PutAttachmentRequest) -> PutAttachmentResponse
+                    = put_attachment in attachments::upload: OFFICES, Reads, leader, public,
+                    "/attachments/put", slow, other;
+                /// Lists the scans of a person's events, including those of merged records.
+                ListAttachments(ListAttachmentsRequest) -> ListAttachmentsResponse
+                    = list_attachments in attachments::read: OFFICES, Reads, read, personal,
+                    "/attachments/list", unary, pin;
+                /// Returns one scan as it was uploaded.
+                GetAttachment(GetAttachmentRequest) -> GetAttachmentResponse
+                    = get_attachment in attachments::read: OFFICES, Reads, leader, personal,
+                    "/attachments/get", slow, pin;
             }
             Drafts {
                 /// Lists the drafts that other systems keep in the registry.

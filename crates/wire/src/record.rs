@@ -8,6 +8,7 @@
 //! A value that does not decode is damage or comes from a newer program: the node must stop ([`DecodeError`]).
 
 pub mod access;
+mod attachments;
 mod cards;
 mod directory;
 mod drafts;
@@ -43,6 +44,7 @@ use crate::person::{
 };
 use crate::v1;
 
+pub use attachments::decode_attachment;
 pub use cards::{decode_card_value, encode_card_value};
 pub use directory::{decode_directory_entry, decode_directory_value, encode_directory_value};
 pub use drafts::decode_draft;

@@ -1,7 +1,7 @@
 //! Aliases and PIN reservations, racing the other clients' registrations and merges.
 
 use banyan_domain::drafts::{Draft, DraftKind, DraftView};
-use banyan_domain::{Command, Pin, VersionNumber, ViewFault};
+use banyan_domain::{Command, Pin, Position, VersionNumber, ViewFault};
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
 use rand::Rng as _;
 
@@ -12,6 +12,7 @@ pub(in crate::sim) fn is_kept(
     view: &impl DraftView,
     command: &Command,
     version: u32,
+    position: Position,
 ) -> Result<bool, ViewFault> {
     let version = VersionNumber(version);
     Ok(match command {
@@ -32,6 +33,7 @@ pub(in crate::sim) fn is_kept(
                 None => false,
             }
         }
+        Command::Attachment(sent) => super::attachments::is_kept(view, sent, position)?,
         _ => false,
     })
 }

@@ -4,6 +4,7 @@
 mod deletions;
 mod directory;
 mod imports;
+mod scans;
 
 use banyan_domain::cards::{
     Card, CardCommand, CardSettings, CardState, CardStep, CardView as _, MatchingMode, Queue,
@@ -35,6 +36,7 @@ pub(super) struct Restrictions {
     cards: Vec<(Card, bool)>,
     imports: imports::Imports,
     deletions: deletions::Deletions,
+    scans: scans::Withdrawals,
     requires_matching: bool,
     subscriptions: Vec<(Change, &'static str)>,
     discarded_subscriptions: Vec<String>,
@@ -56,6 +58,7 @@ impl Restrictions {
             cards: Vec::new(),
             imports: imports::Imports::default(),
             deletions: deletions::find(own, later, since)?,
+            scans: scans::find(own, later)?,
             requires_matching: is_required(later)? && !is_required(own)?,
             subscriptions: Vec::new(),
             discarded_subscriptions: Vec::new(),
@@ -135,6 +138,7 @@ impl Restrictions {
             && self.cards.is_empty()
             && self.imports.is_empty()
             && self.deletions.is_empty()
+            && self.scans.is_empty()
             && self.subscriptions.is_empty()
             && self.former_customers.is_empty()
             && !self.requires_matching
@@ -188,6 +192,7 @@ impl Restrictions {
         // Imports and removals change which card the steps above would apply to.
         commands.extend(self.imports.commands(&view)?);
         commands.extend(deletions::commands(&view, self.deletions)?);
+        commands.extend(scans::commands(&view, self.scans).map_err(local)?);
         if self.requires_matching
             && view.matching_mode().map_err(local)? != Some(MatchingMode::Required)
         {
@@ -452,6 +457,7 @@ fn envelope(
         legal_basis: match command {
             Command::Directory(_) | Command::DirectoryWithTerms(..) => LegalBasis::LocalGovernment,
             Command::SaveDraft(_) => LegalBasis::Collection,
+            Command::Attachment(_) => LegalBasis::Correction,
             _ => LegalBasis::IdentityCard,
         },
         document: SourceDocument {

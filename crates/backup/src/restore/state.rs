@@ -189,16 +189,22 @@ impl<'a> Restore<'a> {
     ) -> Result<()> {
         let view = state.view().map_err(local)?;
         let mut groups = images::groups(&view)?.into_iter();
+        let mut hours = Vec::new();
         for list in &base.image_lists {
             let group = groups.next().unwrap_or_default();
             let names = match or_damage(self.repository.get_json(list).await)? {
                 Ok(names) => names,
                 Err(cause) => {
                     offer_spares(self.repository.fall_back(cause))?;
+                    // The position of a list does not tell which hour's scans it held.
+                    hours = view.attachment_hours().map_err(local)?;
                     images::referenced(&view, group)?
                 }
             };
             self.images(node, names).await?;
+        }
+        for hour in hours {
+            self.images(node, images::scans(&view, hour)?).await?;
         }
         Ok(())
     }

@@ -9,8 +9,8 @@ use super::{
 };
 
 const BASELINE: u8 = 0xc0;
-const END: u8 = 0xd9;
-const SCAN: u8 = 0xda;
+pub(super) const END: u8 = 0xd9;
+pub(super) const SCAN: u8 = 0xda;
 /// Huffman tables, quantisation tables and the restart interval.
 const TABLES: [u8; 3] = [0xc4, 0xdb, 0xdd];
 
@@ -92,7 +92,7 @@ pub(super) fn is_plain(bytes: &[u8]) -> bool {
 }
 
 /// The markers of the first image, each with the rest of the file.
-fn markers(mut rest: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
+pub(super) fn markers(mut rest: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
     std::iter::from_fn(move || {
         loop {
             rest = &rest[rest.iter().position(|byte| *byte == 0xff)? + 1..];

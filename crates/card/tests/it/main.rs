@@ -8,6 +8,7 @@ mod fixture;
 mod images;
 mod layouts;
 mod packages;
+mod papers;
 mod portraits;
 mod pymrtd;
 mod scans;

@@ -1,6 +1,7 @@
 //! The commands, one noun to a file.
 
 pub(crate) mod access;
+pub(crate) mod attachment;
 pub(crate) mod backup;
 pub(crate) mod biometric;
 pub(crate) mod birth;
@@ -16,6 +17,7 @@ pub(crate) mod decision;
 pub(crate) mod demo;
 pub(crate) mod digest;
 pub(crate) mod directory;
+pub(crate) mod document;
 pub(crate) mod drill;
 pub(crate) mod duplicate;
 pub(crate) mod events;
@@ -29,6 +31,7 @@ pub(crate) mod key;
 pub(crate) mod leader;
 pub(crate) mod link;
 pub(crate) mod member;
+pub(crate) mod moves;
 pub(crate) mod officer;
 pub(crate) mod paper;
 pub(crate) mod person;
@@ -39,6 +42,7 @@ pub(crate) mod query;
 pub(crate) mod read;
 pub(crate) mod recover;
 pub(crate) mod residence;
+mod source;
 pub(crate) mod stats;
 pub(crate) mod stay;
 pub(crate) mod subscription;

@@ -5,7 +5,9 @@
 //! time, so that an actor who was allowed then and is the same today gets the same answer for the whole window.
 
 use super::work::Work;
-use super::{annulment, cards, findings, notice, residence, stay, unregistered};
+use super::{
+    annulment, attachments, cards, findings, moves, notice, residence, stay, unregistered,
+};
 use crate::cards::CardView as _;
 use crate::command::Command;
 use crate::command::idempotency::KeyValidity;
@@ -226,6 +228,18 @@ fn allowed_again<V: View>(
             let filed_in = file.and_then(|file| file.area);
             return Ok(cards::authorise(work, command, judged, filed_in, day));
         }
+        (Command::Attachment(command), Some(judged), _) => {
+            return attachments::authorise(work, command, judged, day);
+        }
+        (Command::RequestMove(_) | Command::AnswerMove(_), ..) => {
+            return match (command, &outcome.result) {
+                (_, Ok(Accepted::Recorded(_, number))) => moves::may_repeat(work, *number),
+                (Command::RequestMove(command), _) => {
+                    Ok(moves::may_request(work, command, other.as_ref()).map(|_| ()))
+                }
+                _ => Ok(work.allowed(&Resource::UnreadRecord)),
+            };
+        }
         (Command::NotifyStay(command), ..) => notice::told_of(&command.place, day),
         (Command::AmendStay(command), Some(judged), _) => {
             return notice::may_amend(work, command, judged, day);
@@ -302,10 +316,13 @@ fn of_one<'a, V>(
         | Command::LinkPersons(_)
         | Command::EndLink(_)
         | Command::Duplicate(_)
+        | Command::RequestMove(_)
+        | Command::AnswerMove(_)
         | Command::JoinHousehold(_)
         | Command::RegisterStay(_)
         | Command::NotifyStay(_)
         | Command::AmendStay(_)
+        | Command::Attachment(_)
         | Command::Card(_) => Resource::UnreadRecord,
     }
 }

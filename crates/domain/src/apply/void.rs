@@ -8,6 +8,7 @@ use super::households::Households;
 use super::reciprocal_links::{Others, half_of};
 use super::work::{Decided, Work, history};
 use super::{findings, kin, two_officers};
+use crate::attachments::AttachmentView as _;
 use crate::cards::CardView as _;
 use crate::directory::DirectoryKey;
 use crate::indexes::Term;
@@ -106,7 +107,7 @@ fn obstacle<V: View>(
         .find_map(|(rule, applies)| applies.then_some(rule)))
 }
 
-/// Whether an office has changed the record, or relied on it for a card or a household. Links to
+/// Whether an office has changed the record, or used it for a card, scan or household. Links to
 /// other forms and the assignment of a PIN come with an import, and do not count.
 fn is_touched<V: View>(
     work: &Work<'_, V>,
@@ -128,7 +129,9 @@ fn is_touched<V: View>(
         it.head() == Some(current.person) && it.members.iter().any(|member| !member.from_form)
     });
     let files = work.view.files_of(current)?;
-    Ok(is_changed || heads_registered || files.iter().any(|it| !it.is_removed()))
+    let scans = work.view.attachments(current.person)?;
+    let has_scan = scans.iter().any(|it| it.withdrawn.is_none());
+    Ok(is_changed || has_scan || heads_registered || files.iter().any(|it| !it.is_removed()))
 }
 
 /// Restores the spouse whom a form named, if only the voided record's death had removed them.

@@ -251,6 +251,18 @@ commands! {
     ImportCard = 89: Cards, Centre, RELEASE_0_3, CARDS, ANY;
     /// Removes a mistakenly imported card.
     RemoveImportedCard = 90: Cards, Centre, RELEASE_0_3, CARDS, ANY;
+    /// Asks the wards of some persons to let them move into the actor's area.
+    RequestMove = 100: Residence, Offices, RELEASE_0_3, RESIDENCE, DECLARATION;
+    /// Confirms a move. The last confirmation registers it.
+    ConfirmMove = 101: Residence, Offices, RELEASE_0_3, RESIDENCE, DECLARATION;
+    /// Refuses a move.
+    RefuseMove = 102: Residence, Offices, RELEASE_0_3, RESIDENCE, DECLARATION;
+    /// Withdraws a move request.
+    WithdrawMove = 103: Residence, Offices, RELEASE_0_3, RESIDENCE, DECLARATION;
+    /// Attaches the scan of a supporting document to an event.
+    AttachScan = 110: Directory, Offices, RELEASE_0_3, &[Basis::Collection], ANY;
+    /// Withdraws a wrongly attached scan.
+    WithdrawScan = 111: Directory, Offices, RELEASE_0_3, &[Basis::Correction], ANY;
 }
 
 impl CommandName {

@@ -6,6 +6,7 @@ use crate::command::provenance::{DocumentKind, LegalBasis};
 use crate::directory::DirectoryRule;
 use crate::law::{self, Item, Rule};
 use crate::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS, KEYS_STORED_MAX, LINKS_MAX};
+use crate::moves::MoveRule;
 use crate::persons::duplicate::MergeObstacle;
 use crate::persons::pin::Contradiction;
 use crate::persons::void::VoidRule;
@@ -234,6 +235,20 @@ pub enum Rejection {
         /// The rule.
         rule: VoidRule,
     },
+    /// A rule forbids this move request or answer.
+    #[error("{}", .rule.label())]
+    MoveRefused {
+        /// The rule.
+        rule: MoveRule,
+        /// The field of the request that breaks it, or `number`.
+        field: String,
+    },
+    /// A rule forbids attaching or withdrawing the scan.
+    #[error("{}", .rule.label())]
+    AttachmentRefused {
+        /// The rule.
+        rule: crate::attachments::AttachmentRule,
+    },
 }
 
 fn in_state(state: Option<CardState>) -> String {
@@ -314,7 +329,9 @@ impl Rejection {
             Self::CorrectionPending => "CORRECTION_PENDING",
             Self::CorrectionNotOpen => "CORRECTION_NOT_OPEN",
             Self::DraftRefused => "DRAFT_REFUSED",
+            Self::MoveRefused { .. } => "MOVE_REFUSED",
             Self::VoidRefused { .. } => "VOID_REFUSED",
+            Self::AttachmentRefused { .. } => "ATTACHMENT_REFUSED",
             Self::NotLinked => "NOT_LINKED",
             Self::LinksFull => "LINKS_FULL",
             Self::HeldByLink { .. } => "HELD_BY_LINK",

@@ -1,7 +1,9 @@
 //! The replicated state of the directory: one typed key space behind [`View::directory_value`].
 
 use super::{Approval, Correction, EntryId, EntryKind, EntryVersion, Subject};
+use crate::attachments::{Attachment, AttachmentId};
 use crate::drafts::{DraftKind, DraftVersion};
+use crate::moves::{Move, MoveList};
 use crate::{CalendarDate, IdempotencyKey, Locality, PersonId, VersionNumber, View, ViewFault};
 
 /// A key of the directory.
@@ -29,6 +31,20 @@ pub enum DirectoryKey {
     Registered(IdempotencyKey),
     /// The bytes of drafts that a principal saved on a day.
     DraftBytes(EntryId, CalendarDate),
+    /// A move request.
+    Move(u32),
+    /// The number of the latest move request.
+    LastMove,
+    /// The number of a person's open move request.
+    OpenMove(PersonId),
+    /// A locality in whose list a move request is: list, time, number, and a slot per locality.
+    ListedMove(MoveList, crate::Timestamp, u32, u8),
+    /// A scan.
+    Attachment(AttachmentId),
+    /// The scans of a record.
+    Attachments(PersonId),
+    /// The id of the import that began with this record, made by an office of this area.
+    Import(PersonId, Option<crate::AreaCode>),
 }
 
 /// A value of the directory, in the order of the keys.
@@ -52,6 +68,12 @@ pub enum DirectoryValue {
     Approvals(Vec<Approval>),
     /// A number, whose meaning depends on the key.
     Number(u64),
+    /// A move request.
+    Move(Box<Move>),
+    /// A scan.
+    Attachment(Box<Attachment>),
+    /// The scans of a record, oldest first.
+    Attachments(Vec<AttachmentId>),
 }
 
 /// Typed reads of the directory. Each fails only if the state cannot be read.

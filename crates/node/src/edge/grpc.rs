@@ -12,6 +12,7 @@ use std::sync::Arc;
 pub use banyan_service::MESSAGE_BYTES_MAX;
 use banyan_wire::internal_v1::raw_values_server::RawValuesServer;
 use banyan_wire::v1::access_log_server::AccessLogServer;
+use banyan_wire::v1::attachments_server::AttachmentsServer;
 use banyan_wire::v1::cards_server::CardsServer;
 use banyan_wire::v1::cluster_admin_server::ClusterAdminServer;
 use banyan_wire::v1::cluster_backup_server::ClusterBackupServer;
@@ -22,6 +23,7 @@ use banyan_wire::v1::cluster_time_server::ClusterTimeServer;
 use banyan_wire::v1::cluster_upgrade_server::ClusterUpgradeServer;
 use banyan_wire::v1::confirmations_server::ConfirmationsServer;
 use banyan_wire::v1::directory_server::DirectoryServer;
+use banyan_wire::v1::documents_server::DocumentsServer;
 use banyan_wire::v1::drafts_server::DraftsServer;
 use banyan_wire::v1::feed_server::FeedServer;
 use banyan_wire::v1::registry_server::RegistryServer;
@@ -98,8 +100,11 @@ pub(crate) async fn serve_with<H: Health>(
         response
     });
     let service = Arc::clone(&parts.registry.0);
+    let documents = DocumentsServer::new(parts.registry.clone());
     let confirmations = ConfirmationsServer::new(parts.registry.clone());
     let overview = ClusterOverviewServer::new(parts.registry.clone());
+    let attachments = AttachmentsServer::new(parts.registry.clone())
+        .max_decoding_message_size(banyan_service::UPLOAD_BYTES_MAX);
     let drafts = DraftsServer::new(parts.registry.clone());
     let statistics = StatisticsServer::new(parts.registry.clone());
     let feed = FeedServer::new(parts.registry.clone());
@@ -141,8 +146,10 @@ pub(crate) async fn serve_with<H: Health>(
         .add_service(feed)
         .add_service(directory)
         .add_service(drafts)
+        .add_service(attachments)
         .add_service(statistics)
         .add_service(confirmations)
+        .add_service(documents)
         .add_service(overview)
         .add_service(admin)
         .add_service(time)

@@ -135,7 +135,7 @@ impl Api {
     pub(crate) fn submission(&self, kind: &str, content: Value) -> Value {
         let (basis, document) = match kind {
             "register_person" => ("collection", "collection_form"),
-            "save_draft" | "reserve_pin" | "allot_pin" => ("collection", "other"),
+            "attach_scan" | "save_draft" | "reserve_pin" | "allot_pin" => ("collection", "other"),
             "register_birth" => ("birth_registration", "birth_certificate"),
             "record_death" | "record_unidentified_death" => ("civil_status", "death_certificate"),
             "annul_death" => ("civil_status", "authority_decision"),
@@ -145,7 +145,7 @@ impl Api {
             "register_marriage" | "marry_foreigner" => ("civil_status", "marriage_certificate"),
             "change_directory" | "name_officer" => ("local_government", "authority_decision"),
             "card" => ("identity_card", "other"),
-            _ if ["household", "residence", "stay"]
+            _ if ["household", "residence", "stay", "_move"]
                 .iter()
                 .any(|it| kind.ends_with(it)) =>
             {

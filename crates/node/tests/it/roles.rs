@@ -61,14 +61,23 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/persons/find", person(), OFFICES),
         ("/persons/history", person(), OFFICES),
         ("/persons/scan", none(), "centre"),
+        ("/work/list", json!({"queue": "open", "count": ["tasks"]}), OFFICES),
         ("/persons/query", person(), "agency"),
         ("/biometrics/verify", json!({"pin": pin, "purpose": "tax", "images": search()["images"]}), "agency"),
         ("/biometrics/approve", json!({"idempotency_key": key(97), "officer": "chief", "search": search()}), "agency"),
         ("/biometrics/identify", search(), "agency"),
         ("/residence/get", person(), "centre home self"),
+        ("/documents/issue", json!({"kind": "pin-notice", "pin": pin}), "centre home self"),
+        ("/documents/verify", json!({"code": "CODE"}), USERS),
+        ("/documents/keys", none(), USERS),
         ("/confirmations/issue", person(), "centre home self"),
         ("/confirmations/verify", json!({"code": "CODE"}), OFFICES),
         ("/corrections/list", person(), "centre home self"),
+        ("/attachments/put", json!({"pin": pin, "content": portrait}), "centre home"),
+        ("/attachments/list", person(), "centre home"),
+        ("/attachments/get", json!({"pin": pin, "id": "0".repeat(32)}), "centre home"),
+        ("/imports/list", none(), OFFICES),
+        ("/moves/list", json!({"list": "to_confirm"}), OFFICES),
         ("/drafts/list", json!({"kind": "person"}), OFFICES),
         ("/units/count", none(), OFFICES),
         ("/units/get", none(), USERS),
@@ -249,6 +258,19 @@ async fn populate(cluster: &TestCluster) -> String {
     pin
 }
 
+/// Returns the scan's id.
+async fn attach_scan(cluster: &TestCluster, pin: &str) -> Value {
+    let content = banyan_wire::json::token(&generated(1)[13].content);
+    let file = json!({"pin": pin, "content": content});
+    let stored = post(cluster, CALLERS[0].1, "/attachments/put", &file).await;
+    let body = json!({"idempotency_key": key(31), "command": {
+        "office": "C06", "legal_basis": "collection", "document": {"kind": "other", "number": "1"},
+        "attach_scan": {"pin": pin, "upload": stored["upload"]},
+    }});
+    post(cluster, CALLERS[0].1, "/commands", &body).await;
+    stored["id"].clone()
+}
+
 /// The access records so far, without the fields that differ between runs.
 async fn access_records(cluster: &TestCluster, pin: &str) -> Vec<String> {
     // Any node may have led, so each journal gets a last record.
@@ -306,6 +328,12 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
     )
     .await;
     let mut table = table(&pin);
+    let id = attach_scan(cluster, &pin).await;
+    table
+        .iter_mut()
+        .find(|it| it.0 == "/attachments/get")
+        .unwrap()
+        .1["id"] = id;
     for code in table
         .iter_mut()
         .filter_map(|(_, body, _)| body.get_mut("code"))
@@ -376,6 +404,7 @@ fn every_transport_gives_every_role_the_same_decisions_and_access_records() {
     for record in [
         "agency/finance/QueryPerson/tax/answered/1",
         "planner//GetPerson//BNY-0204/0",
+        "home//GetAttachment//answered/1",
     ] {
         assert!(grpc.iter().any(|it| it == record), "{record}: {grpc:#?}");
     }

@@ -1,16 +1,19 @@
-//! Deletes orphaned images and restores missing copies.
+//! Deletes orphaned card images and scans, and restores missing copies.
 //!
 //! An upload is an orphan once its round is over, or its file is closed, and no capture names it.
 //! Both conditions are permanent, so collection needs no grace period and cannot race a capture.
+//! A scan's upload is an orphan once it has expired by the replicated time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use banyan_domain::attachments::{AttachmentId, Hour};
 use banyan_domain::cards::{CardId, CardKey, CardView as _};
 use banyan_domain::policy::Denial;
-use banyan_domain::{Role, ViewFault};
+use banyan_domain::{PersonId, Role, VersionNumber, View as _, ViewFault};
 use banyan_objects::{Error, Objects};
 use banyan_storage::{ReadView, Series};
+use banyan_wire::attachments;
 use banyan_wire::cards::{FILES_PER_PAGE, object_name, page_prefix};
 use banyan_wire::v1::{self, ErrorDetail};
 use futures::{StreamExt as _, stream};
@@ -24,11 +27,38 @@ use crate::{CallContext, Service};
 const CONCURRENT_CHECKS: usize = 32;
 const DAY: Duration = Duration::from_secs(86_400);
 const PAGES_PER_DAY: usize = 1_000;
+/// The pages from this one on hold scans, one hour of uploads each.
+const SCAN_PAGES: u64 = 1 << 40;
+
+fn page_of(hour: Hour) -> u64 {
+    SCAN_PAGES + u64::from(hour.0)
+}
+
+fn hour_of(page: u64) -> Option<Hour> {
+    page.checked_sub(SCAN_PAGES)?.try_into().ok().map(Hour)
+}
+
+/// Whether this state knows all scans of an hour. A new or restored cluster may share its store
+/// with an earlier history, whose scans are no orphans.
+fn is_own(view: &ReadView, hour: Hour) -> Result<bool, ViewFault> {
+    let restores = view.reserved(Series::Persons)?;
+    let first = view.version_at(PersonId(restores.at_or_after(1)), VersionNumber(1))?;
+    let mut all = std::iter::successors(restores.next_range(0), |it| restores.next_range(it.0.end));
+    Ok(first.is_some_and(|it| Hour::of(it.provenance.time) <= hour)
+        && all.all(|(_, time)| Hour::of(time) < hour))
+}
+
+enum Owner {
+    Card(CardId),
+    Scan(AttachmentId),
+}
 
 /// The images that the files of one page need.
 #[derive(Default)]
 struct Page {
-    referenced: BTreeMap<String, CardId>,
+    referenced: BTreeMap<String, Owner>,
+    /// The page holds scans, and none of its uploads can be attached any more.
+    has_expired: bool,
     /// For each file, the last round that can no longer be captured.
     settled: BTreeMap<u64, u32>,
 }
@@ -36,6 +66,15 @@ struct Page {
 impl Page {
     fn read(view: &ReadView, page: u64) -> Result<Self, ViewFault> {
         let mut found = Self::default();
+        if let Some(hour) = hour_of(page) {
+            found.has_expired = hour.has_expired(view.counters()?.last_time) && is_own(view, hour)?;
+            for id in view.attachments_of_hour(hour)? {
+                found
+                    .referenced
+                    .insert(attachments::object_name(id), Owner::Scan(id));
+            }
+            return Ok(found);
+        }
         let first = page.saturating_mul(FILES_PER_PAGE);
         for id in first..first.saturating_add(FILES_PER_PAGE) {
             let Some(card) = view.card(CardId(id))? else {
@@ -53,7 +92,7 @@ impl Page {
                 for (position, hash) in &capture.images {
                     found.referenced.insert(
                         object_name(card.id, capture.round, *position, hash),
-                        card.id,
+                        Owner::Card(card.id),
                     );
                 }
             }
@@ -67,7 +106,7 @@ impl Page {
             let last = self.settled.get(&parts.next()?.parse().ok()?)?;
             Some(parts.next()?.parse::<u32>().ok()? <= *last)
         };
-        settled() == Some(true) && !self.referenced.contains_key(name)
+        (self.has_expired || settled() == Some(true)) && !self.referenced.contains_key(name)
     }
 }
 
@@ -91,10 +130,35 @@ pub(crate) async fn collect_card_images(
     let store = store(service)?;
     let reading = service.open_latest(context).await?;
     let page = reading.read(|view| Page::read(view, index))?;
-    let next = reading.read(|view| Ok(pages(view)?.find(|next| *next > index)))?;
+    let next = reading.read(|view| next_page(view, index))?;
     let mut response = collect(store, index, page, request).await?;
     response.next_page = next.map_or(0, |index| index + 1);
     Ok(response)
+}
+
+fn next_page(view: &ReadView, after: u64) -> Result<Option<u64>, ViewFault> {
+    if after < SCAN_PAGES
+        && let Some(next) = pages(view)?.find(|next| *next > after)
+    {
+        return Ok(Some(next));
+    }
+    let from = hour_of(SCAN_PAGES.max(after + 1));
+    Ok(from
+        .map_or(Ok(None), |it| view.attachment_hour_from(it))?
+        .map(page_of))
+}
+
+/// The pages of scans, including those that hold only orphans.
+async fn scan_pages(service: &Service) -> Result<Vec<u64>, ErrorDetail> {
+    let listed = store(service)?.directories(attachments::DIRECTORY).await;
+    let listed = listed.map_err(|error| store_error("cannot list scans", &error))?;
+    let mut hours = BTreeSet::from_iter(service.read_local(|view| view.attachment_hours())?);
+    hours.extend(
+        listed
+            .iter()
+            .filter_map(|it| it.rsplit('/').next()?.parse().ok().map(Hour)),
+    );
+    Ok(hours.into_iter().map(page_of).collect())
 }
 
 /// The pages that have files, in order.
@@ -147,13 +211,17 @@ impl Round {
         if self.pages.is_none() {
             let all = service.read_local(|view| Ok(Vec::from_iter(pages(view)?)));
             let day = service.clock.now_ms() as usize / DAY.as_millis() as usize;
-            self.pages = Some(pages_of_day(all.map_err(failed)?, day));
+            let kinds = [
+                all.map_err(failed)?,
+                scan_pages(service).await.map_err(failed)?,
+            ];
+            self.pages = Some(kinds.map(|it| pages_of_day(it, day)).concat());
         }
         let Some(index) = self.pages.as_mut().and_then(Vec::pop) else {
             return match self.damaged {
                 0 => Ok(Outcome::Done),
                 count => Err(format!(
-                    "{count} card files have lost images; see `banyan card collect`"
+                    "{count} card files or scans have lost images; see `banyan card collect`"
                 )),
             };
         };
@@ -164,7 +232,7 @@ impl Round {
         let found = collect(store, index, page, &request)
             .await
             .map_err(failed)?;
-        self.damaged += found.damaged_cards.len();
+        self.damaged += found.damaged_cards.len() + found.damaged_attachments.len();
         Ok(Outcome::More)
     }
 }
@@ -183,7 +251,8 @@ async fn collect(
     request: &v1::CollectCardImagesRequest,
 ) -> Result<v1::CollectCardImagesResponse, ErrorDetail> {
     let failed = |error| store_error("cannot collect images", &error);
-    let listing = store.list(&page_prefix(index)).await.map_err(failed)?;
+    let prefix = hour_of(index).map_or_else(|| page_prefix(index), attachments::hour_prefix);
+    let listing = store.list(&prefix).await.map_err(failed)?;
     let mut response = v1::CollectCardImagesResponse {
         unreachable_sites: listing.unreachable,
         ..Default::default()
@@ -196,14 +265,17 @@ async fn collect(
             }
         }
     }
-    let check = |(name, card)| async move { (card, restore(store, name, request).await) };
+    let check = |(name, owner)| async move { (owner, restore(store, name, request).await) };
     let mut checks = stream::iter(page.referenced)
         .map(check)
         .buffered(CONCURRENT_CHECKS);
-    while let Some((CardId(card), result)) = checks.next().await {
+    while let Some((owner, result)) = checks.next().await {
         match result {
             Ok(repaired) => response.repaired += u64::from(repaired),
-            Err(Error::NotFound | Error::Corrupt { .. }) => response.damaged_cards.push(card),
+            Err(Error::NotFound | Error::Corrupt { .. }) => match owner {
+                Owner::Card(card) => response.damaged_cards.push(card.0),
+                Owner::Scan(id) => response.damaged_attachments.push(id.to_string()),
+            },
             Err(error) => return Err(failed(error)),
         }
     }
@@ -231,6 +303,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_upload_is_an_orphan_only_if_it_has_expired_and_no_scan_names_it() {
+        let [attached, unused] = [1, 2].map(|it| AttachmentId([it; 16]));
+        let mut page = Page::default();
+        page.referenced
+            .insert(attachments::object_name(attached), Owner::Scan(attached));
+        for has_expired in [false, true] {
+            page.has_expired = has_expired;
+            let orphans =
+                [attached, unused].map(|it| page.is_orphan(&attachments::object_name(it)));
+            assert_eq!(orphans, [false, has_expired]);
+        }
+    }
+
+    #[test]
     fn daily_rounds_are_bounded_and_together_cover_every_page() {
         let rounds = [0, 1, 2, 3].map(|day| pages_of_day((0..2_345).collect(), day));
         assert!(
@@ -238,7 +324,7 @@ mod tests {
                 .iter()
                 .all(|it| it.len() <= PAGES_PER_DAY && it.contains(&2_344))
         );
-        let all = std::collections::BTreeSet::from_iter(rounds.concat());
+        let all = BTreeSet::from_iter(rounds.concat());
         assert_eq!(all.len(), 2_345);
     }
 }

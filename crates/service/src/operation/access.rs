@@ -88,7 +88,7 @@ impl Row {
         match (self.name, role) {
             (_, Role::Operator) => MESSAGE_BYTES_MAX,
             (_, Role::Citizen | Role::Auditor | Role::Planner) => SMALL_BYTES_MAX,
-            ("PutCardImages", _) => UPLOAD_BYTES_MAX,
+            ("PutCardImages" | "PutAttachment", _) => UPLOAD_BYTES_MAX,
             // Room for a reform of the administrative units.
             ("Submit" | "GetUnits", _) => MESSAGE_BYTES_MAX / 2,
             (

@@ -18,6 +18,9 @@ use super::errors;
 use crate::access::anchors::counts_as_query;
 use crate::{CallContext, Service};
 
+/// The principal and role in the record of a caller without an account.
+pub(crate) const PUBLIC: &str = "public";
+
 pub(crate) type Purpose = Option<Text<PURPOSE_CHARS_MAX>>;
 
 /// The content of an access record, apart from the caller and the time.
@@ -34,6 +37,8 @@ pub(crate) struct Access {
     pub(crate) other_officer: String,
     /// A biometric verification answered no.
     pub(crate) mismatch: bool,
+    /// The caller has no account.
+    pub(crate) is_public: bool,
     /// The fields, or the kind of data, that the caller received.
     pub(crate) released: Vec<&'static str>,
     /// What was compared with the caller's input.
@@ -46,11 +51,15 @@ pub(crate) struct Access {
 fn released_by(method: &str) -> Option<&'static str> {
     Some(match method {
         "GetPerson" | "GetPersons" | "FindPersons" | "ScanPersons" | "DryRun" => "record",
+        "ListWork" => "record",
         "GetHistory" => "history",
         "GetResidence" | "IssueConfirmation" | "VerifyConfirmation" => "residence",
         "GetCards" | "ListCards" | "ListBiometricReviews" => "cards",
         "GetCardStatus" => "card_status",
         "GetCardImages" => "images",
+        "ListAttachments" => "attachments",
+        "GetAttachment" => "scan",
+        "ListMoves" => "residence",
         "ListCorrections" => "corrections",
         "ListDrafts" => "drafts",
         "ListAccess" => "access_log",
@@ -76,6 +85,7 @@ impl Access {
             case_number: String::new(),
             other_officer: String::new(),
             mismatch: false,
+            is_public: false,
         }
     }
 
@@ -86,6 +96,12 @@ impl Access {
             refusal: Some(code),
             ..self
         }
+    }
+
+    /// Adds the person whom the request turned out to be about.
+    pub(crate) fn about(mut self, person: Option<PersonId>) -> Self {
+        self.persons.extend(person);
+        self
     }
 
     /// Notes the persons of whom only identity fields were released.
@@ -124,7 +140,12 @@ impl Access {
         StoredAccess {
             time_ms,
             principal: actor.principal.as_str().to_owned(),
-            role: actor.role.word().to_owned(),
+            role: if self.is_public {
+                PUBLIC
+            } else {
+                actor.role.word()
+            }
+            .to_owned(),
             area: actor
                 .role
                 .area()
@@ -163,7 +184,7 @@ impl<T> Logged<T> {
 }
 
 impl Logged<()> {
-    /// For an empty page of the change feed, so that polling an idle registry writes nothing.
+    /// For a response that names nobody: counts of queues, or an empty page of the change feed.
     pub(crate) const NOTHING: Self = Self(());
 
     /// Attaches the response that the record covers.

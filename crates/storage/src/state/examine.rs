@@ -4,6 +4,7 @@
 //! One pass through the versions, and one through the indexes, each in parts that several threads do. What must stand in an index is not looked up: both sides are hashed entry by entry and the
 //! hashes added up, which takes no memory and no order. Where the sums differ, a slower pass finds out whose entries they are.
 
+mod attachments;
 mod cards;
 mod directory;
 mod drafts;
@@ -224,7 +225,9 @@ impl<S: Records + Sync> StateView<S> {
             if !run.stopped {
                 self.examine_cards(&mut tally, &mut run)?;
                 self.examine_directory(&mut run)?;
+                self.examine_moves(&mut run)?;
                 self.examine_drafts(&mut run)?;
+                self.examine_attachments(&mut run)?;
             }
             if !run.stopped {
                 self.examine_indexes(threads, &mut tally, &counters, &mut run)?;

@@ -1,11 +1,13 @@
 //! One snapshot of the state: what `apply` decides on, and what every read of a request sees.
 
+mod attachments;
 mod cards;
 mod directory;
 mod drafts;
 mod encoded;
 mod entries;
 mod households;
+mod imports;
 mod pages;
 mod search;
 mod statistics;

@@ -307,8 +307,11 @@ codes! {
         "this person has no open correction request with that number"
         => "List the open requests again.";
     ConfirmationRefused 343 "BNY-0343" "CONFIRMATION_REFUSED" Rejection FailedPrecondition 409
-        "a residence confirmation cannot be issued for this record"
-        => "Check the record with `banyan residence get`.";
+        "the document cannot be issued for this record"
+        => "Check the record with `banyan person get`.";
+    DocumentKeyMissing 344 "BNY-0344" "DOCUMENT_KEY_MISSING" Rejection FailedPrecondition 409
+        "this node has no usable document key"
+        => "Ask an operator to run `banyan pki document-key` and copy its files to this node.";
     CursorLost 345 "BNY-0345" "CURSOR_LOST" Rejection FailedPrecondition 409
         "the cursor's event is not in this registry"
         => "Resume from the cursor of an earlier event, or from `start`.";
@@ -328,6 +331,12 @@ codes! {
     VoidRefused 356 "BNY-0356" "VOID_REFUSED" Rejection FailedPrecondition 409
         "a rule forbids this step towards voiding the record"
         => "One officer asks with `banyan person void`, and another one confirms with `--approve`.";
+    AttachmentRefused 360 "BNY-0360" "ATTACHMENT_REFUSED" Rejection FailedPrecondition 409
+        "the scan cannot be attached, withdrawn or read"
+        => "Check the person's scans with `banyan attachment list`.";
+    MoveRefused 365 "BNY-0365" "MOVE_REFUSED" Rejection FailedPrecondition 409
+        "a rule forbids this move request or answer"
+        => "Check the request with `banyan move show`; if it is out of date, refuse or withdraw it.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry with the same key at the endpoint given in the error.";

@@ -6,6 +6,7 @@ use banyan_domain::directory::{
 use banyan_domain::{FieldFault, Locality, Place, Reason, Timestamp, VersionNumber};
 use prost::Message as _;
 
+use super::attachments;
 use super::drafts;
 use super::{DecodeError, decode, read_provenance, stored_provenance};
 use crate::command::{actor_to_wire, read_actor};
@@ -14,6 +15,7 @@ use crate::directory::{
 };
 use crate::gather::Gather;
 use crate::internal_v1::{StoredApproval, StoredApprovals, StoredDirectoryVersion};
+use crate::moves;
 use crate::person::{place_to_wire, read_place};
 use crate::v1;
 
@@ -32,6 +34,9 @@ pub fn encode_directory_value(value: &DirectoryValue) -> Vec<u8> {
         .encode_to_vec(),
         DirectoryValue::Draft(it) => drafts::encode_draft(it),
         DirectoryValue::Alias(id, hidden) => drafts::encode_alias(id, *hidden),
+        DirectoryValue::Attachment(it) => attachments::encode(it),
+        DirectoryValue::Attachments(ids) => attachments::encode_ids(ids),
+        DirectoryValue::Move(it) => moves::to_stored(it).encode_to_vec(),
         DirectoryValue::Reserved => Vec::new(),
         DirectoryValue::Number(number) => number.encode_to_vec(),
         DirectoryValue::Approvals(all) => {
@@ -68,9 +73,23 @@ pub fn decode_directory_value(
         DirectoryKey::Draft(..) => drafts::decode_draft(bytes)
             .map(Box::new)
             .map(DirectoryValue::Draft),
+        DirectoryKey::Attachment(_) => attachments::decode_attachment(bytes)
+            .map(Box::new)
+            .map(DirectoryValue::Attachment),
+        DirectoryKey::Attachments(_) => {
+            attachments::decode_ids(bytes).map(DirectoryValue::Attachments)
+        }
         DirectoryKey::Alias(_) => drafts::decode_alias(bytes),
         DirectoryKey::Reserved(_) => Ok(DirectoryValue::Reserved),
-        DirectoryKey::FirstUse(..) | DirectoryKey::Registered(_) | DirectoryKey::DraftBytes(..) => {
+        DirectoryKey::Move(_) => decode("move request", bytes, moves::from_stored)
+            .map(Box::new)
+            .map(DirectoryValue::Move),
+        DirectoryKey::LastMove
+        | DirectoryKey::OpenMove(_)
+        | DirectoryKey::FirstUse(..)
+        | DirectoryKey::Import(..)
+        | DirectoryKey::Registered(_)
+        | DirectoryKey::DraftBytes(..) => {
             decode("number", bytes, |it: u64| Ok(DirectoryValue::Number(it)))
         }
         DirectoryKey::Approvals(_) => decode("approvals", bytes, |it: StoredApprovals| {
@@ -82,10 +101,12 @@ pub fn decode_directory_value(
             Ok(DirectoryValue::Officer(id))
         }),
         DirectoryKey::Correction(..) => decode("correction request", bytes, read_correction),
-        DirectoryKey::OpenCorrection(_) => decode("domicile", bytes, |place| {
-            let locality = Locality::of(&read_place(&place)?, &Place::default());
-            Ok(DirectoryValue::Locality(locality))
-        }),
+        DirectoryKey::OpenCorrection(_) | DirectoryKey::ListedMove(..) => {
+            decode("domicile", bytes, |place| {
+                let locality = Locality::of(&read_place(&place)?, &Place::default());
+                Ok(DirectoryValue::Locality(locality))
+            })
+        }
     }
 }
 

@@ -1,8 +1,10 @@
 //! Rejections as they are stored: the number of the public code and its parameters, never text.
 
+use banyan_domain::attachments::AttachmentRule;
 use banyan_domain::cards::{CardRule, CardState};
 use banyan_domain::directory::DirectoryRule;
 use banyan_domain::law::{Item, Rule};
+use banyan_domain::moves::MoveRule;
 use banyan_domain::policy::Denial;
 use banyan_domain::{
     AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, FieldFault, LegalBasis,
@@ -140,6 +142,11 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
             stored.card_state = state.map_or(0, CardState::code);
         }
         Rejection::DirectoryRefused { rule } => stored.cause = rule.code().unsigned_abs(),
+        Rejection::AttachmentRefused { rule } => stored.cause = rule.code().unsigned_abs(),
+        Rejection::MoveRefused { rule, field } => {
+            stored.cause = rule.code().unsigned_abs();
+            stored.field.clone_from(field);
+        }
         Rejection::VoidRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::VersionConflict { current } => stored.version = current.get(),
         Rejection::BirthPlaceUnknown { reason, field } => {
@@ -261,6 +268,13 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         },
         Code::DirectoryRefused => Rejection::DirectoryRefused {
             rule: DirectoryRule::from_code(i32::try_from(stored.cause).ok()?)?,
+        },
+        Code::AttachmentRefused => {
+            AttachmentRule::from_code(i32::try_from(stored.cause).ok()?)?.into()
+        }
+        Code::MoveRefused => Rejection::MoveRefused {
+            rule: MoveRule::from_code(i32::try_from(stored.cause).ok()?)?,
+            field: stored.field.clone(),
         },
         Code::VoidRefused => Rejection::VoidRefused {
             rule: VoidRule::from_code(i32::try_from(stored.cause).ok()?)?,

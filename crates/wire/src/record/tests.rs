@@ -33,9 +33,14 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
         Rejection::VoidRefused {
             rule: banyan_domain::VoidRule::Touched,
         },
+        Rejection::MoveRefused {
+            rule: banyan_domain::moves::MoveRule::Pending,
+            field: "members[1].pin".into(),
+        },
         Rejection::CorrectionPending,
         Rejection::CorrectionNotOpen,
         Rejection::DraftRefused,
+        banyan_domain::attachments::AttachmentRule::EventFull.into(),
         Rejection::CardRefused {
             rule: CardRule::State,
             state: Some(CardState::Captured),

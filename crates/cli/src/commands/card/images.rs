@@ -324,6 +324,7 @@ struct Collected {
     orphans: u64,
     repaired: u64,
     damaged_cards: Vec<u64>,
+    damaged_attachments: Vec<String>,
     unreachable_sites: BTreeSet<String>,
 }
 
@@ -349,6 +350,9 @@ pub(super) async fn collect(global: &Global, arguments: &Collect) -> Result<Exit
         total.orphans += response.orphans;
         total.repaired += response.repaired;
         total.damaged_cards.extend(response.damaged_cards);
+        total
+            .damaged_attachments
+            .extend(response.damaged_attachments);
         total.unreachable_sites.extend(response.unreachable_sites);
         page = response.next_page;
     }
@@ -368,11 +372,15 @@ pub(super) async fn collect(global: &Global, arguments: &Collect) -> Result<Exit
                 .iter()
                 .map(|card| format!("Card file {card} has an image that no site holds.")),
         );
+        let lost = total.damaged_attachments.iter();
+        lines.extend(lost.map(|id| format!("No site holds scan {id}.")));
         lines.extend(total.unreachable_sites.iter().map(|site| {
             format!("Site {site} is unreachable, or its directory or bucket is missing.")
         }));
         lines.join("\n")
     });
-    let complete = total.damaged_cards.is_empty() && total.unreachable_sites.is_empty();
+    let complete = total.damaged_cards.is_empty()
+        && total.damaged_attachments.is_empty()
+        && total.unreachable_sites.is_empty();
     Ok(if complete { Exit::Done } else { Exit::Partial })
 }

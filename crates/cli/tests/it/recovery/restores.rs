@@ -237,3 +237,46 @@ async fn a_person_who_was_deleted_after_the_restore_point_stays_deleted() {
     );
     finish(cluster, desk);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_brings_back_scans_and_keeps_a_withdrawal() {
+    let (mut cluster, desk) = desk::cluster().await;
+    let pin = register(&desk, 1);
+    let scans = |line: String| json(&desk, &format!("--as centre@central attachment {line}"), 0);
+    let add = |seed: u64| {
+        let image = banyan_card::image::synthetic::portrait(seed);
+        std::fs::write(desk.folder.join(format!("{seed}.jpg")), image).unwrap();
+        scans(format!("add {pin} {seed}.jpg --office C06 --document 1"))["attachment"].clone()
+    };
+    let backed_up = add(1);
+    json(&desk, "backup create --to repo", 0);
+    let in_archive = add(2);
+    let point = now(&desk);
+    scans(format!(
+        "withdraw {pin} {backed_up} --reason test --office C06 --document 1"
+    ));
+    add(3);
+    archived(&desk).await;
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+
+    shell(
+        &desk,
+        "rm -r $(find . -path '*/images/*' -name attachments)",
+    );
+    json(
+        &desk,
+        &format!("backup restore --from repo --confirm banyan-typed --until {point}"),
+        0,
+    );
+    let cluster = start(&desk, &[]).await;
+    let list = scans(format!("list {pin} --consistency linearizable"));
+    let all = list["attachments"].as_array().unwrap().iter();
+    assert!(all.map(|it| it["withdrawn"].is_object()).eq([true, false]));
+    for (seed, id) in [(1, backed_up), (2, in_archive)] {
+        scans(format!("get {pin} {id} --out {seed}.back"));
+        shell(&desk, &format!("cmp {seed}.jpg {seed}.back"));
+    }
+    shell(&desk, "banyan verify");
+    finish(cluster, desk);
+}

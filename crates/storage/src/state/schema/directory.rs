@@ -14,9 +14,17 @@
 //! | 0x9a | UUIDv4 16, principal | the time of its first use |
 //! | 0x9b | a once-only key 16 | the record that it registered |
 //! | 0x9c | day as `yyyy-mm-dd`, principal | the bytes of drafts saved |
+//! | 0xb0 | number 4 | `StoredMove` |
+//! | 0xb1 | | the number of the latest move request |
+//! | 0xb2 | person 8 | the number of the open move request |
+//! | 0xb3 | list 1, time 8 (inverted once closed), number 4, slot 1 | a locality, as for 0x64 |
+//! | 0xc0 | scan id 16, which starts with the hour of its upload | `StoredAttachment` |
+//! | 0xc1 | person 8 | the ids of its scans |
+//! | 0xc2 | an import's first person 8, inverted; the importer's area | the import's id |
 
-use banyan_domain::PersonId;
 use banyan_domain::directory::DirectoryKey;
+use banyan_domain::moves::MoveList;
+use banyan_domain::{PersonId, Timestamp};
 
 pub(in crate::state) const CURRENT: u8 = 0x60;
 pub(in crate::state) const REPLACED: u8 = 0x61;
@@ -30,6 +38,13 @@ const APPROVALS: u8 = 0x98;
 const FIRST_USE: u8 = 0x9a;
 const REGISTERED: u8 = 0x9b;
 const DRAFT_BYTES: u8 = 0x9c;
+pub(in crate::state) const MOVE: u8 = 0xb0;
+const LAST_MOVE: u8 = 0xb1;
+pub(in crate::state) const OPEN_MOVE: u8 = 0xb2;
+pub(in crate::state) const LISTED_MOVE: u8 = 0xb3;
+pub(in crate::state) const ATTACHMENT: u8 = 0xc0;
+pub(in crate::state) const ATTACHMENTS: u8 = 0xc1;
+pub(in crate::state) const IMPORT: u8 = 0xc2;
 
 /// The stored form of a key.
 #[must_use]
@@ -49,6 +64,12 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
             let (id, version) = (id.as_str().as_bytes(), version.0.to_be_bytes());
             [&[DRAFT_REPLACED, *kind as u8], id, &[0], &version].concat()
         }
+        DirectoryKey::Attachment(id) => [&[ATTACHMENT][..], &id.0].concat(),
+        DirectoryKey::Attachments(person) => [&[ATTACHMENTS][..], &person.0.to_be_bytes()].concat(),
+        DirectoryKey::Import(person, area) => {
+            let area = area.as_ref().map_or("", |it| it.as_str());
+            [&[IMPORT][..], &(!person.0).to_be_bytes(), area.as_bytes()].concat()
+        }
         DirectoryKey::Alias(person) => [&[ALIAS][..], &person.0.to_be_bytes()].concat(),
         DirectoryKey::Reserved(pin) => crate::state::reservations::reserved(&super::pin_key(pin)),
         DirectoryKey::Approvals(id) => [&[APPROVALS], id.as_str().as_bytes()].concat(),
@@ -58,6 +79,13 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
         DirectoryKey::Registered(key) => [&[REGISTERED][..], key.as_bytes()].concat(),
         DirectoryKey::DraftBytes(id, day) => {
             [&[DRAFT_BYTES], format!("{day}{}", id.as_str()).as_bytes()].concat()
+        }
+        DirectoryKey::Move(number) => [&[MOVE][..], &number.to_be_bytes()].concat(),
+        DirectoryKey::LastMove => vec![LAST_MOVE],
+        DirectoryKey::OpenMove(person) => [&[OPEN_MOVE][..], &person.0.to_be_bytes()].concat(),
+        DirectoryKey::ListedMove(list, time, number, slot) => {
+            let (time, number) = (order(*list, time.0).to_be_bytes(), number.to_be_bytes());
+            [&[LISTED_MOVE, *list as u8][..], &time, &number, &[*slot]].concat()
         }
         DirectoryKey::Subject(subject) => [&[SUBJECT], subject.as_str().as_bytes()].concat(),
         DirectoryKey::Correction(person, number) => {
@@ -71,4 +99,19 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
 /// The person in the key of a correction request.
 pub(in crate::state) fn person(key: &[u8]) -> Option<PersonId> {
     Some(PersonId(u64::from_be_bytes(*key.get(1..)?.first_chunk()?)))
+}
+
+/// Sorts closed move requests latest first. It is its own inverse.
+fn order(list: MoveList, time: i64) -> i64 {
+    match list {
+        MoveList::Answered => !time,
+        _ => time,
+    }
+}
+
+/// The time and number in a key of this list.
+pub(in crate::state) fn listed_move(list: MoveList, key: &[u8]) -> Option<(Timestamp, u32)> {
+    let (time, rest) = key.get(2..)?.split_first_chunk()?;
+    let time = Timestamp(order(list, i64::from_be_bytes(*time)));
+    Some((time, u32::from_be_bytes(*rest.first_chunk()?)))
 }

@@ -1,5 +1,8 @@
 //! Commands about records as such: duplicates, officers, voiding, and persons without one.
 
+use banyan_domain::attachments::{
+    AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
+};
 use banyan_domain::{
     BirthDate, Command, CountryCode, Duplicate, DuplicateStep, EndNamedMarriage, ImportId,
     LinkEnding, NameForeigner, NameOfficer, PersonField, Principal, RecordUnidentifiedDeath,
@@ -49,6 +52,19 @@ pub(super) fn command() -> BoxedStrategy<Command> {
                     keep,
                 }))
             }),
+        (whose(), any::<[u32; 2]>(), any::<bool>(), text()).prop_map(
+            |(whose, [hour, version], withdraws, note)| {
+                let event = (banyan_domain::PersonId(1), VersionNumber(version));
+                let file = ScanFile::of(ScanFormat::Png, &hour.to_be_bytes());
+                let upload = Upload::new(Hour(hour), event, file, &[]);
+                let step = match withdraws {
+                    true => AttachmentStep::Withdraw(upload.id),
+                    false => AttachmentStep::Attach(upload),
+                };
+                let note = Some(note);
+                Command::Attachment(Box::new(AttachmentCommand { whose, step, note }))
+            }
+        ),
         (select(VoidStep::ALL), whose(), of(1_u64..), text()).prop_map(
             |(step, whose, import, reason)| {
                 let import = import.map(|id| ImportId(id.try_into().unwrap()));

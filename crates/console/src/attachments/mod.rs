@@ -1,0 +1,52 @@
+//! Scans of supporting documents: each event's page, and the links to it.
+
+mod event;
+mod list;
+mod transfer;
+
+use axum::Router;
+use axum::routing::{get, post};
+use banyan_wire::v1;
+use maud::{Markup, html};
+
+use crate::{Console, Group, Page};
+pub(crate) use list::of;
+
+pub(crate) const GROUP: Group = Group {
+    routes,
+    messages: include_str!("messages.txt"),
+    style: include_str!("style.css"),
+    script: include_str!("script.js"),
+    ..Group::EMPTY
+};
+
+fn routes() -> Router<Console> {
+    Router::new()
+        .route("/console/scans/{id}/{version}", get(event::show))
+        .route("/console/scans/{id}/{version}/add", post(transfer::upload))
+        .route(
+            "/console/scans/{id}/{version}/file",
+            get(transfer::download),
+        )
+        .route(
+            "/console/scans/{id}/{version}/withdraw/{scan}",
+            get(event::withdraw).post(event::withdraw),
+        )
+}
+
+fn path(person_id: u64, version: u32) -> String {
+    format!("/console/scans/{person_id}/{version}")
+}
+
+/// A link for the page that follows a saved form.
+pub(crate) fn offer(page: &Page, accepted: &v1::Accepted) -> Markup {
+    let is_void = accepted
+        .findings
+        .iter()
+        .any(|it| it.code == banyan_domain::FindingCode::RecordVoided.label());
+    html! {
+        @if accepted.person_id != 0 && !is_void && page.service().has_level_three() {
+            a.button.secondary.no-print href=(path(accepted.person_id, accepted.version)) { (page.t("scans.attach")) }
+        }
+    }
+}

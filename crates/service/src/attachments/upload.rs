@@ -1,0 +1,104 @@
+//! Stores a scan for the command that will attach it.
+
+use banyan_card::image::paper::{self, Format, Refusal};
+use banyan_domain::attachments::{
+    AttachmentRule, AttachmentView as _, BYTES_MAX, Hour, ScanFile, ScanFormat, Upload, obstacle,
+    resource,
+};
+use banyan_domain::policy::{Action, decide};
+use banyan_domain::{
+    CommandName, FeatureLevel, FieldFault, Rejection, Timestamp, VersionNumber, View as _,
+};
+use banyan_wire::attachments::object_name;
+use banyan_wire::cards::given;
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail};
+
+use super::{record, refused};
+use crate::cards::images::{run_decoder, store, store_error};
+use crate::cluster::upgrade::require_level;
+use crate::pipeline::redaction::denied;
+use crate::{CallContext, Service};
+
+pub(crate) async fn put_attachment(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::PutAttachmentRequest,
+) -> Result<v1::PutAttachmentResponse, ErrorDetail> {
+    let content = request.content.clone();
+    if content.len() > BYTES_MAX {
+        let text = format!(
+            "a scan has at most {} MiB; scan at a lower resolution, or split the file",
+            BYTES_MAX >> 20
+        );
+        return Err(
+            ErrorDetail::new(Code::MessageTooLarge, text).because("attachment.too_large", &[])
+        );
+    }
+    require_level(service, context, FeatureLevel::RELEASE_0_3).await?;
+    let reading = service.open_latest(context).await?;
+    let current = record(&reading, context, &request.pin)?;
+    if current.is_closed() {
+        return Err(refused(Rejection::PersonNotFound));
+    }
+    let (person, version) = (
+        current.person,
+        given(request.version).map_or(current.version, VersionNumber),
+    );
+    let event = reading.read(|view| view.version_at(person, version))?;
+    let event = event.ok_or_else(|| refused(AttachmentRule::NoEvent))?;
+    let (actor, action) = (context.actor(), Action::Submit(CommandName::AttachScan));
+    let judged = resource(&current, &event.provenance, reading.day());
+    decide(reading.units()?, actor, action, &judged).map_err(|it| denied(actor, it))?;
+    let scans = reading.read(|view| view.attachments(person))?;
+    let replicated = reading.read(|view| view.counters())?.last_time;
+    drop(reading);
+
+    let store = store(service)?;
+    let file = run_decoder(move || describe(&content)).await;
+    let file = file.unwrap_or(Err(Refusal::Damaged)).map_err(unusable)?;
+    let mut of_event = scans.iter().filter(|it| it.supports(person, version));
+    // A retry must build the same command. Storing the file again also replaces a lost one.
+    let upload = if let Some(same) = of_event.find(|it| it.upload.file == file) {
+        Upload {
+            version,
+            ..same.upload
+        }
+    } else if let Some(rule) = obstacle(&scans, (person, version), &file) {
+        return Err(refused(rule));
+    } else {
+        let hour = Hour::of(Timestamp(service.clock.now_ms()).max(replicated));
+        Upload::new(hour, (person, version), file, &scans)
+    };
+    if !request.dry_run {
+        let stored = store.put(&object_name(upload.id), &request.content).await;
+        stored.map_err(|error| store_error("cannot store the scan", &error))?;
+    }
+    Ok(v1::PutAttachmentResponse {
+        upload: upload.to_string(),
+        id: upload.id.to_string(),
+        version: version.0,
+    })
+}
+
+fn describe(content: &[u8]) -> Result<ScanFile, Refusal> {
+    let format = match paper::check(content)? {
+        Format::Jpeg => ScanFormat::Jpeg,
+        Format::Png => ScanFormat::Png,
+        Format::Pdf => ScanFormat::Pdf,
+    };
+    Ok(ScanFile::of(format, content))
+}
+
+fn unusable(refusal: Refusal) -> ErrorDetail {
+    let reason = match refusal {
+        Refusal::Empty => "attachment.empty",
+        Refusal::Format => "attachment.format",
+        Refusal::Damaged => "attachment.damaged",
+        Refusal::Dimensions => "attachment.dimensions",
+        Refusal::Encrypted => "attachment.encrypted",
+        Refusal::Active => "attachment.active",
+    };
+    ErrorDetail::invalid_fields(&[FieldFault::new("content", refusal.to_string())])
+        .because(reason, &[])
+}
