@@ -3,6 +3,7 @@
 pub(super) mod cards;
 mod destination;
 mod ledger;
+mod list;
 mod rows;
 mod undo;
 mod update;
@@ -47,7 +48,7 @@ pub(crate) struct Import {
         value_name = "FILE",
         default_value = "-",
         hide_default_value = true,
-        required_unless_present = "undo"
+        required_unless_present_any = ["undo", "list"]
     )]
     file: PathBuf,
     /// File format [default: inferred from the file name, otherwise csv]
@@ -118,6 +119,9 @@ pub(crate) struct Import {
     /// --dry-run, only list the differences
     #[arg(long, requires = "reason", conflicts_with_all = ["offline", "template", "pin_later", "rejected", "progress"])]
     update: bool,
+    /// Instead of importing, list the imports made in your area, with their ids
+    #[arg(long, conflicts_with_all = ["file", "undo", "update", "offline", "template"])]
+    list: bool,
     /// Instead of importing, ask to void this import's untouched records, and list the others
     #[arg(long, value_name = "ID", value_parser = ImportId::parse, requires_all = ["reason", "office", "document"],
         conflicts_with_all = ["file", "update", "offline", "template"])]
@@ -255,6 +259,9 @@ impl Source {
 }
 
 pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failure> {
+    if import.list {
+        return list::run(global).await;
+    }
     if let Some(id) = import.undo {
         return undo::run(global, import, id).await;
     }

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use super::work::history;
+use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::indexes::{Measure, QualityCounts, SearchKey, Term};
-use crate::{Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
+use crate::{ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.
 pub(super) struct Indexer<'a, V> {
@@ -83,7 +84,15 @@ impl<'a, V: View> Indexer<'a, V> {
         }
         terms
             .into_iter()
-            .try_for_each(|term| self.add_term(term, after.person))
+            .try_for_each(|term| self.add_term(term, after.person))?;
+        if let Some(import) = ImportId::of(&after.provenance).filter(|_| after.version.get() == 1)
+            && self.firsts.get(&Term::of_import(import)) == Some(&after.person)
+        {
+            let key = DirectoryKey::Import(after.person, after.provenance.actor.role.area());
+            let id = DirectoryValue::Number(import.0.get());
+            self.mutations.push(Mutation::SetDirectory(key, Some(id)));
+        }
+        Ok(())
     }
 
     pub(super) fn finish(self) -> impl Iterator<Item = Mutation> {

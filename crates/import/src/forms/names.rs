@@ -6,9 +6,9 @@ use std::sync::LazyLock;
 use super::{COLUMNS, Column};
 use crate::values::{letters, same_words};
 
-const IGNORED: &str = "STT|TT|số thứ tự|ghi chú|note|notes|remarks|refusal";
+const IGNORED: &str = "STT|TT|số thứ tự|ghi chú|note|notes|remarks|refusal|lý do từ chối";
 /// The last column of a workbook of refused rows.
-pub(super) const REFUSAL: &str = "refusal";
+pub(super) const REFUSAL: [&str; 3] = ["refusal", "Refusal", "Lý do từ chối"];
 /// Follows the name of a header cell in the further columns over which it is merged.
 pub(super) const CONTINUED: &str = " (continued)";
 

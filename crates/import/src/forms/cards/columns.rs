@@ -69,7 +69,7 @@ impl Field {
         if let Some((field, _)) = READ.iter().find(is_named) {
             return Some(*field);
         }
-        if name == REFUSAL || is_one_of(name, IGNORED) {
+        if name == REFUSAL[0] || is_one_of(name, IGNORED) {
             return Some(Self::Ignored);
         }
         Some(match Target::of_name(name)? {

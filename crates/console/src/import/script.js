@@ -5,7 +5,8 @@
  * @returns {void}
  */
 function setUpImport(form) {
-  const [result, rejects, stopped] = ["result", "rejects", "stopped"].map((part) =>
+  const parts = ["result", "rejects", "stopped", "columns", "options"];
+  const [result, rejects, stopped, columns, options] = parts.map((part) =>
     document.getElementById(`import-${part}`),
   );
   const rejectRows = rejects.querySelector("tbody");
@@ -17,14 +18,28 @@ function setUpImport(form) {
     window.onbeforeunload = busy ? (event) => event.preventDefault() : null;
   };
 
+  /** @type {(response: Response) => Promise<string>} Saves a workbook, or returns the HTML. */
+  const receive = async (response) => {
+    const download = response.headers.get("content-disposition")?.split('"')[1];
+    if (!download) return response.text();
+    const href = URL.createObjectURL(await response.blob());
+    Object.assign(document.createElement("a"), { href, download }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    return "";
+  };
+
   /** @type {(step: string) => Promise<boolean>} Resolves to whether batches remain. */
   const send = async (step) => {
     const body = new FormData(form);
     body.set("step", step);
     body.set("modified", picker.files[0]?.lastModified ?? "");
+    if (step === "rejects") {
+      const rows = [...rejectRows.rows].map(({ dataset }) => [dataset.line, dataset.reason]);
+      body.set("reasons", new Blob([JSON.stringify(Object.fromEntries(rows))]));
+    }
     setBusy(true);
     const [ok, text] = await fetch(form.action, { method: "POST", body, redirect: "error" })
-      .then(async (response) => [response.ok, await response.text()])
+      .then(async (response) => [response.ok, await receive(response)])
       .catch(() => [false, ""]);
     setBusy(false);
     stopped.hidden = ok;
@@ -34,7 +49,11 @@ function setUpImport(form) {
       stopped.querySelector("strong").textContent = cause?.textContent ?? "";
       return false;
     }
+    if (text === "") return false;
     result.innerHTML = text;
+    const controls = result.querySelector("[data-columns]");
+    if (controls) columns.replaceChildren(controls);
+    if (result.querySelector("[role=alert]")) options.open = true;
     if (!body.has("done")) rejectRows.replaceChildren();
     rejectRows.append(result.querySelector("template")?.content ?? "");
     rejects.hidden = rejectRows.rows.length === 0;
@@ -42,7 +61,8 @@ function setUpImport(form) {
   };
 
   // A preview or a position is only valid for the file and options that produced it.
-  form.addEventListener("input", () => {
+  form.addEventListener("input", ({ target }) => {
+    if (["file", "sheet"].includes(target.name)) columns.replaceChildren();
     result.replaceChildren();
     rejects.hidden = stopped.hidden = true;
     const tooLarge = picker.files[0]?.size > Number(form.dataset.bytesMax);

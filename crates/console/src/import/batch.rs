@@ -1,23 +1,29 @@
 //! File import. The browser holds the file and the position, and posts them for each batch, so an
 //! import can continue on any node. Row keys are those of `banyan import`.
 
+use std::time::{Duration, Instant};
+
 use axum::extract::{Multipart, State};
 use axum::response::{Html, IntoResponse as _};
+use banyan_domain::policy::Denial;
 use banyan_domain::{FindingCode, IdempotencyKey, ImportId, Timestamp};
-use banyan_import::forms::{Row, column_of};
+use banyan_import::forms::{Column, Row, column_of};
 use banyan_import::pipeline::{import_id, still_good};
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
 use maud::{Markup, html};
 
-use super::OFFICES;
-use super::upload::{BYTES_MAX, Upload};
+use super::upload::{BYTES_MAX, Source, Stop, Upload};
+use super::{columns, workbooks};
+use crate::counter::OFFICES;
 use crate::failure::is_temporary;
-use crate::form::Field;
+use crate::form::own_place;
 use crate::page::accepted;
 use crate::{Console, Input, Page, Reply, person, ui};
 
+/// Limits how long one workbook keeps other uploads waiting.
+const WORKBOOK_TIME_MAX: Duration = Duration::from_secs(60);
 const PREVIEW_ROWS: usize = 10;
 const BATCH_ROWS: usize = 500;
 
@@ -32,66 +38,71 @@ enum Status {
 /// A row's status, with its faults or findings.
 type Verdict = (Status, Vec<String>);
 
-pub(super) async fn show(page: Page) -> Reply {
-    page.require(OFFICES)?;
-    let field = |field: Field| field.render(&page, &Input::default(), None);
-    let heads = ["import.line", "field.document_number", "import.problem"].map(|key| page.t(key));
-    let body = html! {
-        p.lead { (page.t("import.lead")) }
-        noscript { p.notice.warn { (page.t("import.needs_script")) } }
-        form id="import" method="post" enctype="multipart/form-data" data-bytes-max=(BYTES_MAX) data-too-large=(page.t("import.too_large")) {
-            .card {
-                (field(Field::file("file", "import.file").hint("import.file_hint")))
-                details.narrow {
-                    summary { (page.t("import.options")) }
-                    (field(Field::text("sheet", "import.sheet").optional()))
-                    (field(Field::text("encoding", "import.encoding").optional().hint("import.encoding_hint")))
-                    (field(Field::text("map", "import.map").optional().hint("import.map_hint")))
-                }
-                button.button.secondary name="step" value="preview" { (page.t("import.preview")) }
-            }
-            .notice.bad id="import-stopped" role="alert" hidden { strong {} " " (page.t("import.stopped")) }
-            div id="import-result" tabindex="-1" aria-live="polite" {}
-            section id="import-rejects" hidden {
-                h2 { (page.t("import.rejects")) }
-                (ui::table(page.t("import.rejects"), &heads, html! {}))
-            }
-        }
-    };
-    Ok(page.render(page.t("import.title"), body))
-}
-
-/// Returns a fragment: the preview, or the progress after one more batch.
-pub(super) async fn step(State(console): State<Console>, page: Page, parts: Multipart) -> Reply {
-    page.require(OFFICES)?;
-    let fragment = |markup: Markup| Ok(Html(markup.into_string()).into_response());
-    let refuse = |text: &str| {
-        fragment(
-            html! { .notice.bad role="alert" { h2 { (page.t("import.unreadable")) } p { (text) } } },
-        )
-    };
-    let (input, mut files) = Input::multipart(parts).await?;
-    let Some(file) = files.remove("file") else {
-        return refuse(page.t("import.no_file"));
-    };
-    let is_preview = !matches!(input.get("step"), "check" | "import");
-    let count = if is_preview { PREVIEW_ROWS } else { BATCH_ROWS };
-    let (language, options) = (page.language, input.clone());
+/// Reads a file on a blocking thread, after the uploads that came earlier.
+async fn parse<T: Send + 'static>(
+    console: Console,
+    read: impl FnOnce(Stop<'_>) -> T + Send + 'static,
+) -> Result<T, ErrorDetail> {
     let permit = console.parser.acquire_owned().await;
     // The receiver is dropped with this future, when the client disconnects.
     let (request, _receiver) = tokio::sync::oneshot::channel::<()>();
     let reading = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        let (skip, is_abandoned) = (options.number("done"), || request.is_closed());
-        contain(|| Upload::read(language, &file, &options, skip, count, is_abandoned))
+        let (_permit, started) = (permit, Instant::now());
+        contain(|| read(&|| request.is_closed() || started.elapsed() > WORKBOOK_TIME_MAX))
     });
-    let upload = match reading
+    reading
         .await
-        .map_err(|_| ErrorDetail::new(Code::ShuttingDown, "the file was not read"))??
-    {
-        Ok(upload) => upload,
-        Err(text) => return refuse(&text),
+        .map_err(|_| ErrorDetail::new(Code::ShuttingDown, "the file was not read"))?
+}
+
+/// Returns the preview or the progress after one more batch as a fragment, or the rejected rows.
+pub(super) async fn step(State(console): State<Console>, page: Page, parts: Multipart) -> Reply {
+    page.require(OFFICES)?;
+    let fragment = |markup: Markup| Ok(Html(markup.into_string()).into_response());
+    let refusal = |text: &str| html! { .notice.bad role="alert" { h2 { (page.t("import.unreadable")) } p { (text) } } };
+    let (input, mut files) = Input::multipart(parts).await?;
+    let file = match files.remove("file") {
+        Some(file) if file.len() <= BYTES_MAX => file,
+        Some(_) => return fragment(refusal(page.t("import.too_large"))),
+        None => return fragment(refusal(page.t("import.no_file"))),
     };
+    let source = Source {
+        language: page.language,
+        file,
+        input: input.clone(),
+        office: page.office(),
+        area: own_place(&page).unwrap_or_default(),
+    };
+    if let Some(reasons) = files.remove("reasons") {
+        let write = move |stop: Stop<'_>| {
+            let reasons = serde_json::from_slice(&reasons).map_err(|it| source.explain(it))?;
+            workbooks::rejects(&source, reasons, stop)
+        };
+        return match parse(console, write).await? {
+            Ok(workbook) => workbooks::download(&page, "import.rejects_name", workbook).await,
+            Err(text) => fragment(refusal(&text)),
+        };
+    }
+    let is_preview = !matches!(input.get("step"), "check" | "import");
+    let (upload, mut header) = parse(console, move |stop| match is_preview {
+        true => (source.read(PREVIEW_ROWS, stop), source.header(stop)),
+        false => (source.read(BATCH_ROWS, stop), Vec::new()),
+    })
+    .await?;
+    let upload = match upload {
+        Ok(upload) => upload,
+        Err(text) => {
+            return fragment(
+                html! { (refusal(&text)) @if is_preview { (columns::controls(&page, &input, &header)) } },
+            );
+        }
+    };
+    // The meaning of some names depends on the other columns.
+    for (position, (own, read)) in (1..).zip(header.iter_mut().zip(&upload.header)) {
+        if columns::assigned(&input).all(|it| it.0 != position) {
+            own.clone_from(read);
+        }
+    }
     // The preview fixes the keys' timestamp for all batches and their retries.
     let made = match input.get("made").parse() {
         Ok(made) => Timestamp(made),
@@ -110,8 +121,12 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     .await?;
     fragment(html! {
         (ui::hidden("made", &made.get().to_string()))
-        @if is_preview { (preview(&page, &upload, &verdicts)) } @else { (progress(&page, &input, &upload, &verdicts)) }
-        @if input.get("step") == "import" { p { (page.tf("import.id", &[&id])) } }
+        @if is_preview {
+            (columns::controls(&page, &input, &header))
+            (preview(&page, &upload, &verdicts))
+        } @else {
+            (progress(&page, &input, (&upload, id), &verdicts))
+        }
     })
 }
 
@@ -154,9 +169,7 @@ async fn submit(
                 Status::Rejected,
                 faults
                     .iter()
-                    .map(|fault| {
-                        format!("{}: {}", fault.column, page.language.rules(&fault.message))
-                    })
+                    .map(|it| in_column(page, &it.column, page.language.parser_text(&it.message)))
                     .collect(),
             ));
         }
@@ -197,18 +210,40 @@ async fn submit(
     rows.iter().map(verdict).collect()
 }
 
+fn in_column(page: &Page, column: &str, text: String) -> String {
+    match Column::of_name(column) {
+        Some(_) => format!("{}: {text}", columns::label(page.language, column)),
+        None => text,
+    }
+}
+
 fn problems(page: &Page, detail: &ErrorDetail) -> Vec<String> {
+    if detail.known_code() == Some(Code::IdempotencyKeyReused) {
+        return vec![page.t("import.other_options").to_owned()];
+    }
+    let unconfirmed = v1::Cause::of("denial", &Denial::NumberUnconfirmed).reason;
+    if detail.causes.iter().any(|it| it.reason == unconfirmed) {
+        return vec![page.t("import.unconfirmed").to_owned()];
+    }
     if detail.faults.is_empty() {
         return vec![page.error_text(detail)];
     }
     let problem = |fault: &v1::FieldFault| {
-        let column = column_of(&fault.field).map_or(fault.field.as_str(), |column| column.name());
-        format!(
-            "{column}: {}",
-            page.language.fault_text(detail, &fault.message)
-        )
+        let column = column_of(&fault.field).map_or("", Column::name);
+        in_column(page, column, page.language.fault_text(detail, fault))
     };
     detail.faults.iter().map(problem).collect()
+}
+
+fn data(row: &Row) -> Option<&v1::PersonData> {
+    match row.content.as_ref().ok()?.kind.as_ref()? {
+        Kind::RegisterPerson(register) => register.data.as_ref(),
+        _ => None,
+    }
+}
+
+fn name(row: &Row, written: &str) -> String {
+    data(row).map_or_else(|| written.to_owned(), |it| ui::name(it.name.as_ref()))
 }
 
 fn describe(page: &Page, (status, remarks): &Verdict) -> Markup {
@@ -237,16 +272,12 @@ fn preview(page: &Page, upload: &Upload, verdicts: &[Verdict]) -> Markup {
         "field.status",
     ];
     let issued = |row: &Row| row.content.as_ref().ok()?.document.as_ref()?.issued;
-    let data = |row: &Row| match row.content.as_ref().ok()?.kind.as_ref()? {
-        Kind::RegisterPerson(register) => register.data.clone(),
-        _ => None,
-    };
     let rows = html! {
-        @for (row, verdict) in upload.rows.iter().zip(verdicts) {
-            @let data = data(row).unwrap_or_default();
+        @for ((row, written), verdict) in upload.rows.iter().zip(&upload.names).zip(verdicts) {
+            @let data = data(row).cloned().unwrap_or_default();
             tr {
                 td { (row.line) }
-                td { (ui::name(data.name.as_ref())) }
+                td { (name(row, written)) }
                 td { (ui::date(data.birth_date.as_ref())) }
                 td { (person::word(page, data.sex().as_str_name())) }
                 td { (page.dated_place(data.permanent_residence.as_ref(), issued(row))) }
@@ -256,12 +287,8 @@ fn preview(page: &Page, upload: &Upload, verdicts: &[Verdict]) -> Markup {
     };
     html! {
         h2 { (title) }
-        @if !upload.notes.is_empty() { .notice.warn { ul { @for note in &upload.notes { li { (page.language.rules(note)) } } } } }
+        @if !upload.notes.is_empty() { .notice.warn { ul { @for note in &upload.notes { li { (page.language.parser_text(note)) } } } } }
         (ui::table(&title, &heads.map(|key| page.t(key)), rows))
-        details.narrow {
-            summary { (page.t("import.columns")) }
-            (ui::summary(upload.columns.iter().map(|(name, target)| (name.as_str(), target))))
-        }
         .actions {
             button.button name="step" value="import" { (page.t("import.start")) }
             button.button.secondary name="step" value="check" { (page.t("import.check")) }
@@ -269,7 +296,12 @@ fn preview(page: &Page, upload: &Upload, verdicts: &[Verdict]) -> Markup {
     }
 }
 
-fn progress(page: &Page, input: &Input, upload: &Upload, verdicts: &[Verdict]) -> Markup {
+fn progress(
+    page: &Page,
+    input: &Input,
+    (upload, id): (&Upload, ImportId),
+    verdicts: &[Verdict],
+) -> Markup {
     let sum = |name: &str, status: Status| {
         u64::from(input.number::<u32>(name))
             + verdicts.iter().filter(|it| it.0 == status).count() as u64
@@ -310,13 +342,23 @@ fn progress(page: &Page, input: &Input, upload: &Upload, verdicts: &[Verdict]) -
             (ui::hidden("done", &done.to_string()))
             @for (name, _, count) in counts { (ui::hidden(name, &count.to_string())) }
             button.button name="step" value=(input.get("step")) data-next { (page.t("form.continue")) }
-        } @else if is_check {
-            button.button name="step" value="import" { (page.t("import.start")) }
+        } @else {
+            @let [imported, replayed, rejected] = counts.map(|it| it.2);
+            .actions {
+                @if is_check { button.button name="step" value="import" { (page.t("import.start")) } }
+                @if rejected > 0 { button.button.secondary name="step" value="rejects" { (page.t("import.download_rejects")) } }
+                @if !is_check && imported + replayed > 0 && page.service().has_level_three() {
+                    a.button.secondary href=(super::path(id)) { (page.t("import.open")) }
+                }
+            }
+            @if rejected > 0 { p.muted { (page.t("import.rejects_hint")) } }
         }
         template {
-            @for (row, verdict) in upload.rows.iter().zip(verdicts) {
+            @for ((row, written), verdict) in upload.rows.iter().zip(&upload.names).zip(verdicts) {
                 @if !verdict.1.is_empty() {
-                    tr { td { (row.line) } td { (row.form_number) } td { (describe(page, verdict)) } }
+                    tr data-line=(row.line) data-reason=[(verdict.0 == Status::Rejected).then(|| verdict.1.join(" "))] {
+                        td { (row.line) } td { (name(row, written)) } td { (row.form_number) } td { (describe(page, verdict)) }
+                    }
                 }
             }
         }

@@ -1,0 +1,53 @@
+//! Importing a file of forms, and listing and undoing imports.
+
+mod batch;
+mod columns;
+mod list;
+mod start;
+mod undo;
+mod upload;
+mod workbooks;
+
+use axum::Router;
+use axum::routing::get;
+use maud::Markup;
+
+use crate::counter::OFFICES;
+use crate::{Console, Group, Link, Page, ui};
+pub(crate) use columns::label as column_label;
+
+pub(crate) const GROUP: Group = Group {
+    routes,
+    messages: include_str!("messages.txt"),
+    script: include_str!("script.js"),
+    navigation: &[Link {
+        label: "import.nav",
+        path: "/console/import",
+        roles: OFFICES,
+    }],
+    ..Group::EMPTY
+};
+
+fn routes() -> Router<Console> {
+    Router::new()
+        .route("/console/import", get(start::show).post(batch::step))
+        .route("/console/import/template", get(workbooks::template))
+        .route("/console/import/list", get(list::imports))
+        .route("/console/import/{id}", get(list::records))
+        .route(
+            "/console/import/{id}/{step}",
+            get(undo::form).post(undo::form),
+        )
+}
+
+fn path(id: impl std::fmt::Display) -> String {
+    format!("/console/import/{id}")
+}
+
+fn tabs(page: &Page) -> Markup {
+    let tabs = [
+        ("import.new", "/console/import"),
+        ("import.list", "/console/import/list"),
+    ];
+    ui::page_tabs(page, "import.nav", &tabs)
+}

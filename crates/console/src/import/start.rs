@@ -1,0 +1,50 @@
+//! The page on which a file and its options are chosen.
+
+use maud::html;
+
+use super::upload::BYTES_MAX;
+use crate::counter::OFFICES;
+use crate::form::{Field, own_place};
+use crate::{Input, Page, Reply, ui};
+
+pub(super) async fn show(page: Page) -> Reply {
+    page.require(OFFICES)?;
+    let field = |field: Field| field.render(&page, &Input::default(), None);
+    let text = |name, label, hint| field(Field::text(name, label).optional().hint(hint));
+    let heads = [
+        "import.line",
+        "field.name",
+        "import.column.form_number",
+        "import.problem",
+    ]
+    .map(|key| page.t(key));
+    let body = html! {
+        (super::tabs(&page))
+        p.lead { (page.t("import.lead")) " " a href="/console/import/template" { (page.t("import.template")) } }
+        noscript { p.notice.warn { (page.t("import.needs_script")) } }
+        form id="import" method="post" enctype="multipart/form-data" data-bytes-max=(BYTES_MAX) data-too-large=(page.t("import.too_large")) {
+            .card {
+                (field(Field::file("file", "import.file").hint("import.file_hint")))
+                details.narrow id="import-options" {
+                    summary { (page.t("import.options")) }
+                    (text("list", "import.list_number", "import.list_number_hint"))
+                    (field(Field::date("issued", "import.list_date").optional()))
+                    (text("sheet", "import.sheet", "import.sheet_hint"))
+                    (text("encoding", "import.encoding", "import.encoding_hint"))
+                    @if own_place(&page).is_some() { (field(Field::check("local", "import.local"))) }
+                    (field(Field::check("hidden_rows", "import.hidden_rows")))
+                    (field(Field::check("codes_1979", "import.codes_1979")))
+                }
+                div id="import-columns" {}
+                button.button.secondary name="step" value="preview" { (page.t("import.preview")) }
+            }
+            .notice.bad id="import-stopped" role="alert" hidden { strong {} " " (page.t("import.stopped")) }
+            div id="import-result" tabindex="-1" aria-live="polite" {}
+            section id="import-rejects" hidden {
+                h2 { (page.t("import.rejects")) }
+                (ui::table(page.t("import.rejects"), &heads, html! {}))
+            }
+        }
+    };
+    Ok(page.render(page.t("import.title"), body))
+}

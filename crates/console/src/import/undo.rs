@@ -1,0 +1,171 @@
+//! Undoes an import: one officer asks to void its untouched records, and the centre approves.
+//!
+//! Each step takes only the records that still need it, so an interrupted one can be repeated.
+
+use axum::extract::Path;
+use banyan_domain::CommandName;
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
+use maud::{Markup, html};
+
+use super::list::{self, Record, State};
+use crate::counter::OFFICES;
+use crate::failure::is_temporary;
+use crate::form::{Field, Form, source_fields};
+use crate::page::accepted;
+use crate::{Failure, Input, Page, Reply, ui};
+
+const BATCH_RECORDS: usize = 200;
+
+pub(super) struct Step {
+    pub(super) path: &'static str,
+    pub(super) title: &'static str,
+    pub(super) roles: &'static [&'static str],
+    pub(super) from: State,
+    lead: &'static str,
+    command: CommandName,
+    kind: fn(Box<v1::VoidRecord>) -> Kind,
+}
+
+pub(super) static STEPS: [Step; 3] = [
+    Step {
+        path: "undo",
+        title: "import.undo",
+        roles: OFFICES,
+        from: State::Valid,
+        lead: "import.undo_lead",
+        command: CommandName::RequestVoid,
+        kind: Kind::RequestVoid,
+    },
+    Step {
+        path: "approve",
+        title: "import.approve",
+        roles: &["centre"],
+        from: State::Requested,
+        lead: "import.approve_lead",
+        command: CommandName::VoidRecord,
+        kind: Kind::ConfirmVoid,
+    },
+    Step {
+        path: "withdraw",
+        title: "import.withdraw",
+        roles: OFFICES,
+        from: State::Requested,
+        lead: "import.withdraw_lead",
+        command: CommandName::WithdrawVoid,
+        kind: Kind::WithdrawVoid,
+    },
+];
+
+/// The records that a step leaves as they are, each with the cause.
+type Kept<'a> = Vec<(&'a Record, ErrorDetail)>;
+
+pub(super) async fn form(
+    page: Page,
+    Path((id, step)): Path<(String, String)>,
+    mut input: Input,
+) -> Reply {
+    let step = STEPS
+        .iter()
+        .find(|it| it.path == step)
+        .ok_or(Failure::NotFound)?;
+    page.require(step.roles)?;
+    let (mut records, is_large) = list::read(&page, &id).await?;
+    records.retain(|it| it.state == step.from);
+    if is_large || records.is_empty() {
+        return Ok(ui::redirect(&super::path(&id)));
+    }
+    let mut fields = vec![Field::text("reason", "field.reason")];
+    fields.extend(source_fields(&page, step.command, &mut input));
+    let intro = html! { p.lead { (page.t(step.lead)) } (list::requests(&records)) };
+    let mut form = Form::new(step.title, fields).intro(intro);
+    if step.command == CommandName::VoidRecord {
+        form = form.danger();
+    }
+    let command = |record: &Record| {
+        let void = v1::VoidRecord {
+            pin: record.number.clone(),
+            reason: input.get("reason").into(),
+            import_id: id.clone(),
+        };
+        v1::Command {
+            office: page.office(),
+            ..input.command((step.kind)(Box::new(void)))
+        }
+    };
+    if matches!(input.get("step"), "review" | "check")
+        || input.get("step") == "confirm" && page.is_replay()
+    {
+        match send(&page, &records, &command, true).await {
+            Ok(kept) if kept.len() == records.len() => {
+                return Ok(form.refused(&page, &input, &kept[0].1));
+            }
+            Ok(kept) => form = form.review_note(effects(&page, records.len(), &kept)),
+            Err(detail) => return Ok(form.refused(&page, &input, &detail)),
+        }
+    }
+    form.confirm(&page, &input).await?;
+    Ok(match send(&page, &records, &command, false).await {
+        Ok(_) => ui::redirect(&super::path(&id)),
+        Err(detail) => form
+            .intro(html! { p.notice.warn { (page.t("import.interrupted")) } })
+            .refused(&page, &input, &detail),
+    })
+}
+
+async fn send<'a>(
+    page: &Page,
+    records: &'a [Record],
+    command: &(dyn Fn(&Record) -> v1::Command + Sync),
+    dry_run: bool,
+) -> Result<Kept<'a>, ErrorDetail> {
+    let (mut kept, mut token) = (Vec::new(), None);
+    for batch in records.chunks(BATCH_RECORDS) {
+        let mut request = v1::SubmitBatchRequest {
+            hint_leader: dry_run,
+            ..Default::default()
+        };
+        for record in batch {
+            request.submissions.push(v1::SubmitRequest {
+                idempotency_key: hex::decode(page.new_key()).unwrap_or_default().into(),
+                command: Some(command(record)),
+                dry_run,
+                hint_leader: false,
+            });
+        }
+        let answers = match dry_run {
+            true => page.serve(request).await?.answers,
+            false => page.call(request).await?.answers,
+        };
+        for (record, answer) in batch.iter().zip(answers) {
+            let outcome = match answer.answer {
+                Some(Answer::Outcome(outcome)) => outcome,
+                Some(Answer::Error(detail)) => return Err(detail),
+                None => return Err(ErrorDetail::new(Code::OutcomeUnknown, "no answer")),
+            };
+            token = Some(outcome.token.clone());
+            match accepted(outcome) {
+                Err(detail) if is_temporary(&detail) => return Err(detail),
+                Err(detail) => kept.push((record, detail)),
+                Ok(_) => {}
+            }
+        }
+    }
+    if let Some(token) = token.filter(|_| !dry_run) {
+        page.catch_up(token).await;
+    }
+    Ok(kept)
+}
+
+fn effects(page: &Page, records: usize, kept: &Kept<'_>) -> Markup {
+    let rows = html! { @for (it, cause) in kept { tr { td { a href=(it.path) { (it.identity) } } td { (page.error_text(cause)) } } } };
+    let heads = ["import.person", "field.reason"].map(|key| page.t(key));
+    html! {
+        p.notice.warn { strong { (page.tf("import.affected", &[&page.number((records - kept.len()) as u64)])) } }
+        @if !kept.is_empty() {
+            @let title = page.tf("import.kept", &[&page.number(kept.len() as u64)]);
+            h2 { (title) }
+            (ui::table(&title, &heads, rows))
+        }
+    }
+}

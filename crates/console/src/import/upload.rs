@@ -1,0 +1,180 @@
+//! Reads an uploaded file with the options of the import page.
+
+use std::path::Path;
+
+use axum::body::Bytes;
+use banyan_import::forms::{Column, EthnicCodes, Format, OpenError, Reader, Row, Settings};
+use banyan_import::table::Options;
+use banyan_wire::v1;
+
+use super::columns::{Header, assigned};
+use crate::i18n::Language;
+use crate::{Input, ui};
+
+/// The browser sends the whole file with each batch, so larger files are for `banyan import`.
+pub(super) const BYTES_MAX: usize = 4 << 20;
+pub(super) const ROWS_MAX: u64 = 10_000;
+
+/// The columns that make up a person's name, in their order.
+const NAME_PARTS: [&str; 6] = [
+    "full_name",
+    "family_and_middle_name",
+    "family_name",
+    "middle_name",
+    "given_name",
+    "name_continued",
+];
+
+/// Asked while a workbook is read; `true` gives up.
+pub(super) type Stop<'a> = &'a dyn Fn() -> bool;
+
+/// A file with its options. Errors are sentences for the user.
+#[derive(Clone)]
+pub(super) struct Source {
+    pub(super) language: Language,
+    pub(super) file: Bytes,
+    pub(super) input: Input,
+    pub(super) office: String,
+    pub(super) area: v1::Place,
+}
+
+/// One batch of a file.
+#[derive(Default)]
+pub(super) struct Upload {
+    pub(super) header: Header,
+    pub(super) notes: Vec<String>,
+    pub(super) rows: Vec<Row>,
+    /// Each row's name as written, which a row that cannot be parsed has too.
+    pub(super) names: Vec<String>,
+    /// Rows in the whole file.
+    pub(super) total: u64,
+    pub(super) hash: [u8; 32],
+}
+
+impl Source {
+    fn options(&self) -> Options {
+        let given = |name| {
+            self.input
+                .checked(name)
+                .then(|| self.input.get(name).to_owned())
+        };
+        Options {
+            encoding: given("encoding"),
+            sheet: given("sheet"),
+        }
+    }
+
+    fn format(&self) -> Format {
+        Format::of_path(Path::new(self.input.get("file"))).unwrap_or(Format::Csv)
+    }
+
+    fn settings(&self) -> Result<Settings, &'static str> {
+        let (input, mut settings) = (&self.input, Settings::default());
+        for (position, target) in assigned(input) {
+            settings.map.push(format!("{position}={target}").parse()?);
+        }
+        settings.include_hidden = input.checked("hidden_rows");
+        if input.checked("codes_1979") {
+            settings.ethnic_codes = EthnicCodes::List1979;
+        }
+        let number = format!("{}/{{line}}", input.get("list"));
+        for (option, column, value) in [
+            ("list", Column::FormNumber, number.as_str()),
+            ("issued", Column::Issued, input.get("issued")),
+            ("local", Column::PermanentProvince, &self.area.province),
+            ("local", Column::PermanentDistrict, &self.area.district),
+            ("local", Column::PermanentWard, &self.area.ward),
+        ] {
+            if input.checked(option) && !value.is_empty() {
+                settings
+                    .supplied
+                    .push(format!("{}={value}", column.name()).parse()?);
+            }
+        }
+        Ok(settings)
+    }
+
+    pub(super) fn explain(&self, error: impl ToString) -> String {
+        self.language.parser_text(&error.to_string())
+    }
+
+    pub(super) fn open(&self, stop: Stop<'_>) -> Result<Reader<&[u8]>, String> {
+        let mut settings = self.settings().map_err(|it| self.explain(it))?;
+        let open = |it: &Settings| {
+            Reader::open_as(&self.file[..], self.format(), &self.options(), it, stop)
+        };
+        let lacks = |error: &OpenError, column: Column| matches!(error, OpenError::Header(it) if it.missing.contains(&column.name()));
+        let mut opened = open(&settings);
+        if opened.as_ref().is_err_and(|it| lacks(it, Column::Office)) {
+            settings
+                .supplied
+                .extend(format!("office={}", self.office).parse());
+            opened = open(&settings);
+        }
+        opened.map_err(|error| {
+            let advice =
+                lacks(&error, Column::FormNumber).then(|| self.language.t("import.number_needed"));
+            ui::join(
+                " ",
+                [self.explain(error).as_str(), advice.unwrap_or_default()],
+            )
+        })
+    }
+
+    /// The file's own columns; none if it is no table.
+    pub(super) fn header(&self, stop: Stop<'_>) -> Header {
+        match self.format() {
+            Format::Csv => {
+                Reader::header(&self.file[..], &self.options(), stop).unwrap_or_default()
+            }
+            Format::JsonLines => Header::new(),
+        }
+    }
+
+    /// Keeps `count` rows after those that are done.
+    pub(super) fn read(&self, count: usize, stop: Stop<'_>) -> Result<Upload, String> {
+        let (mut reader, skip) = (self.open(stop)?, self.input.number::<u64>("done"));
+        let mut upload = Upload {
+            header: reader
+                .columns()
+                .map(|(name, it)| (name.to_owned(), Some(it)))
+                .collect(),
+            hash: blake3::hash(&self.file).into(),
+            ..Upload::default()
+        };
+        while let Some(row) = reader.next() {
+            let row = row.map_err(|it| self.explain(it))?;
+            upload.total += 1;
+            if upload.total > ROWS_MAX {
+                return Err(self.language.t("import.too_large").to_owned());
+            }
+            if upload.total > skip && upload.rows.len() < count {
+                let cells = reader.cells_at(row.line).unwrap_or_default();
+                upload.names.push(written_name(&upload.header, &cells));
+                upload.rows.push(row);
+            }
+        }
+        if upload.total == 0 {
+            return Err(self.language.t("import.no_rows").to_owned());
+        }
+        upload.notes = reader.notes();
+        Ok(upload)
+    }
+}
+
+fn written_name(header: &Header, cells: &[String]) -> String {
+    let text = match cells {
+        // A row that cannot be split is whole in its first cell.
+        [whole, rest @ ..] if rest.iter().all(String::is_empty) => whole.clone(),
+        _ => {
+            let position = |part| header.iter().position(|it| it.1.as_deref() == Some(part));
+            ui::join(
+                " ",
+                NAME_PARTS
+                    .into_iter()
+                    .filter_map(|it| cells.get(position(it)?)),
+            )
+        }
+    };
+    format!("{text:.80}")
+}

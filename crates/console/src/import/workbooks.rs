@@ -1,0 +1,132 @@
+//! The workbooks to download: a blank template, and rejected rows to correct.
+
+use std::collections::BTreeMap;
+
+use banyan_import::table::write_workbook;
+
+use super::columns::assigned;
+use super::upload::{Source, Stop};
+use crate::counter::OFFICES;
+use crate::download::{File, send, unwritable};
+use crate::i18n::Language;
+use crate::{Page, Reply};
+
+/// Columns with their Vietnamese headings. In English, the reader takes a name with spaces.
+const TEMPLATE: [(&str, &str); 22] = [
+    ("form_number", "Số phiếu"),
+    ("issued", "Ngày lập phiếu"),
+    ("full_name", "Họ và tên"),
+    ("birth_date", "Ngày sinh"),
+    ("sex", "Giới tính"),
+    ("pin", "Số định danh"),
+    ("cmnd", "Số CMND"),
+    ("ethnicity", "Dân tộc"),
+    ("religion", "Tôn giáo"),
+    ("marital_status", "Tình trạng hôn nhân"),
+    ("birth_registration_address", "Nơi đăng ký khai sinh"),
+    ("native_address", "Quê quán"),
+    ("permanent_address", "Nơi thường trú"),
+    ("household_number", "Số hộ"),
+    ("household_relation", "Quan hệ với chủ hộ"),
+    ("father_full_name", "Họ tên cha"),
+    ("father_pin", "Số định danh cha"),
+    ("mother_full_name", "Họ tên mẹ"),
+    ("mother_pin", "Số định danh mẹ"),
+    ("spouse_full_name", "Họ tên vợ/chồng"),
+    ("spouse_pin", "Số định danh vợ/chồng"),
+    ("mobile", "Số điện thoại"),
+];
+/// The other columns that a workbook of rejected rows can gain.
+const ADDED: [(&str, &str); 6] = [
+    ("office", "Mã đơn vị"),
+    ("permanent_province", "Mã tỉnh thường trú"),
+    ("permanent_district", "Mã huyện thường trú"),
+    ("permanent_ward", "Mã xã thường trú"),
+    ("notes", "Ghi chú"),
+    ("refusal", "Lý do từ chối"),
+];
+
+/// A heading that the reader takes for this column.
+fn heading(language: Language, column: &str) -> String {
+    match TEMPLATE.iter().chain(&ADDED).find(|it| it.0 == column) {
+        _ if column == "-" => heading(language, "notes"),
+        Some((_, text)) if matches!(language, Language::Vietnamese) => (*text).to_owned(),
+        Some((name, _)) => {
+            let words = name
+                .replace('_', " ")
+                .replace("pin", "PIN")
+                .replace("cmnd", "CMND");
+            words[..1].to_uppercase() + &words[1..]
+        }
+        None => column.to_owned(),
+    }
+}
+
+pub(super) async fn template(page: Page) -> Reply {
+    page.require(OFFICES)?;
+    let workbook = write_workbook(&TEMPLATE.map(|it| heading(page.language, it.0)), &[]);
+    download(&page, "import.template_name", workbook.map_err(unwritable)?).await
+}
+
+/// Copies the rows on these lines, each with its reasons. Supplied values and assigned columns are
+/// written out, so that they need not be chosen again.
+pub(super) fn rejects(
+    source: &Source,
+    reasons: BTreeMap<u64, String>,
+    stop: Stop<'_>,
+) -> Result<Vec<u8>, String> {
+    let (mut reader, own) = (source.open(stop)?, source.header(stop).len());
+    let mut header = Vec::new();
+    for (position, (name, target)) in (1..).zip(reader.columns()) {
+        let is_new =
+            own > 0 && position > own || assigned(&source.input).any(|it| it.0 == position);
+        header.push(if is_new {
+            heading(source.language, &target)
+        } else {
+            name.to_owned()
+        });
+    }
+    let refusal = heading(source.language, "refusal");
+    // The file may itself be such a workbook.
+    header.pop_if(|it| *it == refusal);
+    let mut rows = Vec::new();
+    for (line, reason) in reasons {
+        let mut cells = reader.cells_at(line).map_err(|it| source.explain(it))?;
+        cells.truncate(header.len());
+        cells.push(format!(
+            "{} {line}: {reason}",
+            source.language.t("import.line")
+        ));
+        rows.push(cells);
+    }
+    header.push(refusal);
+    write_workbook(&header, &rows).map_err(|it| source.explain(it))
+}
+
+pub(super) async fn download(page: &Page, name: &str, workbook: Vec<u8>) -> Reply {
+    Ok(send(page, page.t(name), banyan_reports::Format::Xlsx, || {
+        Ok(File::new(workbook))
+    })
+    .await?)
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_import::forms::Reader;
+
+    use super::*;
+
+    #[test]
+    fn the_reader_knows_every_heading() {
+        let columns = Vec::from_iter(TEMPLATE.iter().chain(&ADDED).map(|it| it.0));
+        let expected = columns.join(",").replace("notes,refusal", "-,-");
+        for language in [Language::English, Language::Vietnamese] {
+            let file = crate::ui::join(",", columns.iter().map(|it| heading(language, it)));
+            let header = Reader::header(file.as_bytes(), &Default::default(), &|| false).unwrap();
+            assert_eq!(
+                crate::ui::join(",", header.into_iter().filter_map(|it| it.1)),
+                expected
+            );
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Lists imports, so that an officer can find one to undo. The list names no citizen.
+
+use banyan_domain::indexes::Term;
+use banyan_domain::{FindingCode, ImportId, PersonId, VersionNumber, View as _, ViewFault};
+use banyan_storage::ReadView;
+use banyan_wire::cards::given;
+use banyan_wire::v1::{self, ErrorDetail};
+
+use crate::{CallContext, Service};
+
+const PAGE_IMPORTS: usize = 20;
+/// Bounds the work of a page for a small area.
+const VISITED_MAX: usize = 20_000;
+const COUNTED_MAX: usize = 10_000;
+const SAMPLE_RECORDS: usize = 50;
+
+pub(crate) async fn list_imports(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::ListImportsRequest,
+) -> Result<v1::ListImportsResponse, ErrorDetail> {
+    let reading = service
+        .open_reading(context, request.consistency.as_ref())
+        .await?;
+    let (units, own) = (reading.units()?, context.actor().role.area());
+    let (mut firsts, mut cursor, mut visited) = (Vec::new(), 0, 0);
+    let newest = PersonId(given(request.cursor).unwrap_or(u64::MAX));
+    reading.read(|view| {
+        view.visit_imports(newest, |first, area| {
+            let is_own = own.is_none_or(|own| area.is_some_and(|it| units.is_within(it, own)));
+            visited += 1;
+            if visited > VISITED_MAX || is_own && firsts.len() == PAGE_IMPORTS {
+                cursor = first.0;
+            } else if is_own {
+                firsts.push(first);
+            }
+            cursor == 0
+        })
+    })?;
+    let mut imports = Vec::new();
+    for first in firsts {
+        imports.extend(reading.read(|view| summary(view, first))?);
+        tokio::task::yield_now().await;
+    }
+    let as_of = Some(service.close_reading(reading)?);
+    Ok(v1::ListImportsResponse {
+        imports,
+        cursor,
+        as_of,
+    })
+}
+
+fn summary(view: &ReadView, first: PersonId) -> Result<Option<v1::ImportSummary>, ViewFault> {
+    let made = view
+        .version_at(first, VersionNumber(1))?
+        .map(|it| it.provenance);
+    let Some((id, made)) = made.and_then(|it| Some((ImportId::of(&it)?, it))) else {
+        return Ok(None);
+    };
+    let others = view.others_by_term(&Term::of_import(id), COUNTED_MAX)?;
+    let mut summary = v1::ImportSummary {
+        id: id.to_string(),
+        time_ms: made.time.get(),
+        principal: made.actor.principal.as_str().into(),
+        area: made
+            .actor
+            .role
+            .area()
+            .map(|it| it.as_str().into())
+            .unwrap_or_default(),
+        records: COUNTED_MAX.min(others.len() + 1) as u32,
+        more_records: others.len() == COUNTED_MAX,
+        ..Default::default()
+    };
+    for person in [first].into_iter().chain(others).take(SAMPLE_RECORDS) {
+        for finding in view.version(person)?.into_iter().flat_map(|it| it.findings) {
+            summary.void_requested |= finding.code == FindingCode::VoidRequested;
+            summary.voided |= finding.code == FindingCode::RecordVoided;
+        }
+    }
+    Ok(Some(summary))
+}

@@ -1,0 +1,35 @@
+//! The JSON form of the list of imports.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::timestamp;
+use crate::cards::given;
+use crate::v1;
+
+#[derive(Serialize, JsonSchema)]
+pub struct ImportSummary {
+    id: String,
+    time: Option<String>,
+    principal: String,
+    area: Option<String>,
+    records: u32,
+    more_records: bool,
+    void_requested: bool,
+    voided: bool,
+}
+
+impl ImportSummary {
+    pub fn of(import: &v1::ImportSummary) -> Self {
+        Self {
+            id: import.id.clone(),
+            time: timestamp(import.time_ms),
+            principal: import.principal.clone(),
+            area: given(import.area.clone()),
+            records: import.records,
+            more_records: import.more_records,
+            void_requested: import.void_requested,
+            voided: import.voided,
+        }
+    }
+}
