@@ -1,6 +1,8 @@
 //! The cluster's live status, drill plans and drill reports, for operators.
 
+mod alerts;
 mod drills;
+mod history;
 mod status;
 
 use axum::Router;
@@ -10,7 +12,7 @@ use crate::{Console, Group, Link};
 
 pub(crate) const GROUP: Group = Group {
     routes,
-    messages: include_str!("messages.txt"),
+    messages: concat!(include_str!("messages.txt"), include_str!("advice.txt")),
     style: include_str!("style.css"),
     navigation: &[
         Link {

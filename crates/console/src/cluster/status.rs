@@ -8,17 +8,18 @@ use banyan_wire::v1::{
 };
 use maud::{Markup, html};
 
-use crate::{Page, Reply, ui};
+use super::{alerts, history};
+use crate::{Input, Page, Reply, ui};
 
 /// A lost leader must not freeze the page.
 const LEADER_TIMEOUT: Duration = Duration::from_millis(1_500);
 const DAY_MS: i64 = 86_400_000;
-const EXPIRY_WARNING_DAYS: i64 = 30;
+pub(super) const EXPIRY_WARNING_MS: i64 = 30 * DAY_MS;
 
 /// What this node reports and, if it can be asked, the leader.
 pub(super) struct View {
     pub(super) local: Overview,
-    remote: Option<Overview>,
+    pub(super) remote: Option<Overview>,
     /// The leader's status if available, or else this node's.
     pub(super) status: StatusResponse,
 }
@@ -29,6 +30,7 @@ impl View {
             .call(v1::GetOverviewRequest {
                 at_leader: false,
                 drills,
+                history: !drills,
             })
             .await?;
         let mut remote = None;
@@ -40,7 +42,7 @@ impl View {
         {
             let call = page.call(v1::GetOverviewRequest {
                 at_leader: true,
-                drills: false,
+                ..Default::default()
             });
             remote = tokio::time::timeout(LEADER_TIMEOUT, call)
                 .await
@@ -87,7 +89,7 @@ impl View {
         sites
     }
 
-    fn reports(&self) -> impl Iterator<Item = (&StatusResponse, &Overview)> {
+    pub(super) fn reports(&self) -> impl Iterator<Item = (&StatusResponse, &Overview)> {
         self.remote
             .iter()
             .chain([&self.local])
@@ -116,27 +118,16 @@ pub(super) fn site_title<'a>(page: &'a Page, name: &'a str) -> &'a str {
         .map_or(name, |site| site.title())
 }
 
-pub(super) async fn show(page: Page) -> Reply {
+pub(super) async fn show(page: Page, input: Input) -> Reply {
     let view = View::read(&page, false).await?;
     let status = &view.status;
-    let time = format!(
-        "{}:{:02}",
-        ui::time(status.clock_ms),
-        status.clock_ms / 1000 % 60
-    );
+    let time = ui::exact_time(status.clock_ms);
     let body = html! {
         div id="cluster" data-refresh="1000" {
             p.muted { (page.tf("cluster.updated", &[&status.cluster, &status.node, &time, &page.number(status.committed_index)])) }
-            (view.warning(&page))
+            (alerts::writes(&page, &view))
             .grid.headline { (headline(&page, &view)) }
-            @for (node, _) in view.reports() {
-                @for condition in &node.conditions {
-                    p.notice.(if condition.blocks == "nothing" { "warn" } else { "bad" }) {
-                        strong { (node.node) ": " (page.label("health_check", &condition.name)) }
-                        br; span lang="en" { (condition.message) } " · " code { (condition.runbook) }
-                    }
-                }
-            }
+            (alerts::conditions(&page, &view))
             h2 { (page.t("cluster.sites")) }
             .grid.sites {
                 @for site in view.sites() {
@@ -146,6 +137,7 @@ pub(super) async fn show(page: Page) -> Reply {
                     }
                 }
             }
+            (history::render(&page, &view, input.checked("all")))
             h2 { (page.t("cluster.certificates")) }
             (certificates(&page, &view))
             h2 { (page.t("cluster.jobs")) }
@@ -191,9 +183,9 @@ fn headline(page: &Page, view: &View) -> Markup {
             @if backup.last_backup_ms != 0 {
                 strong { (ui::time(backup.last_backup_ms)) }
             } @else if backup.backup_failure.is_empty() {
-                strong { (page.t("cluster.no_backup")) } code { "banyan backup create" }
+                strong { (page.t("cluster.no_backup")) }
             } @else {
-                strong { (unknown) } span lang="en" { (backup.backup_failure) }
+                strong { (unknown) } (alerts::diagnosis(page, &backup.backup_failure))
             }
         }
     }
@@ -216,6 +208,9 @@ fn member(page: &Page, view: &View, member: &MemberStatus) -> Markup {
             }
             small.muted {
                 (page.label("cluster", &member.membership))
+                @for (_, own) in view.reports().filter(|it| it.0.node_id == member.node_id && it.1.disk_available_bytes > 0) {
+                    " · " (page.tf("cluster.disk_free", &[&page.number(own.disk_available_bytes >> 20)]))
+                }
                 @if member.matched_known && !leads { " · " (page.tf("cluster.lag", &[&page.number(lag)])) }
             }
         }
@@ -234,12 +229,13 @@ fn jobs(page: &Page, view: &View) -> Markup {
         @for (node, overview) in view.reports() {
             @for job in overview.jobs.iter().filter(|it| it.active) {
                 tr {
-                    th scope="row" { code { (job.name) } }
+                    th scope="row" { (page.label("background", &job.name)) }
                     td { (node.node) }
                     td { @if job.last_success_ms != 0 { (ui::time(job.last_success_ms)) } }
                     td {
                         @if job.failing { span.tag.bad { (page.t("cluster.job_failing")) } " " }
-                        @if job.last_failure_ms != 0 { (ui::time(job.last_failure_ms)) " " span lang="en" { (job.last_error) } }
+                        @if job.last_failure_ms != 0 { (ui::time(job.last_failure_ms)) }
+                        @if job.failing && overview.writes_stopped.is_empty() { (alerts::diagnosis(page, &job.last_error)) }
                     }
                 }
             }
@@ -249,7 +245,11 @@ fn jobs(page: &Page, view: &View) -> Markup {
 }
 
 fn certificates(page: &Page, view: &View) -> Markup {
-    let files = view.local.certificates.iter().map(|it| it.file.as_str());
+    let files = view
+        .local
+        .certificates
+        .iter()
+        .map(|it| page.label("certificate", &it.file));
     let heads: Vec<_> = [page.t("cluster.node")].into_iter().chain(files).collect();
     let rows = html! {
         @for (node, overview) in view.reports() {
@@ -259,7 +259,7 @@ fn certificates(page: &Page, view: &View) -> Markup {
                     @let days = (certificate.expires_ms - node.clock_ms).div_euclid(DAY_MS);
                     td {
                         div { (ui::time(certificate.expires_ms)) }
-                        span.tag.bad[days < EXPIRY_WARNING_DAYS] {
+                        span.tag.bad[days * DAY_MS < EXPIRY_WARNING_MS] {
                             @if days < 0 { (page.t("cards.expired")) } @else { (page.tf("cluster.days_left", &[&days])) }
                         }
                     }

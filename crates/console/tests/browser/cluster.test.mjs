@@ -1,12 +1,12 @@
-// The operator's pages, during a real backup and a real drill.
+// The operator's pages, during a real backup, a drill and the loss of every voter.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { follow, inspect, inspectBoth, shows, startCluster } from "./harness.mjs";
+import { follow, inspect, inspectBoth, inspectPhone, shows, startCluster } from "./harness.mjs";
 
 test("the cluster page follows a drill without a reload, and lists its report", async (t) => {
-  const cluster = await startCluster(t, { nodes: 3, persons: 20 });
+  const cluster = await startCluster(t, { nodes: 4, persons: 20 });
   const page = await cluster.open("operator@central");
   const until = (selector, hasText) => page.locator(selector, { hasText }).waitFor();
   await until("#backup strong", "None");
@@ -14,7 +14,9 @@ test("the cluster page follows a drill without a reload, and lists its report", 
   await cluster.banyan("--as", "operator@central", "backup", "create", "--to", repository);
   await until("#backup strong", /\d\d\/\d\d\/\d{4}/);
   await until("#survival strong", /^Met/);
-  await shows(page, /central-1[^]*3 \/ 3[^]*36\d days left/);
+  await shows(page, /central-1[^]*4 \/ 4[^]*36\d days left/);
+  await until("#backups", "Backup made");
+  await until("#writes", "Writes are being accepted");
   await inspectBoth(page, "cluster");
 
   await follow(page, "Drills");
@@ -40,8 +42,28 @@ test("the cluster page follows a drill without a reload, and lists its report", 
   await inspectBoth(page, "drills");
 
   await follow(page, "Cluster");
+  await until("#elections", /(recovery-1|da-nang-1) became leader/);
   for (const node of ["central-1", "recovery-1"]) await cluster.signal(node, "SIGKILL");
-  await until("#cluster", /No leader responds|No quorum/);
+  await until("#writes", /Writes have stopped.*Since/);
   assert.notEqual(await page.innerText("#survival strong"), "Met");
   await inspectBoth(page, "cluster-no-quorum");
+
+  await cluster.signal("da-nang-1", "SIGKILL");
+  const killed = Date.now();
+  await until("#writes", "Writes have stopped in Nghệ An");
+  await until("#outages", /nghe-an-1.*ongoing/);
+  await inspectBoth(page, "cluster-cut-off");
+
+  // With the last witness gone too, the voters must tell the outage from their own files.
+  await cluster.signal("nghe-an-1", "SIGKILL");
+  const down = (Date.now() - killed) / 1000;
+  await cluster.banyan("cluster", "down", "--dir", cluster.dir, "--grace", "1");
+  await cluster.banyan("cluster", "up", "--topology", "topology.toml", "--dir", cluster.dir);
+  await until("#writes", "Writes are being accepted");
+  await until("#outages .event:first-of-type", /Writes stopped: No quorum.*for \d/);
+  const [, minutes = 0, seconds] = /for (?:(\d+) min )?(\d+) s/.exec(await page.innerText("#outages"));
+  assert.ok(minutes * 60 + Number(seconds) >= down);
+  await until("#backups", "Backup made");
+  await inspectBoth(page, "cluster-recovered");
+  await inspectPhone(page, "cluster-recovered");
 });

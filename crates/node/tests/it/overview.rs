@@ -35,7 +35,11 @@ fn a_follower_reports_itself_or_the_leader_and_lists_the_latest_drills() {
         ClusterOverviewClient::new(cluster.run(cluster.channel(follower, cluster.pki.operator())));
     let mut get = |at_leader, drills| {
         cluster
-            .run(client.get_overview(GetOverviewRequest { at_leader, drills }))
+            .run(client.get_overview(GetOverviewRequest {
+                at_leader,
+                drills,
+                history: false,
+            }))
             .unwrap()
             .into_inner()
     };

@@ -3,11 +3,13 @@
 pub(crate) mod admin;
 mod drill_reports;
 pub(crate) mod drills;
+pub(crate) mod history;
 pub mod keys;
 pub(crate) mod members;
 pub(crate) mod overview;
 pub mod plan;
 pub mod replicas;
 pub(crate) mod time;
+pub(crate) mod timeline;
 pub(crate) mod upgrade;
 pub(crate) mod verification;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::{admin, drill_reports};
+use super::{admin, drill_reports, history};
 use crate::{CallContext, Service};
 
 impl Service {
@@ -48,6 +48,11 @@ pub(crate) async fn get_overview(
         }
         None => overview.drills_failure = "drills.reports_dir is not set".into(),
     }
+    if request.history {
+        overview.events = Box::pin(history::list(service, context)).await;
+    }
+    overview.writes_stopped = service.writes_stopped().unwrap_or_default().to_owned();
+    overview.disk_available_bytes = service.observations().disk.available_bytes;
     overview.jobs = service.jobs.list();
     overview.status = Some(admin::status(service, context, &v1::StatusRequest {}).await?);
     Ok(overview)

@@ -138,6 +138,7 @@ impl From<Condition> for v1::HealthCondition {
             blocks: check.blocks.name().to_owned(),
             message: format!("{}{separator}{detail}", check.summary),
             runbook: check.runbook.to_owned(),
+            detail,
         }
     }
 }

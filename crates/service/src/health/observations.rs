@@ -13,7 +13,11 @@ const REPLICATION_LAG_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(crate) struct Observations {
-    pub(super) disk: DiskReading,
+    pub(crate) disk: DiskReading,
+    /// Whether the latest attempt to reach a leader failed.
+    pub(crate) cut_off: bool,
+    /// `None` until it has been read from disk.
+    pub(crate) history: Option<crate::cluster::timeline::Timeline>,
     /// Expiry times in seconds since the epoch.
     pub(crate) certificates: BTreeMap<String, i64>,
     /// What the latest scrub found.

@@ -18,6 +18,7 @@ impl Service {
     pub fn standard_jobs(&self, archive_access_after: Duration) -> Vec<Job> {
         let mut jobs = vec![
             crate::cluster::time::job(),
+            crate::cluster::history::job(),
             crate::cluster::upgrade::migration_job(),
             crate::cluster::replicas::log_check(self),
             crate::persons::scan::expiry_job(),

@@ -1,0 +1,295 @@
+//! Records what a node sees of elections, outages, backups and jobs.
+//!
+//! Nothing can be replicated during an outage, so each node keeps its own file. The file's
+//! modification time is the node's last sign of life, which dates a crash without periodic syncs.
+
+use std::cmp::Reverse;
+use std::time::{Duration, UNIX_EPOCH};
+use std::{fs, io};
+
+use banyan_consensus::{BarrierError, Role, Status};
+use banyan_storage::Setting;
+use banyan_wire::operations::Rpc as _;
+use banyan_wire::v1::{Call, ClusterEvent, GetOverviewRequest};
+use futures::future::join_all;
+
+use super::timeline::{Timeline, event, outages};
+use crate::health::{Blocks, Check};
+use crate::jobs::{Job, Outcome, Placement};
+use crate::{CallContext, Service};
+
+const FILE: &str = "history.json";
+const PERIOD: Duration = Duration::from_millis(250);
+const PEER_TIMEOUT: Duration = Duration::from_millis(800);
+/// Only jobs with at least this period have their successes recorded, and failures this often.
+const JOB_INTERVAL_MS: i64 = 3_600_000;
+
+/// Kind, subject, start, end and term.
+type Stored = Vec<(String, String, i64, i64, u64)>;
+
+impl Service {
+    /// The name of the health condition that stops writes through this node. Only the leader knows
+    /// of causes other than a lost connection or majority.
+    #[must_use]
+    pub fn writes_stopped(&self) -> Option<&'static str> {
+        let cut_off = self.observations().cut_off;
+        if cut_off && !is_fresh(self) {
+            return Some(Check::NO_QUORUM.name);
+        }
+        let health = self.consensus.leads().then(|| self.health())?;
+        let mut checks = health.conditions.iter().map(|it| it.check);
+        checks.find(|it| stops_leader(*it)).map(|it| it.name)
+    }
+}
+
+fn stops_leader(check: Check) -> bool {
+    check == Check::DISK_FULL || check.blocks == Blocks::Writes && check != Check::NO_QUORUM
+}
+
+fn is_fresh(service: &Service) -> bool {
+    let limit = service.facts.topology.timing().election_max;
+    service.consensus.staleness().is_some_and(|age| age < limit)
+}
+
+pub(crate) fn job() -> Job {
+    Job::new(
+        "history",
+        Placement::EveryNode,
+        PERIOD,
+        Recorder::default,
+        |recorder, run| {
+            Box::pin(async move {
+                recorder
+                    .step(run.service)
+                    .await
+                    .map_err(|error| format!("{FILE}: {error}"))
+            })
+        },
+    )
+    .first_after(Duration::ZERO)
+}
+
+#[derive(Default)]
+struct Recorder {
+    saved: Option<Timeline>,
+    /// When a leader last responded, or else the recording began.
+    contact_ms: i64,
+    /// When the previous step read the jobs.
+    sampled_ms: i64,
+}
+
+impl Recorder {
+    async fn step(&mut self, service: &Service) -> io::Result<Outcome> {
+        if !service.consensus.status().initialized {
+            return Ok(Outcome::Idle);
+        }
+        let began_ms = service.clock.now_ms();
+        if self.contact_ms == 0 {
+            self.contact_ms = began_ms;
+        }
+        let known = service.observations().history.clone();
+        let mut timeline = match known {
+            Some(timeline) => timeline,
+            None => {
+                let service = service.clone();
+                tokio::task::spawn_blocking(move || load(&service, began_ms)).await?
+            }
+        };
+        let cut_off = self.probe(service).await;
+        let (status, now_ms) = (service.consensus.status(), service.clock.now_ms());
+        if !cut_off {
+            note_election(&mut timeline, &status, now_ms);
+        }
+        self.note_work(&mut timeline, service, now_ms);
+        let mut open = problems(service, &timeline, &status, now_ms);
+        open.extend(cut_off.then(|| event("cut_off", "", self.contact_ms, 0)));
+        timeline.set_open(open, now_ms);
+        service.observations().cut_off = cut_off;
+        service.observations().history = Some(timeline.clone());
+
+        let changed = (self.saved.take().as_ref() != Some(&timeline)).then(|| timeline.clone());
+        let service = service.clone();
+        tokio::task::spawn_blocking(move || save(&service, changed, now_ms)).await??;
+        self.saved = Some(timeline);
+        Ok(Outcome::Done)
+    }
+
+    /// Whether no leader responds. A stale node asks, because it may only be catching up.
+    async fn probe(&mut self, service: &Service) -> bool {
+        let limit = service.facts.topology.timing().election_max;
+        let age = service.consensus.staleness().filter(|age| *age < limit);
+        if age.is_none()
+            && matches!(
+                service.consensus.barrier(limit).await,
+                Err(BarrierError::Unconfirmed(_))
+            )
+        {
+            return true;
+        }
+        self.contact_ms = service.clock.now_ms() - age.unwrap_or_default().as_millis() as i64;
+        false
+    }
+
+    fn note_work(&mut self, timeline: &mut Timeline, service: &Service, now_ms: i64) {
+        if let Some(time) = service
+            .backups
+            .as_ref()
+            .and_then(|it| it.status().newest_ms)
+        {
+            timeline.note("backup", "", time, 0);
+        }
+        let since = std::mem::replace(&mut self.sampled_ms, now_ms).max(1);
+        for job in service.jobs.list() {
+            if job.last_failure_ms >= since {
+                timeline.note(
+                    "job_failed",
+                    &job.name,
+                    job.last_failure_ms,
+                    JOB_INTERVAL_MS,
+                );
+            }
+            if job.last_success_ms >= since && job.period_ms >= JOB_INTERVAL_MS as u64 {
+                timeline.note("job_done", &job.name, job.last_success_ms, 60_000);
+            }
+        }
+    }
+}
+
+fn last_election(timeline: &Timeline) -> Option<&ClusterEvent> {
+    timeline.0.iter().rfind(|it| it.kind == "election")
+}
+
+fn note_election(timeline: &mut Timeline, status: &Status, now_ms: i64) {
+    if let Some(leader) = status.leader.and_then(|id| status.members.get(&id))
+        && last_election(timeline).is_none_or(|it| it.term != status.term)
+    {
+        timeline.add(ClusterEvent {
+            term: status.term,
+            ..event("election", &leader.member.name, now_ms, now_ms)
+        });
+    }
+}
+
+/// The health conditions that hold now and, on a leader, the members that do not respond.
+fn problems(
+    service: &Service,
+    timeline: &Timeline,
+    status: &Status,
+    now_ms: i64,
+) -> Vec<ClusterEvent> {
+    let patience_ms = 2 * service.facts.topology.timing().election_max.as_millis() as i64;
+    let elected_ms = last_election(timeline).map_or(now_ms, |it| it.began_ms);
+    let uptime = service
+        .clock
+        .monotonic()
+        .saturating_duration_since(service.started);
+    let led_ms = (now_ms - elected_ms).abs().min(uptime.as_millis() as i64);
+    // A new leader has yet to hear from the members and to compare their clocks.
+    let leads = status.role == Role::Leader && led_ms > patience_ms;
+    let mut open = Vec::new();
+    for check in service.health().conditions.iter().map(|it| it.check) {
+        let is_implied = check.blocks == Blocks::Consistency
+            || [
+                Check::NO_QUORUM,
+                Check::SURVIVAL_AT_RISK,
+                Check::CLOCK_SKEWED,
+            ]
+            .contains(&check);
+        if leads && stops_leader(check) {
+            open.push(event("outage", check.name, now_ms, 0));
+        } else if !is_implied {
+            open.push(event("alert", check.name, now_ms, 0));
+        }
+    }
+    for (node, seen) in &status.members {
+        let silent_ms = seen.acked.map_or(led_ms, |ago| ago.as_millis() as i64);
+        if leads && *node != status.node && silent_ms > patience_ms {
+            open.push(event(
+                "unreachable",
+                &seen.member.name,
+                now_ms - silent_ms,
+                0,
+            ));
+        }
+    }
+    open
+}
+
+/// Reads the file, and adds the period for which the node did not run. Blocks.
+fn load(service: &Service, now_ms: i64) -> Timeline {
+    let directory = service.stores.directory();
+    let stored = Setting::<Stored>::at(directory, FILE)
+        .read()
+        .unwrap_or_else(|error| {
+            tracing::warn!(%error, "cannot read the cluster history; starting a new one");
+            Vec::new()
+        });
+    let events = stored
+        .into_iter()
+        .map(|(kind, subject, began, ended, term)| ClusterEvent {
+            term,
+            ..event(&kind, &subject, began, ended)
+        });
+    let mut timeline = Timeline(events.collect());
+    if let Ok(modified) = fs::metadata(directory.join(FILE)).and_then(|it| it.modified())
+        && let Ok(alive) = modified.duration_since(UNIX_EPOCH)
+    {
+        let alive_ms = now_ms.min(alive.as_millis() as i64);
+        timeline.set_open(Vec::new(), alive_ms);
+        timeline.add(event("stopped", "", alive_ms, now_ms));
+    }
+    timeline
+}
+
+fn save(service: &Service, changed: Option<Timeline>, now_ms: i64) -> io::Result<()> {
+    let directory = service.stores.directory();
+    if let Some(Timeline(events)) = changed {
+        let rows = events
+            .into_iter()
+            .map(|it| (it.kind, it.subject, it.began_ms, it.ended_ms, it.term));
+        Setting::<Stored>::at(directory, FILE).write(&rows.collect())?;
+    }
+    let now = UNIX_EPOCH + Duration::from_millis(now_ms.unsigned_abs());
+    fs::File::open(directory.join(FILE))?.set_modified(now)
+}
+
+/// This node's events, newest first. A voter adds those of the other voters, which do not accept
+/// an operator's call from a learner.
+pub(super) async fn list(service: &Service, context: &CallContext) -> Vec<ClusterEvent> {
+    let mut events = service.observations().history.clone().unwrap_or_default().0;
+    for event in &mut events {
+        event.node.clone_from(&service.facts.name);
+    }
+    let status = service.consensus.status();
+    if !context.forwarded && status.members.get(&status.node).is_some_and(|it| it.votes) {
+        let request = GetOverviewRequest {
+            history: true,
+            ..Default::default()
+        };
+        let call = Call {
+            id: 0,
+            timeout_ms: PEER_TIMEOUT.as_millis() as u32,
+            method: Some(request.into_method()),
+        };
+        let mut calls = Vec::new();
+        for (node, peer) in &status.members {
+            if peer.votes && *node != status.node {
+                let credential = context.caller.certificate.clone();
+                calls.push(service.consensus.forward(
+                    &peer.member,
+                    credential,
+                    call.clone(),
+                    PEER_TIMEOUT,
+                ));
+            }
+        }
+        let voters = calls.len() + 1;
+        for reply in join_all(calls).await.into_iter().flatten() {
+            let overview = reply.answer.and_then(GetOverviewRequest::response);
+            events.extend(overview.unwrap_or_default().events);
+        }
+        events.extend(outages(&events, voters));
+    }
+    events.sort_by_key(|it| Reverse(it.began_ms));
+    events
+}
