@@ -56,6 +56,7 @@ impl<'a> Map<'a> {
         let Selection {
             statistics,
             indicator,
+            ..
         } = selection;
         let provinces = statistics.parts.iter().filter(|it| !it.unit.is_empty());
         let (drawn, missing): (Vec<_>, Vec<_>) =

@@ -41,8 +41,13 @@ impl Indicator {
     pub(super) fn title(&self, page: &Page, year: u32) -> String {
         match self.1 {
             Source::Yearly(_) => page.tf("map.in_year", &[&page.t(self.0), &year]),
-            _ => page.t(self.0).to_owned(),
+            _ => page.tf("map.today", &[&page.t(self.0)]),
         }
+    }
+
+    /// Other figures are known only for today.
+    pub(super) fn is_yearly(&self) -> bool {
+        matches!(self.1, Source::Yearly(_))
     }
 
     pub(super) fn value(&self, figures: &Figures) -> Option<f64> {
@@ -73,5 +78,19 @@ pub(super) fn count(page: &Page, statistics: &Statistics, count: Option<u64>) ->
     match count {
         Some(count) => page.number(count),
         None => format!("<{}", statistics.rounded_to.unwrap_or_default()),
+    }
+}
+
+/// Drops the ratios that rounding of their divisor could change by more than a twentieth.
+pub(super) fn drop_coarse_ratios(statistics: &mut Statistics) {
+    let least = u64::from(statistics.rounded_to.unwrap_or(0)) * 20;
+    for it in statistics.parts.iter_mut().chain([&mut statistics.total]) {
+        for (ratio, whole) in [
+            (&mut it.sex_ratio, it.female),
+            (&mut it.card_coverage, it.card_age),
+            (&mut it.incomplete_share, it.population),
+        ] {
+            *ratio = ratio.filter(|_| whole >= Some(least));
+        }
     }
 }

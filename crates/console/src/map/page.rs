@@ -13,16 +13,21 @@ use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
 use super::choropleth::Map;
-use super::indicator::{INDICATORS, Indicator};
+use super::indicator::{INDICATORS, Indicator, drop_coarse_ratios};
 use super::{Boundaries, PATH, pyramid};
 use crate::{Failure, Input, Page, Reply, ui};
 
 const FLOWS_SHOWN: usize = 10;
+const TREND_YEARS: usize = 10;
 
 /// The figures on a page, and the one that shades the map.
 pub(super) struct Selection {
     pub(super) statistics: Statistics,
     pub(super) indicator: &'static Indicator,
+    /// The figures that are known for the year.
+    shown: Vec<&'static Indicator>,
+    /// Whether units are sorted by the indicator.
+    ranked: bool,
 }
 
 impl Selection {
@@ -45,9 +50,24 @@ pub(super) async fn show(
         "" => INDICATORS.first(),
         name => INDICATORS.iter().find(|it| it.name() == name),
     };
+    let mut statistics = Statistics::of(&response);
+    drop_coarse_ratios(&mut statistics);
+    let is_past = statistics.year < response.current_year;
+    let shown = Vec::from_iter(INDICATORS.iter().filter(|it| !is_past || it.is_yearly()));
+    let indicator = indicator.ok_or(Failure::NotFound)?;
     let selection = Selection {
-        statistics: Statistics::of(&response),
-        indicator: indicator.ok_or(Failure::NotFound)?,
+        statistics,
+        indicator: if is_past && !indicator.is_yearly() {
+            shown[0]
+        } else {
+            indicator
+        },
+        shown,
+        ranked: input.checked("ranked"),
+    };
+    let trend = match is_past || input.checked("trend") {
+        true => Some(trend(&page, &selection, response.current_year).await?),
+        false => None,
     };
     let map = Map::in_force(&page, boundaries.as_ref().map(|it| &*it.0)).await?;
     page.saw(response.as_of.as_ref());
@@ -68,8 +88,11 @@ pub(super) async fn show(
         }
         .map-heading { h1 { (title) } (controls(&page, &selection, response.current_year)) }
         @if let Some(step) = statistics.rounded_to { p.notice { (page.tf("map.rounded", &[&step])) } }
-        dl.map-totals {
-            @for it in &INDICATORS {
+        @if is_past {
+            p.notice { (page.tf("map.past", &[year])) " " a href={ (PATH) "?unit=" (total.unit) } { (page.t("map.see_today")) } }
+        }
+        dl.map-totals.past[is_past] {
+            @for it in &selection.shown {
                 div { dt { (it.title(&page, *year)) } dd { (it.text(&page, statistics, it.value(total))) } }
             }
         }
@@ -85,9 +108,12 @@ pub(super) async fn show(
                 }
             }
             section.card {
-                (heading(&page, statistics, page.t("map.ages"), "ages"))
-                (pyramid::render(&page, statistics))
-                p.muted.map-note { (page.tf("map.ages_note", &[&response.current_year])) }
+                @if let Some(trend) = trend { (trend) } @else {
+                    (heading(&page, statistics, page.t("map.ages"), "ages"))
+                    (pyramid::render(&page, statistics))
+                    p.muted.map-note { (page.tf("map.ages_note", &[&response.current_year])) }
+                    a href={ (selection.link(&total.unit)) "&trend=1" } { (page.t("map.trend")) }
+                }
             }
         }
         (units(&page, &selection))
@@ -131,18 +157,50 @@ async fn fetch(page: &Page, input: &Input) -> Result<v1::GetStatisticsResponse, 
     .await
 }
 
+/// The unit's births, deaths and moves in recent years.
+async fn trend(page: &Page, selection: &Selection, last: u32) -> Result<Markup, ErrorDetail> {
+    let mut years = Vec::new();
+    for year in (u32::from(FIRST_YEAR)..=last).rev().take(TREND_YEARS) {
+        let unit = selection.statistics.total.unit.clone();
+        years.push(Statistics::of(
+            &page
+                .call(v1::GetStatisticsRequest {
+                    unit,
+                    year,
+                    consistency: None,
+                })
+                .await?,
+        ));
+    }
+    let yearly = || INDICATORS.iter().filter(|it| it.is_yearly());
+    let heads = Vec::from_iter(
+        ["map.year"]
+            .into_iter()
+            .chain(yearly().map(|it| it.0))
+            .map(|key| page.t(key)),
+    );
+    let rows = html! {
+        @for one in &years {
+            tr.total[one.year == selection.statistics.year] {
+                th scope="row" { @if one.year == last { (page.tf("map.so_far", &[&last])) } @else { (one.year) } }
+                @for it in yearly() { td { (it.text(page, one, it.value(&one.total))) } }
+            }
+        }
+    };
+    Ok(
+        html! { h2 { (page.t("map.trend")) } .report-figures { (ui::table(page.t("map.trend"), &heads, rows)) } },
+    )
+}
+
 fn controls(page: &Page, selection: &Selection, current_year: u32) -> Markup {
     let (Statistics { total, year, .. }, shown) =
         (&selection.statistics, selection.indicator.name());
     html! {
         form.map-controls action=(PATH) {
-            @if total.unit.is_empty() {
-                label for="show" { (page.t("map.show")) }
-                select id="show" name="show" {
-                    @for it in &INDICATORS { option value=(it.name()) selected[it.name() == shown] { (page.t(it.0)) } }
-                }
-            } @else {
-                (ui::hidden("unit", &total.unit)) (ui::hidden("show", shown))
+            (ui::hidden("unit", &total.unit))
+            label for="show" { (page.t("map.show")) }
+            select id="show" name="show" {
+                @for it in &selection.shown { option value=(it.name()) selected[it.name() == shown] { (page.t(it.0)) } }
             }
             label for="year" { (page.t("map.year")) }
             select id="year" name="year" {
@@ -169,16 +227,27 @@ fn units(page: &Page, selection: &Selection) -> Markup {
     let heads = Vec::from_iter(
         ["map.unit"]
             .into_iter()
-            .chain(INDICATORS.iter().map(|it| it.0))
+            .chain(selection.shown.iter().map(|it| it.0))
             .map(|key| page.t(key)),
     );
     let cells = |figures: &Figures| {
         html! {
-            @for it in &INDICATORS { td { (it.text(page, statistics, it.value(figures))) } }
+            @for it in &selection.shown { td { (it.text(page, statistics, it.value(figures))) } }
         }
     };
+    let mut parts = Vec::from_iter(
+        statistics
+            .parts
+            .iter()
+            .filter(|it| !it.is_empty_remainder()),
+    );
+    if selection.ranked {
+        let value = |it: &Figures| selection.indicator.value(it).unwrap_or(-1.0);
+        parts.sort_by(|a, b| value(b).total_cmp(&value(a)));
+    }
+    let is_past = selection.shown.len() < INDICATORS.len();
     let rows = html! {
-        @for part in statistics.parts.iter().filter(|it| !it.is_empty_remainder()) {
+        @for part in &parts {
             tr {
                 th scope="row" {
                     @if part.unit.is_empty() { (page.t("map.remainder")) }
@@ -190,9 +259,12 @@ fn units(page: &Page, selection: &Selection) -> Markup {
         tr { th scope="row" { (page.t("map.total")) } (cells(&statistics.total)) }
     };
     html! {
-        section.map-units {
+        section.map-units id="units" {
             (heading(page, statistics, page.t("map.units"), "units"))
-            p.muted.map-note { (page.tf("map.units_note", &[&statistics.year])) }
+            p.muted.map-note { (page.tf(if is_past { "map.past_note" } else { "map.units_note" }, &[&statistics.year])) }
+            @if !selection.ranked && parts.len() > 1 {
+                p.no-print { a href={ (selection.link(&statistics.total.unit)) "&ranked=1#units" } { (page.tf("map.rank", &[&page.t(selection.indicator.0)])) } }
+            }
             (ui::table(page.t("map.units"), &heads, rows))
         }
     }

@@ -39,7 +39,7 @@ test("the map shows the command line's figures for the units in force", async (t
   while (parts.length > 0) {
     const part = parts.find((it) => it.population > 0);
     await follow(page, part.name);
-    await shows(page, new RegExp(`Population\\s+${part.population}\\s`));
+    await shows(page, new RegExp(`Population today\\s+${part.population}\\s`));
     ({ total, parts } = await cluster.read("stats", part.unit));
   }
   assert.equal(total.unit.length, 5);
@@ -47,15 +47,22 @@ test("the map shows the command line's figures for the units in force", async (t
 
   await centre(`unit reform builtin:2025-07 --since 2025-07-01 ${paper} R-1`);
   await follow(page, "Whole country");
-  await fill(page, { show: "Births", year: "2020" });
+  await fill(page, { year: "2020" });
   await follow(page, "Show");
   const { parts: provinces } = await cluster.read("stats", "--year", "2020");
   const labels = provinces.filter((it) => it.unit).map((it) => `${it.name}: ${it.births}`);
   assert.equal(labels.length, 34);
   assert.deepEqual(await page.locator("svg.map title").allTextContents(), labels);
-  await inspect(page, "map-merged");
+  // Nothing on a past year's page is a figure of today.
+  assert.doesNotMatch(await page.innerText(".map-totals"), /Population|today/);
+  assert.equal(await page.locator(".pyramid").count(), 0);
+  await shows(page, /available only for today[^]*Births, 2020[^]*by year/);
+  await follow(page, "Sort highest first: Births");
+  const most = Math.max(...provinces.map((it) => it.births));
+  assert.equal(await page.locator(".map-units td").first().innerText(), `${most}`);
+  await inspectBoth(page, "map-merged");
   assert.equal((await page.goto("/console/map?unit=74")).status(), 400);
-  await shows(page, /74 is now part of 79/);
+  await shows(page, /merged or abolished/);
 
   const planner = await cluster.open("planner@central", { viewport: { width: 390, height: 800 } });
   await shows(planner, /No flow has 10 or more moves/);
