@@ -83,7 +83,7 @@ pub use settings::{Setting, TEST_TIMELINE, drill_full_until, timeline_of};
 pub use staging::Staging;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
-    DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Incoming,
+    DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Guest, Incoming,
     InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest,
     ManifestError, NameMatch, NameQuery, RawValue, ReadView, ReadersBusy, Records, Reserved,
     Rewind, Series, Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep,

@@ -42,6 +42,12 @@ pub(crate) struct Filter {
     /// Only calls by this principal
     #[arg(long, value_name = "NAME")]
     officer: Option<String>,
+    /// Only refused calls or rejected commands
+    #[arg(long)]
+    refused: bool,
+    /// Only this operation or command, as the list names it
+    #[arg(long, value_name = "NAME")]
+    operation: Option<String>,
     /// Earliest time: yyyy-mm-dd (start of that day in Viet Nam) or an RFC 3339 timestamp
     #[arg(long, value_name = "TIME", value_parser = parse_start)]
     since: Option<i64>,
@@ -78,6 +84,8 @@ impl Filter {
             limit: self.limit,
             cursor: self.cursor.unwrap_or_default(),
             purpose: self.purpose.unwrap_or_default(),
+            outcome: if self.refused { "refused" } else { "" }.to_owned(),
+            command: self.operation.unwrap_or_default(),
         })
     }
 }
@@ -98,6 +106,8 @@ pub(crate) async fn access(global: &Global, command: Access) -> Result<Exit, Fai
         limit,
         cursor,
         purpose,
+        outcome,
+        command: operation,
     } = filter.request()?;
     let organisation = organisation.unwrap_or_default();
     let mut request = v1::ListAccessRequest {
@@ -109,6 +119,8 @@ pub(crate) async fn access(global: &Global, command: Access) -> Result<Exit, Fai
         limit,
         cursor,
         purpose,
+        outcome,
+        operation,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let mut all = v1::ListAccessResponse::default();

@@ -1,7 +1,5 @@
 //! `banyan duplicate`: two records of one person, which one officer reports and another one decides on.
 
-mod former_names;
-mod records;
 mod results;
 mod scan;
 

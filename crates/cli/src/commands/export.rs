@@ -1,24 +1,14 @@
 //! `banyan person export`: residents as a list for spreadsheets, or as QCVN 109 XML.
 
-mod list;
-mod row;
-pub(super) mod sheet;
-#[cfg(test)]
-mod tests;
-mod unit_names;
-mod xml;
-
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banyan_reports as reports;
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
 use clap::{Args, ValueEnum};
 use tempfile::NamedTempFile;
 
-use self::list::List;
-use self::sheet::Sheet;
-use self::xml::Xml;
 use super::read::ReadHere;
 use crate::as_of;
 use crate::exit::Exit;
@@ -84,31 +74,20 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         |error: io::Error| Failure::new(Exit::Fault, format!("cannot write {name}: {error}"));
     let folder = export.file.parent().unwrap_or(Path::new("."));
     let file = NamedTempFile::with_prefix_in("partial-export-", folder).map_err(cannot)?;
-    let mut out = Output::new(format, file).map_err(cannot)?;
-    let (mut exported, mut omitted, mut as_of) = (0, 0_u64, None);
+    let kind = match format {
+        Format::Xml => reports::Format::Xml,
+        Format::Csv => reports::Format::Csv,
+        Format::Xlsx => reports::Format::Xlsx,
+    };
+    let (mut out, mut as_of) = (reports::Export::new(kind, file).map_err(cannot)?, None);
     while let Some(page) = scan.next().await? {
         as_of = page.answer.as_of;
-        let persons = &page.answer.persons;
-        if let Output::List(list) = &mut out {
-            let data = persons.iter().filter_map(|person| person.data.as_ref());
-            list.units
-                .learn(&session, data.flat_map(row::places))
-                .await?;
-            for person in persons.iter().filter(|it| can_hold(format, it)) {
-                list.learn(&session, person, &request).await?;
-            }
-        }
-        for person in persons {
-            if let Some(data) = person.data.as_ref().filter(|_| can_hold(format, person)) {
-                out.add(person, data).map_err(cannot)?;
-                exported += 1;
-            } else {
-                omitted += 1;
-            }
-        }
+        out.learn(&session, &page.answer.persons, &request).await?;
+        out.add(&page.answer.persons).map_err(cannot)?;
     }
+    let (exported, omitted) = (out.exported, out.omitted);
     let time_ms = as_of.as_ref().map_or(0, |it| it.commit_time_ms);
-    let file = out.finish(exported, time_ms).map_err(cannot)?;
+    let file = out.finish(time_ms).map_err(cannot)?;
     banyan_io::durable::publish_new(file, &export.file).map_err(cannot)?;
     let shape = serde_json::json!({"file": name, "exported": exported, "omitted": omitted, "as_of": as_of.as_ref().map(AsOf::of)});
     global.output().answer(&shape, || {
@@ -124,45 +103,19 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
     Ok(Exit::Done)
 }
 
-/// No format can mark a record as closed or incomplete, and XML cannot mark a missing person.
-fn can_hold(format: Format, person: &v1::PersonVersion) -> bool {
-    let is_merged = person
-        .links
-        .iter()
-        .any(|it| it.tie() == v1::Tie::KeptRecord && it.ended.is_none());
-    let is_resident = match person.life_status() {
-        v1::LifeStatus::Alive => true,
-        v1::LifeStatus::Missing => format != Format::Xml,
-        _ => false,
-    };
-    is_resident && person.withheld.is_empty() && !is_merged
-}
+#[cfg(test)]
+mod tests {
+    use super::Format;
 
-enum Output {
-    Xml(Xml),
-    List(List),
-}
-
-impl Output {
-    fn new(format: Format, file: NamedTempFile) -> io::Result<Self> {
-        match format {
-            Format::Xml => Xml::new(file).map(Self::Xml),
-            Format::Csv => List::new(|header| Sheet::csv(file, header)).map(Self::List),
-            Format::Xlsx => List::new(|header| Sheet::xlsx(file, header)).map(Self::List),
-        }
-    }
-
-    fn add(&mut self, person: &v1::PersonVersion, data: &v1::PersonData) -> io::Result<()> {
-        match self {
-            Self::Xml(xml) => xml.add(&person.pin, data),
-            Self::List(list) => list.add(person, data),
-        }
-    }
-
-    fn finish(self, count: u64, time_ms: i64) -> io::Result<NamedTempFile> {
-        match self {
-            Self::Xml(xml) => xml.finish(count, time_ms),
-            Self::List(list) => list.finish(),
+    #[test]
+    fn other_extensions_mean_xml() {
+        for (name, format) in [
+            ("a.XLSX", Format::Xlsx),
+            ("a.csv", Format::Csv),
+            ("a.txt", Format::Xml),
+            ("csv", Format::Xml),
+        ] {
+            assert_eq!(Format::of(name.as_ref()), format, "{name}");
         }
     }
 }

@@ -32,7 +32,7 @@ pub(crate) struct Stats {
     #[arg(long)]
     csv: bool,
     /// Instead, report this month's opening count, births, deaths, moves and closing count: yyyy-mm
-    #[arg(long, value_name = "MONTH", conflicts_with_all = ["year", "table"], value_parser = monthly::parse)]
+    #[arg(long, value_name = "MONTH", conflicts_with_all = ["year", "table"], value_parser = banyan_reports::parse_month)]
     month: Option<(u32, u32)>,
     /// With --month, write the report to a new .xlsx or .csv file
     #[arg(long, value_name = "FILE", requires = "month", conflicts_with = "csv")]

@@ -1,7 +1,10 @@
 //! The access log and the audit trail, for auditors and the centre.
 
-mod filter;
+mod log;
+mod period;
 pub(crate) mod reads;
+mod verify;
+mod words;
 mod writes;
 
 use axum::Router;
@@ -13,7 +16,7 @@ const AUDITORS: &[&str] = &["auditor", "centre"];
 
 pub(crate) const GROUP: Group = Group {
     routes,
-    messages: include_str!("messages.txt"),
+    messages: concat!(include_str!("messages.txt"), include_str!("words.txt")),
     style: include_str!("style.css"),
     navigation: &[Link {
         label: "audit.title",
@@ -25,9 +28,7 @@ pub(crate) const GROUP: Group = Group {
 
 fn routes() -> Router<Console> {
     Router::new()
-        .route("/console/audit", get(reads::show).post(reads::show))
-        .route(
-            "/console/audit/changes",
-            get(writes::show).post(writes::show),
-        )
+        .route(log::READS, get(log::show).post(log::show))
+        .route(log::CHANGES, get(log::show).post(log::show))
+        .route(log::VERIFY, get(verify::show).post(verify::show))
 }

@@ -1,81 +1,154 @@
 //! The access log: reads and refusals.
 
+use banyan_domain::directory::EntryKind;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
-use super::AUDITORS;
-use super::filter::{self, FIELDS, Listing, PAGE_SIZE};
-use crate::{Input, Page, Reply, ui};
+use super::log::{Listing, Row};
+use super::{period, words};
+use crate::{Input, Page, ui};
 
-pub(super) async fn show(page: Page, input: Input) -> Reply {
-    page.require(AUDITORS)?;
-    filter::render(&page, &input, &FIELDS, list(&page, &input).await)
-}
-
-async fn list(page: &Page, input: &Input) -> Result<Listing, ErrorDetail> {
-    let (since_ms, until_ms) = filter::period(input)?;
+pub(super) async fn list(
+    page: &Page,
+    input: &Input,
+    cursor: &str,
+    limit: u32,
+) -> Result<Listing, ErrorDetail> {
+    let (since_ms, until_ms) = period::of(input)?;
     let request = v1::ListAccessRequest {
         pin: input.digits("pin"),
         principal: input.get("principal").to_owned(),
         organisation: input.get("organisation").to_owned(),
+        outcome: input.get("outcome").to_owned(),
+        operation: input.get("operation").to_owned(),
         since_ms,
         until_ms,
-        limit: PAGE_SIZE,
-        cursor: input.get("cursor").to_owned(),
+        limit,
+        cursor: cursor.to_owned(),
         purpose: page.purpose(),
     };
-    let listed = page.call(request).await?;
+    let mut listed = page.call(request).await?;
+    listed
+        .unreported
+        .retain(|it| until_ms == 0 || it.reported_until_ms < until_ms);
     Ok(Listing {
-        notice: unreported(page, &listed.unreported),
-        heads: [
-            "audit.time",
-            "audit.account",
-            "audit.operation",
-            "field.pin",
-            "audit.purpose",
-            "audit.result",
-        ],
-        rows: listed
-            .records
-            .iter()
-            .map(|entry| row(page, entry))
-            .collect(),
+        gap: gap(page, &listed.unreported),
+        blank: row(page, v1::AccessEntry::default()),
+        rows: listed.records.into_iter().map(|it| row(page, it)).collect(),
         cursor: listed.cursor,
     })
 }
 
-fn row(page: &Page, entry: &v1::AccessEntry) -> Markup {
-    html! {
-        td { (ui::time(entry.time_ms)) .muted { (entry.site) } }
-        td {
-            (entry.principal)
-            @if !entry.other_officer.is_empty() { div { (page.tf("audit.with", &[&entry.other_officer])) } }
-            .muted { (ui::join(" · ", [page.label("role", &entry.role), &page.unit_name(&entry.area), &entry.organisation])) }
-        }
-        td {
-            (entry.operation)
-            @if !entry.released.is_empty() { .muted { (page.tf("audit.released", &[&entry.released.join(", ")])) } }
-            @if !entry.checked.is_empty() { .muted { (page.tf("audit.checked", &[&entry.checked.join(", ")])) } }
-        }
-        td {
-            (entry.pins.join(", "))
-            @if entry.persons as usize > entry.pins.len() { .muted { (page.tf("audit.persons", &[&entry.persons])) } }
-        }
-        td {
-            (entry.purpose)
-            @if !entry.case_number.is_empty() { div { (page.tf("audit.case", &[&entry.case_number])) } }
-            @if entry.hidden_until_ms > page.now_ms() { .muted { (page.tf("audit.hidden", &[&ui::time(entry.hidden_until_ms)])) } }
-        }
-        td {
-            span.tag.(if entry.outcome == "answered" { "good" } else { "bad" }) { (page.label("audit", &entry.outcome)) }
-            @if entry.mismatch { .muted { (page.t("audit.mismatch")) } }
-            @if entry.suppressed > 0 { .muted { (page.tf("audit.suppressed", &[&entry.suppressed])) } }
-        }
+fn row(page: &Page, entry: v1::AccessEntry) -> Row {
+    let when = |shown: bool, text: String| if shown { text } else { String::new() };
+    let data = |names: &[String]| {
+        ui::join(
+            "; ",
+            names
+                .iter()
+                .map(|it| words::data(page.language, it).unwrap_or(it)),
+        )
+    };
+    let site = page
+        .service()
+        .facts
+        .topology
+        .site(&entry.site)
+        .map_or(&*entry.site, |it| it.title());
+    let body = page
+        .service()
+        .directory_title(EntryKind::Organisation, &entry.organisation);
+    let refused = entry.outcome != "answered";
+    let reason = match refused {
+        true => words::refusal(page, &entry.outcome),
+        false => when(entry.mismatch, page.t("audit.mismatch").to_owned()),
+    };
+    let purpose = words::purpose(page, &entry);
+    let groups = [
+        vec![
+            ("audit.time", ui::exact_time(entry.time_ms)),
+            ("audit.site", site.to_owned()),
+        ],
+        vec![
+            ("audit.account", entry.principal),
+            (
+                "audit.role",
+                ui::join(
+                    " · ",
+                    [
+                        page.label("role", &entry.role),
+                        &page.unit_name(&entry.area),
+                    ],
+                ),
+            ),
+            (
+                "audit.body",
+                body.map_or(entry.organisation.clone(), |it| {
+                    format!("{it} ({})", entry.organisation)
+                }),
+            ),
+            ("audit.with", entry.other_officer),
+        ],
+        vec![
+            (
+                "audit.operation",
+                page.label("operation", &entry.operation).to_owned(),
+            ),
+            ("audit.released", data(&entry.released)),
+            ("audit.checked", data(&entry.checked)),
+        ],
+        vec![
+            ("field.pin", entry.pins.join(", ")),
+            (
+                "audit.persons",
+                when(
+                    entry.persons as usize > entry.pins.len(),
+                    entry.persons.to_string(),
+                ),
+            ),
+        ],
+        vec![
+            ("audit.purpose", purpose),
+            ("audit.case_number", entry.case_number),
+            (
+                "audit.hidden",
+                when(
+                    entry.hidden_until_ms > page.now_ms(),
+                    ui::time(entry.hidden_until_ms),
+                ),
+            ),
+        ],
+        vec![
+            (
+                "audit.result",
+                page.t(if refused {
+                    "audit.refused"
+                } else {
+                    "audit.answered"
+                })
+                .to_owned(),
+            ),
+            ("field.reason", reason),
+            (
+                "audit.suppressed",
+                when(entry.suppressed > 0, entry.suppressed.to_string()),
+            ),
+        ],
+    ];
+    let codes = vec![
+        ("audit.id", entry.id),
+        ("audit.operation_code", entry.operation),
+        ("audit.result_code", entry.outcome),
+        ("audit.purpose_code", entry.purpose),
+    ];
+    Row {
+        groups,
+        refused,
+        codes,
     }
 }
 
-/// Warns that a list may lack the recent reads of some sites.
-pub(crate) fn unreported(page: &Page, sites: &[v1::UnreportedSite]) -> Markup {
+fn gap(page: &Page, sites: &[v1::UnreportedSite]) -> String {
     let name = |site: &v1::UnreportedSite| match site.reported_until_ms {
         0 => site.title.clone(),
         time => format!(
@@ -84,9 +157,16 @@ pub(crate) fn unreported(page: &Page, sites: &[v1::UnreportedSite]) -> Markup {
             page.tf("shell.from", &[&ui::time(time)])
         ),
     };
-    html! {
-        @if !sites.is_empty() {
-            p.notice.warn role="status" { (page.tf("audit.unreported", &[&ui::join(", ", sites.iter().map(name))])) }
-        }
+    match sites {
+        [] => String::new(),
+        _ => page.tf(
+            "audit.unreported",
+            &[&ui::join(", ", sites.iter().map(name))],
+        ),
     }
+}
+
+/// Warns that a list may lack the recent reads of some sites.
+pub(crate) fn unreported(page: &Page, sites: &[v1::UnreportedSite]) -> Markup {
+    html! { @if !sites.is_empty() { p.notice.warn role="status" { (gap(page, sites)) } } }
 }

@@ -1,56 +1,66 @@
 //! The audit trail: accepted, replayed and rejected commands.
 
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
 
-use super::AUDITORS;
-use super::filter::{self, FIELDS, Listing, PAGE_SIZE};
-use crate::{Input, Page, Reply, ui};
+use super::log::{Listing, Row};
+use super::{period, words};
+use crate::{Input, Page, ui};
 
-pub(super) async fn show(page: Page, input: Input) -> Reply {
-    page.require(AUDITORS)?;
-    filter::render(&page, &input, &FIELDS[..4], list(&page, &input).await)
-}
-
-async fn list(page: &Page, input: &Input) -> Result<Listing, ErrorDetail> {
-    let (since_ms, until_ms) = filter::period(input)?;
+pub(super) async fn list(
+    page: &Page,
+    input: &Input,
+    cursor: &str,
+    limit: u32,
+) -> Result<Listing, ErrorDetail> {
+    let (since_ms, until_ms) = period::of(input)?;
     let request = v1::ListAuditRequest {
         pin: input.digits("pin"),
         principal: input.get("principal").to_owned(),
+        outcome: input.get("outcome").to_owned(),
+        command: input.get("command").to_owned(),
         since_ms,
         until_ms,
-        limit: PAGE_SIZE,
-        cursor: input.get("cursor").to_owned(),
+        limit,
+        cursor: cursor.to_owned(),
         purpose: page.purpose(),
     };
     let listed = page.call(request).await?;
     Ok(Listing {
-        notice: html! {},
-        heads: [
-            "audit.time",
-            "audit.account",
-            "audit.operation",
-            "field.pin",
-            "field.office",
-            "audit.result",
-        ],
-        rows: listed
-            .records
-            .iter()
-            .map(|entry| row(page, entry))
-            .collect(),
+        gap: String::new(),
+        blank: row(page, v1::AuditEntry::default()),
+        rows: listed.records.into_iter().map(|it| row(page, it)).collect(),
         cursor: listed.cursor,
     })
 }
 
-fn row(page: &Page, entry: &v1::AuditEntry) -> Markup {
-    html! {
-        td { (ui::time(entry.time_ms)) .muted { (page.tf("audit.position", &[&entry.position])) } }
-        td { (entry.principal) .muted { (page.label("role", &entry.role)) } }
-        td { (entry.command) }
-        td { (entry.pin) }
-        td { (entry.office) }
-        @let accepted = matches!(entry.decision.as_str(), "accepted" | "replayed");
-        td { span.tag.good[accepted].bad[!accepted] { (page.label("audit", &entry.decision)) } }
+fn row(page: &Page, entry: v1::AuditEntry) -> Row {
+    let (outcome, reason) = match entry.decision.as_str() {
+        outcome @ ("accepted" | "replayed") => (outcome, String::new()),
+        name => ("refused", words::refusal(page, name)),
+    };
+    Row {
+        refused: outcome == "refused",
+        groups: [
+            vec![("audit.time", ui::exact_time(entry.time_ms))],
+            vec![
+                ("audit.account", entry.principal),
+                ("audit.role", page.label("role", &entry.role).to_owned()),
+            ],
+            vec![(
+                "audit.operation",
+                page.label("command", &entry.command).to_owned(),
+            )],
+            vec![("field.pin", entry.pin)],
+            vec![("audit.office", page.office_name(&entry.office))],
+            vec![
+                ("audit.result", page.label("audit", outcome).to_owned()),
+                ("field.reason", reason),
+            ],
+        ],
+        codes: vec![
+            ("audit.position", entry.position.to_string()),
+            ("audit.operation_code", entry.command),
+            ("audit.result_code", entry.decision),
+        ],
     }
 }

@@ -82,6 +82,44 @@ async fn everyone(
 }
 
 #[test]
+fn resumable_scans_hold_nothing_and_filters_are_checked() {
+    let cluster = TestCluster::start(1);
+    cluster.run(async {
+        let mut registry = cluster.centre(0).await;
+        let births = (1..=20).map(|number| people::birth(number, HA_NOI));
+        accepted_pins(&mut registry, 1, births).await;
+        let by_unit = ScanPersonsRequest {
+            unit: "01".into(),
+            ..of("", 2)
+        };
+        for first in [of("", 2), by_unit] {
+            let mut request = ScanPersonsRequest {
+                resumable: true,
+                ..first.clone()
+            };
+            let mut found = Vec::new();
+            // More pages than a caller may hold scans.
+            for _ in 0..10 {
+                let came = page(&mut registry, request.clone()).await;
+                found.extend(pins(&came));
+                request.resume = came.resume;
+            }
+            assert!(request.resume.is_empty());
+            assert_eq!(found, everyone(&mut registry, first).await);
+            request.only = "absent".into();
+            let none = page(&mut registry, request.clone()).await;
+            assert!(none.persons.is_empty() && none.resume.is_empty());
+            (request.only, request.resume) = ("tall".into(), vec![1; 5].into());
+            let faults = refused(&mut registry, request).await.faults;
+            assert_eq!(
+                Vec::from_iter(faults.iter().map(|it| &*it.field)),
+                ["only", "resume"]
+            );
+        }
+    });
+}
+
+#[test]
 fn a_scan_sees_exactly_the_persons_of_its_position_while_births_go_on() {
     let cluster = TestCluster::start(1);
     cluster.run(async {

@@ -23,6 +23,8 @@ const STEP_ENTRIES: u64 = 32;
 struct Scan {
     persons: Vec<PersonId>,
     principal: String,
+    outcome: String,
+    command: String,
     times: RangeInclusive<i64>,
     /// Log index and ordinal.
     before: (u64, u32),
@@ -42,6 +44,11 @@ pub(crate) async fn list_audit(
     let [index, ordinal] =
         query::parse_cursor(&mut faults, &request.cursor).unwrap_or([u64::MAX, 0]);
     let limit = faults.limit("limit", request.limit, LIMIT_DEFAULT, LIMIT_MAX);
+    query::check_outcome(
+        &mut faults,
+        &request.outcome,
+        &["accepted", "replayed", "refused"],
+    );
     faults.none(())?;
     let reading = service.open_latest(context).await?;
     let person = reading.read(|view| asked.map_or(Ok(None), |it| view.get_by(&it)))?;
@@ -59,6 +66,8 @@ pub(crate) async fn list_audit(
     let scan = Scan {
         persons: person.iter().flat_map(|it| it.all_records()).collect(),
         principal: request.principal.clone(),
+        outcome: request.outcome.clone(),
+        command: request.command.clone(),
         times,
         before: (index, ordinal as u32).min((reading.as_of().position + 1, 0)),
         limit,
@@ -170,7 +179,14 @@ impl Scan {
     }
 
     fn matches(&self, record: &AuditRecord) -> bool {
+        let outcome = match record.decision {
+            Decision::Accepted => "accepted",
+            Decision::Replayed => "replayed",
+            Decision::Rejected(_) => "refused",
+        };
         self.times.contains(&record.time.get())
+            && (self.outcome.is_empty() || self.outcome == outcome)
+            && (self.command.is_empty() || self.command == record.command.to_string())
             && (self.principal.is_empty() || self.principal == record.actor.principal.as_str())
             && (self.persons.is_empty()
                 || record.person.is_some_and(|it| self.persons.contains(&it)))

@@ -45,6 +45,7 @@ pub(crate) async fn list_access(
     let times = query::parse_times(&mut faults, request.since_ms, request.until_ms);
     let before = query::parse_cursor(&mut faults, &request.cursor).unwrap_or([u64::MAX; 4]);
     let limit = faults.limit("limit", request.limit, LIMIT_DEFAULT, LIMIT_MAX);
+    query::check_outcome(&mut faults, &request.outcome, &["answered", "refused"]);
     faults.none(())?;
     let (chains, actor) = (Chains(service), context.actor());
     if !service.consensus.leads() {
@@ -193,7 +194,14 @@ impl Filter<'_> {
     fn matches(&self, record: &StoredAccess) -> bool {
         let equals = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
         let is_disclosed = |now| record.is_read() && record.hidden_until_ms <= now;
+        let outcome = if record.outcome.is_empty() {
+            "answered"
+        } else {
+            "refused"
+        };
         self.times.contains(&record.time_ms)
+            && equals(&self.request.outcome, outcome)
+            && equals(&self.request.operation, &record.method)
             && equals(&self.request.principal, &record.principal)
             && equals(&self.request.organisation, &record.organisation)
             && (self.persons.is_empty()

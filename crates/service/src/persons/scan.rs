@@ -6,15 +6,23 @@ use std::time::Duration;
 use banyan_domain::drafts::DraftView as _;
 use banyan_domain::limits::SCAN_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
-use banyan_domain::{Actor, FieldFault, PersonId, TaskKind, UnitsOn, ValueFault, View as _};
+use banyan_domain::{
+    Actor, FeatureLevel, FieldFault, PersonId, TaskKind, UnitsOn, ValueFault, View as _,
+};
 use banyan_wire::cursor::{Cursor, ScanId};
 use banyan_wire::errors::Code;
-use banyan_wire::v1::{ErrorDetail, PersonVersion, ScanPersonsRequest, ScanPersonsResponse, Task};
+use banyan_wire::record::short_stay_to_wire;
+use banyan_wire::v1::{
+    ErrorDetail, MissingItems, PersonVersion, ScanPersonsRequest, ScanPersonsResponse, ShortStay,
+    Task,
+};
 use bytes::Bytes;
 use tokio_util::sync::CancellationToken;
 
 use super::cursors::{Bounds, Scans};
 use super::scope::{Scope, Stand};
+use super::selection::{Selection, missing_items};
+use crate::cluster::upgrade::check_enabled;
 use crate::jobs::{Job, Outcome, Placement};
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
@@ -24,6 +32,8 @@ use crate::{CallContext, Service, ServiceParts};
 
 /// Persons that a page goes through where the caller names no page size.
 const PAGE_SIZE_DEFAULT: usize = 100;
+/// Records that a filtered or resumable page examines before it ends, full or not.
+const EXAMINED_MAX: usize = 20_000;
 /// How long a scan whose time is over may still be held.
 const TICK: Duration = Duration::from_millis(250);
 
@@ -88,6 +98,8 @@ pub(crate) fn expiry_job() -> Job {
 struct Scan {
     reading: ReadSnapshot,
     scope: Scope,
+    only: Option<Selection>,
+    resumable: bool,
     page_size: usize,
     purpose: Purpose,
 }
@@ -97,6 +109,8 @@ struct Page {
     persons: Vec<PersonVersion>,
     /// Of a scan of tasks: one for each person.
     tasks: Vec<Task>,
+    short_stays: Vec<ShortStay>,
+    missing: Vec<MissingItems>,
     ids: Vec<PersonId>,
     /// The possible duplicates that tasks name.
     others: Vec<PersonId>,
@@ -132,28 +146,53 @@ async fn begin_scan(
         PAGE_SIZE_DEFAULT,
         SCAN_PAGE_MAX,
     );
+    let only = faults
+        .take("only", Selection::parse(&request.only))
+        .flatten();
+    let resumable = request.resumable;
+    let after = scope
+        .as_ref()
+        .filter(|_| resumable)
+        .and_then(|it| Stand::decode(&request.resume, it));
+    if after.is_none() && !request.resume.is_empty() {
+        faults.0.push(FieldFault::new(
+            "resume",
+            "must be the cursor of an earlier page",
+        ));
+    }
     let purpose = faults.none(purpose)?.flatten();
     let scope = scope.ok_or_else(|| incomplete("a scan needs a scope"))?;
     may_scan(units.list(), context.actor(), &scope)?;
     let principal = &context.actor().principal;
-    service
-        .scans
-        .0
-        .make_room(principal, service.clock.monotonic())?;
+    if !resumable {
+        service
+            .scans
+            .0
+            .make_room(principal, service.clock.monotonic())?;
+    }
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
     // The state that is read may know other units than the clock does.
     may_scan(reading.units()?, context.actor(), &scope)?;
+    if matches!(scope, Scope::Guests(_)) {
+        check_enabled(
+            reading.read(|view| view.features())?.level,
+            FeatureLevel::RELEASE_0_3,
+        )?;
+    }
     let scan = Arc::new(Scan {
+        only,
+        resumable,
         reading,
         scope,
         page_size,
         purpose,
     });
-    let (page, logged) = read_page(service, context, &scan, None).await?;
+    let (page, logged) = read_page(service, context, &scan, after).await?;
     let as_of = service.first_page_as_of(&scan.reading)?;
-    let cursor = match page.next() {
+    let resume = page.next().filter(|_| resumable).map(Stand::encode);
+    let cursor = match page.next().filter(|_| !resumable) {
         None => Bytes::new(),
         Some(next) => {
             let id = service.scan_id();
@@ -168,6 +207,9 @@ async fn begin_scan(
         cursor,
         as_of: Some(as_of),
         tasks: page.tasks,
+        resume: resume.unwrap_or_default().into(),
+        short_stays: page.short_stays,
+        missing: page.missing,
     }))
 }
 
@@ -203,6 +245,9 @@ async fn go_on_with_scan(
         cursor: next.map_or_else(Bytes::new, |_| encode_cursor(service, *id, page + 1)),
         as_of: Some(service.page_as_of(&scan.reading)),
         tasks: read.tasks,
+        resume: Bytes::new(),
+        short_stays: read.short_stays,
+        missing: read.missing,
     }))
 }
 
@@ -239,13 +284,18 @@ impl Page {
     fn read(scan: &Scan, actor: &Actor, after: Option<Stand>) -> Result<Self, ErrorDetail> {
         let mut page = Self::default();
         let mut room = ResponseBudget::default();
-        let mut gone_through = 0;
+        let (mut gone_through, mut may_end, mut stays) = (0, false, Vec::new());
+        let examined_max = if scan.resumable || scan.only.is_some() {
+            EXAMINED_MAX
+        } else {
+            scan.page_size
+        };
         let (mut pairs, mut fault) = (Vec::new(), None);
         let (units, day) = (scan.reading.units()?, scan.reading.day());
         scan.reading.read(|view| {
             scan.scope
                 .visit(view, units, after, |stand, person, belongs| {
-                    page.more = gone_through == scan.page_size;
+                    page.more = gone_through >= examined_max && may_end;
                     // The list of an import says what became of each of its records.
                     let is_listed = matches!(scan.scope, Scope::Import(_))
                         || !view.is_withdrawn(&person).unwrap_or_else(|it| {
@@ -257,16 +307,19 @@ impl Page {
                     let judged = decide(units, actor, Action::ScanPersons, &record);
                     // Whose stay is over is known to its office by name only, until it has been renewed or taken off.
                     let judged = judged.or_else(|denial| match stand {
-                        Stand::Task(..) if denial == Denial::OutsideArea => Ok(Fields::Identity),
+                        Stand::Task(..) | Stand::Guest(_) if denial == Denial::OutsideArea => Ok(Fields::Identity),
                         _ => Err(denial),
                     });
+                    // `resume` must not reveal the PIN of a record that the caller cannot list.
+                    may_end = !scan.resumable || judged.is_ok() || !matches!(stand, Stand::Number(_));
                     if let Ok(fields) = judged
+                        && scan.only.is_none_or(|it| it.includes(&person))
                         && belongs
                         && is_listed
                         && !page.more
                     {
                         let shown = with_fields(&person, fields);
-                        page.more = !room.takes(&shown);
+                        page.more = page.persons.len() == scan.page_size || !room.takes(&shown);
                         if !page.more {
                             page.persons.push(shown);
                             if matches!(stand, Stand::Task(task, _) if task.kind == TaskKind::MayBeDuplicate) && fields == Fields::All {
@@ -274,16 +327,28 @@ impl Page {
                             }
                             page.tasks.extend(stand.task());
                             page.ids.push(person.person);
+                            page.missing.extend(scan.only.map(|_| match fields {
+                                Fields::All => missing_items(&person),
+                                _ => MissingItems::default(),
+                            }));
+                            if let Stand::Guest(guest) = stand {
+                                stays.extend(guest.stay().map(|it| (guest.person(), it)));
+                            }
                         }
                     }
                     if !page.more {
                         gone_through += 1;
-                        page.last = Some(stand);
+                        page.last = may_end.then_some(stand).or(page.last);
                     }
                     !page.more
                 })?;
             fault.take().map_or(Ok(()), Err)
         })?;
+        for (person, stay) in stays {
+            let stay = scan.reading.read(|view| view.short_stay(person, stay))?;
+            page.short_stays
+                .extend(stay.as_ref().map(short_stay_to_wire));
+        }
         for (task, other) in pairs {
             if let Some(other) = scan.reading.read(|view| view.version(other))? {
                 page.tasks[task].other = other.whose().text();
@@ -323,6 +388,8 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
         ("unit", !request.unit.is_empty()),
         ("household", !request.household.is_empty()),
         ("due", request.due),
+        ("only", !request.only.is_empty()),
+        ("resumable", request.resumable),
         ("import_id", !request.import_id.is_empty()),
         ("tasks_by", request.tasks_by.is_some()),
         ("page_size", request.page_size != 0),

@@ -168,6 +168,8 @@ impl<S: Records> Group<'_, S> {
                     let record = record
                         .as_ref()
                         .filter(|_| stores_as_sent(&envelope.command, &transition.mutations));
+                    super::guests::stage(&self.overlay, &mut self.changes, &transition.mutations)
+                        .map_err(cannot_read)?;
                     self.carry_out(transition.mutations, record);
                     outcomes.push(transition.outcome);
                 }

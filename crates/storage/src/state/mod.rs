@@ -19,6 +19,7 @@ mod digest;
 mod examine;
 mod feed;
 mod generation;
+mod guests;
 mod inbox;
 mod install;
 mod level_zero;
@@ -44,6 +45,7 @@ pub use checkpoint::{Checkpoint, CheckpointFile, CheckpointManifest, ManifestErr
 pub use decide::{Decided, GroupBounds, decide};
 pub use digest::{DigestState, ManifestDigest};
 pub use examine::{BREACHES_TOLD_MAX, IntegrityReport, Invariant, Violation};
+pub use guests::Guest;
 pub use install::{Incoming, InstallError, InstallStep, VerifiedCheckpoint};
 pub use readers::{LONG_READS_MAX, ReadersBusy};
 pub use records::{Records, Snapshot, open};

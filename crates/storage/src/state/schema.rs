@@ -36,6 +36,7 @@
 //! | 0x68, 0x69 | indexes | anchors of access chains, daily usage | see `anchors.rs` | |
 //! | 0x78 to 0x7b | indexes | subscriptions and topics | see `feed.rs` | |
 //! | 0x60 to 0x64 | indexes | the directory and correction requests | see [`directory`] | |
+//! | 0xb8 | indexes | temporary residences and short stays by place | see `guests.rs` | |
 //! | 0x70, 0x71 | indexes | population statistics | see [`statistics`] | |
 //!
 //! Reserved: 0x03 to 0x0f further markers (roles); 0x13 cards, 0x14 requests,
@@ -54,7 +55,7 @@ use banyan_domain::{
     PinBucket, PinPage, Principal, ProvinceCode, ReformNumber, StayId, VersionNumber,
 };
 
-pub(super) use places::parse_locality;
+pub(super) use places::{day_bytes, locality_bytes, parse_locality};
 pub use places::{
     domicile_key, parse_domicile_key, parse_residents_key, parse_task_key, residents_key, task_key,
     tasks_after, tasks_until,

@@ -56,6 +56,9 @@ impl UpgradeStep {
             FeatureLevel::RELEASE_0_2 => migrate(view, position, first..migrated + 1)?,
             _ => migrate_families(view, position, first..migrated + 1)?,
         };
+        if target == FeatureLevel::RELEASE_0_3 {
+            view.migrate_guests(first..migrated + 1, &mutations, changes)?;
+        }
         for mutation in mutations {
             super::decide::stage(changes, &mutation, None);
         }

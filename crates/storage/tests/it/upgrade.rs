@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use banyan_domain::{
     CalendarDate, Command, FeatureLevel, Features, Locality, PersonId, PersonName, Place,
-    View as _, WardCode,
+    Timestamp, View as _, WardCode,
 };
-use banyan_storage::{EntryKind, StateEntry, StoreOptions, Stores, UpgradeStep};
+use banyan_storage::{EntryKind, Guest, ReadView, StateEntry, StoreOptions, Stores, UpgradeStep};
 
 use crate::fixture::{append, open, open_with, options, run};
 use crate::install::{install, transfer};
@@ -207,6 +207,40 @@ fn a_capped_node_stops_before_the_first_step_and_continues_without_the_cap() {
     );
 }
 
+/// Reads the index one entry at a time, and finds every stay from before and after the migration.
+fn assert_guests_are_indexed(view: &ReadView) {
+    let places = view.places_with_guests().unwrap();
+    let [first, last] = [1970, 2300].map(|year| CalendarDate::new(year, 1, 1).unwrap());
+    let [residents, guests] = [None, Some(first..=last)].map(|days| {
+        let next = |after| {
+            let mut found = None;
+            view.visit_guests(&places, days.as_ref(), after, |it| {
+                Ok(found.replace(it).is_some())
+            })
+            .unwrap();
+            found
+        };
+        Vec::from_iter(std::iter::successors(next(None), |it| next(Some(*it))))
+    });
+    assert!(!residents.is_empty() && !guests.is_empty());
+    for person in (1..view.counters().unwrap().next_person).map(PersonId) {
+        let record = view.version(person).unwrap().unwrap();
+        assert!(Guest::of_record(&record).is_none_or(|it| residents.contains(&it)));
+        for stay in view
+            .short_stays(person, Timestamp(i64::MAX), None, 100)
+            .unwrap()
+        {
+            assert_eq!(
+                guests
+                    .iter()
+                    .filter(|it| it.stay() == Some(stay.stay))
+                    .count(),
+                1
+            );
+        }
+    }
+}
+
 #[test]
 fn level_3_follows_level_2_and_does_not_repeat_its_migration() {
     let (directory, mut log) = (tempfile::tempdir().unwrap(), log());
@@ -226,6 +260,7 @@ fn level_3_follows_level_2_and_does_not_repeat_its_migration() {
     let view = stores.state.view().unwrap();
     let breaches = view.examine(1, |_| true).unwrap().breaches;
     assert!(breaches.is_empty(), "{breaches:?}");
+    assert_guests_are_indexed(&view);
     assert_eq!(format(directory.path()), 13);
     let checkpoint = stores.state.checkpoint().wait().unwrap();
     assert_eq!(checkpoint.manifest().format, 13);

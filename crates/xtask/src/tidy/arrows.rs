@@ -18,7 +18,8 @@ const ARROWS: &[(&str, &str)] = &[
     ("matching", ""),
     ("objects", "io"),
     ("wire", "domain"),
-    ("pki", "io topology wire"),
+    ("document", "domain wire"),
+    ("pki", "document io topology wire"),
     ("operator", "client io pki topology wire"),
     ("client", "domain wire"),
     ("import", "client domain qcvn wire"),
@@ -29,17 +30,21 @@ const ARROWS: &[(&str, &str)] = &[
     ("backup", "consensus domain objects storage wire"),
     (
         "service",
-        "abis-client backup card consensus domain objects storage topology wire",
+        "abis-client backup card consensus document domain objects storage topology wire",
     ),
     (
         "node",
         "abis-client backup consensus console domain http io objects oidc osia service storage topology wire",
     ),
     ("qcvn", "domain wire"),
+    ("reports", "domain matching qcvn wire"),
     ("http", "domain qcvn service wire"),
     ("oidc", "domain io service wire"),
     ("osia", "domain oidc service wire"),
-    ("console", "card domain import oidc service topology wire"),
+    (
+        "console",
+        "card document domain import oidc reports service topology wire",
+    ),
     ("synth", "domain import wire"),
     (
         "drill",
@@ -47,7 +52,7 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "cli",
-        "card client domain drill import io issuance matching operator pki qcvn synth topology wire",
+        "card client document domain drill import io issuance operator pki reports synth topology wire",
     ),
     (
         "bench",

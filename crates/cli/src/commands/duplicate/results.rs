@@ -1,11 +1,9 @@
 //! The text and JSON output of a duplicate scan.
 
-use banyan_matching::{Duplicates, Level, Pair};
+use banyan_reports::duplicates::{Duplicates, Histories, Identity, Level, Pair, Records, Status};
 use banyan_wire::json::AsOf;
 use serde::Serialize;
 
-use super::former_names::Histories;
-use super::records::{Identity, Records, Status};
 use crate::output::{table, text_of};
 
 #[derive(Serialize)]

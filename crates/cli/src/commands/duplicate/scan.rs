@@ -2,12 +2,11 @@
 
 use std::ops::RangeInclusive;
 
+use banyan_reports::duplicates::{self, Records};
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
 use clap::Args;
 
-use super::former_names;
-use super::records::Records;
 use super::results::Results;
 use crate::as_of;
 use crate::commands::read::ReadHere;
@@ -67,7 +66,7 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
         ..v1::GetHistoryRequest::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let mut records = Records::new();
+    let mut records = Records::default();
     let mut due_as_of = None;
     if request.province.is_empty() && request.unit.is_empty() {
         // A scan in PIN order omits persons who await a PIN. Read them first, so that one who
@@ -85,7 +84,7 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
 
     let (threshold, limit) = (arguments.threshold, arguments.max_histories);
     let (found, histories) =
-        former_names::search(&session, &history, &mut records, threshold, limit).await?;
+        duplicates::search(&session, &history, &mut records, threshold, limit).await?;
     let mut results = Results::new(&records, &found, arguments.include_dismissed);
     results.histories = histories;
     results.as_of = as_of.as_ref().map(AsOf::of);
@@ -119,15 +118,7 @@ impl Scan {
         let mut as_of = None;
         while let Some(page) = scan.next().await? {
             as_of = page.answer.as_of;
-            for person in &page.answer.persons {
-                let born = person
-                    .data
-                    .as_ref()
-                    .and_then(|data| data.birth_date.as_ref());
-                if born.is_some_and(|date| self.birth_years().contains(&date.year)) {
-                    records.add(person);
-                }
-            }
+            records.add_born_in(&self.birth_years(), &page.answer.persons);
             if records.table().records() > self.max_records {
                 let message = format!(
                     "the scan exceeds the maximum of {} records",

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::Path;
 
+use banyan_reports::Sheet;
 use banyan_wire::json::statistics::MonthlyReport;
 use banyan_wire::{csv, v1};
 use comfy_table::CellAlignment;
@@ -10,7 +11,6 @@ use tempfile::NamedTempFile;
 
 use super::Stats;
 use crate::as_of;
-use crate::commands::export::sheet::Sheet;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
@@ -19,16 +19,6 @@ use crate::session::{Session, Usual};
 
 /// The unit's code and name come before the counts.
 const TEXT_COLUMNS: usize = 2;
-
-/// Reads `yyyy-mm` or `mm/yyyy`.
-pub(super) fn parse(text: &str) -> Result<(u32, u32), &'static str> {
-    let parts = text
-        .split_once('-')
-        .or_else(|| text.split_once('/').map(|(month, year)| (year, month)));
-    parts
-        .and_then(|(year, month)| year.parse().ok().zip(month.parse().ok()))
-        .ok_or("must be yyyy-mm")
-}
 
 pub(super) async fn run(
     global: &Global,

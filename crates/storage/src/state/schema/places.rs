@@ -92,7 +92,7 @@ pub fn tasks_after(locality: &Locality) -> [u8; 11] {
 }
 
 /// The digits of each unit as a number and one more: zero is for none.
-pub(super) fn locality_bytes(locality: &Locality) -> [u8; 6] {
+pub(in crate::state) fn locality_bytes(locality: &Locality) -> [u8; 6] {
     let number = |digits: Option<&str>| digits.map_or(0, |digits| decimal(digits.as_bytes()) + 1);
     let province = number(locality.province.as_ref().map(ProvinceCode::as_str));
     let district = number(locality.district.as_ref().map(DistrictCode::as_str));
@@ -102,7 +102,7 @@ pub(super) fn locality_bytes(locality: &Locality) -> [u8; 6] {
     bytes
 }
 
-fn day_bytes(day: Option<CalendarDate>) -> [u8; 4] {
+pub(in crate::state) fn day_bytes(day: Option<CalendarDate>) -> [u8; 4] {
     day.map_or([0; 4], |day| {
         let [high, low] = day.year().to_be_bytes();
         [high, low, day.month(), day.day()]

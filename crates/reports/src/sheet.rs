@@ -1,6 +1,6 @@
 //! Rows of text, streamed to a CSV file or a workbook.
 
-use std::io::{self, BufWriter, Write as _};
+use std::io::{self, BufWriter, Cursor, Seek, Write};
 use std::path::Path;
 
 use banyan_wire::csv;
@@ -11,26 +11,44 @@ use tempfile::NamedTempFile;
 const SHEET_ROWS_MAX: u32 = 1_048_576;
 const COLUMN_WIDTH: u8 = 22;
 
-pub(crate) enum Sheet {
-    Csv(BufWriter<NamedTempFile>),
-    Xlsx(Box<Book>, NamedTempFile),
+/// Where a file is written.
+pub trait Target: Write + Seek + Send {
+    /// A folder for temporary files. Without one, personal data stays in memory.
+    fn scratch(&self) -> Option<&Path>;
 }
 
-impl Sheet {
-    pub(crate) fn csv(file: NamedTempFile, header: &[String]) -> io::Result<Self> {
+impl Target for NamedTempFile {
+    fn scratch(&self) -> Option<&Path> {
+        self.path().parent()
+    }
+}
+
+impl Target for Cursor<Vec<u8>> {
+    fn scratch(&self) -> Option<&Path> {
+        None
+    }
+}
+
+/// A table in which no text is evaluated as a formula.
+pub enum Sheet<W: Target> {
+    Csv(BufWriter<W>),
+    Xlsx(Box<Book>, W),
+}
+
+impl<W: Target> Sheet<W> {
+    pub fn csv(file: W, header: &[String]) -> io::Result<Self> {
         let mut out = BufWriter::new(file);
         // Excel reads a file as UTF-8 only if it has a byte order mark.
         write!(out, "\u{feff}{}", csv::line(header))?;
         Ok(Self::Csv(out))
     }
 
-    pub(crate) fn xlsx(file: NamedTempFile, header: &[String]) -> io::Result<Self> {
-        let folder = file.path().parent().unwrap_or(Path::new("."));
-        let book = Book::new(folder, header).map_err(io::Error::other)?;
+    pub fn xlsx(file: W, header: &[String]) -> io::Result<Self> {
+        let book = Book::new(file.scratch(), header).map_err(io::Error::other)?;
         Ok(Self::Xlsx(Box::new(book), file))
     }
 
-    pub(crate) fn add(&mut self, cells: &[String]) -> io::Result<()> {
+    pub fn add(&mut self, cells: &[String]) -> io::Result<()> {
         match self {
             Self::Csv(out) => out.write_all(csv::line(cells).as_bytes()),
             Self::Xlsx(book, _) => book.add(cells).map_err(io::Error::other),
@@ -38,7 +56,7 @@ impl Sheet {
     }
 
     /// Adds a row of texts followed by counts, which a workbook stores as numbers.
-    pub(crate) fn add_counts(&mut self, cells: &[String], texts: usize) -> io::Result<()> {
+    pub fn add_counts(&mut self, cells: &[String], texts: usize) -> io::Result<()> {
         let Self::Xlsx(book, _) = self else {
             return self.add(cells);
         };
@@ -57,7 +75,7 @@ impl Sheet {
         Ok(())
     }
 
-    pub(crate) fn finish(self) -> io::Result<NamedTempFile> {
+    pub fn finish(self) -> io::Result<W> {
         match self {
             Self::Csv(out) => Ok(out.into_inner()?),
             Self::Xlsx(mut book, mut file) => {
@@ -69,29 +87,38 @@ impl Sheet {
     }
 }
 
-/// A workbook that keeps only its last row in memory, and starts a new sheet when one is full.
-pub(crate) struct Book {
+/// A workbook that starts a new sheet when one is full.
+pub struct Book {
     workbook: Workbook,
     header: Vec<String>,
     text: Format,
     next_row: u32,
+    /// Whether only the last row is kept in memory.
+    streams: bool,
 }
 
 impl Book {
-    fn new(scratch: &Path, header: &[String]) -> Result<Self, XlsxError> {
+    fn new(scratch: Option<&Path>, header: &[String]) -> Result<Self, XlsxError> {
         let mut book = Self {
             workbook: Workbook::new(),
             header: header.to_vec(),
             text: Format::new().set_num_format("@"),
             next_row: 0,
+            streams: scratch.is_some(),
         };
-        book.workbook.set_tempdir(scratch)?;
+        if let Some(folder) = scratch {
+            book.workbook.set_tempdir(folder)?;
+        }
         book.start_sheet()?;
         Ok(book)
     }
 
     fn start_sheet(&mut self) -> Result<(), XlsxError> {
-        let sheet = self.workbook.add_worksheet_with_constant_memory()?;
+        let sheet = if self.streams {
+            self.workbook.add_worksheet_with_constant_memory()?
+        } else {
+            self.workbook.add_worksheet()
+        };
         sheet.set_freeze_panes(1, 0)?;
         let bold = self.text.clone().set_bold();
         for (column, name) in (0..).zip(&self.header) {

@@ -4,13 +4,11 @@ use std::collections::HashMap;
 use std::io;
 
 use banyan_wire::v1;
-use tempfile::NamedTempFile;
 
 use super::row::{self, Row};
 use super::sheet::Sheet;
 use super::unit_names::UnitNames;
-use crate::failure::Failure;
-use crate::session::Session;
+use crate::{Households, Target};
 
 /// Residents are sorted in batches of this size. A scan already keeps a ward together, so a batch
 /// ends between two wards, unless it has grown to twice the size.
@@ -29,21 +27,16 @@ struct Resident {
     cells: Vec<String>,
 }
 
-pub(super) struct List {
-    pub(super) units: UnitNames,
-    sheet: Sheet,
+pub(crate) struct List<W: Target> {
+    pub(crate) units: UnitNames,
+    sheet: Sheet<W>,
     header: Vec<String>,
     batch: Vec<Resident>,
-    /// The households with a member whom an office has registered. Records do not describe them.
-    registered: HashMap<u64, Vec<v1::HouseholdMember>>,
+    pub(crate) households: Households,
 }
 
-fn household_of(person: &v1::PersonVersion) -> u64 {
-    person.residence.as_ref().map_or(0, |it| it.household_id)
-}
-
-impl List {
-    pub(super) fn new(sheet: impl FnOnce(&[String]) -> io::Result<Sheet>) -> io::Result<Self> {
+impl<W: Target> List<W> {
+    pub(crate) fn new(sheet: impl FnOnce(&[String]) -> io::Result<Sheet<W>>) -> io::Result<Self> {
         let units = UnitNames::default();
         let header = Row::of(&v1::PersonVersion::default(), &units).header;
         Ok(Self {
@@ -51,40 +44,11 @@ impl List {
             sheet: sheet(&header)?,
             header,
             batch: Vec::new(),
-            registered: HashMap::new(),
+            households: Households::default(),
         })
     }
 
-    /// Reads the household of a person whom an office has registered, unless it is known.
-    pub(super) async fn learn(
-        &mut self,
-        session: &Session,
-        person: &v1::PersonVersion,
-        scan: &v1::ScanPersonsRequest,
-    ) -> Result<(), Failure> {
-        let id = household_of(person);
-        if id != 0
-            && person.data.iter().all(|it| it.household.is_none())
-            && !self.registered.contains_key(&id)
-        {
-            let request = v1::GetResidenceRequest {
-                pin: person.pin.clone(),
-                consistency: scan.consistency.clone(),
-                purpose: scan.purpose.clone(),
-                ..Default::default()
-            };
-            let read = session
-                .client
-                .residence(session.node.as_deref(), request)
-                .await?;
-            let household = read.answer.residence.and_then(|it| it.household);
-            self.registered
-                .extend(household.map(|it| (it.household_id, it.members)));
-        }
-        Ok(())
-    }
-
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         person: &v1::PersonVersion,
         data: &v1::PersonData,
@@ -98,7 +62,7 @@ impl List {
                 .unwrap_or_default(),
             relation: stated.relation(),
             number: stated.number,
-            household: household_of(person),
+            household: Households::id_of(person),
             born: data
                 .birth_date
                 .map(|date| (date.year, date.month, date.day)),
@@ -116,7 +80,7 @@ impl List {
         Ok(())
     }
 
-    pub(super) fn finish(mut self) -> io::Result<NamedTempFile> {
+    pub(crate) fn finish(mut self) -> io::Result<W> {
         self.flush()?;
         self.sheet.finish()
     }
@@ -134,7 +98,7 @@ impl List {
                 .cloned()
                 .unwrap_or_else(|| format!("#{id}"));
             let mut cells = vec![("household_number", resident.number.clone())];
-            let members = self.registered.get(&id).map_or(&[][..], Vec::as_slice);
+            let members = self.households.members(id);
             if let Some(member) = members
                 .iter()
                 .find(|it| !it.pin.is_empty() && it.pin == resident.pin)

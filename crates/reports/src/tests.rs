@@ -3,7 +3,6 @@
 use banyan_wire::v1::{self, Relation};
 use tempfile::NamedTempFile;
 
-use super::Format;
 use super::list::List;
 use super::sheet::Sheet;
 
@@ -27,7 +26,9 @@ fn resident(pin: &str, household: &str, relation: Relation, detail: &str) -> v1:
     }
 }
 
-fn write(sheet: fn(NamedTempFile, &[String]) -> std::io::Result<Sheet>) -> NamedTempFile {
+fn write(
+    sheet: fn(NamedTempFile, &[String]) -> std::io::Result<Sheet<NamedTempFile>>,
+) -> NamedTempFile {
     let mut list = List::new(|header| sheet(NamedTempFile::new()?, header)).unwrap();
     for person in [
         resident("001090000003", "10", Relation::Head, "=1+1"),
@@ -57,16 +58,4 @@ fn a_workbook_holds_only_text() {
     let sheet = std::io::read_to_string(book.by_name("xl/worksheets/sheet1.xml").unwrap()).unwrap();
     assert!(sheet.contains("<t>001090000001</t>") && sheet.contains("<t>=1+1</t>"));
     assert!(!sheet.contains("<f>") && !sheet.contains("<v>"));
-}
-
-#[test]
-fn other_extensions_mean_xml() {
-    for (name, format) in [
-        ("a.XLSX", Format::Xlsx),
-        ("a.csv", Format::Csv),
-        ("a.txt", Format::Xml),
-        ("csv", Format::Xml),
-    ] {
-        assert_eq!(Format::of(name.as_ref()), format, "{name}");
-    }
 }

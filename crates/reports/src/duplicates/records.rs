@@ -1,6 +1,7 @@
 //! The parts of person records that a duplicate scan keeps in memory.
 
 use std::collections::HashMap;
+use std::ops::RangeInclusive;
 
 use banyan_domain::FindingCode;
 use banyan_matching::{Table, person};
@@ -10,16 +11,16 @@ use serde::Serialize;
 
 /// What `duplicate report` and `duplicate merge` need to name a record.
 #[derive(Serialize)]
-pub(super) struct Identity {
-    pub(super) person_id: u64,
+pub struct Identity {
+    pub person_id: u64,
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub(super) pin: String,
-    pub(super) version: u32,
+    pub pin: String,
+    pub version: u32,
 }
 
 impl Identity {
     /// The PIN, or the record number of a person who has none.
-    pub(super) fn number(&self) -> String {
+    pub fn number(&self) -> String {
         match self.pin.as_str() {
             "" => format!("R{}", self.person_id),
             pin => pin.to_owned(),
@@ -30,13 +31,13 @@ impl Identity {
 /// How far the review of a pair has progressed.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Status {
+pub enum Status {
     New,
     Reported,
     Dismissed,
 }
 
-pub(super) struct Records {
+pub struct Records {
     table: Table,
     /// In the order of the table's records.
     identities: Vec<Identity>,
@@ -44,8 +45,8 @@ pub(super) struct Records {
     statuses: HashMap<[u64; 2], Status>,
 }
 
-impl Records {
-    pub(super) fn new() -> Self {
+impl Default for Records {
+    fn default() -> Self {
         Self {
             table: Table::new(&person::LINKED_MODEL),
             identities: Vec::new(),
@@ -53,9 +54,21 @@ impl Records {
             statuses: HashMap::new(),
         }
     }
+}
+
+impl Records {
+    /// Adds the persons who were born in these years.
+    pub fn add_born_in(&mut self, years: &RangeInclusive<u32>, persons: &[v1::PersonVersion]) {
+        for person in persons {
+            let born = person.data.as_ref().and_then(|data| data.birth_date);
+            if born.is_some_and(|date| years.contains(&date.year)) {
+                self.add(person);
+            }
+        }
+    }
 
     /// Adds a record, unless it is already present or was closed by a merge.
-    pub(super) fn add(&mut self, person: &v1::PersonVersion) {
+    fn add(&mut self, person: &v1::PersonVersion) {
         let closes = |link: &v1::Link| link.tie() == Tie::KeptRecord && link.ended.is_none();
         let Some(data) = &person.data else { return };
         // Unidentified persons all have the same placeholder for a name.
@@ -122,7 +135,7 @@ impl Records {
     }
 
     /// Adds a former or other name. Returns whether it is new to the record.
-    pub(super) fn add_name(&mut self, record: u32, name: &str) -> bool {
+    pub fn add_name(&mut self, record: u32, name: &str) -> bool {
         self.table.add_value(record, person::NAME, name)
     }
 
@@ -146,19 +159,19 @@ impl Records {
         }
     }
 
-    pub(super) fn identity(&self, record: u32) -> &Identity {
+    pub fn identity(&self, record: u32) -> &Identity {
         &self.identities[record as usize]
     }
 
-    pub(super) fn table(&self) -> &Table {
+    pub fn table(&self) -> &Table {
         &self.table
     }
 
-    pub(super) fn identities(&self, pair: [u32; 2]) -> [&Identity; 2] {
+    pub fn identities(&self, pair: [u32; 2]) -> [&Identity; 2] {
         pair.map(|record| self.identity(record))
     }
 
-    pub(super) fn status(&self, pair: [u32; 2]) -> Status {
+    pub fn status(&self, pair: [u32; 2]) -> Status {
         let ids = self.identities(pair).map(|identity| identity.person_id);
         self.statuses.get(&ids).copied().unwrap_or(Status::New)
     }
@@ -180,7 +193,7 @@ mod tests {
     #[test]
     fn only_a_family_link_makes_equal_records_two_persons() {
         for (tie, pairs) in [(Tie::MayBeSame, 1), (Tie::Spouse, 0), (Tie::Child, 0)] {
-            let mut records = Records::new();
+            let mut records = Records::default();
             for (person_id, other) in [(1, 2), (2, 1)] {
                 let data = v1::PersonData {
                     name: banyan_wire::text::split_name("Kha Văn Lực"),

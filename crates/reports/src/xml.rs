@@ -5,22 +5,23 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use banyan_qcvn::{Layout, NAMESPACE};
 use banyan_wire::v1;
-use tempfile::NamedTempFile;
 
-pub(super) struct Xml(BufWriter<NamedTempFile>);
+use crate::Target;
 
-impl Xml {
-    pub(super) fn new(file: NamedTempFile) -> io::Result<Self> {
+pub(crate) struct Xml<W: Target>(BufWriter<W>);
+
+impl<W: Target> Xml<W> {
+    pub(crate) fn new(file: W) -> io::Result<Self> {
         let mut out = BufWriter::new(file);
         out.write_all(header(0, 0).as_bytes())?;
         Ok(Self(out))
     }
 
-    pub(super) fn add(&mut self, pin: &str, data: &v1::PersonData) -> io::Result<()> {
+    pub(crate) fn add(&mut self, pin: &str, data: &v1::PersonData) -> io::Result<()> {
         writeln!(self.0, "{}", Layout::Annex.citizen(pin, data))
     }
 
-    pub(super) fn finish(mut self, count: u64, time_ms: i64) -> io::Result<NamedTempFile> {
+    pub(crate) fn finish(mut self, count: u64, time_ms: i64) -> io::Result<W> {
         writeln!(self.0, "</CongdanCollection>")?;
         self.0.rewind()?;
         self.0.write_all(header(count, time_ms).as_bytes())?;

@@ -11,30 +11,28 @@ use banyan_wire::v1;
 use serde::Serialize;
 
 use super::records::Records;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::session::Session;
+use crate::Source;
 
 /// The lowest probability at which another name could make a pair a duplicate. It is below every
 /// threshold that the command accepts.
 const PROBABILITY_MIN: f64 = 1e-4;
 
 #[derive(Default, Serialize)]
-pub(super) struct Histories {
+pub struct Histories {
     read: usize,
     /// Beyond the limit, or not permitted to the caller.
-    pub(super) unread: usize,
+    pub unread: usize,
 }
 
 /// Finds duplicates, reading at most `histories_max` histories with the settings of `request`.
-pub(super) async fn search(
-    session: &Session,
+pub async fn search<S: Source>(
+    source: &S,
     request: &v1::GetHistoryRequest,
     records: &mut Records,
     threshold: f64,
     histories_max: usize,
-) -> Result<(Duplicates, Histories), Failure> {
-    let mut found = find_duplicates(records.table(), PROBABILITY_MIN);
+) -> Result<(Duplicates, Histories), S::Error> {
+    let mut found = find(records, PROBABILITY_MIN).await;
     let wanted = possibly_renamed(records, &found);
     let (mut read, mut renamed) = (0, false);
     for &record in wanted.iter().take(histories_max) {
@@ -42,25 +40,37 @@ pub(super) async fn search(
             pin: records.identity(record).number(),
             ..request.clone()
         };
-        match names(session, request).await {
-            Ok(names) => {
-                read += 1;
-                for name in names {
-                    renamed |= records.add_name(record, &name);
-                }
+        if let Some(names) = names(source, request).await? {
+            read += 1;
+            for name in names {
+                renamed |= records.add_name(record, &name);
             }
-            Err(failure) if failure.exit == Exit::Denied => {}
-            Err(failure) => return Err(failure),
         }
     }
     if renamed {
-        found = find_duplicates(records.table(), threshold);
+        found = find(records, threshold).await;
     }
     found
         .pairs
         .retain(|pair| pair.score.probability >= threshold);
     let unread = wanted.len() - read;
     Ok((found, Histories { read, unread }))
+}
+
+/// Matching takes seconds, so it runs off the async threads.
+async fn find(records: &mut Records, threshold: f64) -> Duplicates {
+    let taken = std::mem::take(records);
+    let task =
+        tokio::task::spawn_blocking(move || (find_duplicates(taken.table(), threshold), taken));
+    match task.await.map_err(tokio::task::JoinError::try_into_panic) {
+        Ok((found, taken)) => {
+            *records = taken;
+            found
+        }
+        Err(Ok(panic)) => std::panic::resume_unwind(panic),
+        // The runtime is shutting down, and will drop this task too.
+        Err(Err(_)) => std::future::pending().await,
+    }
 }
 
 /// Returns the changed records of pairs whose names disagree, most probable first.
@@ -80,24 +90,23 @@ fn possibly_renamed(records: &Records, found: &Duplicates) -> Vec<u32> {
         .collect()
 }
 
-async fn names(
-    session: &Session,
+async fn names<S: Source>(
+    source: &S,
     mut request: v1::GetHistoryRequest,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Option<Vec<String>>, S::Error> {
     let mut names = Vec::new();
     loop {
-        let history = match &session.node {
-            Some(node) => session.client.history_from(node, request.clone()).await?,
-            None => session.client.history(request.clone()).await?,
+        let Some(history) = source.history(request.clone()).await? else {
+            return Ok(None);
         };
-        let versions = &history.answer.versions;
+        let versions = &history.versions;
         let written = versions
             .iter()
             .filter_map(|it| it.data.as_ref()?.name.as_ref());
         names.extend(written.map(full_name));
         match versions.last() {
-            Some(last) if history.answer.more => request.after_version = last.version,
-            _ => return Ok(names),
+            Some(last) if history.more => request.after_version = last.version,
+            _ => return Ok(Some(names)),
         }
     }
 }

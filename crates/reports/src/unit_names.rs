@@ -4,25 +4,22 @@ use std::collections::{BTreeSet, HashMap};
 
 use banyan_wire::v1;
 
-use crate::failure::Failure;
-use crate::session::Session;
+use crate::{Source, row};
 
 /// The most places that a node names in one answer.
 const PLACES_MAX: usize = 1000;
 
 #[derive(Default)]
-pub(super) struct UnitNames(HashMap<[String; 3], v1::PlaceUnits>);
+pub(crate) struct UnitNames(HashMap<[String; 3], v1::PlaceUnits>);
 
 impl UnitNames {
     /// Asks for the units that are not known yet. Only their codes are sent.
-    pub(super) async fn learn(
+    pub(crate) async fn learn<S: Source>(
         &mut self,
-        session: &Session,
-        places: impl Iterator<Item = &v1::Place>,
-    ) -> Result<(), Failure> {
-        let unknown = places.map(codes).filter(|it| !self.0.contains_key(it));
-        let unknown = Vec::from_iter(BTreeSet::from_iter(unknown));
-        for chunk in unknown.chunks(PLACES_MAX) {
+        source: &S,
+        persons: &[v1::PersonVersion],
+    ) -> Result<(), S::Error> {
+        for chunk in self.unknown(persons).chunks(PLACES_MAX) {
             let places = chunk
                 .iter()
                 .cloned()
@@ -39,18 +36,20 @@ impl UnitNames {
                 places: places.collect(),
                 ..v1::GetUnitsRequest::default()
             };
-            let named = session
-                .client
-                .units(session.node.as_deref(), request)
-                .await?;
-            self.0
-                .extend(chunk.iter().cloned().zip(named.answer.places));
+            let named = source.units(request).await?;
+            self.0.extend(chunk.iter().cloned().zip(named.places));
         }
         Ok(())
     }
 
+    fn unknown(&self, persons: &[v1::PersonVersion]) -> Vec<[String; 3]> {
+        let places = persons.iter().flat_map(|it| &it.data).flat_map(row::places);
+        let unknown = places.map(codes).filter(|it| !self.0.contains_key(it));
+        Vec::from_iter(BTreeSet::from_iter(unknown))
+    }
+
     /// Returns the name of one of a place's codes; empty if no list has it.
-    pub(super) fn name(&self, place: &v1::Place, code: &str) -> String {
+    pub(crate) fn name(&self, place: &v1::Place, code: &str) -> String {
         let mut units = self
             .0
             .get(&codes(place))
@@ -61,7 +60,7 @@ impl UnitNames {
     }
 
     /// Returns the units that contain a place after all reforms, smallest first.
-    pub(super) fn today(&self, place: &v1::Place) -> String {
+    pub(crate) fn today(&self, place: &v1::Place) -> String {
         let units = self
             .0
             .get(&codes(place))

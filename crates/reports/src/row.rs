@@ -10,20 +10,20 @@ use super::unit_names::UnitNames;
 
 /// Each column's name and value.
 #[derive(Default)]
-pub(super) struct Row {
-    pub(super) header: Vec<String>,
-    pub(super) cells: Vec<String>,
+pub(crate) struct Row {
+    pub(crate) header: Vec<String>,
+    pub(crate) cells: Vec<String>,
 }
 
 /// The places whose units a row names.
-pub(super) fn places(data: &v1::PersonData) -> impl Iterator<Item = &v1::Place> {
+pub(crate) fn places(data: &v1::PersonData) -> impl Iterator<Item = &v1::Place> {
     [&data.permanent_residence, &data.birth_registration_place]
         .into_iter()
         .flatten()
 }
 
 /// The household columns of a member, as the registry has them.
-pub(super) fn membership(
+pub(crate) fn membership(
     member: &v1::HouseholdMember,
     all: &[v1::HouseholdMember],
 ) -> [(&'static str, String); 4] {
@@ -50,7 +50,7 @@ pub(super) fn membership(
 }
 
 impl Row {
-    pub(super) fn of(person: &v1::PersonVersion, units: &UnitNames) -> Self {
+    pub(crate) fn of(person: &v1::PersonVersion, units: &UnitNames) -> Self {
         let data = person.data.clone().unwrap_or_default();
         let (name, household) = (
             data.name.unwrap_or_default(),

@@ -1,0 +1,39 @@
+//! The reads of exports and duplicate scans, through the client.
+
+use banyan_reports::Source;
+use banyan_wire::v1;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+
+impl Source for Session {
+    type Error = Failure;
+
+    async fn units(&self, request: v1::GetUnitsRequest) -> Result<v1::GetUnitsResponse, Failure> {
+        let read = self.client.units(self.node.as_deref(), request);
+        Ok(read.await?.answer)
+    }
+
+    async fn residence(
+        &self,
+        request: v1::GetResidenceRequest,
+    ) -> Result<v1::GetResidenceResponse, Failure> {
+        let read = self.client.residence(self.node.as_deref(), request);
+        Ok(read.await?.answer)
+    }
+
+    async fn history(
+        &self,
+        request: v1::GetHistoryRequest,
+    ) -> Result<Option<v1::GetHistoryResponse>, Failure> {
+        let read = match &self.node {
+            Some(node) => self.client.history_from(node, request).await,
+            None => self.client.history(request).await,
+        };
+        match read.map_err(Failure::from) {
+            Err(failure) if failure.exit == Exit::Denied => Ok(None),
+            read => Ok(Some(read?.answer)),
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Lists of persons and reports on a unit, for wards, provinces and the centre.
+
+mod columns;
+mod duplicates;
+mod figures;
+mod frame;
+mod lists;
+mod scan;
+
+use axum::Router;
+use axum::routing::get;
+
+use crate::{Console, Group, Link};
+
+const OFFICES: &[&str] = &["registrar", "centre"];
+
+pub(crate) const GROUP: Group = Group {
+    routes,
+    messages: include_str!("messages.txt"),
+    style: include_str!("style.css"),
+    navigation: &[
+        Link {
+            label: "report.lists",
+            path: "/console/lists",
+            roles: OFFICES,
+        },
+        Link {
+            label: "report.reports",
+            path: "/console/reports",
+            roles: OFFICES,
+        },
+    ],
+    ..Group::EMPTY
+};
+
+fn routes() -> Router<Console> {
+    Router::new()
+        .route(
+            "/console/lists",
+            get(async || crate::ui::redirect("/console/lists/residents")),
+        )
+        .route("/console/lists/{name}", get(lists::show).post(lists::show))
+        .route("/console/lists/household/{person}", get(lists::household))
+        .route(
+            "/console/reports",
+            get(figures::monthly).post(figures::monthly),
+        )
+        .route(
+            "/console/reports/quality",
+            get(figures::quality).post(figures::quality),
+        )
+        .route(
+            "/console/reports/duplicates",
+            get(duplicates::show).post(duplicates::show),
+        )
+}
