@@ -80,6 +80,7 @@ fn typed(kind: &mut Kind) -> Vec<&mut v1::Place> {
         | Kind::AppointGuardian(link) => vec![link.place.as_mut()],
         Kind::MarryForeigner(it) | Kind::RecogniseForeignParent(it) => vec![it.place.as_mut()],
         Kind::RecordUnidentifiedDeath(it) => vec![it.place.as_mut()],
+        Kind::RequestMove(request) => vec![request.place.as_mut()],
         Kind::RegisterHousehold(register) => vec![register.place.as_mut()],
         Kind::RegisterStay(register) => vec![register.place.as_mut()],
         Kind::NotifyStay(notify) => vec![notify.place.as_mut()],

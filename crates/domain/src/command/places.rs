@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::moves::Destination;
 use crate::{CalendarDate, Command, Envelope, PersonData, Place, UnitsOn};
 
 impl Envelope {
@@ -36,6 +37,10 @@ impl Envelope {
             Command::NameForeigner(it) => (None, vec![&mut it.place]),
             Command::LinkPersons(it) => (None, vec![&mut it.place]),
             Command::RegisterHousehold(it) => (None, Vec::from_iter(&mut it.place)),
+            Command::RequestMove(it) => match &mut it.destination {
+                Destination::NewHousehold(to) | Destination::Temporary(to, _) => (None, vec![to]),
+                Destination::HouseholdOf(_) => return None,
+            },
             Command::RegisterStay(it) => (None, vec![&mut it.place]),
             Command::NotifyStay(it) => (None, vec![&mut it.place]),
             _ => return None,

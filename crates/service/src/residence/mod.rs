@@ -2,4 +2,5 @@
 
 pub(crate) mod counts;
 pub(crate) mod lookup;
+pub(crate) mod moves;
 mod quality;
