@@ -298,7 +298,7 @@ pub(super) async fn change(
         fields = ["id", "expected_version"].map(Field::hidden).into();
         title = format!("entry_action.{action}");
         about = html! {
-            section.card.narrow { h2 { (name(&entry)) } @if action == "approve" { (facts(&page, rows(&page, version, &related))) } }
+            section.card { h2 { (name(&entry)) } @if action == "approve" { (facts(&page, rows(&page, version, &related))) } }
             (proposal(&page, version, &related))
         };
         match action.as_str() {

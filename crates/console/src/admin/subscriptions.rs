@@ -159,7 +159,7 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, mut input: Inpu
         None => return Ok(ui::redirect(PATH)),
     };
     let about =
-        html! { @if let Some(it) = found { .card.narrow { (facts(&page, describe(&page, it))) } } };
+        html! { @if let Some(it) = found { .card { (facts(&page, describe(&page, it))) } } };
     let mut form = form(&page, &format!("admin.subscriptions.{path}"), fields, about);
     if matches!(action, Action::Remove | Action::Skip) {
         form = form.danger();

@@ -81,7 +81,20 @@ fn names(page: &Page, reform: &ReformUnits) -> Vec<String> {
 }
 
 pub(super) fn describe(page: &Page, reform: &ReformUnits) -> String {
-    let names = names(page, reform);
+    let mut names = names(page, reform);
+    if let ([it], [name]) = (&reform.units[..], &mut names[..]) {
+        let others = it.heir_of.iter().filter(|unit| **unit != it.unit);
+        for (key, units) in [
+            ("admin.takes_in", Vec::from_iter(others)),
+            ("admin.split_from", Vec::from_iter(&it.part_of)),
+            ("admin.placed_under", vec![&it.above]),
+        ] {
+            let units = ui::join(", ", units.into_iter().map(|unit| page.unit_name(unit)));
+            if !units.is_empty() {
+                *name = page.tf(key, &[&*name, &units]);
+            }
+        }
+    }
     let first = ui::join("; ", names.iter().take(NAMES_SHOWN));
     match names.len().saturating_sub(NAMES_SHOWN) {
         0 => first,
@@ -138,7 +151,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
                 ul.unit-list { @for (code, name) in parts { li { a href={ "?unit=" (code) } { (name) } } } }
             }
         }
-        @if let Some(decisions) = decisions { h2 { (page.t("admin.reforms")) } (decisions) }
+        @if let Some(decisions) = decisions { (decisions) }
     };
     Ok(frame(&page, &input, "admin.units", body))
 }

@@ -169,7 +169,7 @@ impl Subject {
             ]);
         }
         html! {
-            section.card.narrow {
+            section.card {
                 h2 { (person::link(person)) " " (person::status(page, person)) }
                 (person::recorded(rows.into_iter().map(|(key, value)| (page.t(key), value)).collect()))
             }
@@ -181,7 +181,7 @@ fn ask(page: &Page, job: &Job, input: &Input, problem: Option<&str>) -> Response
     let field = Field::digits("pin", "field.pin").hint("job.whose_hint");
     let body = html! {
         (help(page, job))
-        form.card.narrow method="post" action={ "/console/counter/" (job.path) } autocomplete="off" {
+        form.card method="post" action={ "/console/counter/" (job.path) } autocomplete="off" {
             (field.render(page, input, problem.map(|key| page.t(key))))
             .actions {
                 button.button { (page.t("form.continue")) }

@@ -30,9 +30,8 @@ async function startReceiver(t, cluster) {
 test("administration", async (t) => {
   const cluster = await startCluster(t);
   const { server, url } = await startReceiver(t, cluster);
-  for (const [name, role] of [["minh@central", "centre"], ["hoa@tax", "agency"]]) {
-    await cluster.banyan("pki", "issue", name, "--role", role, "--dir", "cluster/pki");
-  }
+  await cluster.banyan("pki", "issue", "hoa@tax", "--role", "agency", "--dir", "cluster/pki");
+  cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki", "contexts.toml");
   const centre = await cluster.open("centre@central");
   const open = (path) => centre.goto(`/console/admin/${path}`);
   const look = async (name, page = centre) => {
@@ -92,7 +91,7 @@ test("administration", async (t) => {
     await officer("an@audit", "Auditor", { "entry.officer.subject": "an-1" });
     assert.equal(await centre.getByText("Approve the account").count(), 0);
     await look("officer");
-    const second = await cluster.open("minh@central");
+    const second = await cluster.open("reviewer@central");
     await second.goto("/console/admin");
     await look("officers", second);
     await follow(second, "an@audit");

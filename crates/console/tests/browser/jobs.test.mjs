@@ -34,7 +34,7 @@ test("the counter's less frequent jobs", async (t) => {
   await writeFile(join(cluster.scratch, "forms.csv"), FORMS);
   await cluster.banyan("--as", "centre@central", "import", "forms.csv", "--pin-later");
   await cluster.banyan("pki", "issue", "lan@ward", "--area", "00001", "--dir", "cluster/pki");
-  await cluster.banyan("pki", "issue", "minh@central", "--role", "centre", "--dir", "cluster/pki");
+  cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki", "contexts.toml");
   const ward = await cluster.open("lan@ward");
   const province = await cluster.open("registrar@central");
   const centre = await cluster.open("centre@central");
@@ -145,7 +145,7 @@ test("the counter's less frequent jobs", async (t) => {
     const versions = [];
     for (const pin of [WOMAN, DOUBLE]) versions.push((await state(pin)).match(/"version":(\d+)/)[1]);
     await cluster.banyan(
-      "--as", "minh@central", "duplicate", "merge", WOMAN, DOUBLE, "--document", "G-1",
+      "--as", "reviewer@central", "duplicate", "merge", WOMAN, DOUBLE, "--document", "G-1",
       "--expected-version", versions[0], "--other-version", versions[1], "--reason", reason,
       "--office", "C06",
     );
