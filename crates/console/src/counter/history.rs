@@ -71,7 +71,9 @@ fn provenance(page: &Page, version: &v1::PersonVersion) -> Markup {
         h2 { (page.label("command", &source.command)) " " span.tag { (page.tf("counter.version", &[&version.version])) } }
         p.muted { (source_line(page, version)) }
         @if version.since.is_some() { p { (page.t("counter.effective")) ": " (ui::date(version.since.as_ref())) } }
-        @if !source.reason.is_empty() { p { (page.t("field.reason")) ": " (source.reason) } }
+        @if let Some(id) = source.reason.strip_prefix("import ").filter(|_| source.command == "RegisterPerson") {
+            p { a href={ "/console/import/" (id) } { (page.t("import.source")) } }
+        } @else if !source.reason.is_empty() { p { (page.t("field.reason")) ": " (source.reason) } }
     }
 }
 

@@ -75,6 +75,7 @@ pub(super) async fn form(
     if is_large || records.is_empty() {
         return Ok(ui::redirect(&super::path(&id)));
     }
+    input.suggest("document.kind", v1::DocumentKind::AuthorityDecision as i32);
     let mut fields = vec![Field::text("reason", "field.reason")];
     fields.extend(source_fields(&page, step.command, &mut input));
     let intro = html! { p.lead { (page.t(step.lead)) } (list::requests(&records)) };
