@@ -9,7 +9,7 @@ use crate::failure::Failure;
 use crate::global::Global;
 
 /// Where a local cluster leaves its contexts unless told otherwise.
-const DEMO_CONTEXTS: &str = "target/demo/contexts.toml";
+pub(crate) const DEMO_CONTEXTS: &str = "target/demo/contexts.toml";
 
 /// A client that acts as one principal.
 pub(crate) struct Session {

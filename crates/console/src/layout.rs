@@ -61,7 +61,7 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
         footer.site {
             .container {
                 span { @if let Some(as_of) = as_of.filter(|_| !is_citizen) { (freshness(page, as_of)) } }
-                span { "Banyan " (banyan_service::VERSION) " · " (page.service().facts.name) }
+                span { "Banyan " (banyan_service::VERSION) @if page.actor().citizen().is_none() { " · " (page.service().facts.name) } }
             }
         }
     };

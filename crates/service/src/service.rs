@@ -93,6 +93,7 @@ pub struct Service {
     pub(crate) shipping: Arc<Shipping>,
     pub(crate) images: Option<Arc<Objects>>,
     pub(crate) signer: Option<Arc<dyn crate::confirmation::NodeSigner>>,
+    pub(crate) documents: Arc<crate::documents::Documents>,
     pub(crate) drill_reports: Option<Arc<std::path::Path>>,
     pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
     pub(crate) jobs: Arc<crate::jobs::board::Board>,
@@ -135,6 +136,7 @@ impl Service {
             images: images.map(Arc::new),
             backups: None,
             signer: None,
+            documents: Arc::default(),
             drill_reports: None,
         }
     }

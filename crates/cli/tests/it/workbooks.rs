@@ -228,9 +228,17 @@ async fn a_node_survives_crafted_workbooks_and_drops_abandoned_ones() {
 
     for (file, language, expected) in [
         ("brackets.xlsx", "en", "has a cell format"),
-        ("brackets.xlsx", "vi", "<p>Bảng tính có định dạng ô"),
+        (
+            "brackets.xlsx",
+            "vi",
+            "Không đọc được tệp. Bảng tính có định dạng ô",
+        ),
         ("styles.xlsx", "en", "too much memory"),
-        ("styles.xlsx", "vi", "<p>Bảng tính cần quá nhiều bộ nhớ"),
+        (
+            "styles.xlsx",
+            "vi",
+            "Không đọc được tệp. Bảng tính cần quá nhiều bộ nhớ",
+        ),
         ("valid.xlsx", "en", "First 1 of 1 rows"),
     ] {
         let (_, _, page) = send(upload(file, language));

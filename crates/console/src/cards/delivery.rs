@@ -61,10 +61,8 @@ async fn deliver(
     mut files: BTreeMap<String, Bytes>,
 ) -> Result<bool, ErrorDetail> {
     if files.values().map(Bytes::len).sum::<usize>() > IMAGE_BYTES_PER_CALL {
-        return Err(ErrorDetail::new(
-            Code::InvalidFields,
-            page.t("biometrics.too_large"),
-        ));
+        let detail = ErrorDetail::new(Code::InvalidFields, "the prints are too large");
+        return Err(detail.because("console.prints_too_large", &[]));
     }
     let serial = input.digits("serial").parse().unwrap_or(0);
     let images = fingers(card).filter_map(|it| {

@@ -36,7 +36,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
                 .card { ol.timeline.visits { @for reads in listed.records.chunk_by(is_same_visit) { (visit(&page, reads)) } } }
             }
             @if !listed.cursor.is_empty() {
-                form.actions { button.button.secondary name="cursor" value=(listed.cursor) { (page.t("audit.older")) } }
+                form.actions { button.button.secondary name="cursor" value=(listed.cursor) { (page.t("portal.earlier")) } }
             }
         }
     };
@@ -83,7 +83,7 @@ fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
         li {
             h2 { (title(EntryKind::Organisation, &last.organisation).unwrap_or_else(role)) }
             p.hint { (ui::time(last.time_ms)) }
-            p { (page.tf("portal.saw", &[&ui::join(", ", seen)])) }
+            p { (page.tf("portal.saw", &[&ui::join("; ", seen)])) }
             @if last.operation.ends_with("Document") {
                 @let kind = last.released.iter().chain(&last.checked).find_map(|it| crate::documents::title(page.language, it));
                 p { (kind.unwrap_or(page.t("documents.of_relative"))) " " (last.case_number) }

@@ -34,7 +34,7 @@ test("a card and its holder", async (t) => {
 
   /** Types a code of the first card as a scanner does, and returns the verdict. */
   const scanCard = async (page, file) => {
-    const [folder] = await readdir(join(cluster.scratch, "packages"));
+    const folder = (await readdir(join(cluster.scratch, "packages"))).find(Number);
     const text = await readFile(join(cluster.scratch, "packages", folder, file), "utf8");
     await follow(page, "Today");
     await page.focus("#query");
@@ -137,7 +137,7 @@ test("a card and its holder", async (t) => {
     await shows(citizen, /National centre\s+.*\s+Viewed: .*\s+Purpose: card production/);
     assert.doesNotMatch(await citizen.innerText("main"), /@central/);
     await inspectBoth(citizen, "portal-accesses");
-    for (const path of ["cards", "cards/1", "cards/1/images/100", "verify", "audit", "cluster"]) {
+    for (const path of ["cards", "cards/1", "cards/1/images/100", "start", "audit", "cluster"]) {
       assert.equal((await citizen.goto(`/console/${path}`)).status(), 403, path);
     }
   });

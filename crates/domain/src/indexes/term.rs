@@ -99,7 +99,7 @@ impl Term {
     }
 
     /// The records that named this PIN while they were not linked to its holder.
-    pub(crate) fn of_named(pin: Pin) -> Self {
+    pub fn of_named(pin: Pin) -> Self {
         Self(hash(&["named", pin.as_str()]))
     }
 

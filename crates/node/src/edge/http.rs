@@ -211,6 +211,8 @@ fn router(edge: Edge) -> Router {
         .route("/metrics", get(page(Edge::scrape)))
         .route("/api/v1/{*operation}", any(adapt))
         .route("/osia/{*operation}", any(adapt))
+        .route("/verify", get(adapt).post(adapt))
+        .route("/verify/keys.json", get(adapt))
         .route("/console", any(adapt))
         .route("/console/", any(adapt))
         .route("/console/{*page}", any(adapt))

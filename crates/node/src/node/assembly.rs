@@ -184,6 +184,7 @@ impl Node {
         let service = service.with_backups(started.backups.agent());
         let service = service
             .with_signer(Arc::clone(&started.certificates))
+            .with_documents(started.config.documents.clone())
             .with_body_budget(started.config.storage().request_buffers.0 as usize)
             .with_matcher(matcher.map(Arc::new))
             .with_webhooks(

@@ -13,7 +13,7 @@ use super::cards::image_store;
 #[test]
 fn scans_are_stored_before_their_command_repaired_collected_and_withdrawn() {
     let (config, [one, two]) = image_store();
-    let api = Api::start(1, &config);
+    let api = Api::start(3, &config);
     let form = json!({"data": data("An", "1990-01-01", "male", &vinh())});
     let pin = api.accepts(CENTRE, "register_person", form)["pin"].clone();
     let mut content = generated(1)[13].content.to_vec();

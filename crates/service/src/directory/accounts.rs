@@ -134,6 +134,7 @@ impl Service {
             },
             Method::GetResidence(request) => &request.pin,
             Method::GetCards(request) => &request.pin,
+            Method::IssueDocument(request) => &request.pin,
             Method::IssueConfirmation(request) => &request.pin,
             Method::ListCorrections(request) if !request.pin.is_empty() => &request.pin,
             Method::Submit(request) => {

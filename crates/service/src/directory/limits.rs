@@ -25,7 +25,7 @@ pub(crate) fn day_of(time_ms: i64) -> u32 {
 }
 
 /// Counters that restart with each window of `LENGTH_MS`, in Viet Nam's time.
-pub(super) struct Windowed<K, V, const LENGTH_MS: i64>(Mutex<(i64, BTreeMap<K, V>)>);
+pub(crate) struct Windowed<K, V, const LENGTH_MS: i64>(Mutex<(i64, BTreeMap<K, V>)>);
 
 impl<K, V, const LENGTH_MS: i64> Default for Windowed<K, V, LENGTH_MS> {
     fn default() -> Self {
@@ -35,7 +35,7 @@ impl<K, V, const LENGTH_MS: i64> Default for Windowed<K, V, LENGTH_MS> {
 
 impl<K: Ord, V: Default, const LENGTH_MS: i64> Windowed<K, V, LENGTH_MS> {
     /// Passes a counter and the rest of its window to `update`.
-    pub(super) fn with<T>(
+    pub(crate) fn with<T>(
         &self,
         key: K,
         now_ms: i64,
