@@ -237,3 +237,16 @@ pub(crate) fn related<'a>(
     };
     ui::join("\n", persons.into_iter().map(line))
 }
+
+/// `before` without the household from its form, if `after` replaces that with a registered one.
+pub(crate) fn comparable(
+    before: &v1::PersonVersion,
+    after: &v1::PersonVersion,
+) -> v1::PersonVersion {
+    let mut compared = before.clone();
+    if let (Some(old), Some(new)) = (&mut compared.data, &after.data) {
+        old.household
+            .take_if(|_| new.household.is_none() && after.residence.is_some());
+    }
+    compared
+}

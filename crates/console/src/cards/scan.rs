@@ -132,6 +132,7 @@ fn banner(page: &Page, tone: &str, heading: &str, content: Markup) -> Markup {
 /// The person whose number is on the card, with nothing that could pass for a second verdict.
 async fn holder(page: &Page, pin: String, card: u64) -> Option<Markup> {
     let holder = page.look_up(&pin).await.ok()??;
+    let has_other_number = holder.pin != pin;
     let (is_ours, mut scanned) = (holder.withheld.is_empty(), None);
     if is_ours && card != 0 {
         let request = v1::GetCardsRequest {
@@ -161,6 +162,7 @@ async fn holder(page: &Page, pin: String, card: u64) -> Option<Markup> {
         section.card.holder {
             div {
                 h2 { (page.t("verdict.holder")) }
+                @if has_other_number { p.notice.warn { (page.t("verdict.other_number")) } }
                 (person::recorded(rows))
                 @if is_ours {
                     .actions {

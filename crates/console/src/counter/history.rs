@@ -67,8 +67,12 @@ pub(super) async fn read(
 
 fn provenance(page: &Page, version: &v1::PersonVersion) -> Markup {
     let source = version.provenance.clone().unwrap_or_default();
+    let title = match source.command.as_str() {
+        "RegisterPerson" if version.version > 1 => page.t("counter.linked_by_form"),
+        command => page.label("command", command),
+    };
     html! {
-        h2 { (page.label("command", &source.command)) " " span.tag { (page.tf("counter.version", &[&version.version])) } }
+        h2 { (title) " " span.tag { (page.tf("counter.version", &[&version.version])) } }
         p.muted { (source_line(page, version)) }
         @if version.since.is_some() { p { (page.t("counter.effective")) ": " (ui::date(version.since.as_ref())) } }
         @if let Some(id) = source.reason.strip_prefix("import ").filter(|_| source.command == "RegisterPerson") {
@@ -84,11 +88,15 @@ pub(super) fn source_line(page: &Page, version: &v1::PersonVersion) -> String {
     };
     let document = source.document.clone().unwrap_or_default();
     let kind = word(page, document.kind().as_str_name());
+    // An API caller chooses its office code, but not its area.
+    let mut office = page.office_name(&source.office);
+    if !source.area.is_empty() && source.area != source.office {
+        office = format!("{}, {office}", page.unit_name(&source.area));
+    }
     format!(
-        "{} · {} ({}) · {kind} {}",
+        "{} · {} ({office}) · {kind} {}",
         ui::time(source.time_ms),
         source.principal,
-        page.office_name(&source.office),
         document.number
     )
 }
@@ -99,7 +107,7 @@ pub(super) fn differences(
     before: &v1::PersonVersion,
     after: &v1::PersonVersion,
 ) -> Markup {
-    let changed: Vec<_> = rows(page, before)
+    let changed: Vec<_> = rows(page, &person::comparable(before, after))
         .into_iter()
         .zip(rows(page, after))
         .filter(|(old, new)| old != new)

@@ -45,7 +45,11 @@ pub(super) async fn details(
     residence: &v1::PersonResidence,
 ) -> Result<Markup, ErrorDetail> {
     let relatives = family::read(page, subject, residence).await?;
-    let data = subject.data.clone().unwrap_or_default();
+    let mut data = subject.data.clone().unwrap_or_default();
+    // The table of members is current. The head on the form may have died or been renumbered.
+    if let (Some(on_form), Some(_)) = (&mut data.household, &residence.household) {
+        on_form.head = None;
+    }
     Ok(html! {
         (section(page, "counter.personal", person::personal(page, &data), html! {}))
         (family::render(page, subject, &relatives))
