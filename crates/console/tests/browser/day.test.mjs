@@ -74,7 +74,9 @@ test("a ward's day", async (t) => {
     await follow(ward, "Nhập vào hộ gia đình");
     await fill(ward, { other_pin: FATHER, relation: "Con", consented: true });
     await save(ward, { "document.number": "CT-1" });
-    await search(FATHER);
+    await search(pin);
+    // The new address outdates the first notice.
+    papers.notice = await print(ward, "pin-notice");
     await shows(ward, /Thành viên trong hộ[^]*Trần Bảo Ngọc\s+Con/);
     await inspect(ward, "day-record");
   });
@@ -117,6 +119,7 @@ test("a ward's day", async (t) => {
     await follow(ward, "Báo mất thẻ");
     await save(ward);
     await follow(ward, "Tiếp nhận hồ sơ cấp thẻ");
+    await ward.getByLabel("Số phiếu đề nghị").fill("CC-1");
     await save(ward);
     assert.match((await print(ward, "card-receipt")).text, /Lê Thị Hòa/);
     await search(CARD_CODE);
