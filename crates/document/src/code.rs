@@ -88,13 +88,18 @@ pub struct Verified {
     pub is_key_revoked: bool,
 }
 
+fn may_be_dropped(name: &str, value: &str) -> bool {
+    value.len() > LONG_FACT_BYTES && !["name", "under_review"].contains(&name)
+}
+
 impl Claims {
     /// Drops the longest facts until the code is easy to scan, and signs the rest.
     pub fn sign(&mut self, key: &SigningKey) -> Result<String, KeyError> {
         while json(self).len() > PAYLOAD_BYTES_MAX {
-            let long = self.facts.iter().filter(|(name, value)| {
-                value.len() > LONG_FACT_BYTES && !["name", "under_review"].contains(&name.as_str())
-            });
+            let long = self
+                .facts
+                .iter()
+                .filter(|(name, value)| may_be_dropped(name, value));
             let Some(name) = long.max_by_key(|it| it.1.len()).map(|it| it.0.clone()) else {
                 break;
             };
@@ -115,14 +120,24 @@ impl Claims {
     }
 
     pub fn is_expired(&self, now: Timestamp) -> bool {
+        let [issued, today] = [self.issued(), now].map(CalendarDate::in_viet_nam);
+        let term = Kind::find(&self.kind).and_then(|kind| kind.valid_days);
         self.exp.is_some_and(|exp| now.get() / 1_000 >= exp)
+            || term.is_some_and(|days| today > issued.days_later(days))
     }
 
     /// Whether these are the printed facts. Those in the code are compared too, so that a stolen
-    /// key cannot put false ones beside a true digest.
+    /// key cannot put false ones beside a true digest, or leave out a death.
     pub fn states(&self, facts: &[DocumentFact]) -> bool {
         let is_among = |fact| facts.iter().any(|it| (&it.name, &it.value) == fact);
-        self.digest == digest(&self.jti, facts) && self.facts.iter().all(is_among)
+        let is_left_out = |it: &DocumentFact| {
+            Kind::find(&self.kind).is_some_and(|kind| kind.signs(&it.name))
+                && !self.facts.contains_key(&it.name)
+                && !may_be_dropped(&it.name, &it.value)
+        };
+        self.digest == digest(&self.jti, facts)
+            && self.facts.iter().all(is_among)
+            && !facts.iter().any(is_left_out)
     }
 
     /// The document with the facts that the code carries.

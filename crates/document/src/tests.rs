@@ -132,3 +132,16 @@ fn everything_has_words_in_both_languages() {
     assert_eq!(Vietnamese.value("death_date", "2026-03-02"), "02/03/2026");
     assert_eq!(English.value("religion", "77"), "Not recorded");
 }
+
+#[test]
+fn a_code_cannot_leave_out_a_fact_or_its_expiry() {
+    let mut claims = claims();
+    claims.facts.clear();
+    assert!(!claims.states(&facts("Lô Thị An", "00")));
+    claims.exp = None;
+    let end = (NEW_YEAR + 30 * 86_400) * 1_000;
+    assert_eq!(
+        [-1, 0].map(|ms| claims.is_expired(Timestamp(end + ms))),
+        [false, true]
+    );
+}

@@ -193,6 +193,14 @@ fn ask(page: &Page, job: &Job, input: &Input, problem: Option<&str>) -> Response
 }
 
 pub(super) fn help(page: &Page, job: &Job) -> Markup {
+    if !page.service().has_level_three() {
+        if job.command.metadata().level >= banyan_domain::FeatureLevel::RELEASE_0_3 {
+            return html! { p.notice.warn { (page.t("FEATURE_NOT_ENABLED")) } };
+        }
+        if matches!(job.path, "household" | "join" | "stay") {
+            return html! { p.notice.warn { (page.t("job.moves_need_upgrade")) } };
+        }
+    }
     html! { @if let Some(help) = page.language.find(&format!("counter.help.{}", job.path)) { p.lead { (help) } } }
 }
 

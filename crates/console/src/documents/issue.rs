@@ -131,3 +131,9 @@ pub(super) async fn download(page: Page, Path((person, kind)): Path<(u64, String
     ];
     Ok((headers, issued.pdf).into_response())
 }
+
+pub(super) async fn own_residence(page: Page) -> Reply {
+    page.require(&["citizen"])?;
+    let own = page.actor().citizen().ok_or(Failure::NotFound)?.get();
+    download(page, Path((own, "residence".into()))).await
+}

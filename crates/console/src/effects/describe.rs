@@ -81,6 +81,13 @@ impl Writer<'_> {
             .map(named)
     }
 
+    /// Whether a death or voiding already explains a lapse, so that other movers need no mention.
+    fn lapses_by_status(&self) -> bool {
+        let status = |it: &Option<v1::PersonVersion>| it.as_ref().map(|it| it.life_status);
+        let mut records = self.effects.records.iter();
+        records.any(|it| it.move_lapses && status(&it.before) != status(&it.after))
+    }
+
     fn record(&mut self, effect: &v1::RecordEffect) {
         let (page, Some(before), Some(after)) = (self.page, &effect.before, &effect.after) else {
             return;
@@ -90,7 +97,10 @@ impl Writer<'_> {
         let steps = [
             ("effects.dead", status == Some(LifeStatus::Deceased)),
             ("effects.missing", status == Some(LifeStatus::Missing)),
-            ("effects.move_lapses", effect.move_lapses),
+            (
+                "effects.move_lapses",
+                effect.move_lapses && (status.is_some() || !self.lapses_by_status()),
+            ),
             ("effects.voided", status == Some(LifeStatus::Voided)),
             (
                 "effects.elsewhere",
@@ -115,12 +125,7 @@ impl Writer<'_> {
             "" => page.t("effects.empty").to_owned(),
             _ => text.replace('\n', "; "),
         };
-        // A registered household replaces what a form said of it. Nobody loses their head by that.
-        let mut compared = before.clone();
-        if let (Some(old), Some(new)) = (&mut compared.data, &after.data) {
-            old.household
-                .take_if(|_| new.household.is_none() && after.residence.is_some());
-        }
+        let compared = person::comparable(before, after);
         for ((label, old), (_, new)) in person::rows(page, &compared)
             .into_iter()
             .zip(person::rows(page, after))

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use banyan_import::table::write_workbook;
 
 use super::columns::assigned;
-use super::upload::{Source, Stop};
+use super::upload::{ROWS_MAX, Source, Stop};
 use crate::counter::OFFICES;
 use crate::download::{File, send, unwritable};
 use crate::i18n::Language;
@@ -89,6 +89,10 @@ pub(super) fn rejects(
     let refusal = heading(source.language, "refusal");
     // The file may itself be such a workbook.
     header.pop_if(|it| *it == refusal);
+    // Every row is padded to the header's width, so a small file can ask for many cells.
+    if (reasons.len() * header.len().max(200)) as u64 > ROWS_MAX * 200 {
+        return Err(source.language.t("import.too_many_cells").to_owned());
+    }
     let mut rows = Vec::new();
     for (line, reason) in reasons {
         let mut cells = reader.cells_at(line).map_err(|it| source.explain(it))?;

@@ -54,7 +54,8 @@ pub(super) fn linked_since(dead: &PersonVersion) -> bool {
     let Some(date) = died(dead) else {
         return false;
     };
-    let mut links = dead.links.iter();
+    // A marriage from forms has the date of a form, not that of the wedding.
+    let mut links = dead.links.iter().filter(|link| !link.from_forms);
     links.any(|link| {
         link.tie.ends_with_life() && !link.is_void() && date.certainly_before(link.since.into())
     })

@@ -292,7 +292,9 @@ fn build(
         encryption: raw
             .encryption
             .and_then(|it| it.read(file, data_dir.as_deref()?, reader)),
-        documents: raw.documents.read(tls_dir.clone().unwrap_or_default(), reader),
+        documents: raw
+            .documents
+            .read(tls_dir.clone().unwrap_or_default(), reader),
         checks: raw.checks.read(reader),
         backup_schedule: raw
             .backup

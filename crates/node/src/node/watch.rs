@@ -44,7 +44,7 @@ pub(super) fn serves(health: &Health) -> Result<Serves, &'static str> {
 }
 
 /// The names under which health is asked for: the service's, and none, which is the whole node's.
-const HEALTH_NAMES: [&str; 17] = [
+const HEALTH_NAMES: [&str; 18] = [
     <RegistryServer<RegistryService> as NamedService>::NAME,
     banyan_wire::v1::cards_server::SERVICE_NAME,
     banyan_wire::v1::access_log_server::SERVICE_NAME,
@@ -53,6 +53,7 @@ const HEALTH_NAMES: [&str; 17] = [
     banyan_wire::v1::drafts_server::SERVICE_NAME,
     banyan_wire::v1::statistics_server::SERVICE_NAME,
     banyan_wire::v1::confirmations_server::SERVICE_NAME,
+    banyan_wire::v1::attachments_server::SERVICE_NAME,
     banyan_wire::v1::documents_server::SERVICE_NAME,
     banyan_wire::v1::cluster_overview_server::SERVICE_NAME,
     banyan_wire::v1::cluster_admin_server::SERVICE_NAME,

@@ -302,3 +302,14 @@ fn a_cut_off_node_issues_nothing_and_calls_nothing_valid() {
         503
     );
 }
+
+#[test]
+fn a_deleted_person_has_no_valid_document() {
+    let api = Api::start(1, "");
+    let pin = adult(&api, "An", "female", json!({}));
+    let notice = issue(&api, "pin-notice", &pin);
+    let deletion = "DELETE /osia/pr/v1/persons/R1?transactionId=1";
+    assert_eq!(api.call(0, CENTRE, deletion, &json!({})).0, 204);
+    assert_eq!(validity(&api, &notice), "outdated");
+    refuses(&api, "pin-notice", &pin, "closed");
+}

@@ -540,6 +540,8 @@ fn the_required_fields_of_each_command_are_those_that_the_service_demands() {
         for fault in response["faults"].as_array().into_iter().flatten() {
             let field = fault["field"].as_str().unwrap().split('.').next().unwrap();
             let is_known = format!("{alternatives} document legal_basis").contains(field);
+            // A confirmation shares this message and needs no reason.
+            let is_known = is_known || name.contains("AnswerMove") && field == "reason";
             if !is_known && !required.contains(&format!("\"{field}\"")) {
                 wrong.push(format!("{kind}.{field}"));
             }

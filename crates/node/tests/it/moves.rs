@@ -41,4 +41,14 @@ fn only_its_wards_see_a_request_and_a_cursor_outlives_its_answer() {
     );
     let count = |name| list(WARD, json!({"list": name, "count_only": true}))["total"].clone();
     assert_eq!(["to_confirm", "waiting", "answered"].map(count), [0, 2, 1]);
+
+    api.accepts(
+        HOME,
+        "refuse_move",
+        json!({"pin": pins[0], "number": 1, "reason": "Unknown"}),
+    );
+    for (who, sees_home) in [(WARD, false), (HOME, true)] {
+        let closed = &list(who, json!({"number": 1}))["moves"][0]["closed"];
+        assert_eq!(closed["principal"] == "home", sees_home, "{who}");
+    }
 }

@@ -129,7 +129,8 @@ const IMPERSONAL: &str = "office legal_basis document reform_units configure_car
 
 /// Removes times, log positions and the numbers that the registry draws.
 fn comparable(value: &mut Value) {
-    const DRAWN: &str = "as_of position term token time key cursor pin stay card idempotency_key";
+    const DRAWN: &str =
+        "as_of position term token time key key_set cursor pin stay card idempotency_key";
     match value {
         Value::Object(members) => {
             members.retain(|name, _| !DRAWN.split(' ').any(|it| it == name));

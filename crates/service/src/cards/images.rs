@@ -36,6 +36,7 @@ pub(crate) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
             Code::ImageStoreUnavailable,
             "the leader has no [images] configuration",
         )
+        .because("images.not_configured", &[])
     };
     service.images.as_deref().ok_or_else(missing)
 }

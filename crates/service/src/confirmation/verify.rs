@@ -2,6 +2,7 @@
 //! statement; any other result discloses no data.
 
 use banyan_document::{Invalid, Subject};
+use banyan_domain::drafts::DraftView as _;
 use banyan_domain::{CalendarDate, PersonId, Timestamp, View as _};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity as Validity, ErrorDetail};
@@ -101,9 +102,9 @@ fn current(
     issued: Timestamp,
 ) -> Result<Option<Statement>, ErrorDetail> {
     let (issued, today) = (CalendarDate::in_viet_nam(issued), today(service, reading));
-    reading.read(|view| {
-        view.version(person)?
-            .map_or(Ok(None), |it| Statement::of(view, &it, issued, today))
+    reading.read(|view| match view.version(person)? {
+        Some(it) if !view.is_withdrawn(&it)? => Statement::of(view, &it, issued, today),
+        _ => Ok(None),
     })
 }
 

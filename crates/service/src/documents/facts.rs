@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
+use banyan_domain::drafts::DraftView as _;
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Ethnicity, FindingCode, LifeStatus, Link, LinkEnding,
     MaritalStatus, PersonData, PersonId, PersonVersion, Provenance, RelatedPerson, Religion,
@@ -101,6 +102,7 @@ impl Gatherer<'_> {
         let lacks = |code| person.findings.iter().all(|it| it.code != code);
         let is_extract = matches!(subject, Subject::Birth | Subject::Death | Subject::Marriage);
         require(!person.is_closed() && !person.is_test(), Refusal::CLOSED)?;
+        require(!self.view.is_withdrawn(person)?, Refusal::CLOSED)?;
         require(lacks(FindingCode::VoidRequested), Refusal::VOID_REQUESTED)?;
         require(
             lacks(FindingCode::PersonUnidentified),

@@ -194,6 +194,16 @@ pub(crate) fn assess(
             .retain(|it| it.name != "head_pin" && !it.name.starts_with("member."));
         stated.named.clear();
     }
+    // A newborn's notice is printed before the first residence is registered.
+    if let Some(stated) = stated.as_mut().filter(|it| !claims.states(&it.facts))
+        && matches!(kind.subject, banyan_document::Subject::Pin)
+    {
+        for fact in &mut stated.facts {
+            if fact.name == "permanent_residence" {
+                fact.value.clear();
+            }
+        }
+    }
     let stated = stated.filter(|it| claims.states(&it.facts));
     Ok(Assessment {
         validity: match stated {

@@ -136,5 +136,16 @@ fn show(
             row.birth_date = Some(birth_date_to_wire(person.data.birth_date));
         }
     }
+    // The office that closed a request is often the home that is withheld.
+    if request.state != MoveState::Withdrawn
+        && shown.movers.iter().any(|it| it.home.is_none())
+        && let Some(closed) = shown
+            .closed
+            .as_mut()
+            .filter(|it| it.principal != actor.principal.as_str())
+    {
+        closed.office.clear();
+        closed.principal.clear();
+    }
     Ok(Some(shown))
 }
