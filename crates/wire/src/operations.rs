@@ -50,7 +50,7 @@ macro_rules! operations {
                 /// Counts an office's work queues, and lists one of them.
                 ListWork(ListWorkRequest) -> ListWorkResponse
                     = list_work in work: OFFICES, Reads, read, personal,
-                    "/work/list", unary, other;
+                    "/queues/list", unary, other;
                 /// Finds persons by number, name and birth date.
                 FindPersons(FindPersonsRequest) -> FindPersonsResponse
                     = find_persons in persons::find: FIND_PERSONS, Reads, read, personal,

@@ -61,7 +61,7 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/persons/find", person(), OFFICES),
         ("/persons/history", person(), OFFICES),
         ("/persons/scan", none(), "centre"),
-        ("/work/list", json!({"queue": "open", "count": ["tasks"]}), OFFICES),
+        ("/queues/list", json!({"queue": "open", "count": ["tasks"]}), OFFICES),
         ("/persons/query", person(), "agency"),
         ("/biometrics/verify", json!({"pin": pin, "purpose": "tax", "images": search()["images"]}), "agency"),
         ("/biometrics/approve", json!({"idempotency_key": key(97), "officer": "chief", "search": search()}), "agency"),
