@@ -112,7 +112,7 @@ test("one person, one card", async (t) => {
     await inspect(centre, "review-phone");
     await follow(centre, "Confirm the findings");
     await follow(centre, "Continue");
-    assert.match(await centre.innerText("[role=alert]"), /Reason/);
+    assert.match(await centre.innerText("[role=alert]"), /Give the reason/);
     await save(centre, { reason: "Trùng mười ngón" });
     await shows(centre, /Rejected[^]*Findings confirmed\s+Trùng mười ngón/);
   });
@@ -145,7 +145,7 @@ test("one person, one card", async (t) => {
     const auditor = await cluster.open("auditor@central");
     await auditor.fill("#principal", "agency@central");
     await follow(auditor, "Search");
-    await shows(auditor, /Second officer: chief[^]*Case: 117\/2026[^]*No match/);
+    await shows(auditor, /Second officer: chief[^]*Case or document: 117\/2026[^]*No match/);
     await inspect(auditor, "audit-search");
   });
 
