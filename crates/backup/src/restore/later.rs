@@ -21,12 +21,13 @@ const MIGRATION_STEP_RECORDS: u32 = 10_000;
 const AUDIT_PAGE: usize = 4_096;
 /// The series, their names in the report, and how many numbers beyond the archived ones are
 /// reserved for writes that were never archived.
-const SERIES: [(Series, &str, u64); 5] = [
+const SERIES: [(Series, &str, u64); 6] = [
     (Series::Persons, "records", 1_000_000),
     (Series::Households, "households", 1_000_000),
     (Series::Stays, "stays", 1_000_000),
     (Series::Events, "events", 1_000_000),
     (Series::CardFiles, "card_files", 100_000),
+    (Series::Moves, "moves", 100_000),
 ];
 
 /// What the discarded histories hold.

@@ -11,6 +11,7 @@ use std::ops::Range;
 
 use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
 use banyan_domain::directory::{Approval, DirectoryKey, DirectoryValue, EntryId};
+use banyan_domain::moves::MoveView as _;
 use banyan_domain::{Mutation, Timestamp, View as _, ViewFault};
 use banyan_wire::record;
 use rocksdb::WriteOptions;
@@ -42,6 +43,8 @@ pub enum Series {
     CardFiles = 5,
     /// Event sequences that one restore discarded and a later one brought back. They are in use.
     RevivedEvents = 6,
+    /// Move request numbers.
+    Moves = 7,
 }
 
 impl Series {
@@ -52,6 +55,7 @@ impl Series {
         Self::Stays,
         Self::Events,
         Self::CardFiles,
+        Self::Moves,
     ];
 }
 
@@ -137,6 +141,7 @@ impl<S: Records> StateView<S> {
             Series::Stays => counters.next_stay,
             Series::Events | Series::RevivedEvents => counters.next_event,
             Series::CardFiles => self.card_number(&CardKey::Total)? + 1,
+            Series::Moves => u64::from(self.last_move()?) + 1,
         })
     }
 
@@ -225,6 +230,10 @@ impl StateStore {
             Series::CardFiles => {
                 let total = Some(CardValue::Number(next - 1));
                 stage(Mutation::SetCardEntry(CardKey::Total, total));
+            }
+            Series::Moves => {
+                let last = Some(DirectoryValue::Number(next - 1));
+                stage(Mutation::SetDirectory(DirectoryKey::LastMove, last));
             }
         }
         stage(Mutation::PutCounters(counters));

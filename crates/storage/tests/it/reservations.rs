@@ -1,6 +1,8 @@
-//! PINs from history that a restore discards are never allotted again.
+//! PINs and numbers from history that a restore discards are never allotted again.
 
-use banyan_domain::View as _;
+use banyan_domain::moves::MoveView as _;
+use banyan_domain::{Timestamp, View as _};
+use banyan_storage::Series;
 
 use crate::fixture::{open, run};
 use crate::workload::Workload;
@@ -32,5 +34,19 @@ fn the_same_commands_allot_other_pins_after_one_restore_or_two() {
         }
     }
     assert!(births > 0);
+    assert_eq!(view.examine(1, |_| true).unwrap().breaches, []);
+}
+
+#[test]
+fn reserved_move_numbers_are_skipped_and_are_no_breach() {
+    let root = tempfile::tempdir().unwrap();
+    let stores = open(&root.path().join("a"));
+    run(&stores, &[Workload::new(1).entry(5).0]);
+    stores
+        .state
+        .skip_to(Series::Moves, 500, Timestamp(1))
+        .unwrap();
+    let view = stores.state.view().unwrap();
+    assert_eq!(view.last_move().unwrap(), 499);
     assert_eq!(view.examine(1, |_| true).unwrap().breaches, []);
 }

@@ -150,6 +150,10 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
         state["reserved_numbers"]["card_files"],
         serde_json::json!([5, 100_005])
     );
+    assert_eq!(
+        state["reserved_numbers"]["moves"],
+        serde_json::json!([1, 100_000])
+    );
     let report = shell(
         &desk,
         "cat cluster/nodes/central-1/data/restore-report.json",

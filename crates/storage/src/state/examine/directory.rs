@@ -8,6 +8,7 @@ use banyan_wire::record::encode_directory_value;
 use super::expected::Sum;
 use super::{Invariant, Run};
 use crate::state::records::Records;
+use crate::state::reservations::Series;
 use crate::state::schema::Family;
 use crate::state::schema::directory::{
     CORRECTION, LISTED_MOVE, MOVE, OPEN, OPEN_MOVE, REPLACED, SUBJECT, key, person,
@@ -18,7 +19,9 @@ impl<S: Records> StateView<S> {
     pub(super) fn examine_moves(&self, run: &mut Run<'_>) -> Result<(), ViewFault> {
         let [mut expected, mut stored] = [Sum::default(); 2];
         let mut is_stale = false;
-        for number in (1..=self.last_move()?).take_while(|_| run.step()) {
+        let reserved = self.reserved(Series::Moves)?;
+        let numbers = reserved.used(self.last_move()?.into());
+        for number in numbers.flat_map(u32::try_from).take_while(|_| run.step()) {
             expected.add(&key(&DirectoryKey::Move(number)), &[]);
             let Some(request) = self.move_request(number)? else {
                 continue;
