@@ -3,6 +3,7 @@
 //! A node remembers what each user posted as a *view*, which the browser knows only by a random id.
 //! A draft is the view of a form that is not saved yet.
 
+mod outdated;
 mod redirect;
 mod store;
 mod visit;
@@ -14,17 +15,23 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Markup, html};
 
-use crate::{Input, Page, ui};
+use crate::counter::moves;
+use crate::{Input, Page, person, ui};
+pub(crate) use outdated::stamp;
 pub(crate) use redirect::after_post;
 pub(crate) use store::Views;
 use store::{DRAFT_DAYS, DRAFTS_MAX, Stage, View};
 pub(crate) use visit::{Step, Visit};
 
 /// The user's drafts, newest first.
-pub(crate) fn list(page: &Page) -> Markup {
+pub(crate) async fn list(page: &Page) -> Markup {
     let drafts = page.views().drafts(&owner(page), page.now_ms());
+    let mut names = Vec::new();
+    for draft in &drafts {
+        names.push(Box::pin(subject(page, draft)).await.unwrap_or_default());
+    }
     let rows = html! {
-        @for draft in &drafts {
+        @for (draft, name) in drafts.iter().zip(&names) {
             @let input = Input::parse(&draft.values);
             @let unconfirmed = input.checked("unconfirmed");
             @let step = if unconfirmed { Step::Review } else { Step::Edit };
@@ -33,13 +40,9 @@ pub(crate) fn list(page: &Page) -> Markup {
                     a href=(visit::address(&draft.path, &draft.id, Some(step))) { (page.t(&draft.title)) }
                     @if unconfirmed { " " span.tag.warn { (page.t("draft.unconfirmed")) } }
                 }
-                td { (ui::join(" · ", [input.get("name"), &input.digits("pin"), input.get("document.number")])) }
+                td { (ui::join(" · ", [name.as_str(), &input.digits("pin"), input.get("document.number")])) }
                 td { (ui::time(draft.changed_ms)) }
-                td {
-                    form method="post" action={ "/console/drafts/" (draft.id) "/discard" } {
-                        button.link { (page.t("draft.discard")) }
-                    }
-                }
+                td { (discard_button(page, draft)) }
             }
         }
     };
@@ -51,6 +54,36 @@ pub(crate) fn list(page: &Page) -> Markup {
                 p.hint { (page.tf("draft.limits", &[&DRAFTS_MAX, &DRAFT_DAYS])) }
                 (ui::table(page.t("draft.title"), &heads.map(|key| page.t(key)), rows))
             }
+        }
+    }
+}
+
+/// The name of the person whom a draft is about: as typed, or else from a logged read.
+async fn subject(page: &Page, draft: &View) -> Option<String> {
+    let (path, query) = draft.path.split_once('?').unwrap_or((&draft.path, ""));
+    let input = Input::parse(format!("{query}&{}", draft.values));
+    if input.checked("name") || page.actor().citizen().is_some() {
+        return Some(input.get("name").to_owned());
+    }
+    let found = match Vec::from_iter(path.split('/').skip(2))[..] {
+        _ if input.checked("pin") => page.holder(&input.digits("pin")).await,
+        _ if outdated::predates_restore(page, &input) => None,
+        ["counter", "moves", _] => {
+            return moves::name_at(page, input.number("number"), "members[0]").await;
+        }
+        ["persons" | "scans", id, ..] | ["tasks", "requests", id, _] => {
+            page.person(id.parse().ok()?).await.ok()
+        }
+        ["cards", id, ..] => crate::cards::file::holder(page, id.parse().ok()?).await,
+        _ => None,
+    };
+    found.as_ref().map(person::name)
+}
+
+fn discard_button(page: &Page, draft: &View) -> Markup {
+    html! {
+        form method="post" action={ "/console/drafts/" (draft.id) "/discard" } {
+            button.link { (page.t("draft.discard")) }
         }
     }
 }

@@ -63,6 +63,7 @@ pub(crate) async fn problems(
     command: &v1::Command,
     detail: &ErrorDetail,
 ) -> Vec<(String, String)> {
+    let detail = &page.with_unit_names(detail);
     if detail.causes.is_empty() && detail.faults.is_empty() {
         return vec![(String::new(), page.error_text(detail))];
     }

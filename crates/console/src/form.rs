@@ -16,6 +16,7 @@ use maud::Markup;
 
 use crate::drafts::Step;
 use crate::failure::{self, is_temporary, status};
+use crate::i18n::Language;
 use crate::page::accepted;
 use crate::{Failure, Input, Page, effects, ui};
 pub(crate) use field::{Field, choices};
@@ -87,9 +88,10 @@ impl Form {
 
     /// The same steps for an operation that is no command, and so has no dry run.
     pub(crate) async fn confirm(&self, page: &Page, input: &Input) -> Result<(), Failure> {
-        let problems = self.validate(page, input)?;
+        let problems = self.validate(page, input).await?;
         if !problems.is_empty() || input.get("step") == "check" {
-            return Err(self.edit(page, input, &problems).into());
+            let problems = self.place(problems, page.visit.refusal(page.language));
+            return Err(self.edit(page, input, &problems).await.into());
         }
         if !is_confirmed(page, input) {
             return Err(Box::pin(self.review(page, input, None)).await.into());
@@ -102,23 +104,43 @@ impl Form {
     }
 
     /// Shows the form again after the operation that followed [`Self::confirm`] has failed.
-    pub(crate) fn refused(&self, page: &Page, input: &Input, detail: &ErrorDetail) -> Response {
-        let faults = detail.faults.iter();
-        let faults = faults.map(|it| (it.field.clone(), page.language.fault_text(detail, it)));
-        let mut problems = self.place(Vec::new(), faults.collect());
-        if problems.is_empty() {
-            problems.push((None, page.error_text(detail)));
-        }
-        self.edit(page, input, &problems)
+    pub(crate) async fn refused(
+        &self,
+        page: &Page,
+        input: &Input,
+        detail: &ErrorDetail,
+    ) -> Response {
+        let detail = &page.with_unit_names(detail);
+        let reasons = |language: Language| {
+            let faults = detail.faults.iter();
+            let mut all = Vec::from_iter(
+                faults.map(|it| (it.field.clone(), language.fault_text(detail, it))),
+            );
+            if all.is_empty() {
+                all.push((String::new(), language.error_text(detail)));
+            }
+            all.extend(
+                self.refusal
+                    .map(|key| (String::new(), language.t(key).to_owned())),
+            );
+            all
+        };
+        let problems = self.place(Vec::new(), reasons(page.language));
+        let response = self.edit(page, input, &problems).await;
+        page.visit.keep_refusal(reasons);
+        response
     }
 
     /// Checks the notation of each field, unless the request only asks for the fields.
-    fn validate(&self, page: &Page, input: &Input) -> Result<Vec<Problem>, Failure> {
+    async fn validate(&self, page: &Page, input: &Input) -> Result<Vec<Problem>, Failure> {
         if input.is_new() {
-            return Err(self.edit(page, &with_new_key(page, input), &[]).into());
+            return Err(self
+                .edit(page, &with_new_key(page, input), &[])
+                .await
+                .into());
         }
         if !matches!(input.get("step"), "check" | "review" | "confirm") {
-            return Err(self.edit(page, input, &[]).into());
+            return Err(self.edit(page, input, &[]).await.into());
         }
         let fields = self.fields.iter().enumerate();
         Ok(fields
@@ -133,7 +155,7 @@ impl Form {
         input: &Input,
         command: v1::Command,
     ) -> Result<v1::Accepted, Failure> {
-        let (problems, key) = (self.validate(page, input)?, input.get("key"));
+        let (problems, key) = (self.validate(page, input).await?, input.get("key"));
         let (mut shown, mut delay, mut refusal) = (input.clone(), None, None);
         if problems.is_empty() && is_confirmed(page, input) {
             match Box::pin(effects::submit(page, input, key, command.clone())).await {
@@ -161,7 +183,7 @@ impl Form {
                 let effects = Box::pin(effects::Review::of(page, &command, &accepted)).await;
                 self.review(page, &shown, Some(&effects)).await
             }
-            Ok(_) => self.edit(page, input, &problems),
+            Ok(_) => self.edit(page, input, &problems).await,
             Err(_) if delay.is_some() => self.review(page, &shown, None).await,
             Err(detail) => {
                 self.explain(page, input, &command, &detail, problems, was_decided)
@@ -192,9 +214,9 @@ impl Form {
         };
         let problems = self.place(problems, reasons);
         if spends_key(detail, submitted) {
-            self.edit(page, &with_new_key(page, input), &problems)
+            self.edit(page, &with_new_key(page, input), &problems).await
         } else {
-            self.edit(page, input, &problems)
+            self.edit(page, input, &problems).await
         }
     }
 

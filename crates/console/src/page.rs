@@ -11,7 +11,9 @@ use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse as _, Response};
 use banyan_domain::policy::Denial;
-use banyan_domain::{Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, Timestamp};
+use banyan_domain::{
+    Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
+};
 use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::{Authenticated, Service};
@@ -86,6 +88,11 @@ impl Page {
         self.service().writes_stopped().is_none()
     }
 
+    /// Warns that a job needs feature level 3, unless the cluster has it.
+    pub(crate) fn upgrade_notice(&self) -> Markup {
+        html! { @if !self.service().has_level_three() { p.notice.warn { (self.t("FEATURE_NOT_ENABLED")) } } }
+    }
+
     /// Refuses a page that the caller could fill in but never submit.
     pub(crate) fn require(&self, roles: &[&str]) -> Result<(), Failure> {
         if roles.contains(&self.actor().role.word()) {
@@ -150,9 +157,28 @@ impl Page {
             .unwrap_or_else(default)
     }
 
-    /// Names an office whose code is a unit or a role. Other codes have no name.
+    /// Names an office whose code is a unit, a role or the caller's own.
     pub(crate) fn office_name(&self, code: &str) -> String {
-        self.label("role", &self.unit_name(code)).to_owned()
+        self.office_name_of(self.actor().principal.as_str(), code)
+    }
+
+    /// Names the office under whose code an officer acted. A code from the directory is named after
+    /// the officer's area. One that an API caller chose freely has no name.
+    pub(crate) fn office_name_of(&self, officer: &str, code: &str) -> String {
+        let role = self.service().role_in_office(officer, code);
+        let area = role.and_then(|it| it.area());
+        let seat = role.map_or(code, |it| area.as_ref().map_or(it.word(), AreaCode::as_str));
+        self.office_name_in(seat, code)
+    }
+
+    /// Names an office after its seat, a unit or a role, and adds its code if that differs.
+    pub(crate) fn office_name_in(&self, seat: &str, code: &str) -> String {
+        let name = self.label("role", &self.unit_name(seat)).to_owned();
+        if seat == code {
+            name
+        } else {
+            format!("{name} ({code})")
+        }
     }
 
     pub(crate) fn country(&self, code: &str) -> String {
@@ -192,6 +218,12 @@ impl Page {
             .await?;
         self.saw(response.as_of.as_ref());
         Ok(response.person)
+    }
+
+    /// Reads a record only to name its person. An incomplete number is not looked up.
+    pub(crate) async fn holder(&self, number: &str) -> Option<v1::PersonVersion> {
+        PersonRef::parse(number).ok()?;
+        self.look_up(number).await.ok()?
     }
 
     /// Returns an idempotency key for a hidden field.
@@ -290,6 +322,21 @@ impl Page {
 
     pub(crate) fn error_text(&self, detail: &ErrorDetail) -> String {
         self.language.error_text(detail)
+    }
+
+    /// Adds names to the unit codes in the refusal of a reform.
+    pub(crate) fn with_unit_names(&self, detail: &ErrorDetail) -> ErrorDetail {
+        let mut detail = detail.clone();
+        let of_faults = detail.faults.iter_mut().flat_map(|it| &mut it.cause);
+        let causes = detail.causes.iter_mut().chain(of_faults);
+        let of_units = causes.filter(|it| it.reason.starts_with("unit."));
+        for code in of_units.flat_map(|it| &mut it.arguments) {
+            let name = self.unit_name(code);
+            if name != *code {
+                *code = format!("{name} ({code})");
+            }
+        }
+        detail
     }
 
     /// Returns a unit's name, or its code if it is unknown.

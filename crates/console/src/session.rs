@@ -174,7 +174,7 @@ impl Console {
                 session.await.inspect_err(|_| {
                     self.service
                         .metrics
-                        .authentication_failed("a console sign-in failed")
+                        .authentication_failed("sign_in.console")
                 })
             }
             ("POST", ["sign-out"]) => Ok(self.sign_in.sign_out(headers)),

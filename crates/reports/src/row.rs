@@ -1,5 +1,6 @@
 //! The columns of a resident list. Those that `banyan import` knows have its names.
 
+use banyan_domain::AreaCode;
 use banyan_wire::json::{date, full_name};
 use banyan_wire::text::{
     CodeList, DEATH_KINDS, ETHNICITIES, MARITAL_STATUSES, RELATIONS, RELIGIONS, SEXES,
@@ -20,6 +21,18 @@ pub(crate) fn places(data: &v1::PersonData) -> impl Iterator<Item = &v1::Place> 
     [&data.permanent_residence, &data.birth_registration_place]
         .into_iter()
         .flatten()
+}
+
+/// The area of the office that last changed a record. The centre has none.
+pub(crate) fn office_area(person: &v1::PersonVersion) -> Option<v1::Place> {
+    let (code, mut place) = (&person.provenance.as_ref()?.area, v1::Place::default());
+    let unit = match AreaCode::parse(code).ok()? {
+        AreaCode::Province(_) => &mut place.province,
+        AreaCode::District(_) => &mut place.district,
+        AreaCode::Ward(_) => &mut place.ward,
+    };
+    unit.clone_from(code);
+    Some(place)
 }
 
 /// The household columns of a member, as the registry has them.
@@ -99,6 +112,8 @@ impl Row {
         row.put("form_number", format!("R{}", person.person_id));
         let office = person.provenance.as_ref().map_or("", |it| &it.office);
         row.put("office", office);
+        let area = office_area(person).map(|it| units.today(&it));
+        row.put("office_area_name", area.unwrap_or_default());
         row
     }
 

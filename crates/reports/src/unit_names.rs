@@ -44,7 +44,14 @@ impl UnitNames {
 
     fn unknown(&self, persons: &[v1::PersonVersion]) -> Vec<[String; 3]> {
         let places = persons.iter().flat_map(|it| &it.data).flat_map(row::places);
-        let unknown = places.map(codes).filter(|it| !self.0.contains_key(it));
+        let offices = persons
+            .iter()
+            .filter_map(row::office_area)
+            .map(|it| codes(&it));
+        let unknown = places
+            .map(codes)
+            .chain(offices)
+            .filter(|it| !self.0.contains_key(it));
         Vec::from_iter(BTreeSet::from_iter(unknown))
     }
 

@@ -272,6 +272,13 @@ async fn fetch(
 
 fn describe(request: &v1::Move, units: &Named) -> String {
     let it = Move::of(request.clone());
+    let unnamed = match request.state() {
+        v1::MoveState::Lapsed => "the registry",
+        _ => "another area",
+    };
+    let closer = it
+        .closed
+        .map(|it| it.principal.unwrap_or_else(|| unnamed.into()));
     let mut rows = vec![
         ("request", Some(format!("{}: {}", it.number, it.state))),
         ("to", request.place.as_ref().map(|it| units.describe(it))),
@@ -279,7 +286,7 @@ fn describe(request: &v1::Move, units: &Named) -> String {
         ("from", it.date),
         ("until", it.until),
         ("requested by", it.requested.and_then(|it| it.principal)),
-        ("closed by", it.closed.and_then(|it| it.principal)),
+        ("closed by", closer),
         ("reason", it.reason),
     ];
     for one in it.movers {

@@ -36,7 +36,7 @@ pub(super) async fn run(page: Page, mut input: Input) -> Reply {
     let form = form(&page, "admin.pins", fields, about).danger();
     form.confirm(&page, &input).await?;
     if let Err(detail) = round(&page, &mut input).await {
-        return Ok(form.refused(&page, &input, &detail));
+        return Ok(form.refused(&page, &input, &detail).await);
     }
     let kept = ["assigned", "left", "resume", "document", "legal_basis"].into_iter();
     let query = form_urlencoded::Serializer::new(String::new())

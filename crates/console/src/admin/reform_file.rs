@@ -168,7 +168,9 @@ pub(super) async fn enter(page: Page, mut input: Input) -> Reply {
             Box::pin(page.submit(&key_of(input.get("key"), &command)?, command)).await
         };
         if let Err(detail) = saved {
-            return Ok(form(&mut input, &plan[at..]).refused(&page, &input, &detail));
+            return Ok(form(&mut input, &plan[at..])
+                .refused(&page, &input, &detail)
+                .await);
         }
     }
     Ok(ui::redirect("/console/admin/units?saved=1"))

@@ -158,8 +158,10 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, mut input: Inpu
         Some(it) => (fields(action, it, &mut input), None),
         None => return Ok(ui::redirect(PATH)),
     };
-    let about =
-        html! { @if let Some(it) = found { .card { (facts(&page, describe(&page, it))) } } };
+    let about = html! {
+        @if matches!(action, Action::Retry | Action::Skip) { (page.upgrade_notice()) }
+        @if let Some(it) = found { .card { (facts(&page, describe(&page, it))) } }
+    };
     let mut form = form(&page, &format!("admin.subscriptions.{path}"), fields, about);
     if matches!(action, Action::Remove | Action::Skip) {
         form = form.danger();
@@ -174,7 +176,7 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, mut input: Inpu
             .await
         {
             Ok(_) => ui::redirect(SAVED),
-            Err(detail) => form.refused(&page, &input, &detail),
+            Err(detail) => form.refused(&page, &input, &detail).await,
         },
     )
 }
@@ -294,6 +296,6 @@ pub(super) async fn topic(page: Page, Path(path): Path<String>, mut input: Input
     };
     Ok(match page.call(request).await {
         Ok(_) => ui::redirect(SAVED),
-        Err(detail) => form.refused(&page, &input, &detail),
+        Err(detail) => form.refused(&page, &input, &detail).await,
     })
 }

@@ -45,11 +45,11 @@ pub(super) fn refusal(page: &Page, code: &str) -> String {
 
 /// An agency's purpose is an entry of the directory. Others are free text, or set by a program.
 pub(super) fn purpose(page: &Page, entry: &AccessEntry) -> String {
-    // A failed sign-in has a diagnosis in its place. The result column gives the cause.
+    // A failed sign-in has its cause in this place.
     if entry.operation == "Authenticate" {
         return page
             .language
-            .find(&format!("sign_in_fault.{}", entry.purpose))
+            .find(&format!("cause.{}", entry.purpose))
             .unwrap_or_default()
             .to_owned();
     }
@@ -120,6 +120,10 @@ mod tests {
                     .map(|it| format!("{prefix}.{it}")),
             );
         }
+        let sign_ins = literals("node", "=>")
+            .into_iter()
+            .filter(|it| it.starts_with("sign_in."));
+        keys.extend(sign_ins.map(|it| format!("cause.{it}")));
         keys.retain(|key| Language::Vietnamese.find(key).is_none());
         let fields = SharedField::ALL.iter().map(|it| it.label());
         keys.extend(

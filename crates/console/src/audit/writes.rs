@@ -38,6 +38,7 @@ fn row(page: &Page, entry: v1::AuditEntry) -> Row {
         outcome @ ("accepted" | "replayed") => (outcome, String::new()),
         name => ("refused", words::refusal(page, name)),
     };
+    let office = page.office_name_of(&entry.principal, &entry.office);
     Row {
         refused: outcome == "refused",
         groups: [
@@ -51,7 +52,7 @@ fn row(page: &Page, entry: v1::AuditEntry) -> Row {
                 page.label("command", &entry.command).to_owned(),
             )],
             vec![("field.pin", entry.pin)],
-            vec![("audit.office", page.office_name(&entry.office))],
+            vec![("audit.office", office)],
             vec![
                 ("audit.result", page.label("audit", outcome).to_owned()),
                 ("field.reason", reason),

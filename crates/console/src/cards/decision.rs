@@ -71,7 +71,7 @@ pub(super) async fn take(page: &Page, file: &File, step: Step, input: &Input) ->
         @if images::are_visible(page, card) { .compact { (images::gallery(page, card)) } }
         @if steps::offered(card).contains(&step) {
             form.card method="post" autocomplete="off" {
-                (ui::hidden("key", &key)) (ui::hidden("version", &version.to_string()))
+                (ui::hidden("key", &key)) (ui::hidden("version", &version.to_string())) (crate::drafts::stamp(page))
                 (Field::text("reason", "cards.note").optional().render(page, input, None))
                 .actions {
                     button.button name="then" value="next" { (page.t(go_on)) }

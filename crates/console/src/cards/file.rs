@@ -50,6 +50,10 @@ impl File {
     }
 }
 
+pub(crate) async fn holder(page: &Page, card: u64) -> Option<v1::PersonVersion> {
+    Some(File::read(page, card).await.ok()?.holder)
+}
+
 pub(crate) fn path(card: u64) -> String {
     format!("/console/cards/{card}")
 }
@@ -136,13 +140,18 @@ pub(super) fn expiry(page: &Page, card: &v1::Card) -> String {
 }
 
 pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
+    let ended = stages_done(card).is_none() && !matches!(card.state(), State::Active | State::Held);
+    let expires = if ended {
+        String::new()
+    } else {
+        expiry(page, card)
+    };
     if card.imported {
         return person::recorded(vec![
             (page.t("cards.issued"), ui::date(card.issued.as_ref())),
-            (page.t("cards.expires"), expiry(page, card)),
+            (page.t("cards.expires"), expires),
         ]);
     }
-    let ended = stages_done(card).is_none() && !matches!(card.state(), State::Active | State::Held);
     person::recorded(vec![
         (
             page.t("cards.ground"),
@@ -160,14 +169,7 @@ pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
             ui::date(stages_done(card).and(card.due.as_ref())),
         ),
         (page.t("cards.issued"), ui::date(card.issued.as_ref())),
-        (
-            page.t("cards.expires"),
-            if ended {
-                String::new()
-            } else {
-                expiry(page, card)
-            },
-        ),
+        (page.t("cards.expires"), expires),
         (
             page.t("cards.serial"),
             given(card.serial)

@@ -68,13 +68,18 @@ fn row(page: &Page, holder: &v1::PersonVersion, item: &v1::WorkItem) -> Option<M
     let card = item.card.as_ref()?;
     let is_active = card.state() == v1::CardState::Active;
     let date = if is_active { card.expires } else { card.due };
+    let seat = if card.area.is_empty() {
+        "centre"
+    } else {
+        &card.area
+    };
     Some(html! {
         (work::who(holder))
         td { div {
             a href=(file::path(card.card)) { (page.tf("cards.file_number", &[&card.card])) }
             @if !is_active { br; small.muted { (page.t(card.ground().as_str_name())) } }
         } }
-        td { a href=(queue::address(page, &[("by", &card.office)])) { (page.office_name(&card.office)) } }
+        td { a href=(queue::address(page, &[("by", &card.office)])) { (page.office_name_in(seat, &card.office)) } }
         td { div {
             (file::tags(page, card)) " " (matching::tag(page, card))
             @for kind in std::collections::BTreeSet::from_iter(item.findings()) { br; small { (page.t(kind.as_str_name())) } }

@@ -193,15 +193,24 @@ fn ask(page: &Page, job: &Job, input: &Input, problem: Option<&str>) -> Response
 }
 
 pub(super) fn help(page: &Page, job: &Job) -> Markup {
+    let lead = html! { @if let Some(help) = page.language.find(&format!("counter.help.{}", job.path)) { p.lead { (help) } } };
     if !page.service().has_level_three() {
-        if job.command.metadata().level >= banyan_domain::FeatureLevel::RELEASE_0_3 {
-            return html! { p.notice.warn { (page.t("FEATURE_NOT_ENABLED")) } };
+        if job.command.metadata().level >= banyan_domain::FeatureLevel::RELEASE_0_3
+            || matches!(
+                job.path,
+                "foreign-marriage" | "foreign-parent" | "end-named-marriage"
+            )
+        {
+            return page.upgrade_notice();
+        }
+        if job.command == Name::MergeRecords {
+            return html! { (lead) p.notice.warn { (page.t("job.choices_need_upgrade")) } };
         }
         if matches!(job.path, "household" | "join" | "stay") {
             return html! { p.notice.warn { (page.t("job.moves_need_upgrade")) } };
         }
     }
-    html! { @if let Some(help) = page.language.find(&format!("counter.help.{}", job.path)) { p.lead { (help) } } }
+    lead
 }
 
 /// Refuses a form that only a higher office can save, and says how to pass the case on.

@@ -17,7 +17,7 @@ use maud::html;
 
 use super::store::{Held, MINUTE_MS, Stage, View, is_id};
 use super::visit::encode;
-use super::{Step, Visit, owner};
+use super::{Step, Visit, outdated, owner};
 use crate::input::FORM_BYTES_MAX;
 use crate::page::Rendered;
 use crate::{Console, Input, Page, ui};
@@ -73,11 +73,13 @@ async fn serve(mut page: Page, mut head: Parts, mut body: Body, next: Next) -> R
     let is_upload = has(header::CONTENT_TYPE, "multipart/");
     let is_navigation = has(header::ACCEPT, "text/html");
     let mut posted = None;
+    let mut values = Input::parse(visit.found.as_ref().map_or("", |it| &it.values));
     if visit.posted && !is_upload {
         let Ok(bytes) = to_bytes(body, FORM_BYTES_MAX).await else {
             return StatusCode::PAYLOAD_TOO_LARGE.into_response();
         };
         posted = Some(encode(form_urlencoded::parse(&bytes)));
+        values = Input::parse(&bytes);
         body = bytes.into();
     } else if let Some(view) = visit.found.as_ref().filter(|_| !visit.posted) {
         if let Some(response) = held(&page, view).await {
@@ -86,6 +88,8 @@ async fn serve(mut page: Page, mut head: Parts, mut body: Body, next: Next) -> R
         let step = match (view.stage, query.get("at")) {
             (Stage::Opened | Stage::Posted, _) => "",
             (Stage::Saved, "saved") => "&step=confirm",
+            // Only the registry knows whether the entry has survived.
+            (Stage::Saved, _) if outdated::predates_restore(&page, &values) => "&step=confirm",
             (Stage::Saved, _) => return already_saved(&page, view, view.result.as_deref()),
             (Stage::Draft, "review" | "saved") => "&step=review",
             (Stage::Draft, "check") => "&step=check",
@@ -102,13 +106,24 @@ async fn serve(mut page: Page, mut head: Parts, mut body: Body, next: Next) -> R
         head.uri = uri;
     }
     head.extensions.insert(Arc::clone(&visit));
-    let response = next.run(Request::from_parts(head, body)).await;
+    let is_outdated = outdated::predates_restore(&page, &values);
+    let shows_saved = !visit.posted && visit.saved_ms().is_some();
+    let mut response =
+        if is_outdated && !shows_saved && outdated::has_numbered_subject(&visit.path, &values) {
+            outdated::notice(&page, StatusCode::CONFLICT, "draft.restored")
+        } else {
+            next.run(Request::from_parts(head, body)).await
+        };
+    if response.status() == StatusCode::NOT_FOUND && outdated::is_form(&values) {
+        response = outdated::notice(&page, StatusCode::NOT_FOUND, "draft.gone");
+    }
     let is_saved = visit.step() == Some(Step::Saved) && response.status().as_u16() < 400;
     match &visit.found {
-        // This node lags, or the form no longer fits the record.
-        Some(view) if !visit.posted && view.stage == Stage::Saved && !is_saved => {
-            already_saved(&page, view, None)
+        _ if shows_saved && !is_saved && is_outdated => {
+            outdated::notice(&page, StatusCode::CONFLICT, "draft.undone")
         }
+        // This node lags, or the form no longer fits the record.
+        Some(view) if shows_saved && !is_saved => already_saved(&page, view, None),
         // A script reads the response to its upload.
         _ if is_upload && !is_navigation => response,
         _ => remember(&page, posted, is_saved, response).await,
@@ -155,6 +170,10 @@ async fn remember(
         owner: owner(page),
         path: visit.path.clone(),
         title: form.as_ref().map(|it| it.title.clone()).unwrap_or_default(),
+        refusal: form
+            .as_ref()
+            .map(|it| it.refusal.clone())
+            .unwrap_or_default(),
         ..View::default()
     };
     (view.stage, view.values) = match (form, posted) {

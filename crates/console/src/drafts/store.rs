@@ -42,6 +42,8 @@ pub(super) struct View {
     pub(super) stage: Stage,
     /// URL-encoded.
     pub(super) values: String,
+    /// Why the operation failed, if no dry run can tell again. URL-encoded.
+    pub(super) refusal: String,
     /// Where a saved form led.
     pub(super) result: Option<String>,
     pub(super) changed_ms: i64,
@@ -61,7 +63,14 @@ pub(super) struct Held {
 
 impl View {
     fn text_bytes(&self) -> usize {
-        let texts = [&self.id, &self.owner, &self.path, &self.title, &self.values];
+        let texts = [
+            &self.id,
+            &self.owner,
+            &self.path,
+            &self.title,
+            &self.values,
+            &self.refusal,
+        ];
         texts.into_iter().chain(&self.result).map(String::len).sum()
     }
 

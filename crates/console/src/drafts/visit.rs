@@ -5,6 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::store::{Stage, View};
 use crate::Input;
+use crate::i18n::Language;
 
 /// The page of a form that is shown.
 #[derive(Clone, Copy, PartialEq)]
@@ -22,6 +23,7 @@ pub(super) struct Progress {
     pub(super) title: String,
     pub(super) step: Step,
     pub(super) values: String,
+    pub(super) refusal: String,
 }
 
 #[derive(Default)]
@@ -65,7 +67,26 @@ impl Visit {
             title: title.to_owned(),
             step,
             values: answers(input),
+            refusal: String::new(),
         });
+    }
+
+    /// Keeps the reasons for a refusal, as field paths and sentences, with the step last reached.
+    pub(crate) fn keep_refusal(&self, reasons: impl Fn(Language) -> Vec<(String, String)>) {
+        let all = [Language::English, Language::Vietnamese]
+            .map(|language| (language.tag().to_owned(), encode(reasons(language))));
+        if let Some(form) = self.progress().as_mut() {
+            form.refusal = encode(all);
+        }
+    }
+
+    /// The kept reasons, if this request shows a refused form again.
+    pub(crate) fn refusal(&self, language: Language) -> Vec<(String, String)> {
+        let view = self.found.as_ref().filter(|_| !self.posted);
+        let all = Input::parse(view.map_or("", |it| &it.refusal));
+        form_urlencoded::parse(all.get(language.tag()).as_bytes())
+            .into_owned()
+            .collect()
     }
 
     /// The address at which this page can be shown again.
@@ -130,4 +151,27 @@ pub(super) fn encode<T: AsRef<str>>(pairs: impl IntoIterator<Item = (T, T)>) -> 
     form_urlencoded::Serializer::new(String::new())
         .extend_pairs(pairs)
         .finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_outlasts_a_reload_in_either_language_but_not_the_next_attempt() {
+        let reasons = |it: Language| vec![("url".to_owned(), it.t("form.problem").to_owned())];
+        let mut visit = Visit::default();
+        visit.reach("", Step::Check, &Input::default());
+        visit.keep_refusal(reasons);
+        let refusal = visit.progress().take().unwrap().refusal;
+        visit.found = Some(View {
+            refusal,
+            ..View::default()
+        });
+        for language in [Language::English, Language::Vietnamese] {
+            assert_eq!(visit.refusal(language), reasons(language));
+        }
+        visit.posted = true;
+        assert!(visit.refusal(Language::English).is_empty());
+    }
 }

@@ -11,6 +11,9 @@ use crate::{Input, Page, person, ui};
 /// A longer list is searched by typing.
 const PLAIN_LIST_MAX: usize = 12;
 
+/// Fields that feature level 3 adds to older commands.
+const LEVEL_THREE: [&str; 3] = ["entry.terms", "chip_bytes", "holidays[0].working_days"];
+
 /// Submitted values and their translated labels.
 pub(crate) type Choices = Vec<(String, String)>;
 
@@ -287,7 +290,29 @@ impl Field {
         }
     }
 
+    /// The name and birth date of the person whose number is in this field.
+    pub(super) async fn holder(&self, page: &Page, input: &Input) -> Option<String> {
+        if self.control != Control::Person {
+            return None;
+        }
+        let found = page.holder(&input.digits(&self.name)).await?;
+        Some(ui::join(
+            " · ",
+            [person::name(&found), person::birth_date(&found)],
+        ))
+    }
+
     pub(crate) fn render(&self, page: &Page, input: &Input, error: Option<&str>) -> Markup {
+        self.render_with(page, input, error, None)
+    }
+
+    pub(super) fn render_with(
+        &self,
+        page: &Page,
+        input: &Input,
+        error: Option<&str>,
+        holder: Option<&str>,
+    ) -> Markup {
         let (name, value) = (self.name.as_str(), input.get(&self.name));
         let label = html! {
             (page.t(&self.label))
@@ -297,6 +322,7 @@ impl Field {
         let help = html! {
             div id=(help_id) {
                 @if let Some(hint) = &self.hint { p.hint { (page.t(hint)) } }
+                @if LEVEL_THREE.iter().any(|it| is_under(name, it)) { (page.upgrade_notice()) }
                 @if let Some(error) = error { p.error { (error) } }
             }
         };
@@ -335,12 +361,19 @@ impl Field {
                 }
             },
             _ => html! {
-                .field.half[self.control != Control::Textarea].invalid[error.is_some()] { label for=(name) { (label) } (help) (self.input(page, value, &help_id, error.is_some())) }
+                .field.half[self.control != Control::Textarea].invalid[error.is_some()] { label for=(name) { (label) } (help) (self.input(page, value, &help_id, error.is_some(), holder)) }
             },
         }
     }
 
-    fn input(&self, page: &Page, value: &str, help: &str, invalid: bool) -> Markup {
+    fn input(
+        &self,
+        page: &Page,
+        value: &str,
+        help: &str,
+        invalid: bool,
+        holder: Option<&str>,
+    ) -> Markup {
         let name = &self.name;
         let numeric = self.control == Control::Digits;
         let select = |choices: &Choices| {
@@ -362,7 +395,7 @@ impl Field {
                 .finder data-failed=(page.t("form.find_failed")) {
                     (text)
                     button.button.secondary type="button" hidden { (page.t("form.find")) }
-                    div aria-live="polite" {}
+                    div aria-live="polite" { @if let Some(holder) = holder { strong { (holder) } } }
                 }
             },
             Control::Textarea => {

@@ -10,20 +10,24 @@ use crate::effects::Review;
 use crate::{Input, Page, ui};
 
 impl Form {
-    pub(super) fn edit(&self, page: &Page, input: &Input, problems: &[Problem]) -> Response {
+    pub(super) async fn edit(&self, page: &Page, input: &Input, problems: &[Problem]) -> Response {
         let step = match problems {
             [] if input.is_new() => Step::New,
             [] => Step::Edit,
             _ => Step::Check,
         };
         page.visit.reach(&self.title, step, input);
+        let mut holders = Vec::new();
+        for field in &self.fields {
+            holders.push(Box::pin(field.holder(page, input)).await);
+        }
         let problem = |at| {
             let found = problems.iter().find(|(field, _)| *field == Some(at));
             found.map(|(_, text)| text.as_str())
         };
         let all: Vec<_> = self.fields.iter().enumerate().collect();
         let controls = |fields: &[(usize, &Field)]| {
-            html! { @for (at, field) in fields { (field.render(page, input, problem(*at))) } }
+            html! { @for (at, field) in fields { (field.render_with(page, input, problem(*at), holders[*at].as_deref())) } }
         };
         let fields = html! {
             // Enter activates a form's first submit button.
@@ -125,7 +129,7 @@ impl Form {
             }
             (self.intro)
             form.card method="post" action=(page.visit.address()) autocomplete="off" novalidate data-draft=(page.visit.draft_address(&self.title)) {
-                (ui::hidden("key", input.get("key")))
+                (ui::hidden("key", input.get("key"))) (crate::drafts::stamp(page))
                 @if !unconfirmed.is_empty() { (ui::hidden("unconfirmed", unconfirmed)) }
                 (content)
                 p.notice.bad role="alert" data-draft-state="offline" hidden { (page.t("draft.offline")) }

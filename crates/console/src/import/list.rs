@@ -139,7 +139,7 @@ pub(super) async fn imports(page: Page, input: Input) -> Reply {
     .empty("import.none");
     Ok(page.render(
         page.t("import.title"),
-        html! { (super::tabs(&page)) (queue.render(&page)) },
+        html! { (super::tabs(&page)) (page.upgrade_notice()) (queue.render(&page)) },
     ))
 }
 

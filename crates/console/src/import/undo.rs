@@ -99,18 +99,20 @@ pub(super) async fn form(
     {
         match send(&page, &records, &command, true).await {
             Ok(kept) if kept.len() == records.len() => {
-                return Ok(form.refused(&page, &input, &kept[0].1));
+                return Ok(form.refused(&page, &input, &kept[0].1).await);
             }
             Ok(kept) => form = form.review_note(effects(&page, records.len(), &kept)),
-            Err(detail) => return Ok(form.refused(&page, &input, &detail)),
+            Err(detail) => return Ok(form.refused(&page, &input, &detail).await),
         }
     }
     form.confirm(&page, &input).await?;
     Ok(match send(&page, &records, &command, false).await {
         Ok(_) => ui::redirect(&super::path(&id)),
-        Err(detail) => form
-            .intro(html! { p.notice.warn { (page.t("import.interrupted")) } })
-            .refused(&page, &input, &detail),
+        Err(detail) => {
+            form.refuse_if(true, "import.interrupted")
+                .refused(&page, &input, &detail)
+                .await
+        }
     })
 }
 

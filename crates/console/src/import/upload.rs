@@ -25,7 +25,7 @@ const NAME_PARTS: [&str; 6] = [
     "name_continued",
 ];
 
-/// Asked while a workbook is read; `true` gives up.
+/// Asked while a file is read; `true` gives up.
 pub(super) type Stop<'a> = &'a dyn Fn() -> bool;
 
 /// A file with its options. Errors are sentences for the user.
@@ -98,6 +98,14 @@ impl Source {
         self.language.parser_text(&error.to_string())
     }
 
+    /// Fails once the client has left or the time is up.
+    pub(super) fn check(&self, stop: Stop<'_>) -> Result<(), String> {
+        if stop() {
+            return Err(self.language.t("import.too_slow").to_owned());
+        }
+        Ok(())
+    }
+
     pub(super) fn open(&self, stop: Stop<'_>) -> Result<Reader<&[u8]>, String> {
         let mut settings = self.settings().map_err(|it| self.explain(it))?;
         let open = |it: &Settings| {
@@ -143,6 +151,7 @@ impl Source {
             ..Upload::default()
         };
         while let Some(row) = reader.next() {
+            self.check(stop)?;
             let row = row.map_err(|it| self.explain(it))?;
             upload.total += 1;
             if upload.total > ROWS_MAX {

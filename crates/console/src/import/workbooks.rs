@@ -95,6 +95,7 @@ pub(super) fn rejects(
     }
     let mut rows = Vec::new();
     for (line, reason) in reasons {
+        source.check(stop)?;
         let mut cells = reader.cells_at(line).map_err(|it| source.explain(it))?;
         cells.truncate(header.len());
         cells.push(format!(
@@ -119,6 +120,26 @@ mod tests {
     use banyan_import::forms::Reader;
 
     use super::*;
+
+    #[test]
+    fn reading_and_copying_rows_give_up_when_told_to() {
+        let header = TEMPLATE.map(|it| it.0).join(",");
+        let source = Source {
+            language: Language::English,
+            file: format!("{header}\nDC-1,,Lê Văn Mẫu,1990,Nam{}\n", ",".repeat(17)).into(),
+            input: Default::default(),
+            office: "40".into(),
+            area: Default::default(),
+        };
+        for stop in [false, true] {
+            let expected = stop.then(|| source.language.t("import.too_slow").to_owned());
+            assert_eq!(source.read(1, &|| stop).err(), expected);
+            assert_eq!(
+                rejects(&source, [(2, String::new())].into(), &|| stop).err(),
+                expected
+            );
+        }
+    }
 
     #[test]
     fn the_reader_knows_every_heading() {

@@ -45,7 +45,7 @@ pub(super) async fn show(page: Page) -> Reply {
     let body = html! {
         .panel.own { h1 { (person::name(&own)) } (page.t("field.pin")) strong { (own.pin) } }
         @for ready in cards.iter().filter(|it| card::is_ready(it)) { (card::collection(&page, ready)) }
-        .narrow { (crate::drafts::list(&page)) }
+        .narrow { (crate::drafts::list(&page).await) }
         @for (title, rows) in sections {
             @if rows.iter().any(|(_, value)| !value.is_empty()) {
                 section.card.narrow { h2 { (page.t(title)) } (person::recorded(rows)) }

@@ -21,7 +21,7 @@ pub(super) async fn show(page: Page) -> Reply {
         p.caption { (ui::date(Some(&page.today()))) }
         h1 { (page.t("start.title")) }
         (search::form(&page, "", None))
-        (drafts::list(&page))
+        (drafts::list(&page).await)
         (queues)
         (jobs::menu(&page))
     };

@@ -67,6 +67,7 @@ test("a family", async (t) => {
     await add(1, WIFE, "Child");
     await enter({});
     assert.match(await ward.innerText('[id="members[1].pin-help"]'), /Lê Thị Hòa.*listed twice/);
+    await shows(ward, /Trần Văn Mẫu · 09\/03\/1988/);
     await look(ward, "move-form");
     await send({ "members[1].pin": SON });
     assert.doesNotMatch(await ward.innerText("main"), /Nghệ An/);
@@ -90,14 +91,31 @@ test("a family", async (t) => {
     await follow(ward, "Start a new request from this one");
     await send({ consented: true });
 
+    await old.goto(`${await pathOf(SON)}/correct?change.religion=on`);
+    await enter({}, old);
+    const draft = old.url();
+    await old.goto("/console/start");
+    assert.match(await old.innerText("#drafts"), /Trần Văn Bé/);
+
+    // A page from before a restore names another incarnation.
+    await next();
+    await old.locator("[name=incarnation]").evaluate((it) => (it.value = "0"));
+    await follow(old, "Confirm the move");
+    await old.reload();
+    await shows(old, /must be started again/);
+
     await next();
     await follow(old, "Confirm the move");
     await look(old, "move-review");
     await follow(old, "Confirm and save");
     await shows(old, /Everyone in this list was registered/);
+    await old.goto(draft);
+    await shows(old, /moved to another area/);
+    await follow(old, "Discard");
     await old.goto("/console/tasks");
     await shows(old, /Household has no head/);
     await ward.reload();
+    await shows(ward, /Closed\s+\d[^\n]* · \S/);
     await follow(ward, "Trần Văn Bé");
     await shows(ward, /12 Ngũ Xã, Phường Trúc Bạch[^]*Lê Thị Hòa\s+Spouse/);
   });

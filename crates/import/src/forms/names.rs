@@ -173,7 +173,10 @@ impl Target {
         }
         // An exported list has the names of units beside their codes.
         let unit = name.strip_suffix("_name").and_then(Column::of_name);
-        if name == "permanent_today" || unit.is_some_and(Column::has_fixed_width) {
+        if name == "permanent_today"
+            || name == "office_area_name"
+            || unit.is_some_and(Column::has_fixed_width)
+        {
             return Some(Self::Ignored);
         }
         Column::of_name(name).map(Self::Column).or_else(|| {

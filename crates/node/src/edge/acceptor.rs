@@ -133,8 +133,8 @@ impl Handshake {
             Ok(Err(error)) => {
                 let reason = refusal_reason(&error);
                 self.metrics.tls_refused(self.edge, reason);
-                if let Some(text) = certificate_fault(reason) {
-                    self.metrics.authentication_failed(text);
+                if let Some(cause) = certificate_fault(reason) {
+                    self.metrics.authentication_failed(cause);
                 }
                 tracing::debug!(edge = self.edge, reason, "TLS handshake refused");
                 return;
@@ -180,11 +180,11 @@ impl Handshake {
 /// What auditors are told of a refused handshake, if its cause was the certificate.
 fn certificate_fault(reason: &str) -> Option<&'static str> {
     Some(match reason {
-        "expired" => "the certificate has expired",
-        "unknown_authority" => "the certificate was not issued by the client CA or the operator CA",
-        "revoked" => "the certificate has been revoked",
-        "invalid_certificate" => "the certificate is invalid",
-        "no_certificate" => "no client certificate was shown",
+        "expired" => "sign_in.expired",
+        "unknown_authority" => "sign_in.unknown_authority",
+        "revoked" => "sign_in.revoked",
+        "invalid_certificate" => "sign_in.invalid_certificate",
+        "no_certificate" => "sign_in.no_certificate",
         _ => return None,
     })
 }

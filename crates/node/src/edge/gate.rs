@@ -214,7 +214,7 @@ pub fn identity_detail(fault: IdentityFault) -> ErrorDetail {
         IdentityFault::OtherCluster => Code::IdentityOtherCluster,
         IdentityFault::UnknownAuthority | IdentityFault::WrongAuthority => Code::AuthorityMismatch,
     };
-    ErrorDetail::new(code, fault.to_string())
+    ErrorDetail::new(code, fault.to_string()).because(&format!("sign_in.{}", fault.label()), &[])
 }
 
 /// The error in a response's headers, if any. A status without one of our codes gets one.

@@ -188,5 +188,5 @@ fn a_certificate_is_revoked_whatever_its_distribution_point_and_auditors_get_a_s
     let records = api.accesses(AUDITOR, json!({"principal": "?"}));
     // A minute may have ended in between.
     assert!((1..=3).contains(&records.len()), "{records:?}");
-    assert_eq!(records[0]["purpose"], "the certificate has been revoked");
+    assert_eq!(records[0]["purpose"], "sign_in.revoked");
 }

@@ -57,6 +57,17 @@ impl Service {
         standing.office.map(|it| it.to_string())
     }
 
+    /// An officer's role, if the directory gives them this office code.
+    #[must_use]
+    pub fn role_in_office(&self, officer: &str, code: &str) -> Option<Role> {
+        let id = EntryId::new(officer).ok()?;
+        let found = self
+            .read_local(|view| view.entry(EntryKind::Officer, &id))
+            .ok()??;
+        let role = found.entry.officer()?.role;
+        (found.terms.office?.as_str() == code).then_some(role)
+    }
+
     /// The caller as a command records them. Before feature level 3, that omits how they
     /// authenticated.
     pub(crate) fn recorded_actor(&self, context: &CallContext) -> Result<Actor, ErrorDetail> {

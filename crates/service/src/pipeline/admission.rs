@@ -157,7 +157,11 @@ impl Gate {
             | Code::Suspended),
         ) = detail.known_code()
         {
-            self.metrics.access.unauthenticated(code, &detail.message);
+            let reason = detail
+                .causes
+                .first()
+                .map_or(&detail.message, |it| &it.reason);
+            self.metrics.access.unauthenticated(code, reason);
         }
         detail
     }
@@ -274,7 +278,8 @@ impl Gate {
             return Err(ErrorDetail::new(
                 Code::IdentityMissing,
                 "the certificate of this connection has expired",
-            ));
+            )
+            .because("sign_in.expired", &[]));
         }
         Ok(())
     }

@@ -6,9 +6,11 @@ use banyan_domain::moves::{Move, MoveList, MoveState, MoveView as _, MoverState}
 use banyan_domain::policy::{Action, Fields};
 use banyan_domain::{Actor, CalendarDate, PersonId, Pin, Place, View as _};
 use banyan_wire::cards::given;
+use banyan_wire::errors::Code;
 use banyan_wire::moves::move_to_wire;
 use banyan_wire::person::{birth_date_to_wire, name_to_wire, pin_to_wire};
 use banyan_wire::v1::{self, ErrorDetail, ListMovesResponse as Page};
+use tokio::time::Instant;
 
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
@@ -46,10 +48,10 @@ pub(crate) async fn list_moves(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
-    let actor = context.actor().clone();
+    let (actor, deadline) = (context.actor().clone(), context.deadline.0);
     let read = move || {
         let numbers = match (list, pin) {
-            (Some(list), _) => listed(&reading, &actor, list, cursor, days)?,
+            (Some(list), _) => listed(&reading, &actor, list, cursor, days, deadline)?,
             (_, Some(pin)) => reading.read(|view| {
                 let open = view.person_by_pin(&pin)?.map(|it| view.open_move(it));
                 Ok(Vec::from_iter(
@@ -85,6 +87,7 @@ fn listed(
     list: MoveList,
     cursor: u32,
     days: usize,
+    deadline: Instant,
 ) -> Result<Vec<u32>, ErrorDetail> {
     let (units, today, area) = (reading.units()?, reading.day(), actor.role.area());
     let days = u16::try_from(days).unwrap_or(u16::MAX);
@@ -104,9 +107,16 @@ fn listed(
             if *ours.entry(locality).or_insert_with(is_ours) && numbers.last() != Some(&number) {
                 numbers.push(number);
             }
-            true
+            Instant::now() < deadline
         })
     })?;
+    // A partial list would give a wrong total.
+    if Instant::now() >= deadline {
+        return Err(ErrorDetail::new(
+            Code::DeadlineExceeded,
+            "the deadline expired",
+        ));
+    }
     Ok(numbers)
 }
 

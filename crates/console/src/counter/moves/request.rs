@@ -39,7 +39,7 @@ pub(in crate::counter) async fn show(page: Page, input: Input) -> Reply {
         @if let Some(first) = first { (documents::for_command(&page, CommandName::RegisterHousehold, first.person_id)) }
         form.actions method="post" action=(step("confirm")) {
             @if request.may_confirm {
-                (ui::hidden("key", &page.new_key()))
+                (ui::hidden("key", &page.new_key())) (crate::drafts::stamp(&page))
                 button.button name="step" value="review" { (page.t("moves.confirm")) }
             }
             @if request.may_refuse { a.button.secondary href=(step("refuse")) { (page.t("moves.refuse")) } }
@@ -120,7 +120,11 @@ async fn details(page: &Page, request: &v1::Move) -> Markup {
         let parts = it.iter().flat_map(|it| {
             [
                 ui::time(it.time_ms),
-                page.office_name(&it.office),
+                match (it.office.as_str(), request.state()) {
+                    ("", MoveState::Lapsed) => page.t("moves.automatically").to_owned(),
+                    ("", _) => page.t("moves.elsewhere").to_owned(),
+                    (code, _) => page.office_name_of(&it.principal, code),
+                },
                 it.principal.clone(),
             ]
         });
