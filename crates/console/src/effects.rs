@@ -22,6 +22,7 @@ pub(crate) struct Review {
     description: Description,
     findings: Vec<v1::Finding>,
     candidates: Vec<v1::PersonVersion>,
+    late: bool,
     digest: String,
 }
 
@@ -32,13 +33,19 @@ impl Review {
         let candidates = candidates.unwrap_or_else(|_| accepted.candidates.clone());
         let newcomer = ui::name(newcomer(command).and_then(|it| it.0).as_ref());
         let effects = accepted.effects.as_ref();
+        // If this read fails, the review still identifies these persons by number.
+        let others = effects.map(describe::unnamed).unwrap_or_default();
+        let others = Box::pin(person::read_all(page, others))
+            .await
+            .unwrap_or_default();
         let description = effects
-            .map(|it| Description::of(page, it, &newcomer))
+            .map(|it| Description::of(page, it, &others, &newcomer))
             .unwrap_or_default();
         Self {
             irreversible: !description.irreversible.is_empty(),
             description,
             findings: other_findings(accepted),
+            late: accepted.late,
             digest: digest(command, accepted, &candidates),
             candidates,
         }
@@ -56,6 +63,7 @@ impl Review {
                     p.notice.bad role="alert" tabindex="-1" autofocus { (page.t("effects.changed")) }
                 }
                 (person::findings(page, &self.findings))
+                @if self.late { p.notice.warn { (page.t("job.late")) } }
                 (self.description.render(page))
                 @if !self.candidates.is_empty() {
                     .notice.warn.candidates {
@@ -236,7 +244,8 @@ fn digest(
                 it.before,
                 it.after,
                 it.outdated,
-                it.passes
+                it.passes,
+                it.passes_back
             ]));
         }
     }

@@ -1,5 +1,8 @@
 //! A person's record as labelled text, for display and for comparison.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use banyan_domain::limits::GET_PERSONS_MAX;
 use banyan_domain::{FieldInfo, Section};
 use banyan_wire::person::{Entry, Slot, slot};
 use banyan_wire::text::CodeList;
@@ -10,6 +13,47 @@ use crate::{Page, ui};
 
 /// A translated label and a value, which is empty if it is not recorded.
 pub(crate) type Row = (&'static str, String);
+
+/// Persons by the PIN or record number under which they were requested.
+pub(crate) type ByNumber = BTreeMap<String, v1::PersonVersion>;
+
+/// Reads persons, as far as the caller may see them.
+pub(crate) async fn read_all(
+    page: &Page,
+    numbers: BTreeSet<String>,
+) -> Result<ByNumber, v1::ErrorDetail> {
+    let (records, pins): (Vec<_>, Vec<_>) = numbers.into_iter().partition(|it| it.starts_with('R'));
+    let mut found = ByNumber::new();
+    for pins in pins.chunks(GET_PERSONS_MAX) {
+        let request = v1::GetPersonsRequest {
+            pins: pins.to_vec(),
+            purpose: page.purpose(),
+            consistency: None,
+        };
+        let answers = page.call(request).await?.answers.into_iter().zip(pins);
+        found.extend(answers.filter_map(|(it, pin)| Some((pin.clone(), it.person?))));
+    }
+    for number in records {
+        found.extend(page.look_up(&number).await?.map(|it| (number, it)));
+    }
+    Ok(found)
+}
+
+/// The links that are new or different in `after`.
+pub(crate) fn changed_links<'a>(
+    before: &'a v1::PersonVersion,
+    after: &'a v1::PersonVersion,
+) -> impl Iterator<Item = &'a v1::Link> {
+    after.links.iter().filter(|it| !before.links.contains(it))
+}
+
+/// A PIN, or the record number in words if there is none.
+pub(crate) fn pin_or_record(page: &Page, pin: &str, record: u64) -> String {
+    match pin {
+        "" => page.tf("kin.record", &[&record]),
+        _ => pin.to_owned(),
+    }
+}
 
 pub(crate) fn name(person: &v1::PersonVersion) -> String {
     ui::name(person.data.as_ref().and_then(|data| data.name.as_ref()))

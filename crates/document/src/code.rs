@@ -88,6 +88,18 @@ pub struct Verified {
     pub is_key_revoked: bool,
 }
 
+impl Verified {
+    /// Whether the registry's facts confirm the code. A thief can pad a code until a fact no longer
+    /// fits, so one with a revoked key must carry every signed fact, and its kind's exact expiry.
+    pub fn is_confirmed_by(&self, facts: &[DocumentFact]) -> bool {
+        let Self { claims, kind, .. } = self;
+        let mut signed = facts.iter().filter(|it| kind.signs(&it.name));
+        let is_whole = claims.exp == kind.expiry(claims.issued())
+            && signed.all(|it| claims.facts.contains_key(&it.name));
+        claims.states(facts) && (is_whole || !self.is_key_revoked)
+    }
+}
+
 fn may_be_dropped(name: &str, value: &str) -> bool {
     value.len() > LONG_FACT_BYTES && !["name", "under_review"].contains(&name)
 }
@@ -120,10 +132,11 @@ impl Claims {
     }
 
     pub fn is_expired(&self, now: Timestamp) -> bool {
-        let [issued, today] = [self.issued(), now].map(CalendarDate::in_viet_nam);
-        let term = Kind::find(&self.kind).and_then(|kind| kind.valid_days);
-        self.exp.is_some_and(|exp| now.get() / 1_000 >= exp)
-            || term.is_some_and(|days| today > issued.days_later(days))
+        let term = Kind::find(&self.kind).and_then(|kind| kind.expiry(self.issued()));
+        self.exp
+            .into_iter()
+            .chain(term)
+            .any(|end| now.get() / 1_000 >= end)
     }
 
     /// Whether these are the printed facts. Those in the code are compared too, so that a stolen

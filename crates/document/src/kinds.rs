@@ -1,5 +1,7 @@
 //! The table of document kinds.
 
+use banyan_domain::{CalendarDate, Timestamp};
+
 /// What a document is about, which decides when it can be issued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
@@ -91,6 +93,12 @@ pub const KINDS: &[Kind] = &[
 impl Kind {
     pub fn find(name: &str) -> Option<&'static Self> {
         KINDS.iter().find(|kind| kind.name == name)
+    }
+
+    /// When a document issued at this time expires, in Unix seconds.
+    pub fn expiry(&self, issued: Timestamp) -> Option<i64> {
+        let last = CalendarDate::in_viet_nam(issued).days_later(self.valid_days?);
+        Some(last.next().midnight_in_viet_nam().get() / 1_000)
     }
 
     /// Each fact's name, and whether it is left out when empty.

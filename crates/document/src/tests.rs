@@ -145,3 +145,36 @@ fn a_code_cannot_leave_out_a_fact_or_its_expiry() {
         [false, true]
     );
 }
+
+#[test]
+fn a_code_with_a_revoked_key_needs_every_signed_fact_and_the_true_expiry() {
+    let mut printed = facts("Lô Thị An", &"a".repeat(61));
+    printed[1].name = "temporary_residence".into();
+    let end = NEW_YEAR + 30 * 86_400;
+    for (carried, exp, is_key_revoked, expected) in [
+        (2, Some(end), true, true),
+        (1, Some(end), false, true),
+        (1, Some(end), true, false),
+        (2, Some(end + 86_400), true, false),
+        (2, None, true, false),
+    ] {
+        let facts = printed[..carried].iter().cloned();
+        let claims = Claims {
+            exp,
+            facts: facts.map(|it| (it.name, it.value)).collect(),
+            digest: digest("CT-1", &printed),
+            ..claims()
+        };
+        let kind = Kind::find(&claims.kind).unwrap();
+        let code = Verified {
+            claims,
+            kind,
+            is_key_revoked,
+        };
+        assert_eq!(
+            code.is_confirmed_by(&printed),
+            expected,
+            "{carried} {exp:?}"
+        );
+    }
+}

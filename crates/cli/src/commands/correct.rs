@@ -38,7 +38,7 @@ pub(crate) struct Correct {
     by_court: bool,
     #[command(flatten)]
     items: FieldFlags<false>,
-    /// Change nothing, but record that the home office has reviewed a death recorded elsewhere
+    /// Change nothing, but close the task about a death recorded elsewhere or an annulled one
     #[arg(long, group = GROUP)]
     reviewed: bool,
     #[command(flatten)]

@@ -28,6 +28,7 @@ pub(crate) fn text(accepted: &v1::Accepted) -> String {
         let [before, after] = [card.before(), card.after()].map(cards::state);
         let outdated = if card.outdated { ", and outdated" } else { "" };
         let change = match before == after {
+            true if card.passes_back => "would return to the reopened record".to_owned(),
             true => format!("stays {after}"),
             false => format!("is {before}, and would be {after}"),
         };

@@ -14,7 +14,7 @@ use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 const TITLE: &str = "command.CorrectPerson";
-/// The choice by which the home office acknowledges a death that another area recorded.
+/// The choice by which the home office closes a task without changing any item.
 const REVIEWED: &str = "reviewed";
 
 pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> Reply {
@@ -30,7 +30,7 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
         .filter(|it| is_ticked(it.name))
         .flat_map(Entry::of)
         .collect();
-    let is_review = is_ticked(REVIEWED) && awaits_review(&before);
+    let is_review = is_ticked(REVIEWED) && due_review(&before).is_some();
     if entries.is_empty() && !is_review {
         return Ok(choose(&page, &input, &before, about));
     }
@@ -108,9 +108,11 @@ fn items(subject: &v1::PersonVersion) -> impl Iterator<Item = &'static FieldInfo
     })
 }
 
-fn awaits_review(subject: &v1::PersonVersion) -> bool {
-    let code = FindingCode::DeathNotReviewed.label();
-    subject.findings.iter().any(|it| it.code == code)
+/// The label of [`REVIEWED`], if the record has such a task.
+fn due_review(subject: &v1::PersonVersion) -> Option<&'static str> {
+    let has = |code: FindingCode| subject.findings.iter().any(|it| it.code == code.label());
+    let death = has(FindingCode::DeathNotReviewed).then_some("civil.reviewed");
+    death.or(has(FindingCode::CardStaysRevoked).then_some("civil.card_told"))
 }
 
 fn choose(page: &Page, input: &Input, subject: &v1::PersonVersion, about: Markup) -> Response {
@@ -118,7 +120,7 @@ fn choose(page: &Page, input: &Input, subject: &v1::PersonVersion, about: Markup
         PersonField::Contact => page.t("civil.contact"),
         _ => page.t(&format!("field.{}", it.name)),
     };
-    let review = awaits_review(subject).then(|| (REVIEWED, page.t("civil.reviewed")));
+    let review = due_review(subject).map(|key| (REVIEWED, page.t(key)));
     let choices = review
         .into_iter()
         .chain(items(subject).map(|it| (it.name, label(it))));

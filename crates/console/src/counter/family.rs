@@ -1,6 +1,6 @@
 //! The Family section of a record: each relative once, and ended relationships apart.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use banyan_domain::fold;
 use banyan_wire::v1::{self, ErrorDetail, LinkEnding, Tie};
@@ -10,7 +10,7 @@ use crate::person::{self, word};
 use crate::{Page, ui};
 
 /// Linked persons and household members, by the number under which the record names them.
-pub(super) type Relatives = BTreeMap<String, v1::PersonVersion>;
+pub(super) type Relatives = person::ByNumber;
 
 /// The links to relatives, without those that a merge moved or a correction withdrew.
 fn kin(subject: &v1::PersonVersion) -> impl Iterator<Item = &v1::Link> {
@@ -23,7 +23,7 @@ fn kin(subject: &v1::PersonVersion) -> impl Iterator<Item = &v1::Link> {
     })
 }
 
-fn number(link: &v1::Link) -> String {
+pub(super) fn number(link: &v1::Link) -> String {
     if link.pin.is_empty() {
         format!("R{}", link.person_id)
     } else {
@@ -38,30 +38,9 @@ pub(super) async fn read(
 ) -> Result<Relatives, ErrorDetail> {
     let members = residence.household.iter().flat_map(|it| &it.members);
     let mut pins: BTreeSet<_> = members.map(|it| it.pin.clone()).collect();
-    pins.extend(kin(subject).map(|link| link.pin.clone()));
+    pins.extend(kin(subject).map(number));
     pins.retain(|pin| !pin.is_empty() && *pin != subject.pin);
-    let mut relatives = Relatives::new();
-    if !pins.is_empty() {
-        let request = v1::GetPersonsRequest {
-            pins: pins.iter().cloned().collect(),
-            purpose: page.purpose(),
-            consistency: None,
-        };
-        let answers = page.call(request).await?.answers;
-        relatives.extend(
-            pins.into_iter()
-                .zip(answers)
-                .filter_map(|(pin, it)| Some((pin, it.person?))),
-        );
-    }
-    let unnumbered: Vec<_> = kin(subject)
-        .filter(|it| it.pin.is_empty())
-        .map(number)
-        .collect();
-    for number in unnumbered {
-        relatives.extend(page.look_up(&number).await?.map(|it| (number, it)));
-    }
-    Ok(relatives)
+    person::read_all(page, pins).await
 }
 
 pub(super) fn render(page: &Page, subject: &v1::PersonVersion, relatives: &Relatives) -> Markup {

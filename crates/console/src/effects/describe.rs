@@ -1,10 +1,12 @@
 //! Turns the before and after of a dry run into sentences. Nothing here depends on the command.
 
+use std::collections::BTreeSet;
+
 use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, Tie};
 use maud::{Markup, html};
 
 use crate::Page;
-use crate::person::{self, word};
+use crate::person::{self, ByNumber, word};
 
 #[derive(Default)]
 pub(super) struct Description {
@@ -17,16 +19,23 @@ pub(super) struct Description {
 struct Writer<'a> {
     page: &'a Page,
     effects: &'a v1::Effects,
+    others: &'a ByNumber,
     newcomer: &'a str,
     out: Description,
 }
 
 impl Description {
     /// `newcomer` is the name of the person whom the command registers.
-    pub(super) fn of(page: &Page, effects: &v1::Effects, newcomer: &str) -> Self {
+    pub(super) fn of(
+        page: &Page,
+        effects: &v1::Effects,
+        others: &ByNumber,
+        newcomer: &str,
+    ) -> Self {
         let mut writer = Writer {
             page,
             effects,
+            others,
             newcomer,
             out: Self::default(),
         };
@@ -68,17 +77,42 @@ impl Description {
     }
 }
 
-fn named(person: &v1::PersonVersion) -> String {
-    format!("{} ({})", person::name(person), person::number(person))
+/// The PINs that the effects mention without including the record.
+pub(super) fn unnamed(effects: &v1::Effects) -> BTreeSet<String> {
+    let records = effects
+        .records
+        .iter()
+        .filter_map(|it| it.before.as_ref().zip(it.after.as_ref()));
+    let links = records
+        .clone()
+        .flat_map(|(before, after)| person::changed_links(before, after));
+    let holders = effects.cards.iter().map(|it| &it.pin);
+    let pins = links.map(|it| &it.pin).chain(holders);
+    pins.filter(|pin| !pin.is_empty() && records.clone().all(|it| it.0.pin != **pin))
+        .cloned()
+        .collect()
+}
+
+fn named(page: &Page, person: &v1::PersonVersion) -> String {
+    let number = person::pin_or_record(page, &person.pin, person.person_id);
+    format!("{} ({number})", person::name(person))
 }
 
 impl Writer<'_> {
+    /// Names a person whose record is not among the effects.
+    fn other(&self, number: String) -> String {
+        match self.others.get(&number) {
+            Some(it) => format!("{} ({number})", person::name(it)),
+            None => number,
+        }
+    }
+
     fn find(&self, is_it: impl Fn(&v1::PersonVersion) -> bool) -> Option<String> {
         let records = self.effects.records.iter().chain(&self.effects.outside);
         records
             .filter_map(|it| it.before.as_ref())
             .find(|it| is_it(it))
-            .map(named)
+            .map(|it| named(self.page, it))
     }
 
     /// Whether a death or voiding already explains a lapse, so that other movers need no mention.
@@ -92,7 +126,7 @@ impl Writer<'_> {
         let (page, Some(before), Some(after)) = (self.page, &effect.before, &effect.after) else {
             return;
         };
-        let (who, mut lines) = (named(before), Vec::new());
+        let (who, mut lines) = (named(page, before), Vec::new());
         let status = (after.life_status != before.life_status).then(|| after.life_status());
         let steps = [
             ("effects.dead", status == Some(LifeStatus::Deceased)),
@@ -115,7 +149,7 @@ impl Writer<'_> {
         self.out
             .irreversible
             .extend(steps.map(|it| page.tf(it.0, &[&who])));
-        for link in after.links.iter().filter(|it| !before.links.contains(it)) {
+        for link in person::changed_links(before, after) {
             lines.extend(self.link(before, link));
         }
         if person::is_closed(after) {
@@ -162,10 +196,9 @@ impl Writer<'_> {
         let page = self.page;
         let shown = self.find(|it| it.person_id == link.person_id);
         let is_told_twice = shown.is_some() && link.person_id < owner.person_id;
-        let other = shown.unwrap_or_else(|| match (link.person_id, link.pin.as_str()) {
-            (0, _) => self.newcomer.to_owned(),
-            (id, "") => format!("R{id}"),
-            (_, pin) => pin.to_owned(),
+        let other = shown.unwrap_or_else(|| match link.person_id {
+            0 => self.newcomer.to_owned(),
+            id => self.other(person::pin_or_record(page, &link.pin, id)),
         });
         let tie = word(page, link.tie().as_str_name());
         let step = match (link.tie(), link.ended.as_ref().map(v1::LinkEnd::how)) {
@@ -183,7 +216,7 @@ impl Writer<'_> {
         };
         self.out
             .irreversible
-            .push(page.tf(step, &[&named(owner), &other]));
+            .push(page.tf(step, &[&named(page, owner), &other]));
         None
     }
 
@@ -213,7 +246,7 @@ impl Writer<'_> {
         let page = self.page;
         let holder = self
             .find(|it| it.pin == effect.pin)
-            .unwrap_or_else(|| effect.pin.clone());
+            .unwrap_or_else(|| self.other(effect.pin.clone()));
         let changes = effect.before != effect.after;
         let step = match effect.after() {
             CardState::Revoked => Some("effects.card_revoked"),
@@ -234,6 +267,7 @@ impl Writer<'_> {
         let facts = [
             ("effects.card_state", changes),
             ("effects.card_passes", effect.passes),
+            ("effects.card_passes_back", effect.passes_back),
             ("effects.card_outdated", effect.outdated),
         ];
         let lines = facts

@@ -75,8 +75,6 @@ test("a ward's day", async (t) => {
     await fill(ward, { other_pin: FATHER, relation: "Con", consented: true });
     await save(ward, { "document.number": "CT-1" });
     await search(pin);
-    // The new address outdates the first notice.
-    papers.notice = await print(ward, "pin-notice");
     await shows(ward, /Thành viên trong hộ[^]*Trần Bảo Ngọc\s+Con/);
     await inspect(ward, "day-record");
   });

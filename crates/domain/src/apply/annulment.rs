@@ -4,6 +4,7 @@ use super::change::Change;
 use super::findings::told_of_death;
 use super::work::{Decided, Work};
 use super::{death_links, residence};
+use crate::cards::{CardCause, CardView as _};
 use crate::command::AnnulDeath;
 use crate::command::provenance::{DocumentKind, LegalBasis, Provenance};
 use crate::command::rejection::Rejection;
@@ -50,6 +51,15 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
             .extend(std::iter::once(as_before.clone()).chain(told));
         version.death = before.death;
         version.death_recorded = before.death_recorded;
+    }
+    if work.has_families()
+        && version.death.is_none()
+        && let Some(card) = work.view.delivered_card(current.person)?
+        && card.cause == Some(CardCause::Death)
+    {
+        version
+            .findings
+            .push(Finding::new(FindingCode::CardStaysRevoked, "life_status"));
     }
     let households = residence::follow_life(work, &version)?;
     let others = death_links::restore(work, &current, &mut version)?;

@@ -51,7 +51,8 @@ pub(super) fn of<V: View>(
         && event != EventKind::KinChanged
         && work.envelope.actor.role.area().is_none_or(at_home)
     {
-        findings.retain(|finding| finding.code != FindingCode::DeathNotReviewed);
+        let reviewed = [FindingCode::DeathNotReviewed, FindingCode::CardStaysRevoked];
+        findings.retain(|finding| !reviewed.contains(&finding.code));
     }
     if version.pin.is_none() {
         findings.push(missing(units, &version.data));

@@ -180,6 +180,8 @@ impl PersonVersion {
             disagrees.then_some(TaskKind::FormsDisagree),
             self.has_finding(FindingCode::VoidRequested)
                 .then_some(TaskKind::VoidRequested),
+            self.has_finding(FindingCode::CardStaysRevoked)
+                .then_some(TaskKind::CardStaysRevoked),
         ];
         let reviews = reviews.into_iter().flatten().map(|kind| Task {
             locality: home,

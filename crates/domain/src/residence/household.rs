@@ -256,6 +256,8 @@ coded! {
         FormsDisagree = 6 "FORMS_DISAGREE",
         /// An officer asks to void the record: the centre is to decide.
         VoidRequested = 7 "VOID_REQUESTED",
+        /// A death was annulled: the home office is to tell the person to apply for a new card.
+        CardStaysRevoked = 8 "CARD_STAYS_REVOKED",
     }
 }
 

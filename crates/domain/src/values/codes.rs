@@ -205,6 +205,8 @@ coded! {
         RecordVoided = 33 "RECORD_VOIDED",
         /// The record is that of a dead person whom nobody has identified.
         PersonUnidentified = 34 "PERSON_UNIDENTIFIED",
+        /// The person has yet to be told that annulling their death did not restore their card.
+        CardStaysRevoked = 35 "CARD_STAYS_REVOKED",
     }
 }
 

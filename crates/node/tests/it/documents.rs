@@ -308,8 +308,45 @@ fn a_deleted_person_has_no_valid_document() {
     let api = Api::start(1, "");
     let pin = adult(&api, "An", "female", json!({}));
     let notice = issue(&api, "pin-notice", &pin);
+    let confirm = || {
+        api.post(WARD, "/confirmations/issue", &json!({"pin": pin}))
+            .1
+    };
+    let confirmation = confirm();
+    assert_eq!(validity(&api, &confirmation), "valid");
     let deletion = "DELETE /osia/pr/v1/persons/R1?transactionId=1";
     assert_eq!(api.call(0, CENTRE, deletion, &json!({})).0, 204);
     assert_eq!(validity(&api, &notice), "outdated");
-    refuses(&api, "pin-notice", &pin, "closed");
+    assert_eq!(validity(&api, &confirmation), "outdated");
+    refuses(&api, "pin-notice", &pin, "deleted");
+    assert_eq!(confirm()["title"], "CONFIRMATION_REFUSED");
+}
+
+#[test]
+fn only_a_notice_without_an_address_outlives_a_registration() {
+    let api = Api::start(1, "");
+    let head = adult(&api, "An", "female", json!({}));
+    let birth = json!({"name": name("Bé"), "birth_date": day(-2), "sex": "male",
+        "birth_registration_place": vinh()});
+    let born = api.accepts(WARD, "register_birth", birth);
+    let child = born["pin"].as_str().unwrap();
+    let notices = [child, &head].map(|pin| issue(&api, "pin-notice", pin));
+    let home = json!({"pin": head, "place": with(vinh(), json!({"detail": "Số 2"})),
+        "date": day(0), "consented": true, "members": [{"pin": child, "relation": "child"}]});
+    api.accepts(CENTRE, "register_household", home);
+    assert!(fact(&issue(&api, "pin-notice", child), "current_residence").is_some());
+    assert_eq!(notices.map(|it| validity(&api, &it)), ["valid", "outdated"]);
+}
+
+#[test]
+fn an_officer_with_a_record_is_printed_by_name() {
+    let api = Api::start(1, "");
+    let [officer, pin] = ["An", "Ba"].map(|given| adult(&api, given, "male", json!({})));
+    let link =
+        json!({"pin": officer, "expected_version": 1, "principal": "vinh", "reason": "Test"});
+    api.accepts(CENTRE, "name_officer", link);
+    assert_eq!(
+        issue(&api, "pin-notice", &pin)["document"]["officer"],
+        "Tạ Đình An"
+    );
 }

@@ -32,6 +32,7 @@ mod moves;
 mod osia;
 mod overview;
 mod people;
+mod record_pages;
 mod privacy;
 mod process;
 mod raw_values;

@@ -5,8 +5,8 @@ use banyan_domain::directory::DirectoryValue;
 use banyan_domain::moves::MoveState;
 use banyan_domain::policy::{Action, Fields, Resource, decide};
 use banyan_domain::{
-    Accepted, Actor, CalendarDate, Envelope, Finding, HouseholdVersion, Mutation, Outcome,
-    PersonId, PersonRef, PersonVersion, UnitsOn, View as _, ViewFault,
+    Accepted, Actor, CalendarDate, CommandName, Envelope, Finding, HouseholdVersion, Mutation,
+    Outcome, PersonId, PersonRef, PersonVersion, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::v1;
@@ -135,12 +135,19 @@ pub(super) fn of(
             Mutation::SetCardEntry(CardKey::Inherited(_), Some(CardValue::Number(id))) => {
                 (CardId(*id), None)
             }
+            // A delivery removes this entry too, but replaces the card.
+            Mutation::SetCardEntry(key @ CardKey::Inherited(_), None)
+                if envelope.command.name() == CommandName::PartRecords =>
+            {
+                (CardId(view.card_number(key)?), None)
+            }
             _ => continue,
         };
         if let Some(before) = view.card(id)?
             && reader.sees_card(&before)?
         {
-            let (passes, after) = (after.is_none(), after.unwrap_or(&before));
+            let passes_back = matches!(mutation, Mutation::SetCardEntry(_, None));
+            let (passes, after) = (after.is_none() && !passes_back, after.unwrap_or(&before));
             effects.cards.push(v1::CardEffect {
                 card: id.0,
                 pin: before.pin.as_str().to_owned(),
@@ -148,6 +155,7 @@ pub(super) fn of(
                 after: after.state.code(),
                 outdated: after.outdated,
                 passes,
+                passes_back,
             });
             persons.push(before.person);
         }

@@ -1,5 +1,6 @@
 //! Builds what a confirmation states from the registry.
 
+use banyan_domain::drafts::DraftView as _;
 use banyan_domain::{CalendarDate, PersonId, PersonVersion, Residence, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::json::{date, word};
@@ -43,7 +44,7 @@ pub(crate) struct Statement {
 }
 
 impl Statement {
-    /// Returns `None` unless the person is alive and has a residence `today`.
+    /// Returns `None` unless the person is alive, is not deleted and has a residence `today`.
     pub(crate) fn of(
         view: &ReadView,
         person: &PersonVersion,
@@ -58,7 +59,8 @@ impl Statement {
                 && stay.until().is_none_or(|until| today <= until)
         });
         let temporary = temporary.map(|stay| stay.place());
-        if person.death.is_some() || person.is_closed() || permanent.or(temporary).is_none() {
+        let is_closed = person.is_closed() || view.is_withdrawn(person)?;
+        if person.death.is_some() || is_closed || permanent.or(temporary).is_none() {
             return Ok(None);
         }
         let household = match person.residence {

@@ -2,7 +2,6 @@
 //! statement; any other result discloses no data.
 
 use banyan_document::{Invalid, Subject};
-use banyan_domain::drafts::DraftView as _;
 use banyan_domain::{CalendarDate, PersonId, Timestamp, View as _};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity as Validity, ErrorDetail};
@@ -103,8 +102,8 @@ fn current(
 ) -> Result<Option<Statement>, ErrorDetail> {
     let (issued, today) = (CalendarDate::in_viet_nam(issued), today(service, reading));
     reading.read(|view| match view.version(person)? {
-        Some(it) if !view.is_withdrawn(&it)? => Statement::of(view, &it, issued, today),
-        _ => Ok(None),
+        Some(it) => Statement::of(view, &it, issued, today),
+        None => Ok(None),
     })
 }
 

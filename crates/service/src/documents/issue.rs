@@ -129,14 +129,13 @@ async fn sign(
     }
     let head = print::letterhead(service, context, reading, kind.prefix, today)?;
     let signed = facts.iter().filter(|it| kind.signs(&it.name));
-    let end = kind.valid_days.map(|days| today.days_later(days).next());
     let mut claims = Claims {
         iss: service.facts.topology.cluster().to_owned(),
         sub: person.whose().text(),
         digest: digest(&head.number, &facts),
         jti: head.number,
         iat: now.get() / 1_000,
-        exp: end.map(|day| day.midnight_in_viet_nam().get() / 1_000),
+        exp: kind.expiry(now),
         kind: kind.name.into(),
         office: head.office,
         officer: head.officer,

@@ -9,7 +9,7 @@ pub(super) struct Refusal(&'static str, &'static str);
 
 #[rustfmt::skip]
 impl Refusal {
-    pub(super) const CLOSED: Self = Self("closed", "the record is merged, void or a test record");
+    pub(super) const CLOSED: Self = Self("closed", "the record is merged, void, deleted or a test record");
     pub(super) const VOID_REQUESTED: Self = Self("void_requested", "a request to void the record is open");
     pub(super) const NOT_LIVING: Self = Self("not_living", "the person is dead or declared missing");
     pub(super) const UNIDENTIFIED: Self = Self("unidentified", "the person has not been identified");

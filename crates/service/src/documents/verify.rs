@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use banyan_document::{Invalid, KeySet, Verified, bare_code, is_legacy};
+use banyan_document::{Invalid, KeySet, Subject, Verified, bare_code, is_legacy};
 use banyan_domain::{CalendarDate, PersonId, PersonRef, Role, Timestamp, View as _};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, ErrorDetail};
@@ -187,6 +187,7 @@ pub(crate) fn assess(
     }
     // Forms may put a person into a household later, which falsifies nothing that was printed.
     if let Some(stated) = stated.as_mut().filter(|it| !claims.states(&it.facts))
+        && kind.subject == Subject::Residence
         && person.iter().any(|it| it.has_residence_from_form())
     {
         stated
@@ -196,15 +197,21 @@ pub(crate) fn assess(
     }
     // A newborn's notice is printed before the first residence is registered.
     if let Some(stated) = stated.as_mut().filter(|it| !claims.states(&it.facts))
-        && matches!(kind.subject, banyan_document::Subject::Pin)
+        && kind.subject == Subject::Pin
+        && let Some(home) = stated
+            .facts
+            .iter_mut()
+            .find(|it| it.name == "permanent_residence")
     {
-        for fact in &mut stated.facts {
-            if fact.name == "permanent_residence" {
-                fact.value.clear();
-            }
+        let home = std::mem::take(&mut home.value);
+        // The registration also makes the home the current address.
+        if !claims.states(&stated.facts) {
+            stated
+                .facts
+                .retain(|it| it.name != "current_residence" || it.value != home);
         }
     }
-    let stated = stated.filter(|it| claims.states(&it.facts));
+    let stated = stated.filter(|it| verified.is_confirmed_by(&it.facts));
     Ok(Assessment {
         validity: match stated {
             Some(_) => Validity::Valid,

@@ -44,6 +44,8 @@ struct CardEffect {
     outdated: bool,
     /// It becomes the card of the record that a merge keeps.
     passes: bool,
+    /// It returns to its own record, because the merge is undone.
+    passes_back: bool,
 }
 
 impl Effects {
@@ -71,6 +73,7 @@ impl Effects {
             after: cards::state(it.after()),
             outdated: it.outdated,
             passes: it.passes,
+            passes_back: it.passes_back,
         };
         Self {
             records: effects.records.iter().filter_map(record).collect(),

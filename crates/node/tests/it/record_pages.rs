@@ -1,0 +1,168 @@
+//! What the console's pages and a review say about a record after later events.
+
+use banyan_issuance::images::generated;
+use banyan_wire::json::token;
+use serde_json::{Value, json};
+
+use super::api::{Api, CENTRE, SECOND, WARD, data, day, ha_noi, name, vinh, with};
+use super::cards::image_store;
+
+#[track_caller]
+fn page(api: &Api, path: &str) -> String {
+    let page = api.raw(
+        0,
+        WARD,
+        &format!("GET /console/{path}"),
+        "Accept-Language: en\r\n",
+        "",
+    );
+    assert!(page.starts_with("HTTP/1.1 200"), "{path}: {page}");
+    page
+}
+
+fn post(api: &Api, who: &str, path: &str, form: &str) -> String {
+    api.raw(
+        0,
+        who,
+        &format!("POST /console/{path}"),
+        "Origin: https://node\r\n",
+        form,
+    )
+}
+
+fn man(api: &Api) -> String {
+    api.person(data("Ba", "1990-02-03", "male", &vinh()))
+}
+
+fn give_card(api: &Api, pin: &str) {
+    let card = json!({"pin": pin, "step": "import", "existing": {"issued": "2024-05-04"}});
+    api.accepts(CENTRE, "card", card);
+}
+
+fn dies(api: &Api, pin: &str) -> Value {
+    let death = json!({"kind": "deceased", "date": day(-30)});
+    api.accepts(CENTRE, "record_death", json!({"pin": pin, "death": death}))
+}
+
+#[test]
+fn a_history_names_the_spouse_and_marks_events_of_relatives() {
+    let api = Api::start(1, "");
+    let head = json!({"name": name("Ba"), "pin": "040090000777"});
+    let form = json!({"marital_status": "married", "spouse": head,
+        "household": {"relation": "spouse", "head": head}});
+    let wife = api.person(with(data("An", "1990-02-03", "female", &vinh()), form));
+    let named = json!({"name": name("An"), "pin": wife});
+    let form =
+        json!({"marital_status": "married", "spouse": named, "household": {"relation": "head"}});
+    let form = with(data("Ba", "1990-02-03", "male", &vinh()), form);
+    api.accepts(
+        CENTRE,
+        "register_person",
+        json!({"pin": head["pin"], "data": form}),
+    );
+    let birth = json!({"name": name("Bé"), "birth_date": day(-2), "sex": "male",
+        "birth_registration_place": vinh(), "mother": named});
+    let child = api.accepts(WARD, "register_birth", birth);
+    for (who, step) in [(CENTRE, "request_void"), (SECOND, "confirm_void")] {
+        api.accepts(who, step, json!({"pin": child["pin"], "reason": "Test"}));
+    }
+    // The forms are younger than the death, but the wedding need not be.
+    assert!(
+        !dies(&api, "040090000777")
+            .to_string()
+            .contains("LINKED_AFTER_DEATH")
+    );
+    assert!(!page(&api, "persons/1").contains("Tạ Đình Ba · 040090000777"));
+    let home = json!({"pin": wife, "place": with(vinh(), json!({"detail": "Số 2"})),
+        "date": day(0), "consented": true});
+    api.accepts(CENTRE, "register_household", home);
+
+    let history = page(&api, "persons/1/history");
+    for text in [
+        "Linked by a relative’s form",
+        "Spouse · Tạ Đình Ba · 040090000777",
+        "related person’s record: Record voided",
+        "related person’s record: Death registration",
+        "vinh (Phường Quang Trung",
+    ] {
+        assert!(history.contains(text), "{text}");
+    }
+    assert!(!history.contains("<del>Spouse</del>"));
+    assert!(page(&api, "persons/2/history").contains("<h2>Death registration"));
+}
+
+#[test]
+fn an_office_keeps_its_scans_when_the_person_moves_away() {
+    let (config, _stores) = image_store();
+    let api = Api::start(1, &config);
+    let pin = man(&api);
+    let file = json!({"pin": pin, "content": token(&generated(1)[13].content)});
+    let stored = api.ok(WARD, "/attachments/put", &file);
+    api.accepts(
+        WARD,
+        "attach_scan",
+        json!({"pin": pin, "upload": stored["upload"]}),
+    );
+    let home = json!({"pin": pin, "place": with(ha_noi(), json!({"detail": "Số 2"})),
+        "date": day(0), "consented": true});
+    api.accepts(CENTRE, "register_household", home);
+    let scans = page(&api, "scans/1/1");
+    assert!(scans.contains(stored["id"].as_str().unwrap()) && scans.contains("cannot add any"));
+    for (who, version) in [(WARD, 2), ("stranger/registrar/42", 1)] {
+        let line = format!("GET /console/scans/1/{version}");
+        assert!(api.raw(0, who, &line, "", "").starts_with("HTTP/1.1 404"));
+    }
+}
+
+#[test]
+fn annulling_a_card_holders_death_gives_the_ward_a_task() {
+    let api = Api::start(1, "");
+    let pin = man(&api);
+    let has_task = || page(&api, "tasks").contains("apply for a new card");
+    let step = |version: u32| json!({"pin": pin, "expected_version": version, "reason": "Test"});
+    dies(&api, &pin);
+    api.accepts(SECOND, "annul_death", step(2));
+    assert!(!has_task());
+    give_card(&api, &pin);
+    dies(&api, &pin);
+    api.accepts(SECOND, "annul_death", step(4));
+    assert!(has_task());
+    assert!(page(&api, "persons/1/correct").contains("I have told the person"));
+    let same = json!({"data": data("Ba", "1990-02-03", "male", &vinh())});
+    api.accepts(WARD, "correct_person", with(step(5), same));
+    assert!(!has_task());
+}
+
+#[test]
+fn a_merged_records_card_is_flagged_when_scanned_and_goes_back_when_parted() {
+    let api = Api::start(1, "");
+    let (kept, closed) = (man(&api), man(&api));
+    give_card(&api, &closed);
+    let pair = json!({"pin": kept, "other_pin": closed, "reason": "Test"});
+    api.accepts(CENTRE, "report_duplicate", pair.clone());
+    let versions = json!({"expected_version": 2, "other_version": 2});
+    api.accepts(SECOND, "merge_records", with(pair.clone(), versions));
+    let scan = format!("query={closed}||Tạ+Đình+Ba|03021990|Nam|Vinh|04052024");
+    let redirect = post(&api, WARD, "counter", &scan);
+    let verdict = redirect
+        .lines()
+        .find_map(|it| it.strip_prefix("location: /console/"));
+    assert!(page(&api, verdict.unwrap()).contains("or its record was merged"));
+
+    let part = api.submission("part_records", with(pair, json!({"other_pin": "R2"})));
+    let review = api.ok(CENTRE, "/commands", &with(part, json!({"dry_run": true})));
+    let card = &review["effects"]["cards"][0];
+    assert_eq!(
+        json!([card["pin"], card["passes"], card["passes_back"]]),
+        json!([closed, false, true])
+    );
+}
+
+#[test]
+fn the_post_routes_of_release_0_2_still_answer() {
+    let api = Api::start(1, "");
+    let tasks = post(&api, WARD, "tasks", "");
+    assert!(matches!(&tasks[9..12], "200" | "303"), "{tasks}");
+    // Only a citizen has a confirmation, but a missing route would answer 405.
+    assert_eq!(&post(&api, WARD, "me/confirmation", "")[9..12], "403");
+}
