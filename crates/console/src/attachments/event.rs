@@ -16,6 +16,7 @@ pub(super) struct Event {
     /// The number under which the person is requested.
     pub(super) pin: String,
     source: Provenance,
+    may_attach: bool,
 }
 
 impl Event {
@@ -24,10 +25,11 @@ impl Event {
         let found =
             page.service()
                 .event_reference(page.actor(), PersonId(id), VersionNumber(version))?;
-        let (whose, source) = found.ok_or(Failure::NotFound)?;
+        let (whose, source, may_attach) = found.ok_or(Failure::NotFound)?;
         Ok(Self {
             pin: whose.text(),
             source,
+            may_attach,
         })
     }
 
@@ -66,7 +68,9 @@ pub(super) async fn show(page: Page, Path((id, version)): Path<(u64, u32)>, inpu
             @if scans.is_empty() { p.empty { (page.t("scans.none")) } } @else { (list::table(&page, &scans)) }
         }
         @if let Some(scan) = shown { (picture(&page, scan)) }
-        @if subject.person_id == id && !person::is_closed(&subject) { (upload_form(&page, &path(id, version))) }
+        @if !event.may_attach {
+            p.notice { (page.t("scans.elsewhere")) }
+        } @else if subject.person_id == id && !person::is_closed(&subject) { (upload_form(&page, &path(id, version))) }
         @if subject.withheld.is_empty() {
             .actions { a.button.secondary href={ (ui::person_path(subject.person_id)) "/history" } { (page.t("scans.history")) } }
         }
@@ -91,6 +95,7 @@ fn upload_form(page: &Page, event: &str) -> Markup {
             data-bytes-max=(BYTES_MAX) data-too-large=(page.t("cause.attachment.too_large"))
             data-sending=(page.t("scans.sending")) data-done=(page.t("scans.done")) data-failed=(page.t("scans.failed")) {
             h2 { (page.t("scans.attach")) }
+            (page.upgrade_notice())
             p.muted { (page.tf("scans.limits", &[&(BYTES_MAX >> 20), &PER_EVENT_MAX])) }
             (field(Field::file("file", "scans.file")))
             (field(Field::text("description", "scans.description").optional().hint("scans.description_hint")))

@@ -1,11 +1,11 @@
 //! A record's versions, each with its differences from the one before.
 
 use axum::extract::Path;
-use banyan_wire::v1::{self, ErrorDetail};
+use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
 use maud::{Markup, html};
 
-use super::{OFFICES, record};
-use crate::person::{self, Row, word};
+use super::{OFFICES, family, record};
+use crate::person::{self, ByNumber, Row, word};
 use crate::{Input, Page, Reply, ui};
 
 /// Few enough that the largest records fit into one response.
@@ -23,6 +23,13 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     let base = newest.saturating_sub(VERSIONS_PER_PAGE);
     let after = base.saturating_sub(1);
     let versions = read(&page, &person::number(&subject), after, newest - after).await?;
+    let linked = versions
+        .windows(2)
+        .flat_map(|it| person::changed_links(&it[0], &it[1]))
+        .map(family::number)
+        .collect();
+    // If this read fails, the history still identifies these persons by number.
+    let linked = person::read_all(&page, linked).await.unwrap_or_default();
     let scans = crate::attachments::of(&page, &subject).await;
     let body = html! {
         (record::header(&page, &subject, "/history"))
@@ -30,9 +37,9 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
             ol.timeline {
                 @for (at, version) in versions.iter().enumerate().rev().filter(|(_, it)| it.version > base) {
                     li {
-                        (provenance(&page, version))
+                        (provenance(&page, versions[..at].last(), version))
                         @if let Some(before) = versions[..at].last() {
-                            (differences(&page, before, version))
+                            (named_differences(&page, before, version, &linked))
                         } @else {
                             details { summary { (page.t("counter.first_version")) } (person::details(&page, version)) }
                         }
@@ -65,11 +72,52 @@ pub(super) async fn read(
     Ok(response.versions)
 }
 
-fn provenance(page: &Page, version: &v1::PersonVersion) -> Markup {
+/// The message that describes a version made by an upgrade, whose stored texts are English.
+fn upgrade_step(source: &v1::Provenance) -> Option<&'static str> {
+    let level = source
+        .document
+        .as_ref()?
+        .number
+        .strip_prefix("feature level ")?;
+    (source.principal == "upgrade").then(|| match level {
+        "2" => "counter.upgrade_places",
+        _ if source.reason.starts_with("filled from ") => "counter.upgrade_merge",
+        _ => "counter.upgrade_family",
+    })
+}
+
+/// Whether a command was about somebody else, and changed this record only as a consequence.
+fn is_about_another(command: &str, before: &v1::PersonVersion, after: &v1::PersonVersion) -> bool {
+    match command {
+        "RegisterBirth" => true,
+        "VoidRecord" => after.life_status() != LifeStatus::Voided,
+        "RecordDeath" | "AnnulDeath" => before.death == after.death,
+        "AllotPin" | "ReestablishPin" => before.pin == after.pin,
+        "MergeRecords" | "PartRecords" => !person::changed_links(before, after)
+            .any(|it| matches!(it.tie(), Tie::KeptRecord | Tie::ClosedRecord)),
+        _ => false,
+    }
+}
+
+fn provenance(
+    page: &Page,
+    before: Option<&v1::PersonVersion>,
+    version: &v1::PersonVersion,
+) -> Markup {
     let source = version.provenance.clone().unwrap_or_default();
-    let title = match source.command.as_str() {
-        "RegisterPerson" if version.version > 1 => page.t("counter.linked_by_form"),
-        command => page.label("command", command),
+    let (upgrade, label) = (
+        upgrade_step(&source),
+        page.label("command", &source.command),
+    );
+    let title = match (upgrade, before) {
+        (Some(step), _) => page.t(step).to_owned(),
+        (_, Some(_)) if source.command == "RegisterPerson" => {
+            page.t("counter.linked_by_form").to_owned()
+        }
+        (_, Some(before)) if is_about_another(&source.command, before, version) => {
+            page.tf("counter.about_another", &[&label])
+        }
+        _ => label.to_owned(),
     };
     html! {
         h2 { (title) " " span.tag { (page.tf("counter.version", &[&version.version])) } }
@@ -77,7 +125,7 @@ fn provenance(page: &Page, version: &v1::PersonVersion) -> Markup {
         @if version.since.is_some() { p { (page.t("counter.effective")) ": " (ui::date(version.since.as_ref())) } }
         @if let Some(id) = source.reason.strip_prefix("import ").filter(|_| source.command == "RegisterPerson") {
             p { a href={ "/console/import/" (id) } { (page.t("import.source")) } }
-        } @else if !source.reason.is_empty() { p { (page.t("field.reason")) ": " (source.reason) } }
+        } @else if upgrade.is_none() && !source.reason.is_empty() { p { (page.t("field.reason")) ": " (source.reason) } }
     }
 }
 
@@ -86,10 +134,13 @@ pub(super) fn source_line(page: &Page, version: &v1::PersonVersion) -> String {
     let Some(source) = &version.provenance else {
         return String::new();
     };
+    if upgrade_step(source).is_some() {
+        return page.tf("counter.by_upgrade", &[&ui::time(source.time_ms)]);
+    }
     let document = source.document.clone().unwrap_or_default();
     let kind = word(page, document.kind().as_str_name());
     // An API caller chooses its office code, but not its area.
-    let mut office = page.office_name(&source.office);
+    let mut office = page.office_name_in(&source.office, &source.office);
     if !source.area.is_empty() && source.area != source.office {
         office = format!("{}, {office}", page.unit_name(&source.area));
     }
@@ -107,9 +158,18 @@ pub(super) fn differences(
     before: &v1::PersonVersion,
     after: &v1::PersonVersion,
 ) -> Markup {
-    let changed: Vec<_> = rows(page, &person::comparable(before, after))
+    named_differences(page, before, after, &ByNumber::new())
+}
+
+fn named_differences(
+    page: &Page,
+    before: &v1::PersonVersion,
+    after: &v1::PersonVersion,
+    linked: &ByNumber,
+) -> Markup {
+    let changed: Vec<_> = rows(page, &person::comparable(before, after), linked)
         .into_iter()
-        .zip(rows(page, after))
+        .zip(rows(page, after, linked))
         .filter(|(old, new)| old != new)
         .collect();
     // Of a list, only the entries that differ are shown.
@@ -134,14 +194,18 @@ pub(super) fn differences(
     html! { @if !changed.is_empty() { .comparison { (ui::table(page.t("counter.changes"), &heads, rows)) } } }
 }
 
-fn rows(page: &Page, version: &v1::PersonVersion) -> Vec<Row> {
+fn rows(page: &Page, version: &v1::PersonVersion, linked: &ByNumber) -> Vec<Row> {
     let links = version.links.iter().map(|link| {
         ui::join(
             " · ",
             [
                 word(page, link.tie().as_str_name()),
-                link.pin.clone(),
-                super::family::period(page, link),
+                linked
+                    .get(&family::number(link))
+                    .map(person::name)
+                    .unwrap_or_default(),
+                person::pin_or_record(page, &link.pin, link.person_id),
+                family::period(page, link),
             ],
         )
     });
@@ -156,4 +220,32 @@ fn rows(page: &Page, version: &v1::PersonVersion) -> Vec<Row> {
         (page.t("field.officer"), version.officer.clone()),
     ]);
     rows
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_versions_from_an_upgrade_are_described_as_such() {
+        for (principal, level, reason, expected) in [
+            ("upgrade", 2, "", Some("counter.upgrade_places")),
+            (
+                "upgrade",
+                3,
+                "filled from R2",
+                Some("counter.upgrade_merge"),
+            ),
+            ("upgrade", 3, "linked", Some("counter.upgrade_family")),
+            ("lan", 3, "linked", None),
+        ] {
+            let mut source = v1::Provenance {
+                principal: principal.into(),
+                reason: reason.into(),
+                ..Default::default()
+            };
+            source.document.get_or_insert_default().number = format!("feature level {level}");
+            assert_eq!(upgrade_step(&source), expected);
+        }
+    }
 }

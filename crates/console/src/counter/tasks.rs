@@ -7,11 +7,18 @@ use maud::{Markup, html};
 use super::OFFICES;
 use crate::queue::{self, PAGE_SIZE, parameter};
 use crate::work::{self, RECORDS, Tab, Work};
-use crate::{Page, Reply, person, ui};
+use crate::{Input, Page, Reply, person, ui};
 
 pub(super) async fn list(page: Page) -> Reply {
     let queue = work::chosen(&page, &[RECORDS, &[WorkQueue::Recent]].concat())?;
     show(&page, queue).await
+}
+
+/// Moves posted filters into the address, where a queue reads them.
+pub(super) async fn posted(page: Page, input: Input) -> Reply {
+    page.require(OFFICES)?;
+    let filters = ["queue", "unit", "cursor"].map(|name| (name, input.get(name)));
+    Ok(ui::redirect(&queue::address(&page, &filters)))
 }
 
 pub(super) async fn requests(page: Page) -> Reply {
@@ -167,6 +174,9 @@ fn actions(
         Some(TaskKind::VoidRequested) | None => Vec::new(),
         Some(TaskKind::DeathRecordedElsewhere) => {
             vec![tab("tasks.review", "correct?change.reviewed=on")]
+        }
+        Some(TaskKind::CardStaysRevoked) => {
+            vec![tab("civil.mark_told", "correct?change.reviewed=on")]
         }
         Some(_) => vec![tab("tasks.review", "correct")],
     }
