@@ -74,7 +74,7 @@ fn routes() -> Router<Console> {
             "/console/persons/{id}/correct",
             get(correction::form).post(correction::form),
         )
-        .route("/console/tasks", get(tasks::list).post(tasks::list))
+        .route("/console/tasks", get(tasks::list).post(tasks::posted))
         .route("/console/persons/{id}/past", get(past::show))
         .route("/console/tasks/requests", get(tasks::requests))
         .route(
