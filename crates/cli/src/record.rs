@@ -1,6 +1,7 @@
 //! A person's record as people read it on a terminal.
 
 pub(crate) mod effects;
+pub(crate) mod outbox;
 pub(crate) mod residence;
 
 use banyan_domain::{CalendarDate, FIELDS, PersonField, Section, Timestamp};
@@ -329,7 +330,7 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
         };
         table.add_row([
             version.version.to_string(),
-            moment::local(provenance.time_ms),
+            when(&provenance),
             provenance.command,
             provenance.principal,
             provenance.office,
@@ -370,10 +371,18 @@ fn linked(link: &v1::Link) -> (String, String) {
     (format!("link: {tie}"), text)
 }
 
+fn when(provenance: &v1::Provenance) -> String {
+    let decided = moment::local(provenance.time_ms);
+    match provenance.intake_ms {
+        0 => decided,
+        intake => format!("{decided} (queued {})", moment::local(intake)),
+    }
+}
+
 fn changed(provenance: &v1::Provenance) -> String {
     format!(
         "{} by {} at office {} ({}), position {}",
-        moment::local(provenance.time_ms),
+        when(provenance),
         provenance.principal,
         provenance.office,
         provenance.command,

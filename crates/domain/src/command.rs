@@ -22,6 +22,7 @@ use crate::directory::{
 };
 use crate::drafts::{Draft, ReservePin};
 use crate::moves::{AnswerMove, Destination, RequestMove};
+use crate::outbox::Queued;
 use crate::persons::duplicate::{Duplicate, DuplicateStep};
 use crate::persons::link::{LinkEnding, RelationshipKind};
 use crate::persons::officer::NameOfficer;
@@ -289,6 +290,8 @@ pub enum Command {
     AnswerMove(Box<AnswerMove>),
     /// See [`AttachmentCommand`].
     Attachment(Box<AttachmentCommand>),
+    /// See [`Queued`]. Match on [`Command::plain`] to see the command inside.
+    Queued(Box<Queued>),
 }
 
 impl Command {
@@ -308,6 +311,7 @@ impl Command {
             },
             Self::EndNamedMarriage(_) => CommandName::EndMarriage,
             Self::RecordUnidentifiedDeath(_) => CommandName::RecordUnidentifiedDeath,
+            Self::Queued(queued) => queued.command.name(),
             Self::RegisterBirth(_) => CommandName::RegisterBirth,
             Self::CorrectPerson(command) => match command.since {
                 None => CommandName::CorrectPerson,
@@ -399,6 +403,7 @@ impl Command {
             | Self::AnswerMove(_)
             | Self::CorrectionRequest(_)
             | Self::Duplicate(_) => None,
+            Self::Queued(queued) => queued.command.since(today),
             Self::RegisterBirth(command) => Some(command.birth_date),
             Self::CorrectPerson(command) => command.since,
             Self::RecordDeath(command) => Some(command.death.date.latest_by(today)),
@@ -438,6 +443,7 @@ impl Command {
             | Self::Directory(_)
             | Self::DirectoryWithTerms(..)
             | Self::ConfigureCards(_) => return None,
+            Self::Queued(queued) => return queued.command.subject(),
             Self::CorrectPerson(command) => return Some(command.whose),
             Self::RecordDeath(command) => return Some(command.whose),
             Self::AnnulDeath(command) => return Some(command.whose),
@@ -496,7 +502,7 @@ impl Command {
         fn named(person: &Option<RelatedPerson>) -> Option<&Pin> {
             person.as_ref()?.pin.as_ref()
         }
-        let (one, two) = match self {
+        let (one, two) = match self.plain() {
             Self::RegisterBirth(birth) => (named(&birth.father), named(&birth.mother)),
             Self::LinkPersons(command) => (Some(&command.other), None),
             Self::EndLink(command) => (Some(&command.other), None),
@@ -518,9 +524,10 @@ impl Command {
     #[must_use]
     pub const fn feature_level(&self) -> FeatureLevel {
         match self {
-            Self::NameForeigner(_) | Self::EndNamedMarriage(_) | Self::DirectoryWithTerms(..) => {
-                FeatureLevel::RELEASE_0_3
-            }
+            Self::NameForeigner(_)
+            | Self::EndNamedMarriage(_)
+            | Self::DirectoryWithTerms(..)
+            | Self::Queued(_) => FeatureLevel::RELEASE_0_3,
             Self::Duplicate(two) if !two.take.is_empty() || !two.keep.is_empty() => {
                 FeatureLevel::RELEASE_0_3
             }
@@ -549,7 +556,7 @@ impl Command {
     /// Why, where it says so.
     #[must_use]
     pub const fn reason(&self) -> Option<&Reason> {
-        match self {
+        match self.plain() {
             Self::CorrectPerson(command) => Some(&command.reason),
             Self::AnnulDeath(command) => Some(&command.reason),
             Self::ReestablishPin(command) => Some(&command.reason),

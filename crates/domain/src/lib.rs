@@ -20,6 +20,7 @@ pub mod indexes;
 pub mod law;
 pub mod limits;
 pub mod moves;
+pub mod outbox;
 mod persons;
 pub mod policy;
 pub mod reasons;

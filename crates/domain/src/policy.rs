@@ -587,7 +587,11 @@ pub fn authorise<const N: usize>(
     let mut allowed = Err(Denial::Role);
     for units in lists {
         allowed = judge_unread(units, &envelope).or_else(|denial| {
-            let issued = envelope.head.document.issued;
+            let intake = envelope
+                .command
+                .queued()
+                .map(|it| CalendarDate::in_viet_nam(it.intake));
+            let issued = envelope.head.document.issued.or(intake);
             let dated = issued.and_then(|day| envelope.with_dated_places(units, day, None));
             judge_unread(units, &dated.ok_or(denial)?)
         });
@@ -598,18 +602,35 @@ pub fn authorise<const N: usize>(
     allowed.map(|_| Authorised(envelope))
 }
 
+/// What policy judges of a birth. A province's registrar may queue that of a test person, who is
+/// in nobody's area, so that drills can exercise the outbox (ADR 0040).
+pub(crate) fn of_birth<'a>(sent: &Envelope, place: &'a Place) -> Resource<'a> {
+    let is_provincial = matches!(sent.actor.role.area(), Some(AreaCode::Province(_)));
+    if is_provincial && place.is_of_tests() && sent.command.queued().is_some() {
+        Resource::UnreadRecord
+    } else {
+        Resource::BirthPlace(place)
+    }
+}
+
 fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denial> {
     if envelope.command.name().is_of_matcher() {
         return Err(Denial::Role);
     }
-    let resource = match &envelope.command {
+    match envelope.command.queued() {
+        Some(it) if !it.command.name().is_queueable() => return Err(Denial::Role),
+        // A hold only writes a receipt, and must do so even if the officer has lost the area.
+        Some(it) if it.hold.is_some() => return Ok(Fields::All),
+        _ => {}
+    }
+    let resource = match envelope.command.plain() {
         Command::RegisterPerson(command) | Command::ImportPerson(command, _) => {
             Resource::Registration {
                 data: &command.data,
                 pin: command.number.issued(),
             }
         }
-        Command::RegisterBirth(command) => Resource::BirthPlace(&command.birth_registration_place),
+        Command::RegisterBirth(command) => of_birth(envelope, &command.birth_registration_place),
         Command::RecordUnidentifiedDeath(command) => Resource::BirthPlace(&command.place),
         Command::NotifyStay(command) => Resource::ShortStay {
             place: &command.place,

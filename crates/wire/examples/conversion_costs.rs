@@ -130,6 +130,7 @@ fn version(envelope: &Envelope) -> PersonVersion {
         data: register.data.clone(),
         death: None,
         death_recorded: None,
+        intake: None,
         residence: None,
         links: Vec::new(),
         officer: None,

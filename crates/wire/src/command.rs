@@ -3,6 +3,7 @@
 mod cards;
 mod duplicate;
 mod officer;
+mod queued;
 mod residence;
 mod units;
 mod unregistered;
@@ -429,6 +430,7 @@ fn kind_to_wire(command: &Command) -> Kind {
             Kind::ReservePin(Box::new(drafts::reservation_to_wire(reserve)))
         }
         Command::NameOfficer(name) => officer::to_kind(name),
+        Command::Queued(queued) => kind_to_wire(&queued.command),
         Command::Attachment(scan) => crate::attachments::to_kind(scan),
         Command::VoidRecord(record) => void::to_kind(record),
         Command::NameForeigner(foreigner) => unregistered::foreigner_to_kind(foreigner),
@@ -493,6 +495,12 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Faults
         );
     }
     let command = gather.required("command", envelope.command.as_ref(), command_from_wire);
+    let command = match (command, &envelope.queued) {
+        (Some((head, command)), Some(it)) => {
+            Some(head).zip(gather.nested("queued", queued::read(it, command)))
+        }
+        (command, _) => command,
+    };
     let salt = envelope.salt;
     let whole = move || {
         let (head, command) = command?;
@@ -517,6 +525,7 @@ pub fn envelope_to_wire(envelope: &Envelope) -> CommandEnvelope {
         idempotency_key: Bytes::copy_from_slice(envelope.key.as_bytes()),
         fingerprint: Bytes::copy_from_slice(envelope.fingerprint.as_bytes()),
         salt: envelope.salt,
+        queued: envelope.command.queued().map(queued::to_wire),
         import_id: match envelope.command {
             Command::ImportPerson(_, import) => import.0.get(),
             _ => 0,

@@ -33,6 +33,7 @@ pub mod identity;
 pub mod json;
 pub mod moves;
 pub mod operations;
+pub mod outbox;
 pub mod outcome;
 pub mod person;
 pub mod record;

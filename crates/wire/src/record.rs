@@ -16,6 +16,7 @@ pub mod feed;
 mod household;
 mod link;
 mod outcome;
+mod receipt;
 mod reform;
 mod rejection;
 mod short_stay;
@@ -50,6 +51,7 @@ pub use directory::{decode_directory_entry, decode_directory_value, encode_direc
 pub use drafts::decode_draft;
 pub use household::{decode_household, encode_household};
 pub use outcome::{decode_outcome, encode_outcome};
+pub use receipt::decode_receipt;
 pub use reform::{decode_reform, encode_reform};
 pub use short_stay::{decode_short_stay, encode_short_stay, short_stay_to_wire};
 pub use transcode::transcode_version;
@@ -143,7 +145,7 @@ pub fn encode_version_of(version: &PersonVersion, data: EncodedData) -> Vec<u8> 
             residence: version.residence.as_ref().map(residence_to_wire),
             links: version.links.iter().map(link_to_wire).collect(),
             findings: version.findings.iter().map(finding_to_wire).collect(),
-            provenance: Some(stored_provenance(provenance)),
+            provenance: Some(stored_provenance(provenance).with_intake(version.intake)),
             since: version.since.map(date_to_wire),
             officer: officer_to_wire(version),
         }),
@@ -229,6 +231,7 @@ fn read_version(
             officer,
             findings,
             provenance: provenance?,
+            intake: inner.provenance.as_ref()?.intake(),
             key: key?,
         })
     };

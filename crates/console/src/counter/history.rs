@@ -122,6 +122,7 @@ fn provenance(
     html! {
         h2 { (title) " " span.tag { (page.tf("counter.version", &[&version.version])) } }
         p.muted { (source_line(page, version)) }
+        @if source.intake_ms != 0 { p { (page.t("counter.intake")) ": " (ui::time(source.intake_ms)) } }
         @if version.since.is_some() { p { (page.t("counter.effective")) ": " (ui::date(version.since.as_ref())) } }
         @if let Some(id) = source.reason.strip_prefix("import ").filter(|_| source.command == "RegisterPerson") {
             p { a href={ "/console/import/" (id) } { (page.t("import.source")) } }

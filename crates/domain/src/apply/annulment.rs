@@ -73,7 +73,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
 /// From which day on somebody was on record as dead or missing.
 fn since(current: &PersonVersion, recorded: Option<&PersonVersion>) -> CalendarDate {
     let recorded = recorded.unwrap_or(current);
-    let written = CalendarDate::in_viet_nam(recorded.provenance.time);
+    let written = CalendarDate::in_viet_nam(recorded.received());
     let date = current.death.as_ref().map(|death| death.date);
     date.map_or(written, |date| date.latest_by(written))
 }

@@ -7,13 +7,13 @@ use super::work::{Decided, Work};
 use super::{link, registration};
 use crate::command::{Numbering, RegisterBirth};
 use crate::persons::record::PersonData;
-use crate::policy::Resource;
+use crate::policy::of_birth;
 use crate::state::event::EventKind;
 use crate::state::view::View;
 use crate::values::date::BirthDate;
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterBirth) -> Decided {
-    if let Err(rejection) = work.allowed(&Resource::BirthPlace(&command.birth_registration_place)) {
+    if let Err(rejection) = work.allowed(&of_birth(work.sent, &command.birth_registration_place)) {
         return Ok(Err(rejection));
     }
     let data = Arc::new(record(command));

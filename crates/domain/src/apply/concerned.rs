@@ -2,7 +2,7 @@
 
 use super::residence::{is_newborn_of, is_newest};
 use super::work::Work;
-use super::{ApplyContext, link_eligibility, with_dated_places};
+use super::{ApplyContext, link_eligibility, unwrapped, with_dated_places};
 use crate::law::Rule;
 use crate::moves::Destination;
 use crate::policy::{Denial, Resource};
@@ -41,9 +41,11 @@ pub fn persons_concerned(
 ) -> Result<Vec<(String, PersonId)>, ViewFault> {
     let counters = view.counters()?;
     let time = counters.last_time.max(context.time);
+    let plain = unwrapped(envelope, envelope.key);
     let work = Work {
         view,
-        envelope,
+        envelope: &plain,
+        sent: envelope,
         position: context.position,
         time,
         counters,
@@ -53,7 +55,7 @@ pub fn persons_concerned(
     };
     let dated = with_dated_places(&work)?;
     let work = Work {
-        envelope: dated.as_ref().unwrap_or(envelope),
+        envelope: dated.as_ref().unwrap_or(&plain),
         ..work
     };
     let (mut paths, mut persons, mut found) = (Vec::new(), Vec::new(), Vec::new());

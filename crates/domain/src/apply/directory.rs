@@ -85,9 +85,11 @@ pub(super) fn at_own_office<V: View>(
     work: &Work<'_, V>,
 ) -> Result<Result<(), Rejection>, ViewFault> {
     let envelope = work.envelope;
-    // The service writes the office code of a search approval.
+    // The service writes the office code of a search approval. A retried queued command keeps the
+    // office that took it in, wherever its reviewer sits.
     if work.features.level < FeatureLevel::RELEASE_0_3
         || matches!(envelope.command, Command::Approval(_))
+        || work.queued().is_some_and(|it| it.attempt > 1)
     {
         return Ok(Ok(()));
     }

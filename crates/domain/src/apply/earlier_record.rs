@@ -70,16 +70,25 @@ pub(super) fn of_person<V: View>(
     work: &Work<'_, V>,
     new: &PersonVersion,
 ) -> Result<Vec<PersonId>, ViewFault> {
-    let mut found = Vec::new();
     if new.is_test() {
-        return Ok(found);
+        return Ok(Vec::new());
     }
+    matching(work, &new.data, &[])
+}
+
+/// The records that probably describe the same person as `new`, other than those in `except`.
+pub(super) fn matching<V: View>(
+    work: &Work<'_, V>,
+    new: &PersonData,
+    except: &[PersonId],
+) -> Result<Vec<PersonId>, ViewFault> {
+    let mut found = Vec::new();
     let max = if work.has_families() {
         CANDIDATES_MAX
     } else {
         1
     };
-    for term in Term::of_identity(&new.data) {
+    for term in Term::of_identity(new) {
         for person in work.by_term(&term, NAMESAKES_MAX)? {
             let other = work.record(person)?;
             // A former name or address is withheld from other areas.
@@ -88,7 +97,8 @@ pub(super) fn of_person<V: View>(
             let person = other.merged_into().unwrap_or(person);
             if is_known
                 && !other.is_voided()
-                && !are_distinct(&other.data, &new.data)
+                && !are_distinct(&other.data, new)
+                && !except.contains(&person)
                 && !found.contains(&person)
             {
                 found.push(person);

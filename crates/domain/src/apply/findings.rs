@@ -4,6 +4,7 @@
 use super::work::Work;
 use super::{allotment, plausibility};
 use crate::command::Command;
+use crate::command::metadata::CommandName;
 use crate::command::rejection::PlaceProblem;
 use crate::limits::FINDINGS_MAX;
 use crate::persons::link::{Link, RelationshipRole};
@@ -180,11 +181,6 @@ fn contradicts(units: UnitsOn<'_>, version: &PersonVersion) -> bool {
 /// policy may withhold the rest of the record, and so what was found in it.
 pub(super) fn told_to(command: &Command, version: &PersonVersion) -> Vec<Finding> {
     match command {
-        Command::RecordDeath(_) | Command::AnnulDeath(_) => {
-            let mut findings = version.findings.clone();
-            findings.retain(|finding| finding.field.starts_with("death"));
-            findings
-        }
         Command::LinkPersons(_) | Command::EndLink(_) | Command::Duplicate(_) => {
             let new = version.links.iter();
             new.filter(|link| link.recorded == version.version)
@@ -199,7 +195,19 @@ pub(super) fn told_to(command: &Command, version: &PersonVersion) -> Vec<Finding
                 .collect()
         }
         Command::VoidRecord(_) => Vec::new(),
-        _ if command.name().is_of_residence() => {
+        _ => told_by_name(command.name(), version),
+    }
+}
+
+/// [`told_to`] for the commands that neither link nor void records.
+pub(super) fn told_by_name(command: CommandName, version: &PersonVersion) -> Vec<Finding> {
+    match command {
+        CommandName::RecordDeath | CommandName::AnnulDeath => {
+            let mut findings = version.findings.clone();
+            findings.retain(|finding| finding.field.starts_with("death"));
+            findings
+        }
+        _ if command.is_of_residence() => {
             let about = |finding: &&Finding| {
                 let item = finding.field.split('.').next().unwrap_or_default();
                 item.ends_with("residence") || item.ends_with("absence")

@@ -164,6 +164,7 @@ fn work<'a, V: View>(
     Ok(Work {
         view,
         envelope,
+        sent: envelope,
         position,
         time,
         counters,

@@ -38,6 +38,7 @@ mod notice;
 mod officer;
 mod plausibility;
 mod prefetch;
+pub(crate) mod queued;
 mod reciprocal_links;
 mod reestablishment;
 mod reform;
@@ -59,12 +60,16 @@ pub use migration::{migrate, migrate_families};
 pub use prefetch::{LookUp, prefetch_keys};
 pub use undated_keys::dated_key;
 
+use std::borrow::Cow;
+
 use banyan_seeded_bugs::{SeededBug, planted};
 
+use crate::command::idempotency::IdempotencyKey;
 use crate::command::outcome::{Accepted, AuthorisedScope, Outcome, StoredOutcome, Verdict};
 use crate::command::provenance::{DocumentKind, FormKey};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
+use crate::outbox::Hold;
 use crate::persons::link::LinkEnding;
 use crate::persons::person_ref::PersonRef;
 use crate::state::audit::{AuditRecord, Decision};
@@ -74,6 +79,7 @@ use crate::state::view::{Opening, View, ViewFault};
 use crate::units::Units;
 use crate::values::date::CalendarDate;
 use crate::values::ids::{PersonId, Position, Timestamp, VersionNumber};
+use queued::Tracked;
 use replay::Known;
 use work::Work;
 
@@ -99,19 +105,21 @@ pub fn apply(
     envelope: &Envelope,
 ) -> Result<Transition, ViewFault> {
     if envelope.key.is_dated() {
-        apply_dated(view, context, envelope, None)
+        apply_dated(view, context, envelope, envelope.key, None)
     } else {
         undated_keys::apply(view, context, envelope)
     }
 }
 
-/// With a `refusal`, the command is only audited.
+/// Applies a command under a dated `key`. With a `refusal`, the command is only audited.
 fn apply_dated(
     view: &impl View,
     context: &ApplyContext,
-    envelope: &Envelope,
+    sent: &Envelope,
+    key: IdempotencyKey,
     refusal: Option<Rejection>,
 ) -> Result<Transition, ViewFault> {
+    let envelope = &*unwrapped(sent, key);
     let (mut counters, features) = (view.counters()?, view.features()?);
     if counters.opening.is_none() && features.level >= FeatureLevel::RELEASE_0_3 {
         counters.opening = Some(Opening::at(context.position, &counters, envelope));
@@ -126,31 +134,62 @@ fn apply_dated(
     let work = Work {
         view,
         envelope,
+        sent,
         position: context.position,
         time,
         counters,
         features,
         units: view.units()?.on(today),
-        since: envelope.command.since(today),
+        since: None,
     };
     let dated = with_dated_places(&work)?;
     let work = Work {
         envelope: dated.as_ref().unwrap_or(envelope),
+        since: envelope.command.since(work.day_received()),
         ..work
     };
-    let known = refusal.map_or_else(|| replay::look_up(&work), |it| Ok(Known::Refused(it)))?;
+    let by_key = || refusal.map_or_else(|| replay::look_up(&work), |it| Ok(Known::Refused(it)));
+    let Some(tracked) = Tracked::of(&work)? else {
+        return conclude(&work, context, by_key()?);
+    };
+    let known = tracked.look_up(&work)?.map_or_else(by_key, Ok)?;
+    let mut transition = conclude(&work, context, known)?;
+    tracked.record(&work, &mut transition)?;
+    Ok(transition)
+}
+
+/// The envelope of the [plain](Command::plain) command under `key`.
+fn unwrapped(sent: &Envelope, key: IdempotencyKey) -> Cow<'_, Envelope> {
+    if key == sent.key && sent.command.queued().is_none() {
+        return Cow::Borrowed(sent);
+    }
+    Cow::Owned(Envelope {
+        key,
+        actor: sent.actor.clone(),
+        head: sent.head.clone(),
+        command: sent.command.plain().clone(),
+        ..*sent
+    })
+}
+
+/// Decides a new command, or audits the answer to a known one.
+fn conclude<V: View>(
+    work: &Work<'_, V>,
+    context: &ApplyContext,
+    known: Known,
+) -> Result<Transition, ViewFault> {
     let (answer, decision) = match known {
-        Known::Nothing => return decide_new(&work, context),
+        Known::Nothing => return decide_new(work, context),
         Known::Refused(rejection) => {
             let decision = Decision::Rejected(rejection.name().to_owned());
-            (outcome(&work, Err(rejection)), decision)
+            (outcome(work, Err(rejection)), decision)
         }
         Known::Decided(first) => (first, Decision::Replayed),
     };
-    let person = concerned(&work, &answer)?;
-    let audit = audit(context, envelope, decision, &answer, person, time);
+    let person = concerned(work, &answer)?;
+    let audit = audit(context, work.envelope, decision, &answer, person, work.time);
     Ok(Transition {
-        mutations: vec![audit, Mutation::PutCounters(counters)],
+        mutations: vec![audit, Mutation::PutCounters(work.counters)],
         outcome: answer,
     })
 }
@@ -165,7 +204,7 @@ fn with_dated_places<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, Vi
         .head
         .document
         .issued
-        .unwrap_or_else(|| work.today());
+        .unwrap_or_else(|| work.day_received());
     let dated = work.envelope.with_dated_places(work.units, written, None);
     if let (Some(_), Command::CorrectPerson(command)) = (&dated, &work.envelope.command)
         && let Some(current) = work.named(&command.whose)?
@@ -188,7 +227,7 @@ fn decide_new<V: View>(
         mut counters,
         ..
     } = work;
-    let carried = carried(envelope, work.today())
+    let carried = carried(envelope, work.day_received())
         .and(work.within_own_record()?)
         .and(directory::at_own_office(work)?);
     let asked = carried.is_ok();
@@ -233,12 +272,17 @@ fn decide_new<V: View>(
             Command::SaveDraft(draft) => drafts::save(work, draft)?,
             Command::ReservePin(command) => drafts::reserve(work, command)?,
             Command::Approval(command) => directory::decide_approval(work, command)?,
+            // Not reached, because `work.envelope` is unwrapped.
+            Command::Queued(_) => Err(Rejection::Held {
+                hold: Hold::Refused,
+            }),
         },
     };
     // Last of all: who may not decide in any case learns of no kinship.
     let decided = match decided {
         Ok(change) => officer::may_decide(work)?
             .and(two_officers::may_pass_card(work)?)
+            .and(queued::check_conflicts(work)?)
             .map(|()| change),
         refused => refused,
     };

@@ -21,18 +21,18 @@ const STAY_DAYS: u16 = 30;
 const HOUR_MS: i64 = 60 * 60 * 1_000;
 
 pub(super) fn enter<V: View>(work: &Work<'_, V>, command: &NotifyStay) -> Decided {
-    let today = work.today();
+    let (now, today) = (work.received(), work.day_received());
     // The place says enough: whoever may not enter anything there learns nothing about the guest. Nor does anybody else: a refusal because of a death would tell its day
     // to whoever tries one after the other.
-    if let Err(rejection) = work.allowed(&told_of(&command.place, today)) {
+    if let Err(rejection) = work.allowed(&told_of(&command.place, work.today())) {
         return Ok(Err(rejection));
     }
     let Some(guest) = work.person(&command.pin)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
-    let told = command.told.unwrap_or(work.time);
+    let told = command.told.unwrap_or(now);
     let from = CalendarDate::in_viet_nam(command.arrived);
-    for (field, in_future) in [("arrived_ms", from > today), ("told_ms", told > work.time)] {
+    for (field, in_future) in [("arrived_ms", from > today), ("told_ms", told > now)] {
         if in_future {
             let field = field.to_owned();
             return Ok(Err(Rejection::DateInFuture { field }));
@@ -56,6 +56,7 @@ pub(super) fn enter<V: View>(work: &Work<'_, V>, command: &NotifyStay) -> Decide
         late: is_late(from, command.arrived, told),
         withdrawn: false,
         provenance: work.provenance(),
+        intake: work.intake(),
     })))
 }
 
@@ -82,6 +83,7 @@ pub(super) fn amend<V: View>(work: &Work<'_, V>, command: &AmendStay) -> Decided
         until,
         withdrawn: command.until.is_none(),
         provenance: work.provenance(),
+        intake: None,
         ..stay
     })))
 }

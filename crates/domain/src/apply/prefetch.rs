@@ -61,7 +61,7 @@ pub fn prefetch_keys(
     for pin in envelope.command.others() {
         each(LookUp::Pin(*pin));
     }
-    match &envelope.command {
+    match envelope.command.plain() {
         Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
             let data = &register.data;
             registration(envelope, data, &mut each);

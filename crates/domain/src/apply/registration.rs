@@ -50,7 +50,7 @@ pub(super) fn first<V: View>(
     event: EventKind,
     root: &str,
 ) -> Result<Result<First, Rejection>, ViewFault> {
-    if data.birth_date.certainly_after(work.today()) {
+    if data.birth_date.certainly_after(work.day_received()) {
         return Ok(Err(Rejection::DateInFuture {
             field: format!("{root}birth_date"),
         }));
@@ -123,7 +123,7 @@ pub(super) fn death_fits<V: View>(
     if death.date.certainly_before(data.birth_date) {
         return Err(Rejection::DeathBeforeBirth);
     }
-    if death.date.certainly_after(work.today()) {
+    if death.date.certainly_after(work.day_received()) {
         return Err(Rejection::DateInFuture {
             field: field.to_owned(),
         });

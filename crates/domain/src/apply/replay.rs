@@ -324,5 +324,6 @@ fn of_one<'a, V>(
         | Command::AmendStay(_)
         | Command::Attachment(_)
         | Command::Card(_) => Resource::UnreadRecord,
+        Command::Queued(_) => Resource::UnreadRecord,
     }
 }

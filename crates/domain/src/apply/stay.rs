@@ -144,7 +144,7 @@ fn broken<V: View>(
     is_renewal: bool,
 ) -> Vec<Rule> {
     let (from, after) = (command.from, command.until.next());
-    let mut held = Held::on(work.today());
+    let mut held = Held::on(work.day_received());
     held.to(Rule::ResidentsLive, current.death.is_none());
     // An old paper that is entered late does not end what holds by now.
     let known = match command.absence {

@@ -31,13 +31,7 @@ pub(super) fn apply(
 ) -> Result<Transition, ViewFault> {
     let now = view.counters()?.last_time.max(context.time);
     let now = now.max(view.features()?.time.key_floor);
-    let dated = |key, refusal| {
-        let envelope = Envelope {
-            key,
-            ..sent.clone()
-        };
-        apply_dated(view, context, &envelope, refusal)
-    };
+    let dated = |key, refusal| apply_dated(view, context, sent, key, refusal);
     let remember = |key, number| Mutation::SetDirectory(key, Some(DirectoryValue::Number(number)));
 
     if sent.key.is_once() {

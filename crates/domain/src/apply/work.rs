@@ -10,6 +10,7 @@ use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
 use crate::indexes::Term;
 use crate::law::ItemList;
+use crate::outbox::Queued;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::PersonData;
@@ -28,7 +29,10 @@ pub(super) type Decided = Result<Result<Change, Rejection>, ViewFault>;
 /// A command with the state that it found.
 pub(super) struct Work<'a, V> {
     pub(super) view: &'a V,
+    /// The command to decide: unwrapped, with a dated key and dated places.
     pub(super) envelope: &'a Envelope,
+    /// The envelope as the log has it.
+    pub(super) sent: &'a Envelope,
     pub(super) position: Position,
     pub(super) time: Timestamp,
     pub(super) counters: Counters,
@@ -50,6 +54,28 @@ impl<'a, V: View> Work<'a, V> {
         CalendarDate::in_viet_nam(self.time)
     }
 
+    pub(super) fn queued(&self) -> Option<&'a Queued> {
+        self.sent.command.queued()
+    }
+
+    /// The intake time of a queued command, never later than the decision.
+    pub(super) fn intake(&self) -> Option<Timestamp> {
+        // The store reads 0 as "not queued".
+        self.queued()
+            .map(|it| it.intake.min(self.time).max(Timestamp(1)))
+    }
+
+    /// When the office received the command. Deadlines and date rules use this. Authorisation uses
+    /// [`Self::today`], so that a node gains no access by claiming an earlier time.
+    pub(super) fn received(&self) -> Timestamp {
+        self.intake().unwrap_or(self.time)
+    }
+
+    /// The day of [`Self::received`] in Viet Nam.
+    pub(super) fn day_received(&self) -> CalendarDate {
+        CalendarDate::in_viet_nam(self.received())
+    }
+
     /// What a record says, or says otherwise than `before`, by the law that lists the items. A form could ask for what was listed on its day; any other paper says what it
     /// says, and today's law lets the registry keep it.
     pub(super) fn listed(
@@ -59,7 +85,7 @@ impl<'a, V: View> Work<'a, V> {
     ) -> Result<(), Rejection> {
         let document = &self.envelope.head.document;
         let asked = document.issued.filter(|_| document.kind.is_form());
-        let law = ItemList::on(asked.unwrap_or_else(|| self.today()));
+        let law = ItemList::on(asked.unwrap_or_else(|| self.day_received()));
         match law.unlisted(before, after) {
             items if items.is_empty() => Ok(()),
             items => Err(Rejection::ItemNotListed { items }),
@@ -223,6 +249,7 @@ impl<'a, V: View> Work<'a, V> {
                 .cloned()
                 .collect(),
             provenance: self.provenance(),
+            intake: self.intake(),
             key: self.envelope.key,
             ..current.clone()
         }
@@ -243,6 +270,7 @@ impl<'a, V: View> Work<'a, V> {
             officer: None,
             findings: Vec::new(),
             provenance: self.provenance(),
+            intake: self.intake(),
             key: self.envelope.key,
         }
     }

@@ -8,6 +8,7 @@ use crate::{CalendarDate, Command, Envelope, PersonData, Place, UnitsOn};
 impl Envelope {
     /// A copy with [disambiguated](UnitsOn::disambiguated) places, if any needs that. Places that
     /// a correction merely repeats from `current` come from another document and are kept.
+    /// The copy of a queued command is unwrapped.
     pub(crate) fn with_dated_places(
         &self,
         units: UnitsOn<'_>,
@@ -17,7 +18,7 @@ impl Envelope {
         let dated = |place: &Place| units.disambiguated(place, written);
         let is_new =
             |at: usize, place: &Place| current.is_none_or(|it| it.places()[at] != Some(place));
-        let mut command = self.command.clone();
+        let mut command = self.command.plain().clone();
         let (data, places) = match &mut command {
             Command::RegisterPerson(it) | Command::ImportPerson(it, _) => (
                 Some(&mut it.data),

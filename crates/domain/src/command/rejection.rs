@@ -249,6 +249,12 @@ pub enum Rejection {
         /// The rule.
         rule: crate::attachments::AttachmentRule,
     },
+    /// The command was queued, and then held for review or withdrawn.
+    #[error("{}", .hold.label())]
+    Held {
+        /// Why.
+        hold: crate::outbox::Hold,
+    },
 }
 
 fn in_state(state: Option<CardState>) -> String {
@@ -332,6 +338,7 @@ impl Rejection {
             Self::MoveRefused { .. } => "MOVE_REFUSED",
             Self::VoidRefused { .. } => "VOID_REFUSED",
             Self::AttachmentRefused { .. } => "ATTACHMENT_REFUSED",
+            Self::Held { .. } => "OUTBOX_ITEM_HELD",
             Self::NotLinked => "NOT_LINKED",
             Self::LinksFull => "LINKS_FULL",
             Self::HeldByLink { .. } => "HELD_BY_LINK",

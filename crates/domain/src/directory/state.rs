@@ -4,6 +4,7 @@ use super::{Approval, Correction, EntryId, EntryKind, EntryVersion, Subject};
 use crate::attachments::{Attachment, AttachmentId};
 use crate::drafts::{DraftKind, DraftVersion};
 use crate::moves::{Move, MoveList};
+use crate::outbox::{Receipt, Tracking};
 use crate::{CalendarDate, IdempotencyKey, Locality, PersonId, VersionNumber, View, ViewFault};
 
 /// A key of the directory.
@@ -45,6 +46,10 @@ pub enum DirectoryKey {
     Attachments(PersonId),
     /// The id of the import that began with this record, made by an office of this area.
     Import(PersonId, Option<crate::AreaCode>),
+    /// The receipt of a queued command.
+    Receipt(Tracking),
+    /// The outcome of a queueable command that was accepted directly. It outlives the key.
+    DirectOutcome(Tracking),
 }
 
 /// A value of the directory, in the order of the keys.
@@ -74,6 +79,10 @@ pub enum DirectoryValue {
     Attachment(Box<Attachment>),
     /// The scans of a record, oldest first.
     Attachments(Vec<AttachmentId>),
+    /// The receipt of a queued command.
+    Receipt(Box<Receipt>),
+    /// An outcome.
+    Outcome(Box<crate::StoredOutcome>),
 }
 
 /// Typed reads of the directory. Each fails only if the state cannot be read.

@@ -50,6 +50,7 @@ pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVe
         links,
         findings: last.findings.clone(),
         provenance: last.provenance.clone(),
+        intake: last.intake,
         key: last.key,
         ..truth
     })
@@ -116,7 +117,7 @@ impl Written<'_> {
         day: CalendarDate,
     ) -> bool {
         let version = recorded.and_then(|recorded| at(self.0, recorded));
-        let written = version.map(|version| CalendarDate::in_viet_nam(version.provenance.time));
+        let written = version.map(|version| CalendarDate::in_viet_nam(version.received()));
         written.map_or(date.latest(), |written| date.latest_by(written)) > day
     }
 

@@ -13,7 +13,7 @@ use crate::residence::household::{Residence, Task, TaskKind};
 use crate::units::Units;
 use crate::values::codes::{DeathKind, FindingCode, LifeStatus};
 use crate::values::date::CalendarDate;
-use crate::values::ids::{HouseholdId, PersonId, VersionNumber};
+use crate::values::ids::{HouseholdId, PersonId, Timestamp, VersionNumber};
 use crate::values::places::Place;
 
 /// One version of a person's record. Versions are added and never changed (Decree 37/2021/ND-CP Art. 1(2)).
@@ -43,11 +43,18 @@ pub struct PersonVersion {
     pub findings: Vec<Finding>,
     /// Who, when, where, why.
     pub provenance: Provenance,
+    /// When a cut-off node took the command in, as that node claims. `None` unless it was queued.
+    pub intake: Option<Timestamp>,
     /// Key of the request that made this version.
     pub key: IdempotencyKey,
 }
 
 impl PersonVersion {
+    /// When the office received the command that made this version.
+    pub(crate) fn received(&self) -> Timestamp {
+        self.intake.unwrap_or(self.provenance.time)
+    }
+
     /// The key of the document that it was made from: a first registration is kept under that.
     #[must_use]
     pub fn form_key(&self, units: &Units) -> FormKey {

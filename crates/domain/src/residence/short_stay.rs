@@ -6,7 +6,7 @@ use std::fmt;
 
 use crate::command::provenance::Provenance;
 use crate::values::date::CalendarDate;
-use crate::values::ids::{PersonId, StayId, VersionNumber};
+use crate::values::ids::{PersonId, StayId, Timestamp, VersionNumber};
 use crate::values::places::Place;
 
 /// One version of a short stay. Versions are added and never changed.
@@ -30,6 +30,8 @@ pub struct ShortStay {
     pub withdrawn: bool,
     /// Who entered that, when, and why the person stays there, or why it is otherwise than was said.
     pub provenance: Provenance,
+    /// When a cut-off node took the command in, as that node claims. `None` unless it was queued.
+    pub intake: Option<Timestamp>,
 }
 
 impl ShortStay {

@@ -16,6 +16,7 @@ mod keys;
 mod links;
 mod moves;
 mod national_merger;
+mod outbox;
 mod parsers;
 mod paths;
 mod plans;

@@ -16,6 +16,7 @@ mod indexes;
 mod invariant;
 mod notes;
 mod parts;
+mod receipts;
 mod stays;
 
 use std::cell::RefCell;
@@ -228,6 +229,7 @@ impl<S: Records + Sync> StateView<S> {
                 self.examine_moves(&mut run)?;
                 self.examine_drafts(&mut run)?;
                 self.examine_attachments(&mut run)?;
+                self.examine_receipts(&mut run)?;
             }
             if !run.stopped {
                 self.examine_indexes(threads, &mut tally, &counters, &mut run)?;

@@ -41,6 +41,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::MoveRefused { .. } => Code::MoveRefused,
         Rejection::VoidRefused { .. } => Code::VoidRefused,
         Rejection::AttachmentRefused { .. } => Code::AttachmentRefused,
+        Rejection::Held { .. } => Code::OutboxItemHeld,
         Rejection::NotLinked => Code::NotLinked,
         Rejection::LinksFull => Code::LinksFull,
         Rejection::HeldByLink { .. } => Code::HeldByLink,
@@ -136,6 +137,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::DraftRefused
         | Rejection::VoidRefused { .. }
         | Rejection::AttachmentRefused { .. }
+        | Rejection::Held { .. }
         | Rejection::LinksFull
         | Rejection::ResidenceRefused { .. }
         | Rejection::ReformRefused { .. }

@@ -4,7 +4,7 @@ use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, CountryCode, Death, DistrictCode, Finding, Household,
     HouseholdId, Link, Nationalities, PersonName, PersonVersion, Pin, Place, Provenance,
     ProvinceCode, RelatedPerson, Residence, ResidenceEnding, Role, SourceDocument, TemporaryStay,
-    Text, VersionNumber, WardCode,
+    Text, Timestamp, VersionNumber, WardCode,
 };
 
 use super::person_data_to_wire;
@@ -151,7 +151,7 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         residence: version.residence.as_ref().map(residence_to_wire),
         links: version.links.iter().map(link_to_wire).collect(),
         findings: version.findings.iter().map(finding_to_wire).collect(),
-        provenance: Some(provenance_to_wire(&version.provenance)),
+        provenance: Some(provenance_to_wire(&version.provenance).with_intake(version.intake)),
         withheld: Vec::new(),
         since: version.since.map(date_to_wire),
         officer: officer_to_wire(version),
@@ -170,6 +170,7 @@ pub fn provenance_to_wire(provenance: &Provenance) -> v1::Provenance {
     let (role, area) = role_to_wire(&provenance.actor.role);
     v1::Provenance {
         time_ms: provenance.time.get(),
+        intake_ms: 0,
         principal: provenance.actor.principal.as_str().to_owned(),
         role: role.to_owned(),
         office: provenance.office.as_str().to_owned(),
@@ -184,6 +185,17 @@ pub fn provenance_to_wire(provenance: &Provenance) -> v1::Provenance {
             .authentication()
             .map_or("", |it| it.label())
             .to_owned(),
+    }
+}
+
+impl v1::Provenance {
+    pub(crate) fn with_intake(self, intake: Option<Timestamp>) -> Self {
+        let intake_ms = intake.map_or(0, Timestamp::get);
+        Self { intake_ms, ..self }
+    }
+
+    pub(crate) fn intake(&self) -> Option<Timestamp> {
+        (self.intake_ms != 0).then_some(Timestamp(self.intake_ms))
     }
 }
 

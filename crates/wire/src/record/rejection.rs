@@ -5,6 +5,7 @@ use banyan_domain::cards::{CardRule, CardState};
 use banyan_domain::directory::DirectoryRule;
 use banyan_domain::law::{Item, Rule};
 use banyan_domain::moves::MoveRule;
+use banyan_domain::outbox::Hold;
 use banyan_domain::policy::Denial;
 use banyan_domain::{
     AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, FieldFault, LegalBasis,
@@ -142,6 +143,7 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
             stored.card_state = state.map_or(0, CardState::code);
         }
         Rejection::DirectoryRefused { rule } => stored.cause = rule.code().unsigned_abs(),
+        Rejection::Held { hold } => stored.cause = hold.code().unsigned_abs(),
         Rejection::AttachmentRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::MoveRefused { rule, field } => {
             stored.cause = rule.code().unsigned_abs();
@@ -268,6 +270,9 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         },
         Code::DirectoryRefused => Rejection::DirectoryRefused {
             rule: DirectoryRule::from_code(i32::try_from(stored.cause).ok()?)?,
+        },
+        Code::OutboxItemHeld => Rejection::Held {
+            hold: Hold::from_code(i32::try_from(stored.cause).ok()?)?,
         },
         Code::AttachmentRefused => {
             AttachmentRule::from_code(i32::try_from(stored.cause).ok()?)?.into()

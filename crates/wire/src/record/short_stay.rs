@@ -21,7 +21,7 @@ pub fn encode_short_stay(stay: &ShortStay) -> Vec<u8> {
         until: Some(date_to_wire(stay.until)),
         late: stay.late,
         withdrawn: stay.withdrawn,
-        provenance: Some(stored_provenance(&stay.provenance)),
+        provenance: Some(stored_provenance(&stay.provenance).with_intake(stay.intake)),
         actor: Some(actor_to_wire(&stay.provenance.actor)),
         term: stay.provenance.position.term,
     }
@@ -57,6 +57,7 @@ pub fn decode_short_stay(
                 late: stored.late,
                 withdrawn: stored.withdrawn,
                 provenance: provenance?,
+                intake: stored.provenance?.intake(),
             })
         };
         gather.finish(whole())
@@ -72,7 +73,7 @@ pub fn short_stay_to_wire(stay: &ShortStay) -> v1::ShortStay {
         from: Some(date_to_wire(stay.from)),
         until: Some(date_to_wire(stay.until)),
         late: stay.late,
-        provenance: Some(provenance_to_wire(&stay.provenance)),
+        provenance: Some(provenance_to_wire(&stay.provenance).with_intake(stay.intake)),
         // Whoever shows it to the home knows.
         after_death: false,
     }

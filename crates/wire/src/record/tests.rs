@@ -40,6 +40,9 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
         Rejection::CorrectionPending,
         Rejection::CorrectionNotOpen,
         Rejection::DraftRefused,
+        Rejection::Held {
+            hold: banyan_domain::outbox::Hold::Withdrawn,
+        },
         banyan_domain::attachments::AttachmentRule::EventFull.into(),
         Rejection::CardRefused {
             rule: CardRule::State,

@@ -1,6 +1,8 @@
 //! Commands and envelopes come back as they were; a fingerprint tells commands apart.
 
 use banyan_domain::COMMAND_VERSION;
+use banyan_domain::outbox::{Hold, Queued};
+use banyan_domain::{PersonId, Timestamp};
 use banyan_wire::command::{
     command_from_wire, command_to_wire, envelope_from_wire, envelope_to_wire, fingerprint,
     key_from_wire,
@@ -29,6 +31,18 @@ proptest! {
         let back = envelope_from_wire(&message).unwrap();
         prop_assert_eq!(&back, &envelope);
         prop_assert_eq!(envelope_to_wire(&back).encode_to_vec(), bytes);
+    }
+
+    #[test]
+    fn only_the_log_carries_an_outbox_attempt(
+        first in envelope(), retry in envelope(), intake: i64, attempt: u32, seen: u64, hold in 0..5,
+    ) {
+        let (hold, seen) = (Hold::from_code(hold), vec![PersonId(seen)]);
+        let queued = Queued { attempt, hold, seen, ..Queued::first(&first, Timestamp(intake)) };
+        let sent = queued.wrap(retry);
+        let message = envelope_to_wire(&sent);
+        prop_assert_eq!(envelope_from_wire(&message).unwrap(), sent);
+        prop_assert_eq!(command_from_wire(&message.command.unwrap()).unwrap().1, first.command);
     }
 
     #[test]

@@ -301,7 +301,7 @@ pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
     );
     let commanded = (select(CommandName::ALL), of(text()));
     let death = of((death(), 1_u32..));
-    let who = (actor(), head(), commanded, time(), key());
+    let who = (actor(), head(), commanded, time(), key(), of(1_i64..));
     let kin = (
         vec(link(), 0..4),
         of(residence::residence()),
@@ -310,7 +310,7 @@ pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
     (numbers, of(pin()), data(), death, findings(), who, kin)
         .prop_map(|(numbers, pin, data, death, findings, who, kin)| {
             let (links, residence, officer) = kin;
-            let (actor, head, (command, reason), time, key) = who;
+            let (actor, head, (command, reason), time, key, intake) = who;
             PersonVersion {
                 person: PersonId(numbers.0),
                 version: VersionNumber(numbers.1),
@@ -323,6 +323,7 @@ pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
                 links,
                 officer,
                 findings,
+                intake: intake.map(Timestamp),
                 provenance: Provenance {
                     time,
                     actor,

@@ -21,6 +21,8 @@
 //! | 0xc0 | scan id 16, which starts with the hour of its upload | `StoredAttachment` |
 //! | 0xc1 | person 8 | the ids of its scans |
 //! | 0xc2 | an import's first person 8, inverted; the importer's area | the import's id |
+//! | 0xc3 | tracking number 10 | `StoredReceipt` |
+//! | 0xc4 | tracking number 10 | the outcome of a queueable command that was accepted directly |
 
 use banyan_domain::directory::DirectoryKey;
 use banyan_domain::moves::MoveList;
@@ -45,6 +47,8 @@ pub(in crate::state) const LISTED_MOVE: u8 = 0xb3;
 pub(in crate::state) const ATTACHMENT: u8 = 0xc0;
 pub(in crate::state) const ATTACHMENTS: u8 = 0xc1;
 pub(in crate::state) const IMPORT: u8 = 0xc2;
+pub(in crate::state) const RECEIPT: u8 = 0xc3;
+pub(in crate::state) const DIRECT_OUTCOME: u8 = 0xc4;
 
 /// The stored form of a key.
 #[must_use]
@@ -70,6 +74,8 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
             let area = area.as_ref().map_or("", |it| it.as_str());
             [&[IMPORT][..], &(!person.0).to_be_bytes(), area.as_bytes()].concat()
         }
+        DirectoryKey::Receipt(it) => [&[RECEIPT][..], it.as_bytes()].concat(),
+        DirectoryKey::DirectOutcome(it) => [&[DIRECT_OUTCOME][..], it.as_bytes()].concat(),
         DirectoryKey::Alias(person) => [&[ALIAS][..], &person.0.to_be_bytes()].concat(),
         DirectoryKey::Reserved(pin) => crate::state::reservations::reserved(&super::pin_key(pin)),
         DirectoryKey::Approvals(id) => [&[APPROVALS], id.as_str().as_bytes()].concat(),

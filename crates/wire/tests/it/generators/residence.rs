@@ -49,6 +49,7 @@ pub(crate) fn short_stay() -> BoxedStrategy<ShortStay> {
                 late,
                 withdrawn,
                 provenance: version.provenance,
+                intake: version.intake,
             },
         )
         .boxed()

@@ -1,0 +1,278 @@
+//! Executes a queued command at most once, in whatever order its attempts and the client's direct
+//! request arrive, and however late.
+//!
+//! Idempotency keys cannot do that alone, because they expire and each retry has a new one. So two
+//! permanent values are kept by tracking number: the receipt of a queued command, and the outcome
+//! of an accepted direct request, which may also wait in an outbox if its reply was lost.
+
+use super::replay::Known;
+use super::work::{Work, history};
+use super::{birth, dated_key, earlier_record, findings, verdict};
+use crate::directory::{DirectoryKey, DirectoryValue};
+use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
+use crate::policy::Denial;
+use crate::{
+    Accepted, Command, CommandName, FeatureLevel, IdempotencyKey, KeyValidity, MadeVersion,
+    Mutation, Outcome, PersonId, PersonVersion, Principal, Rejection, StoredOutcome, Transition,
+    Verdict, View, ViewFault,
+};
+
+const WITHDRAWN: Rejection = Rejection::Held {
+    hold: Hold::Withdrawn,
+};
+const DUPLICATE: Rejection = Rejection::Held {
+    hold: Hold::ProbableDuplicate,
+};
+
+/// A request that was queued, or could be.
+pub(super) struct Tracked {
+    tracking: Tracking,
+    receipt: Option<Receipt>,
+}
+
+impl Tracked {
+    pub(super) fn of<V: View>(work: &Work<'_, V>) -> Result<Option<Self>, ViewFault> {
+        let sent = work.sent;
+        let is_queueable =
+            work.features.level >= FeatureLevel::RELEASE_0_3 && sent.command.name().is_queueable();
+        let tracking = match work.queued() {
+            Some(queued) => queued.tracking(),
+            None if is_queueable => Tracking::of(&sent.actor.principal, sent.key),
+            None => return Ok(None),
+        };
+        let receipt = outbox::receipt(work.view, tracking)?;
+        Ok(Some(Self { tracking, receipt }))
+    }
+
+    /// The answer, if the request must not be executed whatever its key says.
+    pub(super) fn look_up<V: View>(&self, work: &Work<'_, V>) -> Result<Option<Known>, ViewFault> {
+        if let Some(receipt) = self.binding_receipt(work) {
+            return answer(work, receipt);
+        }
+        let Some(queued) = work.queued() else {
+            return Ok(None);
+        };
+        let hold = if !queued.command.name().is_queueable() {
+            Some(Hold::Refused)
+        } else if let Some(outcome) = self.direct_outcome(work, queued)?
+            && (outcome.result.is_ok() || !is_reviewed(queued))
+        {
+            return Ok(Some(Known::Decided(outcome)));
+        } else {
+            queued.hold
+        };
+        Ok(hold.map(|hold| Known::Refused(Rejection::Held { hold })))
+    }
+
+    /// Adds the permanent record of the decision.
+    pub(super) fn record<V: View>(
+        &self,
+        work: &Work<'_, V>,
+        Transition { mutations, outcome }: &mut Transition,
+    ) -> Result<(), ViewFault> {
+        let is_new = match work.queued() {
+            // A full key table decides nothing: the node sends the same attempt again.
+            Some(_) => outcome.result != Err(Rejection::KeysFull),
+            None => outcome.result.is_ok() && !outcome.replayed,
+        };
+        if !is_new || self.binding_receipt(work).is_some() {
+            return Ok(());
+        }
+        let stored = StoredOutcome {
+            fingerprint: work.sent.fingerprint,
+            verdict: verdict(work, outcome, false)?,
+        };
+        let (key, value) = match work.queued() {
+            None => (
+                DirectoryKey::DirectOutcome(self.tracking),
+                DirectoryValue::Outcome(Box::new(stored)),
+            ),
+            Some(queued) => (
+                DirectoryKey::Receipt(self.tracking),
+                DirectoryValue::Receipt(Box::new(Receipt {
+                    kind: queued.command.name(),
+                    officer: queued.officer.clone(),
+                    office: work.sent.head.office.clone(),
+                    intake: work.received(),
+                    attempt: queued.attempt,
+                    reviewed_by: is_reviewed(queued).then(|| work.sent.actor.principal.clone()),
+                    candidates: match outcome.result {
+                        Err(DUPLICATE) => unseen_duplicates(work, queued)?,
+                        _ => Vec::new(),
+                    },
+                    stored,
+                })),
+            ),
+        };
+        mutations.insert(0, Mutation::SetDirectory(key, Some(value)));
+        Ok(())
+    }
+
+    /// The receipt, unless this request is a retry or withdrawal that supersedes it.
+    fn binding_receipt<V: View>(&self, work: &Work<'_, V>) -> Option<&Receipt> {
+        let receipt = self.receipt.as_ref()?;
+        let is_open = receipt.rejection().is_some_and(|it| *it != WITHDRAWN);
+        let is_later =
+            |it: &Queued| it.attempt > receipt.attempt || it.hold == Some(Hold::Withdrawn);
+        let is_superseded = is_open
+            && work.queued().is_some_and(is_later)
+            && receipt.stored.fingerprint == work.sent.fingerprint;
+        (!is_superseded).then_some(receipt)
+    }
+
+    /// What became of the same command under its original key.
+    fn direct_outcome<V: View>(
+        &self,
+        work: &Work<'_, V>,
+        queued: &Queued,
+    ) -> Result<Option<Outcome>, ViewFault> {
+        let key = DirectoryKey::DirectOutcome(self.tracking);
+        let stored = match work.view.directory_value(&key)? {
+            Some(DirectoryValue::Outcome(stored)) => Some(*stored),
+            _ => stored_under(work, &queued.officer.principal, queued.key)?,
+        };
+        stored
+            .filter(|it| it.fingerprint == work.sent.fingerprint)
+            .map(|it| outcome_of(work.view, queued.command.name(), &it.verdict))
+            .transpose()
+    }
+}
+
+fn is_reviewed(queued: &Queued) -> bool {
+    queued.attempt > 1 || queued.hold == Some(Hold::Withdrawn)
+}
+
+/// Answers from a receipt. `None` leaves a direct request to the outcome under its own key.
+fn answer<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Result<Option<Known>, ViewFault> {
+    let (sent, is_direct) = (work.sent, work.queued().is_none());
+    let refusal = if receipt.stored.fingerprint != sent.fingerprint {
+        Rejection::IdempotencyKeyReused
+    } else if is_direct && sent.actor.role != receipt.officer.role {
+        let denial = Denial::Role;
+        Rejection::NotAllowed { denial }
+    } else {
+        return Ok(Some(Known::Decided(receipt.outcome(work.view)?)));
+    };
+    let is_replay = is_direct && stored_under(work, &sent.actor.principal, sent.key)?.is_some();
+    Ok((!is_replay).then_some(Known::Refused(refusal)))
+}
+
+/// The outcome under a key. An expired key has none, whether or not it has been dropped yet.
+fn stored_under<V: View>(
+    work: &Work<'_, V>,
+    principal: &Principal,
+    key: IdempotencyKey,
+) -> Result<Option<StoredOutcome>, ViewFault> {
+    dated_key(work.view, principal, key)?
+        .filter(|key| key.standing(work.time) != KeyValidity::Expired)
+        .map_or(Ok(None), |key| work.view.outcome(principal, &key))
+}
+
+/// Rebuilds the outcome of a queueable command.
+pub(crate) fn outcome_of(
+    view: &impl View,
+    kind: CommandName,
+    verdict: &Verdict,
+) -> Result<Outcome, ViewFault> {
+    let damaged = || ViewFault::Unreadable("a receipt leads to no version or stay".into());
+    let (result, position, time) = match verdict.clone() {
+        Verdict::Rejected {
+            rejection,
+            position,
+            time,
+            ..
+        } => (Err(rejection), position, time),
+        Verdict::Stayed {
+            made,
+            position,
+            time,
+            ..
+        } => (Ok(Accepted::Stay(made)), position, time),
+        Verdict::Accepted {
+            person, version, ..
+        } => {
+            let made = view.version_at(person, version)?.ok_or_else(damaged)?;
+            let mut findings = findings::told_by_name(kind, &made);
+            if view.version(person)?.is_some_and(|it| it.is_voided()) {
+                findings.push(findings::voided());
+            }
+            let accepted = Accepted::Version(MadeVersion {
+                person,
+                pin: made.pin,
+                version,
+                findings,
+            });
+            (Ok(accepted), made.provenance.position, made.provenance.time)
+        }
+        _ => return Err(damaged()),
+    };
+    Ok(Outcome {
+        result,
+        position,
+        time,
+        replayed: true,
+    })
+}
+
+/// Stops a valid queued command if an officer must first see what was registered meanwhile.
+pub(super) fn check_conflicts<V: View>(
+    work: &Work<'_, V>,
+) -> Result<Result<(), Rejection>, ViewFault> {
+    let Some(queued) = work.queued() else {
+        return Ok(Ok(()));
+    };
+    if !unseen_duplicates(work, queued)?.is_empty() {
+        return Ok(Err(DUPLICATE));
+    }
+    let differs: fn(&PersonVersion, &PersonVersion) -> bool = match queued.command.name() {
+        CommandName::RecordDeath => |a, b| a.death != b.death,
+        CommandName::RegisterStay => |a, b| {
+            a.data.temporary_residence != b.data.temporary_residence
+                || a.data.permanent_residence != b.data.permanent_residence
+        },
+        CommandName::DeclareAbsence => |a, b| {
+            a.data.temporary_absence != b.data.temporary_absence
+                || a.data.permanent_residence != b.data.permanent_residence
+        },
+        _ => return Ok(Ok(())),
+    };
+    let subject = queued.command.subject().map(|it| work.named(&it));
+    let Some(current) = subject.transpose()?.flatten() else {
+        return Ok(Ok(()));
+    };
+    // Retrying a conflict accepts the changes up to its decision.
+    let reviewed = match outbox::receipt(work.view, queued.tracking())?.map(|it| it.stored.verdict)
+    {
+        Some(Verdict::Rejected {
+            rejection: Rejection::VersionConflict { .. },
+            position,
+            ..
+        }) => position.index,
+        _ => 0,
+    };
+    // Earlier items of the same queue were received earlier, so they never conflict.
+    let is_unseen = |it: &PersonVersion| {
+        it.received() > work.received() && it.provenance.position.index > reviewed
+    };
+    let conflicts = history(work.view, current.person)?
+        .windows(2)
+        .any(|pair| is_unseen(&pair[0]) && differs(&pair[0], &pair[1]));
+    let current = current.version;
+    Ok(if conflicts {
+        Err(Rejection::VersionConflict { current })
+    } else {
+        Ok(())
+    })
+}
+
+fn unseen_duplicates<V: View>(
+    work: &Work<'_, V>,
+    queued: &Queued,
+) -> Result<Vec<PersonId>, ViewFault> {
+    match &work.envelope.command {
+        Command::RegisterBirth(it) if !it.birth_registration_place.is_of_tests() => {
+            earlier_record::matching(work, &birth::record(it), &queued.seen)
+        }
+        _ => Ok(Vec::new()),
+    }
+}

@@ -1,0 +1,85 @@
+//! Tracking numbers, such as `Q-7K3M-9XWD-2HRT-B5NC`.
+
+use std::fmt::{self, Write as _};
+
+use crate::{IdempotencyKey, Principal, ValueFault};
+
+/// Crockford's base 32.
+const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const SYMBOLS: usize = 16;
+
+/// Identifies a queued command on every node and across retries. It holds no personal data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Tracking([u8; 10]);
+
+impl Tracking {
+    /// The number of the request that a principal first sent under a key.
+    #[must_use]
+    pub fn of(principal: &Principal, key: IdempotencyKey) -> Self {
+        let mut bytes = [0; 10];
+        blake3::Hasher::new()
+            .update(b"tracking")
+            .update(key.as_bytes())
+            .update(principal.as_str().as_bytes())
+            .finalize_xof()
+            .fill(&mut bytes);
+        Self(bytes)
+    }
+
+    /// Reads a typed number. Case, spaces, dashes and the prefix are optional, and O, I and L are
+    /// read as digits.
+    ///
+    /// # Errors
+    /// The text is not a tracking number.
+    pub fn parse(text: &str) -> Result<Self, ValueFault> {
+        let fault = || ValueFault::new("must be a tracking number such as Q-7K3M-9XWD-2HRT-B5NC");
+        let is_gap = |it: char| it.is_whitespace() || matches!(it, '-' | '\u{2010}'..='\u{2015}');
+        let text = text.trim().to_ascii_uppercase();
+        let mut symbols = text.replace(is_gap, "");
+        // Q is also a symbol. If it stands alone it is the prefix, so a missing symbol is noticed.
+        if let Some(rest) = text.strip_prefix('Q')
+            && (rest.starts_with(is_gap) || symbols.len() > SYMBOLS)
+        {
+            symbols.remove(0);
+        }
+        if symbols.len() != SYMBOLS {
+            return Err(fault());
+        }
+        let mut bits = 0_u128;
+        for symbol in symbols.replace('O', "0").replace(['I', 'L'], "1").bytes() {
+            let value = ALPHABET.iter().position(|it| *it == symbol);
+            bits = bits << 5 | value.ok_or_else(fault)? as u128;
+        }
+        let [_, _, _, _, _, _, bytes @ ..] = bits.to_be_bytes();
+        Ok(Self(bytes))
+    }
+
+    /// The inverse of [`Self::as_bytes`].
+    #[must_use]
+    pub const fn from_bytes(bytes: [u8; 10]) -> Self {
+        Self(bytes)
+    }
+
+    /// The bytes, for codecs.
+    #[must_use]
+    pub const fn as_bytes(&self) -> &[u8; 10] {
+        &self.0
+    }
+}
+
+impl fmt::Display for Tracking {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let bits = self
+            .0
+            .iter()
+            .fold(0, |bits, it| bits << 8 | u128::from(*it));
+        f.write_char('Q')?;
+        for at in (0..SYMBOLS).rev() {
+            if at % 4 == 3 {
+                f.write_char('-')?;
+            }
+            f.write_char(ALPHABET[(bits >> (5 * at) & 31) as usize].into())?;
+        }
+        Ok(())
+    }
+}

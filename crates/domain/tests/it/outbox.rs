@@ -1,0 +1,513 @@
+//! Queued commands take effect at most once, and are judged by their intake time.
+
+use banyan_domain::limits::KEYS_STORED_MAX;
+use banyan_domain::outbox::{self, Hold, Queued, Receipt, Tracking};
+use banyan_domain::policy::authorise;
+use banyan_domain::{
+    AbsenceCase, AnnulDeath, ApplyContext, Command, Counters, Death, DeathDate, DeathKind,
+    Duplicate, DuplicateStep, Envelope, FeatureLevel, IdempotencyKey, MemoryView, Mutation,
+    NotifyStay, Outcome, PersonId, PersonName, Pin, Place, Reason, RecordDeath, RegisterBirth,
+    RegisterStay, Rejection, RelatedPerson, Sex, Timestamp, VersionNumber, View as _, apply,
+    expire, prefetch_keys,
+};
+use proptest::prelude::*;
+
+use crate::fixtures::{
+    NOON, actor, centre, context, envelope, key, made, person, province, registrar, registration,
+    today, units,
+};
+
+const DAY: i64 = 86_400_000;
+
+/// A registry with one resident of province 40.
+struct Registry {
+    view: MemoryView,
+    now: Timestamp,
+    pin: Pin,
+}
+
+impl Registry {
+    fn new() -> Self {
+        let mut view = MemoryView::at_level(FeatureLevel::LATEST);
+        let mut data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
+        data.permanent_residence = province("40");
+        let first = apply(&view, &context(1, 0), &registration(99, 7, data)).unwrap();
+        view.absorb(first.mutations);
+        let pin = made(&first.outcome).pin.unwrap();
+        Self {
+            view,
+            now: NOON,
+            pin,
+        }
+    }
+
+    fn send(&mut self, envelope: &Envelope) -> Outcome {
+        self.view.absorb(expire(&self.view, self.now, 1).unwrap());
+        let context = ApplyContext {
+            time: self.now,
+            ..context(self.view.audit().len() as u64 + 1, 0)
+        };
+        let transition = apply(&self.view, &context, envelope).unwrap();
+        self.view.absorb(transition.mutations);
+        transition.outcome
+    }
+
+    #[track_caller]
+    fn accepts(&mut self, envelope: &Envelope) -> Outcome {
+        let outcome = self.send(envelope);
+        assert!(outcome.result.is_ok(), "{outcome:?}");
+        outcome
+    }
+
+    #[track_caller]
+    fn rejects(&mut self, envelope: &Envelope) -> Rejection {
+        let before = self.effects();
+        let rejection = self.send(envelope).result.unwrap_err();
+        assert_eq!(self.effects(), before);
+        rejection
+    }
+
+    fn effects(&self) -> usize {
+        self.view.versions().count() + self.view.short_stays().count() - 1
+    }
+
+    fn receipt(&self, direct: &Envelope) -> Option<Receipt> {
+        outbox::receipt(
+            &self.view,
+            Tracking::of(&direct.actor.principal, direct.key),
+        )
+        .unwrap()
+    }
+
+    /// A colleague's retry under a new key.
+    fn retry(&self, direct: &Envelope, attempt: u8, seen: &[PersonId]) -> Envelope {
+        Envelope {
+            actor: actor("colleague", direct.actor.role),
+            key: IdempotencyKey::new(self.now, [attempt; 10]),
+            ..queued_with(direct, |it| {
+                (it.attempt, it.seen) = (attempt.into(), seen.to_vec())
+            })
+        }
+    }
+
+    fn notice(&self) -> Envelope {
+        let notice = NotifyStay {
+            pin: self.pin,
+            place: province("40"),
+            arrived: NOON,
+            until: today().days_later(2),
+            told: None,
+            reason: reason(),
+        };
+        request(1, "40", Command::NotifyStay(notice.into()))
+    }
+
+    fn death(&self, number: u64) -> Envelope {
+        let death = Death {
+            kind: DeathKind::Deceased,
+            date: DeathDate::parse("2026").unwrap(),
+            place: province("40"),
+        };
+        let whose = self.pin.into();
+        request(
+            number,
+            "40",
+            Command::RecordDeath(RecordDeath { whose, death }.into()),
+        )
+    }
+
+    fn stay(&self, number: u64, to: &str, absence: Option<AbsenceCase>) -> Envelope {
+        let stay = RegisterStay {
+            pin: self.pin,
+            absence,
+            place: province(to),
+            from: today(),
+            until: today().days_later(40),
+        };
+        let stay = request(number, "40", Command::RegisterStay(stay.into()));
+        Envelope {
+            actor: centre(),
+            ..stay
+        }
+    }
+}
+
+fn reason() -> Reason {
+    Reason::new("theo hồ sơ").unwrap()
+}
+
+fn request(number: u64, area: &str, command: Command) -> Envelope {
+    Envelope {
+        actor: registrar(area),
+        ..envelope(number, number, command)
+    }
+}
+
+fn birth(number: u64, area: &str, name: &str) -> Envelope {
+    let child = person(name, "2026", Sex::Female, &province(area));
+    let birth = RegisterBirth {
+        name: child.name,
+        birth_date: today(),
+        sex: child.sex,
+        birth_registration_place: province(area),
+        birth_place: Place::default(),
+        native_place: Place::default(),
+        ethnicity: None,
+        nationalities: child.nationalities,
+        father: None,
+        mother: Some(RelatedPerson {
+            name: PersonName::parse("Lê Thị Hoa").unwrap(),
+            pin: None,
+            cmnd: None,
+            nationality: None,
+        }),
+        legal_representative: None,
+    };
+    request(number, area, Command::RegisterBirth(birth.into()))
+}
+
+fn queued_with(direct: &Envelope, change: impl FnOnce(&mut Queued)) -> Envelope {
+    let mut queued = Queued::first(direct, NOON);
+    change(&mut queued);
+    queued.wrap(direct.clone())
+}
+
+fn queued(direct: &Envelope) -> Envelope {
+    queued_with(direct, |_| {})
+}
+
+fn held(direct: &Envelope, hold: Hold) -> Envelope {
+    queued_with(direct, |it| it.hold = Some(hold))
+}
+
+/// Each queueable command, under a UUIDv7 and under a UUIDv4.
+fn requests() -> Vec<Envelope> {
+    let it = Registry::new();
+    let dated = [
+        birth(1, "40", "Lê Thị Thúy"),
+        it.death(1),
+        it.notice(),
+        it.stay(1, "01", None),
+        it.stay(1, "01", Some(AbsenceCase::Measure)),
+    ];
+    let mut random = [0x84; 16];
+    random[6] = 0x44;
+    let key = IdempotencyKey::parse_any(&random).unwrap();
+    [dated.clone(), dated.map(|it| Envelope { key, ..it })].concat()
+}
+
+#[test]
+fn a_lost_reply_is_answered_again_even_after_31_days() {
+    for direct in requests() {
+        for (first, days) in [(&direct, 0), (&direct, 31), (&queued(&direct), 31)] {
+            let mut it = Registry::new();
+            let expected = Outcome {
+                replayed: true,
+                ..it.accepts(first)
+            };
+            it.now.0 += days * DAY;
+            for again in [
+                held(&direct, Hold::Withdrawn),
+                queued(&direct),
+                it.retry(&direct, 2, &[]),
+            ] {
+                assert_eq!(it.send(&again), expected);
+            }
+            assert_eq!(it.effects(), 1);
+        }
+    }
+}
+
+#[test]
+fn every_order_of_arrival_has_one_final_outcome() {
+    const STEPS: u32 = 7;
+    let withdrawn = Err(Rejection::Held {
+        hold: Hold::Withdrawn,
+    });
+    for direct in requests() {
+        for order in 0..STEPS.pow(4) {
+            let (mut it, mut settled) = (Registry::new(), None);
+            for step in (0..4).map(|at| order / STEPS.pow(at) % STEPS) {
+                let next = match step {
+                    0 => direct.clone(),
+                    1 => queued(&direct),
+                    2 | 3 => it.retry(&direct, step as u8, &[]),
+                    4 => held(&direct, Hold::OfficerSuspended),
+                    5 => held(&direct, Hold::Withdrawn),
+                    _ => {
+                        it.now.0 += 31 * DAY;
+                        continue;
+                    }
+                };
+                let result = it.send(&next).result;
+                if result.is_ok() || result == withdrawn {
+                    settled.get_or_insert(result.clone());
+                }
+                assert_eq!(
+                    it.effects(),
+                    usize::from(matches!(settled, Some(Ok(_)))),
+                    "{order}"
+                );
+                assert!(settled.is_some() || ![2, 3, 5].contains(&step), "{order}");
+                if step != 0 {
+                    let receipt = it.receipt(&direct).unwrap();
+                    assert_eq!(receipt.outcome(&it.view).unwrap().result, result, "{order}");
+                    assert!(settled.as_ref().is_none_or(|it| *it == result), "{order}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn only_a_retry_lifts_a_hold() {
+    let hold = Hold::OfficerSuspended;
+    for direct in requests() {
+        let mut it = Registry::new();
+        for sent in [&held(&direct, hold), &queued(&direct), &direct] {
+            assert_eq!(it.rejects(sent), Rejection::Held { hold });
+        }
+        let accepted = it.accepts(&it.retry(&direct, 2, &[]));
+        assert_eq!(it.send(&direct).result, accepted.result);
+        let receipt = it.receipt(&direct).unwrap();
+        assert_eq!((receipt.attempt, &receipt.officer), (2, &direct.actor));
+        assert_eq!(receipt.reviewed_by.unwrap().as_str(), "colleague");
+
+        let mut transferred = direct;
+        transferred.actor.role = registrar("79").role;
+        assert!(matches!(
+            it.rejects(&transferred),
+            Rejection::NotAllowed { .. }
+        ));
+    }
+}
+
+#[test]
+fn an_expired_key_needs_a_retry_which_keeps_the_intake_time() {
+    let mut it = Registry::new();
+    let direct = it.notice();
+    it.now.0 += 31 * DAY;
+    assert_eq!(it.rejects(&queued(&direct)), Rejection::KeyExpired);
+    it.accepts(&it.retry(&direct, 2, &[]));
+    let stay = it.view.short_stays().next().unwrap();
+    assert_eq!(
+        (stay.late, stay.intake, stay.provenance.time),
+        (false, Some(NOON), it.now)
+    );
+}
+
+#[test]
+fn dates_are_judged_at_intake_which_is_never_after_the_decision() {
+    let mut it = Registry::new();
+    it.now.0 += 3 * DAY;
+    it.accepts(&queued_with(&it.notice(), |it| {
+        it.intake = Timestamp(i64::MAX)
+    }));
+    let stay = it.view.short_stays().next().unwrap();
+    assert_eq!((stay.late, stay.intake), (true, Some(it.now)));
+
+    let unborn = queued_with(&birth(2, "40", "Lê Thị Thúy"), |it| it.intake.0 -= DAY);
+    assert!(matches!(
+        it.rejects(&unborn),
+        Rejection::DateInFuture { .. }
+    ));
+
+    // Only the year of this death is known, so it counts from the day it was reported.
+    it.accepts(&queued(&it.death(3)));
+    let version = it.view.version(PersonId(1)).unwrap().unwrap();
+    assert_eq!((version.since, version.intake), (Some(today()), Some(NOON)));
+}
+
+#[test]
+fn another_command_under_the_key_never_gets_or_changes_the_outcome() {
+    let notice = Registry::new().notice();
+    let other = Envelope {
+        key: notice.key,
+        ..Registry::new().death(2)
+    };
+    for first in [queued(&notice), notice] {
+        let mut it = Registry::new();
+        let accepted = it.accepts(&first);
+        for sent in [&queued(&other), &other] {
+            assert_eq!(it.rejects(sent), Rejection::IdempotencyKeyReused);
+        }
+        assert_eq!(it.send(&first).result, accepted.result);
+    }
+}
+
+#[test]
+fn a_full_key_table_decides_nothing() {
+    let mut it = Registry::new();
+    let counters = it.view.counters().unwrap();
+    it.view.absorb([Mutation::PutCounters(Counters {
+        keys: KEYS_STORED_MAX,
+        ..counters
+    })]);
+    assert_eq!(it.rejects(&queued(&it.notice())), Rejection::KeysFull);
+    it.view.absorb([Mutation::PutCounters(counters)]);
+    it.accepts(&queued(&it.notice()));
+}
+
+#[test]
+fn a_birth_from_two_provinces_gets_one_pin_but_twins_get_two() {
+    let mut it = Registry::new();
+    let first = made(&it.accepts(&birth(1, "01", "Lê Thị Thúy"))).clone();
+    it.accepts(&queued(&birth(2, "40", "Lê Thị Thủy")));
+    it.accepts(&queued(&birth(3, "40", "Lê Thị Mai")));
+
+    let (again, hold) = (birth(4, "40", "Lê Thị Thúy"), Hold::ProbableDuplicate);
+    for sent in [&queued(&again), &again, &it.retry(&again, 2, &[])] {
+        assert_eq!(it.rejects(sent), Rejection::Held { hold });
+        assert_eq!(it.receipt(&again).unwrap().candidates, [first.person]);
+    }
+    let dismissed = it.accepts(&it.retry(&again, 3, &[first.person]));
+    assert_eq!(outbox::duplicates(&dismissed), [first.person]);
+
+    // The officer was wrong. After the merge, the tracking number leads to the kept record.
+    for (number, step, by) in [
+        (5, DuplicateStep::Report, "one"),
+        (6, DuplicateStep::Merge, "two"),
+    ] {
+        let version = |person| it.view.version(person).unwrap().unwrap().version;
+        let pair = Duplicate {
+            step,
+            pin: first.pin.unwrap(),
+            other: made(&dismissed).pin.unwrap().into(),
+            expected: Some([first.person, made(&dismissed).person].map(version)),
+            reason: reason(),
+            take: Vec::new(),
+            keep: Vec::new(),
+        };
+        let actor = actor(by, centre().role);
+        it.accepts(&Envelope {
+            actor,
+            ..envelope(number, 0, Command::Duplicate(pair.into()))
+        });
+    }
+    let kept = it.receipt(&again).unwrap().person(&it.view).unwrap();
+    assert_eq!(kept.unwrap().pin, first.pin);
+}
+
+#[test]
+fn items_about_one_person_apply_in_order() {
+    let mut it = Registry::new();
+    it.now.0 += DAY;
+    for (ms, direct) in (0..).zip([it.stay(1, "01", None), it.stay(2, "79", None), it.death(3)]) {
+        it.accepts(&queued_with(&direct, |it| it.intake.0 += ms));
+    }
+    assert_eq!(
+        it.rejects(&queued(&it.death(4))),
+        Rejection::PersonAlreadyDeceased
+    );
+}
+
+#[test]
+fn a_stay_replaces_a_later_one_only_after_review() {
+    let absent = Some(AbsenceCase::Measure);
+    for (same, other) in [(None, absent), (absent, None)] {
+        let mut it = Registry::new();
+        let direct = it.stay(1, "01", same);
+        let conflict = |at| Rejection::VersionConflict {
+            current: VersionNumber(at),
+        };
+        it.now.0 += DAY;
+        it.accepts(&it.stay(2, "79", same));
+        it.rejects(&held(&direct, Hold::OfficerSuspended));
+        assert_eq!(it.rejects(&it.retry(&direct, 2, &[])), conflict(2));
+        it.accepts(&it.stay(3, "48", same));
+        assert_eq!(it.rejects(&it.retry(&direct, 3, &[])), conflict(3));
+        it.accepts(&it.stay(4, "48", other));
+        it.accepts(&it.retry(&direct, 4, &[]));
+    }
+}
+
+#[test]
+fn a_death_that_was_annulled_after_intake_needs_review() {
+    let mut it = Registry::new();
+    it.now.0 += DAY;
+    it.accepts(&queued(&it.death(1)));
+    let annul = AnnulDeath {
+        whose: it.pin.into(),
+        expected_version: VersionNumber(2),
+        reason: reason(),
+    };
+    it.accepts(&envelope(2, 0, Command::AnnulDeath(annul.into())));
+    let current = VersionNumber(3);
+    assert_eq!(
+        it.rejects(&queued(&it.death(3))),
+        Rejection::VersionConflict { current }
+    );
+}
+
+#[test]
+fn queuing_grants_nothing() {
+    let mut it = Registry::new();
+    let elsewhere = Envelope {
+        actor: registrar("01"),
+        ..birth(1, "40", "Lê Thị Thúy")
+    };
+    let form = registration(
+        2,
+        0,
+        person("Lê Thị Mai", "1980", Sex::Female, &province("40")),
+    );
+    for sent in [queued(&elsewhere), queued(&form)] {
+        it.rejects(&sent);
+        assert!(authorise([units()], sent).is_err());
+    }
+    assert!(authorise([units()], held(&elsewhere, Hold::Withdrawn)).is_ok());
+}
+
+#[test]
+fn a_province_may_queue_a_test_birth_but_not_send_one_directly() {
+    for (area, is_queued, is_allowed) in [
+        ("40", true, true),
+        ("40", false, false),
+        ("412", true, false),
+    ] {
+        let mut sent = birth(1, "40", "Lê Thị Thúy");
+        sent.actor = registrar(area);
+        if let Command::RegisterBirth(it) = &mut sent.command {
+            it.birth_registration_place = province("99");
+        }
+        let sent = if is_queued { queued(&sent) } else { sent };
+        assert_eq!(Registry::new().send(&sent).result.is_ok(), is_allowed);
+        assert_eq!(authorise([units()], sent).is_ok(), is_allowed);
+    }
+}
+
+#[test]
+fn a_queued_command_needs_level_3_and_prefetches_like_a_direct_one() {
+    for direct in requests() {
+        assert_eq!(queued(&direct).feature_level(), FeatureLevel::RELEASE_0_3);
+        let [wrapped, plain] = [queued(&direct), direct].map(|sent| {
+            let mut keys = Vec::new();
+            prefetch_keys(&sent, None, |key| keys.push(key));
+            keys
+        });
+        assert_eq!(wrapped, plain);
+    }
+}
+
+#[test]
+fn tracking_numbers_depend_on_principal_and_key() {
+    let of = |area, number| Tracking::of(&registrar(area).principal, key(number));
+    assert_ne!(of("40", 1), of("40", 2));
+    assert_ne!(of("40", 1), of("01", 1));
+}
+
+proptest! {
+    #[test]
+    fn a_tracking_number_is_read_as_people_type_it(bytes: [u8; 10], junk: String) {
+        let tracking = Tracking::from_bytes(bytes);
+        let text = tracking.to_string();
+        let sloppy = text.to_lowercase().replace('0', "o").replace('1', "l").replace('-', " ");
+        for typed in [&text, &text[2..], &sloppy, &text.replace('-', "")] {
+            prop_assert_eq!(Tracking::parse(typed).unwrap(), tracking);
+        }
+        for wrong in [&text[..20], &format!("{text}0"), &format!("{}U", &text[..20])] {
+            prop_assert!(Tracking::parse(wrong).is_err());
+        }
+        let _ = Tracking::parse(&junk);
+    }
+}
