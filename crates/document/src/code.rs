@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use banyan_domain::outbox::Tracking;
 use banyan_domain::{CalendarDate, Timestamp};
 use banyan_wire::v1::{DocumentFact, IssuedDocument};
 use base64::Engine as _;
@@ -11,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::keys::ALGORITHM;
-use crate::{KeyError, KeySet, Kind, SigningKey};
+use crate::{KeyError, KeySet, Kind, SLIP, SigningKey};
 
 /// More than a QR code holds, with room for line breaks.
 const TEXT_BYTES_MAX: usize = 4_096;
@@ -19,6 +20,8 @@ const TEXT_BYTES_MAX: usize = 4_096;
 const PAYLOAD_BYTES_MAX: usize = 1_100;
 /// Shorter facts, such as numbers, dates and states, always stay in the code.
 const LONG_FACT_BYTES: usize = 60;
+/// The letters and digits of a tracking number, with its prefix.
+const TRACKING_SIGNS: usize = 17;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -217,6 +220,20 @@ pub fn bare_code(scanned: &str) -> String {
 /// Whether the code has the format of release 0.2.0, which only a node can verify.
 pub fn is_legacy(scanned: &str) -> bool {
     bare_code(scanned).starts_with("BNY1.")
+}
+
+/// Reads a typed tracking number. Its prefix is required, since many names would pass without.
+pub fn tracking_number(text: &str) -> Option<Tracking> {
+    let signs = text.chars().filter(|it| it.is_alphanumeric()).count();
+    Tracking::parse(text)
+        .ok()
+        .filter(|_| signs == TRACKING_SIGNS)
+}
+
+/// The tracking number in a scanned slip. This does not check the signature.
+pub fn slip_number(scanned: &str) -> Option<Tracking> {
+    let claims: Claims = decode(bare_code(scanned).split('.').nth(1)?).ok()?;
+    tracking_number(&claims.sub).filter(|_| claims.kind == SLIP.name)
 }
 
 /// The first 128 bits of a SHA-256 hash over a document's number and facts.

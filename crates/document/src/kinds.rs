@@ -12,6 +12,8 @@ pub enum Subject {
     MaritalStatus,
     Residence,
     CardApplication,
+    /// A command in an outbox, which has changed no record yet.
+    Intake,
 }
 
 #[derive(Debug)]
@@ -28,6 +30,16 @@ pub struct Kind {
     facts: &'static str,
 }
 
+/// The slip for a queued command. Its number and its subject are the tracking number.
+pub const SLIP: &Kind = &Kind {
+    subject: Subject::Intake,
+    name: "intake-slip",
+    prefix: "Q",
+    valid_days: None,
+    facts: "*name *tracking *intake_time *procedure *legal_effect",
+};
+
+/// The kinds that are issued from a record.
 pub const KINDS: &[Kind] = &[
     Kind {
         subject: Subject::Pin,
@@ -92,7 +104,7 @@ pub const KINDS: &[Kind] = &[
 
 impl Kind {
     pub fn find(name: &str) -> Option<&'static Self> {
-        KINDS.iter().find(|kind| kind.name == name)
+        KINDS.iter().chain([SLIP]).find(|kind| kind.name == name)
     }
 
     /// When a document issued at this time expires, in Unix seconds.

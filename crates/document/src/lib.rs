@@ -9,6 +9,8 @@ mod kinds;
 mod tests;
 pub mod words;
 
-pub use code::{Claims, Invalid, Verified, bare_code, digest, is_legacy};
+pub use code::{
+    Claims, Invalid, Verified, bare_code, digest, is_legacy, slip_number, tracking_number,
+};
 pub use keys::{KEY_FILE, KEY_SET_FILE, KeyError, KeySet, SigningKey};
-pub use kinds::{KINDS, Kind, Subject};
+pub use kinds::{KINDS, Kind, SLIP, Subject};

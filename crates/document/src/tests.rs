@@ -1,7 +1,7 @@
 //! Codes, keys and wording.
 
-use banyan_domain::{DocumentKind, Relation, Timestamp};
-use banyan_wire::v1::DocumentFact;
+use banyan_domain::{CommandName, DocumentKind, Relation, Timestamp};
+use banyan_wire::v1::{DocumentFact, OutboxState};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 
 use crate::words::Language::{English, Vietnamese};
@@ -118,6 +118,7 @@ fn the_longest_address_leaves_a_full_code_and_the_name_stays() {
 fn everything_has_words_in_both_languages() {
     let names = KINDS
         .iter()
+        .chain([SLIP])
         .flat_map(|kind| kind.facts().map(|it| it.0).chain([kind.name]));
     let members = Relation::ALL
         .iter()
@@ -128,6 +129,17 @@ fn everything_has_words_in_both_languages() {
     for key in names.map(String::from).chain(members).chain(sources) {
         assert!(Vietnamese.find(&key.to_lowercase()).is_some(), "{key}");
     }
+    let queueable = CommandName::ALL.iter().filter(|it| it.is_queueable());
+    let states = (0..).map_while(|code| OutboxState::try_from(code).ok());
+    let states =
+        states.flat_map(|it| ["", ".help"].map(|end| format!("{}{end}", it.as_str_name())));
+    for key in queueable.map(|it| format!("procedure={it}")).chain(states) {
+        assert!(Vietnamese.find(&key).is_some(), "{key}");
+    }
+    assert_eq!(
+        English.value("intake_time", "2026-03-02 09:05"),
+        "02/03/2026 09:05"
+    );
     assert_eq!(English.value("nationalities", "VN LA"), "Viet Nam, Laos");
     assert_eq!(Vietnamese.value("death_date", "2026-03-02"), "02/03/2026");
     assert_eq!(English.value("religion", "77"), "Not recorded");
@@ -176,5 +188,22 @@ fn a_code_with_a_revoked_key_needs_every_signed_fact_and_the_true_expiry() {
             expected,
             "{carried} {exp:?}"
         );
+    }
+}
+
+#[test]
+fn only_a_slip_or_a_number_with_its_prefix_is_a_tracking_number() {
+    let (number, key) = ("Q-7K3M-9XWD-2HRT-B5NC", new_key(&mut KeySet::default()));
+    let typed = tracking_number(" q7k3m 9xwd 2hrt b5nc");
+    assert_eq!(typed.unwrap().to_string(), number);
+    assert_eq!(tracking_number("Tran Thi Minh Thanh"), None);
+    for (kind, expected) in [(SLIP.name, typed), ("residence", None)] {
+        let mut claims = Claims {
+            sub: number.into(),
+            kind: kind.into(),
+            ..claims()
+        };
+        let scanned = format!("https://a.example/verify#{}", claims.sign(&key).unwrap());
+        assert_eq!(slip_number(&scanned), expected);
     }
 }

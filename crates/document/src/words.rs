@@ -3,6 +3,8 @@
 use banyan_wire::text::{CodeList, ETHNICITIES, RELIGIONS, country_names};
 use banyan_wire::v1::IssuedDocument;
 
+use crate::SLIP;
+
 /// The columns of `words.txt`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
@@ -42,6 +44,9 @@ impl Language {
             "under_review" => Vec::from_iter(parts.map(|it| self.label(it))).join("; "),
             _ if name.ends_with("nationalities") => Vec::from_iter(parts.map(country)).join(", "),
             _ if name.ends_with("_date") => Vec::from_iter(value.rsplit('-')).join("/"),
+            "intake_time" if let Some((day, time)) = value.split_once(' ') => {
+                format!("{} {time}", self.value("intake_date", day))
+            }
             _ => value.into(),
         }
     }
@@ -65,7 +70,10 @@ impl Language {
         } else {
             issue.len()
         };
-        let rows = facts.chain(issue.into_iter().take(known));
+        // A slip has no term, and its number is among its facts.
+        let is_shown =
+            |name| document.kind != SLIP.name || !["expiry_date", "number"].contains(&name);
+        let rows = facts.chain(issue.into_iter().take(known).filter(|it| is_shown(it.0)));
         rows.map(|(name, value)| (self.label(name), self.value(name, value)))
             .collect()
     }

@@ -118,6 +118,7 @@ impl Gatherer<'_> {
             Subject::MaritalStatus => self.marital_status()?,
             Subject::Residence => self.residence()?,
             Subject::CardApplication => self.application()?,
+            Subject::Intake => return Err(Refusal::NO_APPLICATION.into()),
         }
         self.doubts()?;
         let facts = self.kind.facts().filter_map(|(name, is_optional)| {

@@ -35,7 +35,7 @@ pub(crate) async fn issue_document(
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
     let whose = faults.take("pin", PersonRef::parse(&request.pin));
-    let kind = Kind::find(&request.kind);
+    let kind = KINDS.iter().find(|it| it.name == request.kind);
     if kind.is_none() {
         let names = Vec::from_iter(KINDS.iter().map(|it| it.name)).join(", ");
         faults
@@ -117,21 +117,41 @@ async fn sign(
     now: Timestamp,
 ) -> Result<v1::IssueDocumentResponse, ErrorDetail> {
     let (settings, today) = (&service.documents.settings, CalendarDate::in_viet_nam(now));
-    if service.test_copy {
-        return Err(unusable(KEY_FILE, "a test restore does not sign documents"));
-    }
     // The portal of an upgraded cluster keeps its confirmations until the key is installed.
     if kind.subject == Subject::Residence
+        && !service.test_copy
         && !settings.has_keys()
         && let Some(statement) = reading.read(|view| Statement::of(view, person, today, today))?
     {
         return sign_with_peer_key(service, context, reading, &statement, now).await;
     }
     let head = print::letterhead(service, context, reading, kind.prefix, today)?;
+    let document = v1::IssuedDocument { facts, ..head };
+    let (document, claims, code) = seal(service, kind, person.whose().text(), document, now)?;
+    Ok(v1::IssueDocumentResponse {
+        pdf: print::pdf(service, context, &document, Some(&claims), &code).await?,
+        document: Some(document),
+        code,
+        as_of: None,
+    })
+}
+
+/// Signs a letterhead with its facts. Returns the whole document, its claims and its code.
+pub(super) fn seal(
+    service: &Service,
+    kind: &Kind,
+    sub: String,
+    head: v1::IssuedDocument,
+    now: Timestamp,
+) -> Result<(v1::IssuedDocument, Claims, String), ErrorDetail> {
+    if service.test_copy {
+        return Err(unusable(KEY_FILE, "a test restore does not sign documents"));
+    }
+    let (settings, facts) = (&service.documents.settings, head.facts);
     let signed = facts.iter().filter(|it| kind.signs(&it.name));
     let mut claims = Claims {
         iss: service.facts.topology.cluster().to_owned(),
-        sub: person.whose().text(),
+        sub,
         digest: digest(&head.number, &facts),
         jti: head.number,
         iat: now.get() / 1_000,
@@ -154,12 +174,7 @@ async fn sign(
         facts,
         ..claims.document(kind)
     };
-    Ok(v1::IssueDocumentResponse {
-        pdf: print::pdf(service, context, &document, Some(&claims), &code).await?,
-        document: Some(document),
-        code,
-        as_of: None,
-    })
+    Ok((document, claims, code))
 }
 
 impl Service {

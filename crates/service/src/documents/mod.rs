@@ -11,12 +11,14 @@ mod places;
 pub(crate) mod print;
 mod public;
 mod refusal;
+mod slip;
 pub(crate) mod verify;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::Service;
+pub(crate) use slip::slip;
 
 /// A node's `[documents]` settings.
 #[derive(Debug, Clone, Default)]

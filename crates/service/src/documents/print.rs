@@ -1,10 +1,11 @@
 //! Names a document's issuer, and puts the document on paper in both languages.
 
 use banyan_card::sheet::{Cell, Sheet};
-use banyan_document::Claims;
 use banyan_document::words::Language::{self, English, Vietnamese};
+use banyan_document::{Claims, SLIP};
 use banyan_domain::directory::EntryKind;
-use banyan_domain::{CalendarDate, View as _};
+use banyan_domain::{CalendarDate, Principal, View as _, ViewFault};
+use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, IssuedDocument};
 use bytes::Bytes;
@@ -36,12 +37,7 @@ pub(crate) fn letterhead(
         let title = service.directory_title(EntryKind::Organisation, context.organisation());
         let units = reading.units()?.of_day(day);
         office = title.unwrap_or_else(|| places::office(units, actor.role.area()));
-        let record = reading.read(|view| {
-            view.officer(&actor.principal)?
-                .map_or(Ok(None), |it| view.version(it))
-        })?;
-        let record = record.filter(|it| it.officer.as_ref() == Some(&actor.principal));
-        officer = record.map_or_else(|| actor.principal.as_str().into(), |it| it.data.name.full());
+        officer = reading.read(|view| officer_name(view, &actor.principal))?;
     }
     Ok(IssuedDocument {
         number,
@@ -49,6 +45,15 @@ pub(crate) fn letterhead(
         officer,
         ..Default::default()
     })
+}
+
+/// The name in an officer's own record, or else the principal.
+pub(super) fn officer_name(view: &ReadView, officer: &Principal) -> Result<String, ViewFault> {
+    let record = view
+        .officer(officer)?
+        .map_or(Ok(None), |it| view.version(it))?;
+    let record = record.filter(|it| it.officer.as_ref() == Some(officer));
+    Ok(record.map_or_else(|| officer.as_str().into(), |it| it.data.name.full()))
 }
 
 /// `claims` is `None` for a code of release 0.2.0, which carries no facts.
@@ -60,10 +65,12 @@ pub(crate) async fn pdf(
     code: &str,
 ) -> Result<Bytes, ErrorDetail> {
     let sheet = sheet(document, claims, code);
-    let pdf = service
-        .read_apart(context, move || Ok(sheet.to_pdf()))
-        .await?;
-    pdf.map(Bytes::from).map_err(|error| {
+    let pdf = service.read_apart(context, move || draw(&sheet));
+    pdf.await.map(Bytes::from)
+}
+
+pub(super) fn draw(sheet: &Sheet) -> Result<Vec<u8>, ErrorDetail> {
+    sheet.to_pdf().map_err(|error| {
         let text = match error {
             banyan_card::ProduceError::MissingGlyph { .. } => {
                 "a name or address has a character that the document's font lacks".into()
@@ -74,7 +81,7 @@ pub(crate) async fn pdf(
     })
 }
 
-fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &str) -> Sheet {
+pub(super) fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &str) -> Sheet {
     let sentences = |keys: &[&str]| {
         [Vietnamese, English]
             .map(|it| Vec::from_iter(keys.iter().filter_map(|key| it.find(key))).join(" "))
@@ -85,6 +92,11 @@ fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &str) -> Shee
         is_signed: claims.is_some_and(|it| it.facts.contains_key(name)),
     };
     let address = code.split_once('#').map_or("", |it| it.0);
+    let (term, ends) = if document.kind == SLIP.name {
+        (Cell::default(), "verify.outcome")
+    } else {
+        (cell("expiry_date", &document.expires), "verify.ends")
+    };
     Sheet {
         title: sentences(&[&document.kind]),
         office: document.office.clone(),
@@ -97,14 +109,14 @@ fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &str) -> Shee
         note: sentences(&[&format!("{}.note", document.kind)]),
         issue: vec![
             cell("issued_date", &document.issued),
-            cell("expiry_date", &document.expires),
+            term,
             cell("officer", &document.officer),
         ],
-        instructions: sentences(match (claims, address) {
-            (None, _) => &["verify.ends", "verify.legacy"],
-            (_, "") => &["verify.marked", "verify.ends", "verify.office"],
-            _ => &["verify.marked", "verify.ends", "verify.online"],
-        }),
+        instructions: match (claims, address) {
+            (None, _) => sentences(&[ends, "verify.legacy"]),
+            (_, "") => sentences(&["verify.marked", ends, "verify.office"]),
+            _ => sentences(&["verify.marked", ends, "verify.online"]),
+        },
         address: address.into(),
         code: code.into(),
     }

@@ -3,11 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_document::tracking_number;
 use banyan_domain::{Actor, Principal, Role};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, VerifyDocumentResponse};
 use tokio::time::Instant;
 
+use super::slip::track;
 use super::verify::{METHOD, Signed, authenticate, check, invalid};
 use crate::directory::limits::Windowed;
 use crate::pipeline::access_log::{Access, PUBLIC};
@@ -55,7 +57,8 @@ impl Service {
         self.documents.settings.public_page
     }
 
-    /// Verifies a code for an anonymous caller. An invalid code reads and logs nothing.
+    /// Verifies a code for an anonymous caller. An invalid code or a bare tracking number reads no
+    /// record and is not logged.
     ///
     /// # Errors
     /// The page is off, a rate limit is reached, or the check cannot be logged.
@@ -79,6 +82,7 @@ impl Service {
             .admit(person, limit, self.clock.now_ms())?;
         let signed = match signed {
             Ok(signed) => signed,
+            Err(_) if let Some(tracking) = tracking_number(code) => return track(self, tracking),
             Err(cause) => return Ok(invalid(cause)),
         };
         // An agency without a purpose has no right to any record.

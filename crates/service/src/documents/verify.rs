@@ -4,13 +4,14 @@
 
 use std::time::Duration;
 
-use banyan_document::{Invalid, KeySet, Subject, Verified, bare_code, is_legacy};
+use banyan_document::{Invalid, KeySet, Subject, Verified, bare_code, is_legacy, tracking_number};
 use banyan_domain::{CalendarDate, PersonId, PersonRef, Role, Timestamp, View as _};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, ErrorDetail};
 use tokio::time::Instant;
 
 use super::facts::gather;
+use super::slip::track;
 use crate::confirmation::{statement, verify as legacy};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
@@ -48,9 +49,11 @@ pub(crate) async fn verify_document(
     match authenticate(service, &request.code)? {
         Ok(signed) => check(service, context, &signed, access).await,
         Err(cause) => {
+            let number = tracking_number(&request.code);
+            let response = number.map_or_else(|| Ok(invalid(cause)), |it| track(service, it))?;
             let reading = service.open_reading(context, None).await?;
             service
-                .disclose(context, reading, access, |_| invalid(cause))
+                .disclose(context, reading, access, |_| response)
                 .await
         }
     }
@@ -86,6 +89,11 @@ pub(super) async fn check(
     signed: &Signed,
     mut access: Access,
 ) -> Result<Logged<v1::VerifyDocumentResponse>, ErrorDetail> {
+    if let Signed::Document(slip) = signed
+        && slip.kind.subject == Subject::Intake
+    {
+        return check_slip(service, context, slip, access).await;
+    }
     let deadline = Deadline(Instant::now() + LEADER_WAIT.min(context.remaining() / 2));
     let (reading, is_current) = match service
         .open_latest(&CallContext {
@@ -141,8 +149,34 @@ pub(super) async fn check(
             .into(),
             document: Some(document),
             as_of,
+            outbox_state: None,
         },
     };
+    service.disclose(context, reading, access, response).await
+}
+
+/// A slip is never `VALID`, so that no program takes it for a registration.
+async fn check_slip(
+    service: &Service,
+    context: &CallContext,
+    slip: &Verified,
+    mut access: Access,
+) -> Result<Logged<v1::VerifyDocumentResponse>, ErrorDetail> {
+    let reading = service.open_reading(context, None).await?;
+    let found = match tracking_number(&slip.claims.sub) {
+        // The registry cannot confirm the name on a slip. Its typed number still gives the state.
+        _ if slip.is_key_revoked => invalid(Invalid::RevokedKey),
+        None => invalid(Invalid::Malformed),
+        Some(tracking) => {
+            (access.checked, access.case_number) = (vec![slip.kind.name], tracking.to_string());
+            v1::VerifyDocumentResponse {
+                validity: Validity::Authentic.into(),
+                document: Some(slip.claims.document(slip.kind)),
+                ..track(service, tracking)?
+            }
+        }
+    };
+    let response = |as_of| v1::VerifyDocumentResponse { as_of, ..found };
     service.disclose(context, reading, access, response).await
 }
 

@@ -4,7 +4,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use banyan_document::{Invalid, KEY_SET_FILE, KeySet, bare_code, is_legacy};
+use banyan_document::words::Language::English;
+use banyan_document::{Invalid, KEY_SET_FILE, KeySet, SLIP, bare_code, is_legacy};
 use banyan_domain::Timestamp;
 use banyan_wire::cards::given;
 use banyan_wire::json::{AsOf, word};
@@ -59,6 +60,7 @@ pub(super) async fn run(global: &Global, arguments: Verify) -> Result<Exit, Fail
     let (verdict, exit) = verdict(&response, is_online);
     let shape = json!({
         "validity": word(response.validity().as_str_name(), "DOCUMENT_VALIDITY_"),
+        "outbox_state": response.outbox_state.map(|_| word(response.outbox_state().as_str_name(), "OUTBOX_STATE_")),
         "reason": given(response.reason.as_str()),
         "document": response.document,
         "as_of": response.as_of.as_ref().map(AsOf::of),
@@ -71,6 +73,12 @@ pub(super) async fn run(global: &Global, arguments: Verify) -> Result<Exit, Fail
 }
 
 fn verdict(response: &v1::VerifyDocumentResponse, is_online: bool) -> (String, Exit) {
+    if response.outbox_state.is_some() {
+        if response.reason == "cut_off" {
+            note("The node is cut off, so a later outcome may not have reached it.");
+        }
+        return outcome(response.outbox_state());
+    }
     let cause = Invalid::ALL.iter().find(|it| it.word() == response.reason);
     let (text, exit) = match response.validity() {
         Validity::Valid if response.document.iter().all(|it| it.facts.is_empty()) => (
@@ -83,6 +91,11 @@ fn verdict(response: &v1::VerifyDocumentResponse, is_online: bool) -> (String, E
         ),
         Validity::Valid => (
             "The document is valid. Compare these details with its pages.",
+            Exit::Done,
+        ),
+        Validity::Authentic if response.document.iter().any(|it| it.kind == SLIP.name) => (
+            "The signature is valid. This is an intake slip, NOT a registration.\n\
+             Only an online check shows the outcome.",
             Exit::Done,
         ),
         Validity::Authentic if is_online => (
@@ -111,6 +124,19 @@ fn verdict(response: &v1::VerifyDocumentResponse, is_online: bool) -> (String, E
         }
     };
     (text.into(), exit)
+}
+
+fn outcome(state: v1::OutboxState) -> (String, Exit) {
+    let exit = match state {
+        v1::OutboxState::Accepted => Exit::Done,
+        v1::OutboxState::Waiting | v1::OutboxState::Unspecified => Exit::Queued,
+        v1::OutboxState::NeedsReview | v1::OutboxState::Withdrawn => Exit::Rejected,
+    };
+    let (key, help) = (state.as_str_name(), format!("{}.help", state.as_str_name()));
+    (
+        format!("{}. {}", English.label(key), English.label(&help)),
+        exit,
+    )
 }
 
 fn offline(keys: &KeySet, code: &str) -> v1::VerifyDocumentResponse {

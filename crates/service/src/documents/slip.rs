@@ -1,0 +1,65 @@
+//! The slip for a queued command. It states nothing about the registry, so a cut-off node signs it.
+
+use banyan_document::SLIP;
+use banyan_domain::outbox::Tracking;
+use banyan_domain::{AreaCode, CalendarDate, Principal, Timestamp, View as _};
+use banyan_wire::v1::{self, ErrorDetail};
+
+use super::{issue, places, print};
+use crate::Service;
+
+/// Returns the code and the PDF. A reprint still names the officer who took the item in.
+pub(crate) fn slip(
+    service: &Service,
+    item: &v1::OutboxItem,
+) -> Result<(String, Vec<u8>), ErrorDetail> {
+    let day = CalendarDate::in_viet_nam(Timestamp(item.intake_ms));
+    let minutes = item
+        .intake_ms
+        .saturating_sub(day.midnight_in_viet_nam().get())
+        / 60_000;
+    let facts = [
+        ("name", item.person_name.clone()),
+        ("tracking", item.tracking.clone()),
+        (
+            "intake_time",
+            format!("{day} {:02}:{:02}", minutes / 60, minutes % 60),
+        ),
+        ("procedure", item.kind.clone()),
+        ("legal_effect", "none".into()),
+    ];
+    let facts = facts.map(|(name, value)| v1::DocumentFact {
+        name: name.into(),
+        value,
+    });
+    let head = service.read_local(|view| {
+        Ok(v1::IssuedDocument {
+            number: item.tracking.clone(),
+            office: places::office(view.units()?.on(day), AreaCode::parse(&item.area).ok()),
+            officer: match Principal::new(&item.officer) {
+                Ok(officer) => print::officer_name(view, &officer)?,
+                Err(_) => item.officer.clone(),
+            },
+            facts: facts.into(),
+            ..Default::default()
+        })
+    })?;
+    let now = Timestamp(service.clock.now_ms());
+    let (document, claims, code) = issue::seal(service, SLIP, item.tracking.clone(), head, now)?;
+    let pdf = print::draw(&print::sheet(&document, Some(&claims), &code))?;
+    Ok((code, pdf))
+}
+
+/// What anybody who has a tracking number may learn: the state, and nothing about the person.
+pub(super) fn track(
+    service: &Service,
+    tracking: Tracking,
+) -> Result<v1::VerifyDocumentResponse, ErrorDetail> {
+    let state = crate::outbox::state_of(service, tracking)?;
+    let reason = if service.is_cut_off() { "cut_off" } else { "" };
+    Ok(v1::VerifyDocumentResponse {
+        reason: reason.into(),
+        outbox_state: Some(state.unwrap_or_default().into()),
+        ..Default::default()
+    })
+}
