@@ -13,6 +13,7 @@ mod kinship;
 pub(crate) mod moves;
 mod past;
 mod person_form;
+pub(crate) mod queued;
 mod record;
 mod registration;
 mod relatives;

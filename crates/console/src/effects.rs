@@ -2,12 +2,15 @@
 
 mod describe;
 
+use std::time::Duration;
+
 use banyan_domain::FindingCode;
 use banyan_wire::command::fingerprint;
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};
 use maud::{Markup, html};
 
-use crate::{Group, Input, Page, person, ui};
+use crate::page::Sent;
+use crate::{Group, Input, Page, outbox, person, ui};
 use describe::Description;
 
 pub(crate) const GROUP: Group = Group {
@@ -15,6 +18,8 @@ pub(crate) const GROUP: Group = Group {
     style: include_str!("effects/style.css"),
     ..Group::EMPTY
 };
+
+const LEADER_WAIT: Duration = Duration::from_secs(2);
 
 /// The result of a dry run, ready to be shown.
 pub(crate) struct Review {
@@ -88,18 +93,28 @@ pub(crate) async fn submit(
     input: &Input,
     key: &str,
     command: v1::Command,
-) -> Result<Option<v1::Accepted>, ErrorDetail> {
+) -> Result<Option<Sent>, ErrorDetail> {
+    // A form that is sent again must not overtake its own item, or revive a withdrawn one.
+    if outbox::has_key(page, key)? {
+        return page.submit_or_queue(key, command).await.map(Some);
+    }
+    let may_queue = input.get("step") == "queue";
     // A dry run reads this node's copy, which must first hold every acknowledged write.
     let level = Some(v1::consistency::Level::Linearizable(v1::Linearizable {}));
     let consistency = Some(v1::Consistency {
         level,
         forward: false,
     });
-    page.call(v1::GetUnitsRequest {
+    let latest = v1::GetUnitsRequest {
         consistency,
         ..Default::default()
-    })
-    .await?;
+    };
+    if !may_queue {
+        page.call(latest).await?;
+    } else if !page.service().is_cut_off() {
+        // Without a leader, the command is queued on the strength of this node's copy.
+        let _ = page.call_within(LEADER_WAIT, latest).await;
+    }
     let now = page.dry_run(key, command.clone()).await?;
     // The retry of a saved command has no effects, and gets its first outcome.
     if now.effects.is_some() {
@@ -109,7 +124,12 @@ pub(crate) async fn submit(
             return Ok(None);
         }
     }
-    page.submit(key, command).await.map(Some)
+    if may_queue {
+        return page.submit_or_queue(key, command).await.map(Some);
+    }
+    Ok(Some(Sent::Accepted(
+        page.submit(key, command).await?.into(),
+    )))
 }
 
 /// The findings of a saved command, with the records that it may duplicate.
@@ -174,7 +194,7 @@ async fn candidates(
     Ok(all)
 }
 
-fn candidate_list(page: &Page, candidates: &[v1::PersonVersion]) -> Markup {
+pub(crate) fn candidate_list(page: &Page, candidates: &[v1::PersonVersion]) -> Markup {
     let shown = [
         "field.father",
         "field.mother",

@@ -10,6 +10,7 @@ mod picker;
 mod source;
 
 use axum::response::{IntoResponse as _, Response};
+use banyan_domain::CommandName;
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::Markup;
@@ -17,8 +18,8 @@ use maud::Markup;
 use crate::drafts::Step;
 use crate::failure::{self, is_temporary, status};
 use crate::i18n::Language;
-use crate::page::accepted;
-use crate::{Failure, Input, Page, effects, ui};
+use crate::page::{Sent, accepted};
+use crate::{Failure, Input, Page, effects, outbox, ui};
 pub(crate) use field::{Field, choices};
 pub(crate) use finder::find_person;
 pub(crate) use picker::{own_place, wards};
@@ -31,6 +32,7 @@ pub(crate) struct Form {
     intro: Markup,
     review_note: Markup,
     danger: bool,
+    queueable: Option<CommandName>,
     refusal: Option<&'static str>,
 }
 
@@ -57,6 +59,11 @@ impl Form {
             review_note,
             ..self
         }
+    }
+
+    /// Offers to queue the form, as this command, while it cannot be saved.
+    pub(crate) fn queueable(self, queueable: Option<CommandName>) -> Self {
+        Self { queueable, ..self }
     }
 
     /// Refuses the form as a whole with this message, if `bad` is true.
@@ -139,7 +146,7 @@ impl Form {
                 .await
                 .into());
         }
-        if !matches!(input.get("step"), "check" | "review" | "confirm") {
+        if !matches!(input.get("step"), "check" | "review" | "confirm" | "queue") {
             return Err(self.edit(page, input, &[]).await.into());
         }
         let fields = self.fields.iter().enumerate();
@@ -159,7 +166,11 @@ impl Form {
         let (mut shown, mut delay, mut refusal) = (input.clone(), None, None);
         if problems.is_empty() && is_confirmed(page, input) {
             match Box::pin(effects::submit(page, input, key, command.clone())).await {
-                Ok(Some(accepted)) => return Ok(accepted),
+                Ok(Some(Sent::Accepted(accepted))) => return Ok(*accepted),
+                Ok(Some(Sent::Queued(tracking))) => {
+                    page.visit.reach(&self.title, Step::Saved, input);
+                    return Err(ui::redirect(&outbox::path(&tracking)).into());
+                }
                 Ok(None) => {}
                 Err(detail) if is_temporary(&detail) => {
                     // A later failure says nothing about an attempt whose outcome is unknown.
@@ -235,7 +246,7 @@ impl Form {
 }
 
 fn is_confirmed(page: &Page, input: &Input) -> bool {
-    input.get("step") == "confirm" && !page.is_replay()
+    matches!(input.get("step"), "confirm" | "queue") && !page.is_replay()
 }
 
 fn with_new_key(page: &Page, input: &Input) -> Input {

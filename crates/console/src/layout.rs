@@ -19,7 +19,6 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
         _ => page.uri.path(),
     };
     let is_citizen = actor.citizen().is_some();
-    let writes = is_citizen || crate::counter::OFFICES.contains(&actor.role.word());
     let current = navigation(&actor.role)
         .map(|link| link.path)
         .filter(|path| here.starts_with(path))
@@ -44,13 +43,8 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
             }
         }
         main.container id="main" {
-            @if writes && !page.can_save() {
-                .notice.bad role="status" { strong { (page.t("shell.cannot_save")) } " " (page.t("shell.cannot_save.help")) }
-            }
+            (warnings(page, as_of))
             @if page.visit.is_lost() { p.notice.warn role="status" { (page.t("draft.lost")) } }
-            @if let Some(as_of) = as_of.filter(|it| it.staleness_ms.is_none_or(|ms| ms > STALE_MS)) {
-                .notice.warn role="status" { strong { (page.t("shell.stale")) } " " (freshness(page, as_of)) }
-            }
             (body)
         }
         dialog id="timeout" role="alertdialog" aria-labelledby="timeout-title" aria-describedby="timeout-text" {
@@ -66,6 +60,33 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
         }
     };
     document(page.language, title, header, content)
+}
+
+/// Says what this node cannot do at the moment, and how old its data is.
+fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
+    let is_citizen = page.actor().citizen().is_some();
+    let writes = is_citizen || page.require(crate::counter::OFFICES).is_ok();
+    let stale = as_of.filter(|it| it.staleness_ms.is_none_or(|ms| ms > STALE_MS));
+    let stale =
+        stale.map(|it| html! { strong { (page.t("shell.stale")) } " " (freshness(page, it)) });
+    html! {
+        @if page.service().is_cut_off() && !is_citizen {
+            .notice.warn role="status" {
+                strong { (page.t("outbox.cut_off")) } " "
+                @if page.can_queue() {
+                    (page.t("outbox.cut_off.help"))
+                } @else if writes {
+                    (page.t("shell.cannot_save")) " " (page.t("shell.cannot_save.help"))
+                }
+                @if let Some(stale) = stale { br; (stale) }
+            }
+        } @else {
+            @if writes && !page.can_save() {
+                .notice.bad role="status" { strong { (page.t("shell.cannot_save")) } " " (page.t("shell.cannot_save.help")) }
+            }
+            @if let Some(stale) = stale { .notice.warn role="status" { (stale) } }
+        }
+    }
 }
 
 /// A page for a visitor without a session, with an optional sign-in link.

@@ -24,6 +24,7 @@ mod import;
 mod input;
 mod layout;
 mod map;
+mod outbox;
 mod page;
 mod person;
 mod portal;

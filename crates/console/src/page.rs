@@ -33,6 +33,12 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(8);
 #[derive(Clone)]
 pub(crate) struct Rendered;
 
+pub(crate) enum Sent {
+    Accepted(Box<v1::Accepted>),
+    /// In the outbox under this tracking number, and not decided.
+    Queued(String),
+}
+
 pub(crate) struct Page {
     pub(crate) visit: Arc<Visit>,
     pub(crate) language: Language,
@@ -85,7 +91,12 @@ impl Page {
 
     /// Whether a write could succeed, as far as this node knows.
     pub(crate) fn can_save(&self) -> bool {
-        self.service().writes_stopped().is_none()
+        !self.service().is_cut_off() && self.service().writes_stopped().is_none()
+    }
+
+    /// Whether this node's outbox takes the user's forms.
+    pub(crate) fn can_queue(&self) -> bool {
+        self.service().queues_for(self.actor())
     }
 
     /// Warns that a job needs feature level 3, unless the cluster has it.
@@ -259,9 +270,38 @@ impl Page {
     pub(crate) async fn send(
         &self,
         key: &str,
-        mut command: v1::Command,
+        command: v1::Command,
         dry_run: bool,
     ) -> Result<v1::Outcome, ErrorDetail> {
+        let request = self.request(key, command, dry_run)?;
+        Ok(self.serve(request).await?.outcome.unwrap_or_default())
+    }
+
+    /// Like [`Self::submit`], but leaves the command in the outbox if no leader decides it.
+    pub(crate) async fn submit_or_queue(
+        &self,
+        key: &str,
+        command: v1::Command,
+    ) -> Result<Sent, ErrorDetail> {
+        let request = v1::SubmitRequest {
+            queue: true,
+            ..self.request(key, command, false)?
+        };
+        let response = self.serve(request).await?;
+        if let Some(item) = response.queued {
+            return Ok(Sent::Queued(item.tracking));
+        }
+        let outcome = response.outcome.unwrap_or_default();
+        self.catch_up(outcome.token.clone()).await;
+        Ok(Sent::Accepted(accepted(outcome)?.into()))
+    }
+
+    fn request(
+        &self,
+        key: &str,
+        mut command: v1::Command,
+        dry_run: bool,
+    ) -> Result<v1::SubmitRequest, ErrorDetail> {
         if !dry_run {
             self.before_write()?;
         }
@@ -269,13 +309,13 @@ impl Page {
             command.office = self.office();
         }
         let idempotency_key = hex::decode(key).unwrap_or_default().into();
-        let request = v1::SubmitRequest {
+        Ok(v1::SubmitRequest {
             idempotency_key,
             command: Some(command),
             dry_run,
             hint_leader: false,
-        };
-        Ok(self.serve(request).await?.outcome.unwrap_or_default())
+            queue: false,
+        })
     }
 
     pub(crate) async fn catch_up(&self, token: Bytes) {

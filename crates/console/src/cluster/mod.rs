@@ -25,6 +25,11 @@ pub(crate) const GROUP: Group = Group {
             path: "/console/cluster/drills",
             roles: &["operator"],
         },
+        Link {
+            label: "outbox.title",
+            path: crate::outbox::PATH,
+            roles: &["operator"],
+        },
     ],
     ..Group::EMPTY
 };

@@ -8,7 +8,7 @@ use maud::html;
 use super::jobs::{Builder, Job};
 pub(crate) use super::saved::saved;
 use super::subject::{self, Subject};
-use super::{OFFICES, households, kinship, moves, person_form, registration, relatives};
+use super::{OFFICES, households, kinship, moves, person_form, queued, registration, relatives};
 use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
@@ -20,6 +20,10 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     let job = Job::at(&path).ok_or(Failure::NotFound)?;
     subject::require_office(&page, job, &input)?;
     let name = job.command;
+    let is_correction = input.checked("queued");
+    if input.is_new() && is_correction {
+        input = Box::pin(queued::answers(&page, input.get("queued"))).await?;
+    }
     if input.is_new() && input.checked("person") && matches!(job.builder, Builder::Typed(_)) {
         let subject = page.person(input.number("person")).await?;
         input.set("pin", person::number(&subject));
@@ -61,6 +65,9 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
         _ => person_form::name_warnings(&page, &input),
     };
     let mut intro = subject::help(&page, job);
+    if is_correction {
+        intro = html! { p.notice { (page.t("outbox.correcting")) } (intro) };
+    }
     let (mut fields, kind) = match job.builder {
         Builder::Typed(draft) => draft(&page, &mut input),
         Builder::OnRecord(draft) => {
@@ -75,6 +82,8 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     let title = job.title(&page);
     let form = Form::new(&title, fields).intro(intro).review_note(note);
     let is_request = matches!(kind, Kind::RequestMove(_));
+    let form =
+        form.queueable((name.is_queueable() && !is_request && page.can_queue()).then_some(name));
     let accepted = form.run(&page, &input, input.command(kind)).await?;
     if is_request {
         return Ok(ui::redirect(&moves::path(accepted.version)));

@@ -60,7 +60,7 @@ pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {
         }
     }
     relatives::fill_in(&mut data, input);
-    if input.is_new() {
+    if input.is_new() && input.place("birth_registration_place").is_none() {
         input.set_place("birth_registration_place", own_place(page).as_ref());
     }
     (

@@ -53,6 +53,9 @@ fn parse(text: &str) -> Result<Query, &'static str> {
 
 pub(super) async fn show(page: Page, input: Input) -> Reply {
     page.require(OFFICES)?;
+    if let Some(item) = crate::outbox::find(input.get("query")) {
+        return Ok(ui::redirect(&item));
+    }
     if input.posted {
         return queue::remember(&page, PATH, input.get("query"));
     }

@@ -10,7 +10,7 @@ use crate::{Input, Page, person, ui};
 
 pub(super) fn notify(page: &Page, input: &mut Input) -> Draft {
     input.suggest("arrived_ms", ui::time(page.now_ms()));
-    if input.is_new() {
+    if input.is_new() && input.place("place").is_none() {
         input.set_place("place", own_place(page).as_ref());
     }
     let time = |name, label| {

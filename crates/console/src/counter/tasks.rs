@@ -65,6 +65,9 @@ async fn show(page: &Page, queue: WorkQueue) -> Reply {
     let list = work.list(page, heads, rows.collect()).start(first);
     let mut tabs = work.tabs(page, RECORDS);
     tabs.extend(moves(page).await.into_iter().take(1));
+    if let Some([(_, path, count, _), _]) = crate::outbox::open_tabs(page) {
+        tabs.push((page.t("outbox.task"), path, count, false));
+    }
     let body = html! {
         (queue::tabs(page, "tasks.title", tabs))
         @if !parameter(page, "replied").is_empty() { p.notice.good role="status" { (page.t("tasks.replied")) } }

@@ -1,8 +1,9 @@
 //! The links that issue a document, and its download.
 
+use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::response::IntoResponse as _;
+use axum::response::{IntoResponse as _, Response};
 use banyan_document::Kind;
 use banyan_domain::{CommandName as Name, PersonId};
 use banyan_wire::v1::{self, ErrorDetail};
@@ -121,15 +122,16 @@ pub(super) async fn download(page: Page, Path((person, kind)): Path<(u64, String
             purpose: page.purpose(),
         })
         .await?;
-    let file = format!(
-        "attachment; filename={}.pdf",
-        issued.document.unwrap_or_default().number
-    );
+    Ok(pdf(&issued.document.unwrap_or_default().number, issued.pdf))
+}
+
+pub(crate) fn pdf(number: &str, bytes: Bytes) -> Response {
+    let file = format!("attachment; filename={number}.pdf");
     let headers = [
         (CONTENT_TYPE, "application/pdf"),
         (CONTENT_DISPOSITION, file.as_str()),
     ];
-    Ok((headers, issued.pdf).into_response())
+    (headers, bytes).into_response()
 }
 
 pub(super) async fn own_residence(page: Page) -> Reply {

@@ -7,7 +7,7 @@ mod verify;
 use axum::Router;
 use axum::routing::get;
 use banyan_document::{Kind, words};
-pub(crate) use issue::{button, for_command, for_person};
+pub(crate) use issue::{button, for_command, for_person, pdf};
 
 use crate::i18n::Language;
 use crate::{Console, Group, Link};
@@ -46,7 +46,7 @@ pub(crate) fn title(language: Language, kind: &str) -> Option<&'static str> {
     wording(language).find(Kind::find(kind)?.name)
 }
 
-const fn wording(language: Language) -> words::Language {
+pub(crate) const fn wording(language: Language) -> words::Language {
     match language {
         Language::English => words::Language::English,
         Language::Vietnamese => words::Language::Vietnamese,

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 
 use super::{title, wording};
 use crate::i18n::Language;
-use crate::{Input, Page, Reply, ui};
+use crate::{Input, Page, Reply, outbox, ui};
 
 pub(super) const KEY_SET_TYPE: &str = "application/jwk-set+json";
 
@@ -28,6 +28,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     {
         result = card;
     } else if input.posted && !code.is_empty() {
+        let item = outbox::find(&code).filter(|_| is_office);
         let response = page
             .call(v1::VerifyDocumentRequest {
                 code,
@@ -35,7 +36,12 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
             })
             .await?;
         page.saw(response.as_of.as_ref());
-        result = verdict(page.language, &response);
+        result = html! {
+            (verdict(page.language, &response))
+            @if let Some(item) = item.filter(|_| response.outbox_state() != v1::OutboxState::Unspecified) {
+                .actions { a.button href=(item) { (page.t("outbox.open")) } }
+            }
+        };
     }
     let body =
         html! { .narrow { (result) (form(page.language, "/console/documents/keys.json", true)) } };
@@ -81,10 +87,15 @@ pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse)
         Validity::Invalid | Validity::Unspecified => ("documents.invalid", "bad"),
     };
     html! {
-        div class={ "notice document-verdict " (tone) } role="alert" {
-            h2 { (language.t(key)) }
-            @if let Some(reason) = language.find(&format!("{key}.{}", response.reason)) { p { (reason) } }
-            p { (language.t(&format!("{key}.help"))) }
+        @if response.outbox_state.is_some() {
+            (outbox::verdict(language, response.outbox_state()))
+            @if response.reason == "cut_off" { p.notice { (language.t("documents.authentic.help")) } }
+        } @else {
+            div class={ "notice document-verdict " (tone) } role="alert" {
+                h2 { (language.t(key)) }
+                @if let Some(reason) = language.find(&format!("{key}.{}", response.reason)) { p { (reason) } }
+                p { (language.t(&format!("{key}.help"))) }
+            }
         }
         @if let Some(document) = document {
             section.card {

@@ -87,6 +87,9 @@ async fn serve(mut page: Page, mut head: Parts, mut body: Body, next: Next) -> R
         }
         let step = match (view.stage, query.get("at")) {
             (Stage::Opened | Stage::Posted, _) => "",
+            (Stage::Saved, _) if is_queued(view) => {
+                return already_saved(&page, view, view.result.as_deref());
+            }
             (Stage::Saved, "saved") => "&step=confirm",
             // Only the registry knows whether the entry has survived.
             (Stage::Saved, _) if outdated::predates_restore(&page, &values) => "&step=confirm",
@@ -218,17 +221,28 @@ async fn remember(
     response
 }
 
+fn is_queued(view: &View) -> bool {
+    view.result
+        .as_ref()
+        .is_some_and(|it| it.starts_with(crate::outbox::PATH))
+}
+
 fn already_saved(page: &Page, view: &View, result: Option<&str>) -> Response {
+    let [title, text] = if is_queued(view) {
+        ["outbox.done", "outbox.done_at"]
+    } else {
+        ["draft.done", "draft.done_at"]
+    };
     let body = html! {
         p.caption { (page.t(&view.title)) }
-        h1 { (page.t("draft.done")) }
-        p.lead { (page.tf("draft.done_at", &[&ui::time(view.changed_ms)])) }
+        h1 { (page.t(title)) }
+        p.lead { (page.tf(text, &[&ui::time(view.changed_ms)])) }
         .actions {
             @if let Some(result) = result { a.button href=(result) { (page.t("draft.result")) } }
             a.button.secondary href="/console" { (page.t("failure.home")) }
         }
     };
-    page.render_bare(page.t("draft.done"), body)
+    page.render_bare(page.t(title), body)
 }
 
 /// The path and query, without the named parameters.

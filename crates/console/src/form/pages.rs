@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
+use banyan_domain::CommandName;
 use maud::{Markup, html};
 
 use super::{Field, Form, Problem};
@@ -96,15 +97,21 @@ impl Form {
             scans.extend(Box::pin(field.scanned_card(page, input)).await);
         }
         let irreversible = effects.is_some_and(|it| it.irreversible);
+        let is_cut_off = page.service().is_cut_off();
+        let offers_queue = self.queueable.is_some() && (is_cut_off || input.checked("unconfirmed"));
         let answers = html! {
             @for (name, value) in self.fields.iter().flat_map(|field| input.under(&field.name)) { (ui::hidden(name, value)) }
             @for section in sections { (section) }
             (self.review_note)
             @if let Some(effects) = effects { (effects.render(page, input)) }
+            @if offers_queue { p.notice.warn { (page.t("outbox.provisional")) } }
             @if self.danger && !irreversible { p.notice.bad { strong { (page.t("form.final")) } } }
         };
         let buttons = html! {
-            button.button.danger[self.danger || irreversible] name="step" value="confirm" { (page.t("form.confirm")) }
+            @if !(offers_queue && is_cut_off) {
+                button.button.danger[self.danger || irreversible] name="step" value="confirm" { (page.t("form.confirm")) }
+            }
+            @if offers_queue { button.button.secondary[!is_cut_off] name="step" value="queue" { (page.t("outbox.queue")) } }
             @if self.fields.iter().any(Field::is_editable) {
                 button.button.secondary name="step" value="edit" { (page.t("form.change")) }
             }
@@ -124,7 +131,13 @@ impl Form {
             @if !unconfirmed.is_empty() {
                 .notice.bad role="alert" {
                     strong { (page.t(if unconfirmed == "unknown" { "form.unknown" } else { "form.unavailable" })) }
-                    " " (page.t("form.kept"))
+                    " " (page.t(if self.queueable.is_some() { "outbox.kept" } else { "form.kept" }))
+                }
+            } @else if page.service().is_cut_off() && page.actor().citizen().is_none() {
+                @let key = if self.queueable.is_some() { "outbox.can_queue" } else { "outbox.cannot_queue" };
+                p.notice.bad[self.queueable.is_none()] {
+                    strong { (page.t(key)) } " " (page.t(&format!("{key}.help")))
+                    @if self.queueable == Some(CommandName::RegisterStay) { " " (page.t("outbox.one_resident")) }
                 }
             }
             (self.intro)

@@ -147,6 +147,7 @@ async fn submit(
             command: Some(row.content.clone().ok()?),
             dry_run,
             hint_leader: false,
+            queue: false,
         })
     };
     let submissions: Vec<_> = rows.iter().filter_map(submission).collect();

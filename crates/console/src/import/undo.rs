@@ -134,6 +134,7 @@ async fn send<'a>(
                 command: Some(command(record)),
                 dry_run,
                 hint_leader: false,
+                queue: false,
             });
         }
         let answers = match dry_run {

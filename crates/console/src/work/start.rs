@@ -5,7 +5,7 @@ use maud::{Markup, html};
 
 use super::{CARDS, RECENT_HEADS, RECORDS, Tab, Work, path, recent};
 use crate::counter::{OFFICES, jobs, search, tasks};
-use crate::{Page, Reply, drafts, ui};
+use crate::{Page, Reply, drafts, outbox, ui};
 
 const RECENT_SHOWN: usize = 5;
 
@@ -21,6 +21,7 @@ pub(super) async fn show(page: Page) -> Reply {
         p.caption { (ui::date(Some(&page.today()))) }
         h1 { (page.t("start.title")) }
         (search::form(&page, "", None))
+        @if let Some(tabs) = outbox::open_tabs(&page) { .grid.today { (counts(&page, "outbox.title", tabs.into())) } }
         (drafts::list(&page).await)
         (queues)
         (jobs::menu(&page))

@@ -19,6 +19,8 @@ test("a form survives the loss of the central site and of the quorum", async (t)
   /** @type {(page: import("./harness.mjs").Page) => Promise<string>} */
   const confirm = async (page) => {
     for (let tries = 0; tries < 5 && !(await page.isVisible(".panel")); tries++) {
+      await showsSoon(page, /Confirm and save|registration saved/);
+      if (await page.isVisible(".panel")) break;
       await follow(page, "Confirm and save");
     }
     await shows(page, /Birth registration saved/);
@@ -61,11 +63,12 @@ test("a form survives the loss of the central site and of the quorum", async (t)
   await shows(reader, /may be out of date[^]*Lê Văn Một[^]*Outside your area/);
   await inspect(reader, "stale");
   await reader.goto("/console/counter/birth");
-  await showsSoon(reader, /^Saving is unavailable/);
+  await showsSoon(reader, /^This server is cut off/);
   await page.goto("/console");
   await shows(page, /Confirm again[^]*Lê Văn Hai/);
 
   await cluster.signal("da-nang-1", "SIGCONT");
+  await showsSoon(page, /^(?!This server is cut off)/);
   await Promise.all([page.waitForEvent("load"), page.click("#drafts a")]);
   const second = await confirm(page);
   const { persons } = await cluster.read("person", "scan");

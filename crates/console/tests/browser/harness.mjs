@@ -5,6 +5,7 @@ import { execFile, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { connect } from "node:http2";
 import { createRequire } from "node:module";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -165,6 +166,34 @@ class Cluster {
   async signal(node, signal) {
     const state = JSON.parse(await readFile(join(this.dir, "cluster.json"), "utf8"));
     process.kill(state.nodes[node].pid, signal);
+  }
+
+  /**
+   * Cuts the links between one node and all others, as a drill does. Clients still reach it.
+   * @param {number} [id] Without it, every link is restored.
+   * @returns {Promise<void>}
+   */
+  async cutOff(id) {
+    const files = ["server-ca.pem", "clients/operator@central.pem", "clients/operator@central.key"];
+    const [ca, cert, key] = await Promise.all(files.map((it) => readFile(join(this.dir, "pki", it))));
+    const sites = (await readFile(join(this.scratch, "topology.toml"), "utf8")).match(/127(\.\d+){3}/g);
+    const ids = sites.map((_, at) => at + 1);
+    for (const own of ids) {
+      const others = ids.filter((other) => (own === id) !== (other === id));
+      // A CutLinksRequest in protobuf, for about 14 minutes.
+      const message = id ? [...others.flatMap((it) => [0x08, it]), 0x10, 0x80, 0x80, 0x33] : [];
+      const session = connect(`https://${sites[own - 1]}:${23500 + own}`, { ca, cert, key });
+      const call = session.request({
+        ":method": "POST",
+        ":path": "/banyan.v1.ClusterAdmin/CutLinks",
+        "content-type": "application/grpc",
+      });
+      const reply = {};
+      for (const part of ["response", "trailers"]) call.on(part, (it) => Object.assign(reply, it));
+      await once(call.end(Buffer.from([0, 0, 0, 0, message.length, ...message])).resume(), "close");
+      session.close();
+      assert.equal(reply["grpc-status"], "0", reply["grpc-message"]);
+    }
   }
 
   /**
