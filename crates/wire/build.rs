@@ -33,6 +33,7 @@ const FILES: &[&str] = &[
     "banyan/internal/v1/archive.proto",
     "banyan/internal/v1/command.proto",
     "banyan/internal/v1/record.proto",
+    "banyan/internal/v1/outbox.proto",
     "banyan/internal/v1/peer.proto",
     "banyan/internal/v1/replicas.proto",
     "banyan/internal/v1/values.proto",
@@ -63,6 +64,7 @@ const WITH_DEBUG: &[&str] = &[
     "v1.KeyUsage",
     "v1.MemberStatus",
     "v1.NewMember",
+    "v1.OutboxStatus",
     "v1.StatusResponse",
     "v1.UpgradeProgress",
     "internal.v1.Ballot",
@@ -133,6 +135,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".")
         // A form is some 2.5 KiB as a struct. Without the box every element of a batch would be, an empty one too.
         .boxed(".banyan.v1.Command.kind")
+        .boxed(".banyan.internal.v1.CommandEnvelope.queued")
+        .boxed(".banyan.v1.SubmitResponse.queued")
         .boxed(".banyan.v1.QueryPersonRequest.claimed")
         .boxed(".banyan.internal.v1.FeedUpdate.change.put_subscription")
         .type_attribute(".banyan.v1.BackupTarget", SERDE)

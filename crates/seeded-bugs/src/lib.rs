@@ -133,6 +133,8 @@ pub enum SeededBug {
     OldCardStaysValid,
     /// A node accepts a leader whose log contradicts its committed entries.
     DivergenceIgnored,
+    /// After a restart, an outbox treats the items that were in flight as delivered.
+    SentItemForgotten,
 }
 
 #[cfg(feature = "seeded-bugs")]

@@ -19,6 +19,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("objects", "io"),
     ("wire", "domain"),
     ("document", "domain wire"),
+    ("outbox", "domain seeded-bugs wire"),
     ("pki", "document io topology wire"),
     ("operator", "client io pki topology wire"),
     ("client", "domain wire"),
@@ -30,7 +31,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("backup", "consensus domain objects storage wire"),
     (
         "service",
-        "abis-client backup card consensus document domain objects storage topology wire",
+        "abis-client backup card consensus document domain objects outbox storage topology wire",
     ),
     (
         "node",
@@ -60,7 +61,7 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "chaos-tests",
-        "client consensus domain drill import io issuance node pki seeded-bugs storage synth topology wire",
+        "client consensus domain drill import io issuance node outbox pki seeded-bugs storage synth topology wire",
     ),
     ("xtask", ""),
 ];
@@ -94,6 +95,7 @@ const FORBIDDEN: &[(&str, &[&str])] = &[
         "banyan-topology",
         &["tokio", "tonic", "axum", "clap", "rand"],
     ),
+    ("banyan-outbox", &["tokio", "tonic", "futures", "rand"]),
     ("banyan-service", &["tonic", "axum", "http", "clap"]),
     ("banyan-storage", &["tonic", "axum", "clap"]),
     ("banyan-consensus", &["axum", "clap"]),

@@ -1,0 +1,186 @@
+//! What the outbox keeps in memory. It is rebuilt from the store at startup.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banyan_domain::outbox::Tracking;
+use banyan_domain::{AreaCode, Command, FormKey, PersonRef, Timestamp};
+use banyan_wire::v1::{OutboxState, OutboxStatus};
+
+use crate::Item;
+
+/// What makes two waiting commands the same event.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Event {
+    Birth(FormKey),
+    Death(PersonRef),
+    /// The command's fingerprint, because one paper may list several guests or stays.
+    Notice([u8; 16]),
+}
+
+impl Event {
+    fn of(item: &Item) -> Self {
+        let head = &item.envelope.head;
+        match &item.envelope.command {
+            Command::RegisterBirth(_) => Self::Birth(FormKey {
+                area: Some(item.area()),
+                office: head.office.clone(),
+                kind: head.document.kind,
+                number: head.document.number.clone(),
+            }),
+            Command::RecordDeath(death) => Self::Death(death.whose),
+            _ => Self::Notice(item.envelope.fingerprint.0),
+        }
+    }
+}
+
+pub(crate) struct Entry {
+    pub(crate) state: OutboxState,
+    pub(crate) area: AreaCode,
+    pub(crate) needs_quota: bool,
+    tracking: Tracking,
+    intake: Timestamp,
+    /// Set while the item waits.
+    event: Option<Box<Event>>,
+}
+
+/// The open items of one area.
+#[derive(Default)]
+struct Open {
+    waiting: BTreeSet<(Timestamp, u64)>,
+    needs_review: BTreeSet<u64>,
+}
+
+#[derive(Default)]
+pub(crate) struct Index {
+    entries: BTreeMap<u64, Entry>,
+    sequences: BTreeMap<Tracking, u64>,
+    events: BTreeMap<Event, Tracking>,
+    areas: BTreeMap<AreaCode, Open>,
+    pending: BTreeSet<u64>,
+    last: u64,
+}
+
+impl Index {
+    pub(crate) fn put(&mut self, item: &Item) {
+        let (sequence, tracking) = (item.stored.sequence, item.tracking());
+        self.remove(sequence);
+        let mut entry = Entry {
+            state: item.state(),
+            area: item.area(),
+            needs_quota: item.needs_quota(),
+            tracking,
+            intake: item.queued.intake,
+            event: None,
+        };
+        let open = self.areas.entry(entry.area).or_default();
+        if entry.state == OutboxState::Waiting {
+            open.waiting.insert((entry.intake, sequence));
+            let event = Event::of(item);
+            self.events.insert(event.clone(), tracking);
+            entry.event = Some(Box::new(event));
+        } else if entry.state == OutboxState::NeedsReview {
+            open.needs_review.insert(sequence);
+        }
+        if item.is_pending() {
+            self.pending.insert(sequence);
+        }
+        self.sequences.insert(tracking, sequence);
+        self.entries.insert(sequence, entry);
+        self.last = self.last.max(sequence);
+    }
+
+    pub(crate) fn remove(&mut self, sequence: u64) {
+        let Some(entry) = self.entries.remove(&sequence) else {
+            return;
+        };
+        self.sequences.remove(&entry.tracking);
+        self.pending.remove(&sequence);
+        if let Some(event) = entry.event {
+            self.events.remove(&event);
+        }
+        if let Some(open) = self.areas.get_mut(&entry.area) {
+            open.waiting.remove(&(entry.intake, sequence));
+            open.needs_review.remove(&sequence);
+        }
+    }
+
+    pub(crate) fn next_sequence(&self) -> u64 {
+        self.last + 1
+    }
+
+    pub(crate) fn sequence(&self, tracking: Tracking) -> Option<u64> {
+        self.sequences.get(&tracking).copied()
+    }
+
+    /// The waiting item that records the same event as `item`.
+    pub(crate) fn same_event(&self, item: &Item) -> Option<Tracking> {
+        self.events.get(&Event::of(item)).copied()
+    }
+
+    pub(crate) fn after(&self, sequence: u64) -> impl Iterator<Item = (u64, &Entry)> {
+        let entries = self.entries.range(sequence.saturating_add(1)..);
+        entries.map(|(sequence, entry)| (*sequence, entry))
+    }
+
+    /// The items to send, in intake order.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = (u64, &Entry)> {
+        let pending = self.pending.iter();
+        pending.filter_map(|sequence| Some((*sequence, self.entries.get(sequence)?)))
+    }
+
+    pub(crate) fn open_items(&self) -> usize {
+        let count = |open: &Open| open.waiting.len() + open.needs_review.len();
+        self.areas.values().map(count).sum()
+    }
+
+    pub(crate) fn summary(&self, limit: usize) -> Summary {
+        let counts = self.areas.iter().map(|(area, open)| Counts {
+            area: *area,
+            waiting: open.waiting.len() as u64,
+            needs_review: open.needs_review.len() as u64,
+            oldest: open.waiting.first().map(|(intake, _)| *intake),
+        });
+        Summary {
+            areas: counts.collect(),
+            has_pending: !self.pending.is_empty(),
+            limit: limit as u64,
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+struct Counts {
+    area: AreaCode,
+    waiting: u64,
+    needs_review: u64,
+    oldest: Option<Timestamp>,
+}
+
+/// A copy of the counts, which can be read while the outbox is busy syncing.
+#[derive(Debug, Clone, Default)]
+pub struct Summary {
+    areas: Vec<Counts>,
+    pub(crate) has_pending: bool,
+    limit: u64,
+}
+
+impl Summary {
+    /// The totals of the visible areas. The caller sets `cut_off` and `node`.
+    pub fn status(&self, visible: impl Fn(AreaCode) -> bool) -> OutboxStatus {
+        let areas = Vec::from_iter(self.areas.iter().filter(|it| visible(it.area)));
+        let oldest = areas.iter().filter_map(|it| it.oldest).min();
+        OutboxStatus {
+            waiting: areas.iter().map(|it| it.waiting).sum(),
+            needs_review: areas.iter().map(|it| it.needs_review).sum(),
+            oldest_waiting_ms: oldest.map_or(0, Timestamp::get),
+            limit: self.limit,
+            ..OutboxStatus::default()
+        }
+    }
+
+    /// Whether a command or a withdrawal remains to be sent.
+    #[must_use]
+    pub fn has_pending(&self) -> bool {
+        self.has_pending
+    }
+}
