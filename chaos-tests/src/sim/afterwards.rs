@@ -338,6 +338,8 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
             .or(same("ethnicity", data.ethnicity == birth.ethnicity))
             .or(same("father", data.father == birth.father))
             .or(same("mother", data.mother == birth.mother)),
+        // The offices account for these.
+        Command::Queued(_) => None,
         Command::CorrectPerson(correction) => same("record", *data == correction.data),
         Command::RecordDeath(record) => {
             same("death", version.death.as_ref() == Some(&record.death))

@@ -33,10 +33,12 @@ pub(super) mod directory;
 pub(super) mod drafts;
 mod lives;
 pub(super) mod moves;
+mod outbox;
 mod population;
 mod service;
 
 pub use book::{Acknowledged, Book};
+pub use outbox::Offices;
 pub use population::Population;
 pub use service::{serves, writes};
 

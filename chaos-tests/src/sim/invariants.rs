@@ -79,6 +79,13 @@ pub enum Invariant {
     /// A request, by its principal and key, has its effect once, and every answer tells of that one.
     #[strum(serialize = "every effect once", props(source = "ADR 0013"))]
     EveryEffectOnce,
+    /// An acknowledged item stays in its outbox, is accepted exactly if it took effect, and never
+    /// changes its final outcome.
+    #[strum(
+        serialize = "every queued command has exactly one outcome, or is still queued",
+        props(source = "ADR 0073")
+    )]
+    QueuedHasOneOutcome,
     /// A person's versions are numbered without gaps, and so are events.
     #[strum(serialize = "history is gapless", props(source = "ADR 0032"))]
     HistoryGapless,

@@ -387,6 +387,11 @@ impl Observer {
         }
     }
 
+    /// Where the request with this key took effect.
+    pub fn effect(&self, key: IdempotencyKey) -> Option<Position> {
+        self.inner().effects.get(&key).map(|effect| effect.0)
+    }
+
     /// The effects of all requests so far.
     pub fn effects(&self) -> usize {
         self.inner().effects.len()

@@ -39,6 +39,8 @@ pub struct Plan {
     pub begins_with: usize,
     /// Whether a voter misses an exchange of two others in the end.
     pub exchanges_voters: bool,
+    /// Whether provincial offices queue commands.
+    pub queues: bool,
 }
 
 impl Plan {
@@ -101,6 +103,7 @@ impl Plan {
             calm: (50, rng.random_range(400..2_500)),
             loses_majority: rng.random_bool(0.25),
             exchanges_voters: rng.random_bool(0.25),
+            queues: seed % 4 == 2,
             begins_with: if rng.random_bool(0.2) {
                 rng.random_range(1..60)
             } else {

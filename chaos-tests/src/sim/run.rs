@@ -174,6 +174,7 @@ async fn script(seed: u64, nation: Nation, book: Book) {
     nation.watch();
     let until = now() + nation.plan().length;
     let clients = clients::start(&nation, seed, until, &book);
+    let mut offices = clients::Offices::start(&nation, seed, until, &book);
     drop(runtime::outside(upgrade::run(nation.clone(), seed, until)));
     let mut faults = Faults::new(nation.clone(), seed);
     faults.run(until).await;
@@ -196,14 +197,21 @@ async fn script(seed: u64, nation: Nation, book: Book) {
     if let Err(what) = clients::serves(&nation, seed ^ 0x5eed, &book, HEAL_WITHIN).await {
         observer.violated(Invariant::Convergence, what);
     }
+    offices.drained(HEAL_WITHIN).await;
     if !afterwards::converged(&nation, HEAL_WITHIN).await {
         return;
     }
     Simulated::sleep(Duration::from_millis(50)).await;
     afterwards::check(&nation, &book.acknowledged());
-    if observer.broken() {
-        return;
+    offices.check();
+    if !observer.broken() {
+        last_fault(seed, nation, book, offices).await;
     }
+}
+
+/// Ends a converged run with a leadership transfer, a rollback or the loss of the majority.
+async fn last_fault(seed: u64, nation: Nation, book: Book, offices: clients::Offices) {
+    let observer = nation.observer();
     if !nation.plan().loses_majority {
         afterwards::transfer_and_back(&nation, HEAL_WITHIN).await;
         if let Err(what) = clients::serves(&nation, seed ^ 0xbac4, &book, HEAL_WITHIN).await {
@@ -220,5 +228,6 @@ async fn script(seed: u64, nation: Nation, book: Book) {
         observer.violated(Invariant::Convergence, what);
     } else if afterwards::converged(&nation, HEAL_WITHIN).await {
         afterwards::check(&nation, &book.acknowledged());
+        offices.check();
     }
 }

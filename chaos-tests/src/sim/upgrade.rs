@@ -21,6 +21,10 @@ pub(super) async fn run(nation: Nation, seed: u64, until: Duration) {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     rng.set_stream(0xfea7_0000);
     let mut pause = nation.plan().length.mul_f64(rng.random_range(0.0..1.25));
+    // The outbox needs the latest level for most of the run.
+    if nation.plan().queues {
+        pause /= 50;
+    }
     while now() + pause < until {
         Simulated::sleep(pause).await;
         pause = Duration::from_millis(rng.random_range(20..600));

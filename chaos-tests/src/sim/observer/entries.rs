@@ -82,10 +82,15 @@ impl Inner {
             let made = accepted.version();
             let (person, version) = made.map_or_else(nobody, |made| (made.person, made.version));
             let effect = (outcome.position, person, version);
-            match self.effects.get(&envelope.key) {
+            // All attempts of a queued command are one request.
+            let (key, invariant) = match envelope.command.queued() {
+                Some(queued) => (queued.key, Invariant::QueuedHasOneOutcome),
+                None => (envelope.key, Invariant::EveryEffectOnce),
+            };
+            match self.effects.get(&key) {
                 Some(first) if *first == effect => {}
                 None if !outcome.replayed => {
-                    self.effects.insert(envelope.key, effect);
+                    self.effects.insert(key, effect);
                     let expected = match &envelope.command {
                         Command::CorrectPerson(correction) => Some(correction.expected_version),
                         Command::AnnulDeath(annul) => Some(annul.expected_version),
@@ -108,7 +113,7 @@ impl Inner {
                         first.map(|first| first.0),
                         effect.0
                     );
-                    self.violated(Invariant::EveryEffectOnce, what);
+                    self.violated(invariant, what);
                 }
             }
             let Some(pin) = made.and_then(|made| made.pin) else {
