@@ -209,3 +209,18 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, condition: replicas_differ }
             exp_annotations: { summary: "the replicas do not agree: replicas_differ", runbook: docs/runbooks/damage.md }
+
+  - name: an outbox waits for 80 minutes and drains
+    interval: 1m
+    input_series:
+      - { series: 'banyan_outbox_oldest_waiting_seconds{node="p-1"}', values: "0+60x80 0x5" }
+      - { series: 'banyan_health_condition{node="p-1",condition="outbox_delayed",blocks="nothing"}', values: "0x60 1x19 0x5" }
+    alert_rule_test:
+      - { eval_time: 64m, alertname: BanyanOutboxDelayed }
+      - eval_time: 70m
+        alertname: BanyanOutboxDelayed
+        exp_alerts:
+          - exp_labels: { severity: warning, node: p-1 }
+            exp_annotations: { summary: a command has waited in the outbox of p-1 for 1h 10m 0s, runbook: docs/runbooks/province-cut-off.md }
+      - { eval_time: 70m, alertname: BanyanDegraded }
+      - { eval_time: 82m, alertname: BanyanOutboxDelayed }

@@ -71,7 +71,7 @@ groups:
           runbook: docs/operate/jobs.md
 
       - alert: BanyanDegraded
-        expr: banyan_health_condition{blocks="nothing",condition!="certificate_expiring"} == 1
+        expr: banyan_health_condition{blocks="nothing",condition!~"certificate_expiring|outbox_delayed"} == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -199,6 +199,14 @@ groups:
         annotations:
           summary: "a webhook subscriber is {{ $value | humanizeDuration }} behind"
           runbook: docs/integrate/change-feed.md
+
+      - alert: BanyanOutboxDelayed
+        expr: banyan_outbox_oldest_waiting_seconds > 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "a command has waited in the outbox of {{ $labels.node }} for {{ $value | humanizeDuration }}"
+          runbook: docs/runbooks/province-cut-off.md
 
       - alert: BanyanAccessLogBacklog
         expr: banyan_access_backlog_seconds > 300

@@ -46,6 +46,8 @@ fn request(cluster: &str, change: Change) -> v1::ChangeMembersRequest {
         dry_run: false,
         // Four of five voters survive no loss of a site: that is what is tried here.
         override_goal: cluster.to_owned(),
+        // The machine is lost with its disk.
+        ignore_outbox: true,
     }
 }
 

@@ -13,8 +13,11 @@ use banyan_consensus::network::Probed;
 use banyan_consensus::{Clock as _, Member, SystemClock};
 use banyan_domain::NodeId;
 use banyan_objects::Objects;
-use banyan_storage::{FirstStart, Identity, Setting, Staging, StoreOptions, Stores};
+use banyan_storage::outbox::is_open;
+use banyan_storage::{FirstStart, Identity, OpenError, Setting, Staging, StoreOptions, Stores};
 use banyan_wire::backup::{RestoreOptions, Restored, Until};
+use banyan_wire::errors::Code;
+use banyan_wire::internal_v1::StoredOutboxItem;
 use futures::future::BoxFuture;
 
 use crate::Repository;
@@ -105,13 +108,18 @@ impl Repository {
             },
         };
         restore.check_choice(bases[0]).await?;
-        for (node, staging) in nodes.iter().zip(&stagings) {
+        let staged = || nodes.iter().zip(&stagings);
+        let outboxes = staged().map(|(node, staging)| restore.outbox(node, staging));
+        let outboxes = outboxes.collect::<Result<Vec<_>>>()?;
+        for ((node, staging), outbox) in staged().zip(outboxes) {
             let (path, restore, bases) = (&staging.path(), &mut restore, &bases);
             let build = |stores: Stores| async move {
                 if let Some(members) = &node.members {
                     Box::pin(restore.state(node, &stores, bases, members, path)).await?;
                     Box::pin(restore.access(&stores, surroundings)).await?;
                 }
+                stores.outbox().adopt(outbox).map_err(local)?;
+                restore.report.outbox_items += stores.outbox().open_items();
                 if !options.test {
                     stores.backup_target().write(&self.target).map_err(local)?;
                     stores
@@ -146,6 +154,29 @@ impl Repository {
 }
 
 impl Restore<'_> {
+    /// The queued commands that a node keeps. No backup has them.
+    fn outbox(&mut self, node: &Destination, staging: &Staging) -> Result<Vec<StoredOutboxItem>> {
+        let cause = match staging.outbox(&node.identity.cluster, &node.options) {
+            Ok(items) if !self.options.test => return Ok(items),
+            Ok(items) if !items.iter().any(is_open) => return Ok(Vec::new()),
+            Ok(_) => "a test copy cannot deliver its open items".to_owned(),
+            Err(OpenError::Key(error)) => {
+                format!("{}; name the old key as encryption.previous", error.cause)
+            }
+            Err(error) => chain(&error),
+        };
+        let cause = format!("the outbox of {} cannot be kept: {cause}", node.name);
+        if !self.options.ignore_outbox {
+            return Err(BackupError::Invalid(format!(
+                "{} {}: {cause}; --ignore-outbox leaves it with the previous data",
+                Code::OutboxNotEmpty.label(),
+                Code::OutboxNotEmpty.name()
+            )));
+        }
+        self.report.skipped.push(cause);
+        Ok(Vec::new())
+    }
+
     /// Checks that no newer backup or history than `base` is lost or unreadable.
     async fn check_choice(&mut self, base: &Manifest) -> Result<()> {
         let (repository, backups) = (self.repository, self.backups);

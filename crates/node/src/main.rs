@@ -1,6 +1,7 @@
 //! `banyand`: runs one registry node, or checks and shows its configuration.
 
 mod load;
+mod outbox;
 mod recover;
 mod verify;
 
@@ -67,6 +68,9 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
+    /// Count a stopped node's queued commands, or take over those of a replaced node
+    #[command(subcommand)]
+    Outbox(outbox::Command),
     /// Recover from permanent quorum loss (last resort)
     Recover(recover::Recover),
     /// Check the integrity of a stopped node's data; use `banyan verify` for a running node
@@ -113,6 +117,7 @@ fn main() -> ExitCode {
         (Some(Command::Backup { request }), _) => backup(&request),
         (Some(Command::Load(arguments)), _) => load::run(&arguments),
         (Some(Command::NewKey { config }), _) => new_key(&config),
+        (Some(Command::Outbox(command)), _) => outbox::run(&command),
         (Some(Command::Recover(arguments)), _) => recover::run(&arguments),
         (Some(Command::Verify(arguments)), _) => verify::run(&arguments),
         (Some(Command::Completions { shell }), _) => completions(shell),

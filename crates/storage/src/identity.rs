@@ -192,7 +192,7 @@ pub(crate) fn begin(
         name != "lock" && name != "lost+found" && !is_staged(&name.to_string_lossy())
     });
     let unfinished = names.iter().any(|name| name == FORMING);
-    if !names.is_empty() && !unfinished {
+    if !names.is_empty() && !unfinished || crate::outbox::exists(directory) {
         return Err(IdentityError::Missing {
             path: directory.to_owned(),
         });
@@ -280,6 +280,19 @@ pub(crate) fn raise_format(directory: &Path, format: u32) -> io::Result<()> {
 /// would say that nothing in the directory matters.
 fn remove_forming(directory: &Path) -> io::Result<()> {
     durable::remove(&directory.join(FORMING))
+}
+
+/// Checks the cluster and format of any node's directory, unless it has lost its identity.
+pub(crate) fn check_cluster(directory: &Path, cluster: &str) -> Result<(), IdentityError> {
+    let (path, cluster) = (directory.to_owned(), cluster.to_owned());
+    let content = match fs::read(directory.join(FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        content => content.map_err(|source| IdentityError::Io { path, source })?,
+    };
+    match check(directory, &Identity { cluster, node: 0 }, &content) {
+        Err(IdentityError::Node { .. }) => Ok(()),
+        result => result,
+    }
 }
 
 fn check(directory: &Path, identity: &Identity, content: &[u8]) -> Result<(), IdentityError> {

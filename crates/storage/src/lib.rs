@@ -15,6 +15,8 @@
 //!           /journal/            node-local records; WAL, synced
 //!           /journal.watermark   the newest access record known to be synced
 //!           /access/             voters only: the access records of all nodes; WAL, synced
+//!           /outbox/             only once a command was queued; WAL, synced
+//!           /outbox.watermark    the newest write to it known to be synced
 //!           /damaged.txt         only where stored content was found damaged: the directory is refused until it is repaired
 //!           /damaged-state/      the state that the latest repair set aside
 //!           /reserve             empty space, released when the disk is full
@@ -52,6 +54,7 @@ mod log;
 mod mark;
 mod metrics;
 mod options;
+pub mod outbox;
 mod pacing;
 mod pending;
 mod repair;

@@ -53,6 +53,15 @@ impl SyncedMark {
         ))
     }
 
+    /// The newest number, without changing or creating the file.
+    pub(crate) fn read(path: &Path) -> io::Result<u64> {
+        match File::open(path) {
+            Ok(file) => Ok(read_slot(&file, 0).max(read_slot(&file, 1)).unwrap_or(0)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),
+            Err(error) => Err(error),
+        }
+    }
+
     /// Remembers that everything through `number` is synced.
     pub(crate) fn advance(&mut self, number: u64) -> io::Result<()> {
         let mut slot = [0_u8; SLOT_BYTES];

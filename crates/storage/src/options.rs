@@ -375,6 +375,14 @@ impl StoreOptions {
         options
     }
 
+    /// The outbox: like the access store, but smaller.
+    pub(crate) fn outbox_database(&self, shared: &Shared) -> Options {
+        let mut options = self.access_database(shared);
+        limit_open_files(&mut options, 32);
+        options.set_write_buffer_size(2 * MIB);
+        options
+    }
+
     /// The journal: like the log, but small.
     pub(crate) fn journal_database(&self, shared: &Shared) -> Options {
         let mut options = self.common(shared);

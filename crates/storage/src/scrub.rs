@@ -97,7 +97,7 @@ impl Pace {
 }
 
 impl Stores {
-    /// Reads the log, the journal and the access store. Blocks.
+    /// Reads the log, the journal, the outbox and the access store. Blocks.
     ///
     /// # Errors
     /// [`ScrubError`].
@@ -105,6 +105,7 @@ impl Stores {
         let default = [DEFAULT_COLUMN_FAMILY_NAME];
         database("log", self.log.database(), &default, pace)?;
         self.journal.scrub(pace)?;
+        self.outbox().scrub(pace)?;
         self.access.scrub(pace)
     }
 }

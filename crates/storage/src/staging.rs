@@ -7,18 +7,22 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use banyan_io::durable;
+use banyan_wire::internal_v1::StoredOutboxItem;
 
+use crate::encryption::KEY_RING;
 use crate::lock::Hold;
-use crate::{OpenError, files};
+use crate::{OpenError, StoreOptions, files, identity, outbox};
 
 pub(crate) const STAGED: &str = "restoring";
 pub(crate) const REPLACED: &str = "replaced-";
+/// These leave first and arrive last, so an outbox in the directory always has its key ring.
+const ORDER: [&str; 4] = [identity::FILE, outbox::WATERMARK, outbox::STORE, KEY_RING];
 
 /// A locked data directory. Dropping it discards what was staged.
 #[derive(Debug)]
 pub struct Staging {
     directory: PathBuf,
-    _hold: Hold,
+    hold: Hold,
 }
 
 impl Staging {
@@ -46,11 +50,11 @@ impl Staging {
             return Err(failed(io::Error::other(cause)));
         }
         files::create_directory(directory).map_err(failed)?;
-        let _hold = Hold::take(directory)?;
+        let hold = Hold::take(directory)?;
         files::remove_directory(&directory.join(STAGED)).map_err(failed)?;
         Ok(Self {
             directory: directory.to_owned(),
-            _hold,
+            hold,
         })
     }
 
@@ -68,6 +72,43 @@ impl Staging {
         Ok(!content(&self.directory)?.is_empty())
     }
 
+    /// The items of the outbox that a commit would replace, or that an interrupted one has moved.
+    ///
+    /// # Errors
+    /// There is an outbox, and it cannot be read or belongs to another cluster.
+    pub fn outbox(
+        &self,
+        cluster: &str,
+        options: &StoreOptions,
+    ) -> Result<Vec<StoredOutboxItem>, OpenError> {
+        let path = self.directory.clone();
+        let home = self
+            .outbox_home()
+            .map_err(|source| OpenError::Io { path, source })?;
+        outbox::read_held(&home, cluster, options, self.hold.clone())
+    }
+
+    fn outbox_home(&self) -> io::Result<PathBuf> {
+        let own = &self.directory;
+        if own.join(identity::FILE).exists() || outbox::exists(own) {
+            return Ok(own.clone());
+        }
+        let Some(replaced) = self.set_aside()?.filter(|it| outbox::exists(it)).max() else {
+            return Ok(own.clone());
+        };
+        if own.join(KEY_RING).exists() && lacks_all(&replaced, &content(own)?) {
+            fs::rename(own.join(KEY_RING), replaced.join(KEY_RING))?;
+            durable::sync(&replaced)?;
+        }
+        Ok(replaced)
+    }
+
+    fn set_aside(&self) -> io::Result<impl Iterator<Item = PathBuf>> {
+        let entries = fs::read_dir(&self.directory)?.flatten();
+        let replaced = entries.filter(|it| it.file_name().to_string_lossy().starts_with(REPLACED));
+        Ok(replaced.map(|it| it.path()))
+    }
+
     /// Swaps in the new content, and returns the directory that the old content was moved to. The
     /// identity leaves first and arrives last, so no node starts on a partial swap.
     ///
@@ -76,14 +117,10 @@ impl Staging {
     pub fn commit(self, label: &str) -> io::Result<Option<PathBuf>> {
         let old = content(&self.directory)?;
         // Completes an interrupted swap, so that the old files stay with their key ring.
-        let entries = fs::read_dir(&self.directory)?.flatten();
-        let replaced = entries
-            .filter(|it| it.file_name().to_string_lossy().starts_with(REPLACED))
-            .map(|it| it.path())
+        let replaced = self
+            .set_aside()?
             .max()
-            .filter(|it| {
-                it.join("identity.json").exists() && old.iter().all(|name| !it.join(name).exists())
-            })
+            .filter(|it| it.join(identity::FILE).exists() && lacks_all(it, &old))
             .unwrap_or_else(|| self.directory.join(format!("{REPLACED}{label}")));
         for name in &old {
             files::create_directory(&replaced)?;
@@ -106,7 +143,11 @@ impl Drop for Staging {
     }
 }
 
-/// The entries that belong to a node, the identity first.
+fn lacks_all(directory: &Path, names: &[OsString]) -> bool {
+    names.iter().all(|name| !directory.join(name).exists())
+}
+
+/// The entries that belong to a node, in the order in which they leave.
 fn content(directory: &Path) -> io::Result<Vec<OsString>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(directory)? {
@@ -120,6 +161,11 @@ fn content(directory: &Path) -> io::Result<Vec<OsString>> {
             names.push(name);
         }
     }
-    names.sort_by_key(|name| name != "identity.json");
+    names.sort_by_key(|name| {
+        ORDER
+            .iter()
+            .position(|it| name == it)
+            .unwrap_or(ORDER.len())
+    });
     Ok(names)
 }

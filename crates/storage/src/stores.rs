@@ -20,6 +20,7 @@ use crate::lock::{Closed, Hold};
 use crate::log::{LogDone, LogStore};
 use crate::metrics::Metrics;
 use crate::options::StoreOptions;
+use crate::outbox::OutboxStore;
 use crate::rolled_back;
 use crate::state::StateStore;
 use crate::taken_out;
@@ -121,6 +122,14 @@ pub enum OpenError {
         /// The data directory.
         path: PathBuf,
     },
+    /// The outbox is missing, outdated or damaged.
+    #[error("the outbox in {} cannot be used: {cause} (docs/runbooks/damage.md#damaged-outbox)", path.display())]
+    Outbox {
+        /// The data directory.
+        path: PathBuf,
+        /// What is wrong.
+        cause: String,
+    },
     /// A key is missing or wrong. No file has been changed.
     #[error(transparent)]
     Key(#[from] KeyError),
@@ -140,6 +149,7 @@ pub struct Stores {
     pub journal: Journal,
     /// On a voter, the access records of all nodes.
     pub access: AccessStore,
+    outbox: OutboxStore,
     fault: FaultCell,
     disk: DiskFaultInjector,
     hold: Hold,
@@ -154,6 +164,7 @@ impl Clone for Stores {
             state: self.state.clone(),
             journal: self.journal.clone(),
             access: self.access.clone(),
+            outbox: self.outbox.clone(),
             fault: self.fault.clone(),
             disk: self.disk.clone(),
             hold: self.hold.clone(),
@@ -238,6 +249,7 @@ impl Stores {
                 })?,
         );
         let fault = FaultCell::of(directory);
+        let outbox = OutboxStore::open(directory, options, &shared, fault.clone())?;
         let log = LogStore::open(
             &directory.join("log"),
             options,
@@ -279,12 +291,19 @@ impl Stores {
                 options.access_database(&shared),
                 hold.clone(),
             ),
+            outbox,
             fault,
             disk: shared.disk(),
             hold,
             encryption,
             directory: directory.to_owned(),
         })
+    }
+
+    /// The commands that this node has queued.
+    #[must_use]
+    pub fn outbox(&self) -> &OutboxStore {
+        &self.outbox
     }
 
     /// What drills do to the disk.

@@ -111,6 +111,8 @@ pub struct RestoreOptions {
     pub force: bool,
     /// Make a copy that can affect no other cluster, repository or subscriber.
     pub test: bool,
+    /// Leave an outbox with the previous data if it cannot be carried over.
+    pub ignore_outbox: bool,
 }
 
 /// The content of a repository.
@@ -150,6 +152,9 @@ pub struct Restored {
     /// The number of access records that the first voter restores after it has started.
     #[serde(default)]
     pub access_records_deferred: u64,
+    /// The number of open outbox items that the nodes keep.
+    #[serde(default)]
+    pub outbox_items: u64,
     /// The file in the first voter's data directory that holds this result.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub report: Option<PathBuf>,

@@ -97,15 +97,21 @@ pub(crate) struct Replace {
     /// Topology file that defines the new node
     #[arg(long, value_name = "FILE")]
     topology: PathBuf,
+    /// Proceed although the member's outbox has, or may have, open items
+    #[arg(long)]
+    ignore_outbox: bool,
     #[command(flatten)]
     how: How,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Remove {
-    /// Member to replace
+    /// Member to remove
     #[arg(value_name = "NODE")]
     old: String,
+    /// Proceed although the member's outbox has, or may have, open items
+    #[arg(long)]
+    ignore_outbox: bool,
     #[command(flatten)]
     how: How,
 }
@@ -132,6 +138,8 @@ struct Step {
     #[serde(skip_serializing_if = "String::is_empty")]
     during: String,
     after: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    outbox_warning: String,
 }
 
 impl Command {
@@ -168,6 +176,16 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
         Command::Remove(Remove { old, .. }) => vec![remove(&status, old)?],
         Command::Replace(replace) => steps_of(&status, replace)?,
     };
+    let ignore_outbox = match command {
+        Command::Replace(Replace { ignore_outbox, .. })
+        | Command::Remove(Remove { ignore_outbox, .. }) => *ignore_outbox,
+        _ => false,
+    };
+    if let Command::Replace(replace) = command
+        && !ignore_outbox
+    {
+        check_outbox(&session, member_id(&status, &replace.old)?).await?;
+    }
     let how = command.how();
     let until = Instant::now() + Duration::from_secs(how.wait);
     let mut steps = Vec::with_capacity(plan.len());
@@ -181,6 +199,7 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
             change: Some(change),
             dry_run: how.dry_run,
             override_goal: how.override_goal.clone(),
+            ignore_outbox,
         };
         let answer = ask(&session, request, until).await?;
         steps.push(Step {
@@ -190,6 +209,7 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
             before: answer.before,
             during: answer.during,
             after: answer.after,
+            outbox_warning: answer.outbox_warning,
         });
     }
     let shape = Shape {
@@ -198,6 +218,23 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
     };
     global.output().answer(&shape, || words(&shape));
     Ok(Exit::Done)
+}
+
+/// Refuses a replacement before its first step if the outbox would stop its last one.
+async fn check_outbox(session: &Session, old: u64) -> Result<(), Failure> {
+    let request = v1::ChangeMembersRequest {
+        change: Some(Change::RemoveNodeId(old)),
+        dry_run: true,
+        ..Default::default()
+    };
+    match session
+        .client
+        .change_members(session.any_node()?, request)
+        .await
+    {
+        Err(error) if error.code() == Some(Code::OutboxNotEmpty) => Err(error.into()),
+        _ => Ok(()),
+    }
 }
 
 /// Asks for a change until it is made, or cannot be. Asking again for what was made already is no error; but once a try may have been served, a
@@ -393,6 +430,13 @@ fn words(shape: &Shape) -> String {
         )
     };
     let mut lines: Vec<String> = shape.steps.iter().map(line).collect();
+    for step in shape
+        .steps
+        .iter()
+        .filter(|it| !it.outbox_warning.is_empty())
+    {
+        lines.push(format!("Warning: {}.", step.outbox_warning));
+    }
     if shape.dry_run || lines.is_empty() {
         lines.push("Nothing was done.".to_owned());
     }

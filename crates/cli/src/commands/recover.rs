@@ -242,6 +242,7 @@ async fn begin_anew(session: &Session, directory: &Path, shape: &mut Shape) -> R
         dry_run: false,
         // Fewer voters than before can hardly hold it.
         override_goal: shape.cluster.clone(),
+        ignore_outbox: false,
     };
     member::ask(session, request, Instant::now() + PROMOTED_WITHIN).await?;
     Ok(())
@@ -323,6 +324,7 @@ fn words(shape: &Shape) -> String {
     lines.push(format!(
         "{cluster} can be recovered from {from}, which has the longest log of the surviving voters. Acknowledged writes after its last entry would be lost.\n\
          Unreachable nodes may still be running. If they are behind a network partition, recovery would create two diverging registries. Check the machines directly, and restore the voters if at all possible.\n\
+         Keep the data of the removed nodes: `banyand outbox adopt` recovers their queued commands.\n\
          Nothing was done. Stop {from} and run this on its machine, replacing CLUSTER with the cluster name:\n  banyand recover --config FILE --lost {gone} --confirm CLUSTER\n\
          For a cluster on this machine:\n  banyan recover --dir DIRECTORY --lost {gone} --confirm CLUSTER"
     ));

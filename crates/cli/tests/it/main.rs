@@ -23,6 +23,8 @@ mod live;
 mod lost_majority;
 mod offline;
 mod operations;
+mod outbox;
+mod outbox_custody;
 mod pki;
 mod qcvn;
 mod quality;

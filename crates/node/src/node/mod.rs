@@ -8,6 +8,7 @@ mod listeners;
 mod loading;
 mod monitor;
 mod opening;
+pub mod outbox;
 mod readings;
 mod recovering;
 pub(crate) mod remedy;

@@ -134,6 +134,13 @@ pub(super) async fn fault(consensus: NodeConsensus, stores: Stores) -> Ended {
             TAKEN_OUT.to_owned()
         }
     };
+    if let open_items @ 1.. = stores.outbox().open_items() {
+        tracing::warn!(
+            open_items,
+            "this node has the only copy of its outbox: carry it over if you replace the node \
+             (docs/runbooks/machine-replaced.md#the-outbox)"
+        );
+    }
     Ended {
         cause,
         applied: stores.state.applied().map(|applied| applied.position),

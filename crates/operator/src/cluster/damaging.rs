@@ -111,9 +111,39 @@ impl LocalCluster {
     }
 }
 
+/// Deletes a copy of a data directory. Its outbox may hold the only copy of a command, so it is
+/// kept in `data.outbox-N` for `banyand outbox adopt`.
 fn remove(directory: &Path) -> io::Result<()> {
+    if directory.join("outbox").exists() {
+        let mut names = (1..u32::MAX).map(|it| directory.with_extension(format!("outbox-{it}")));
+        let kept = names
+            .find(|it| !it.exists())
+            .ok_or(io::ErrorKind::AlreadyExists)?;
+        fs::rename(directory, &kept)?;
+        return ["state", "checkpoints", "log", "access"]
+            .iter()
+            .try_for_each(|it| remove(&kept.join(it)));
+    }
     match fs::remove_dir_all(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_discarded_copy_leaves_its_outbox() {
+        let node = tempfile::tempdir().unwrap();
+        for kept in ["data.outbox-1", "data.outbox-2"].map(|it| node.path().join(it)) {
+            let copy = node.path().join(CURRENT);
+            for store in ["outbox", "state"] {
+                fs::create_dir_all(copy.join(store)).unwrap();
+            }
+            remove(&copy).unwrap();
+            assert!(kept.join("outbox").exists() && !kept.join("state").exists() && !copy.exists());
+        }
     }
 }

@@ -13,6 +13,7 @@ use banyan_wire::v1::{
 };
 
 use super::admin::{half, voters};
+use super::removal::check_outbox;
 use crate::pipeline::errors::not_leader;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -23,7 +24,6 @@ pub(crate) async fn change_members(
     context: &CallContext,
     request: &ChangeMembersRequest,
 ) -> Result<ChangeMembersResponse, ErrorDetail> {
-    let within = context.remaining();
     let topology = &service.facts.topology;
     let change = parsed(request.change.clone())?;
     let overridden = request.override_goal == topology.cluster();
@@ -33,7 +33,17 @@ pub(crate) async fn change_members(
         let fault = FieldFault::new("override_goal", rule);
         return Err(ErrorDetail::invalid_fields(&[fault]));
     }
-    let judge = |status: &RaftStatus| judge_change(service, status, &change, overridden);
+    let outbox = match change {
+        MemberChange::Remove(node) => {
+            Box::pin(check_outbox(service, context, node, request.ignore_outbox)).await
+        }
+        _ => Ok(String::new()),
+    };
+    let judge = |status: &RaftStatus| {
+        outbox.clone()?;
+        judge_change(service, status, &change, overridden)
+    };
+    let within = context.remaining();
     let judged = if request.dry_run {
         let status = service.consensus.confirmed_status(within).await;
         judge(&status.map_err(|error| change_detail(&error))?)
@@ -54,6 +64,7 @@ pub(crate) async fn change_members(
         before: judged.before.to_string(),
         during,
         after: judged.after.to_string(),
+        outbox_warning: outbox?,
     })
 }
 

@@ -8,6 +8,7 @@ pub mod keys;
 pub(crate) mod members;
 pub(crate) mod overview;
 pub mod plan;
+mod removal;
 pub mod replicas;
 pub(crate) mod time;
 pub(crate) mod timeline;

@@ -53,6 +53,7 @@ pub(crate) async fn get_overview(
     }
     overview.writes_stopped = service.writes_stopped().unwrap_or_default().to_owned();
     overview.disk_available_bytes = service.observations().disk.available_bytes;
+    overview.outbox_open_items = service.stores.outbox().open_items();
     overview.jobs = service.jobs.list();
     overview.status = Some(admin::status(service, context, &v1::StatusRequest {}).await?);
     Ok(overview)

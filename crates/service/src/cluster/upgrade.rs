@@ -180,7 +180,7 @@ async fn catch_up(service: &Service, context: &CallContext) -> Result<(), ErrorD
     reached.await.map_err(|error| barrier_detail(&error))
 }
 
-fn local_progress(service: &Service) -> Result<UpgradeProgress, ErrorDetail> {
+pub(super) fn local_progress(service: &Service) -> Result<UpgradeProgress, ErrorDetail> {
     let view = service.view()?;
     let unreadable = |fault| errors::view_detail(&service.stores.fault(), fault);
     let features = view.features().map_err(unreadable)?;

@@ -1,6 +1,7 @@
 //! Evaluates the health checks.
 
 use banyan_consensus::{ClockVerdict, DiskSpace, Role, Status};
+use banyan_wire::v1::OutboxStatus;
 
 use super::{Check, Health};
 use crate::Service;
@@ -10,6 +11,7 @@ use crate::cluster::time::Times;
 const EXPIRY_WARNING_SECONDS: i64 = 30 * 86_400;
 /// With less room than this, the journal cannot take an ordinary access record.
 const JOURNAL_ROOM_MIN_BYTES: u64 = 1_024;
+const OUTBOX_DELAY_SECONDS: u64 = 3_600;
 
 impl Service {
     /// This node's current health. A leader also reports conditions of the cluster.
@@ -23,11 +25,19 @@ impl Service {
         self.check_replica(&status, &mut health);
         self.check_resources(&mut health);
         self.check_backups(&mut health);
+        check_outbox(&self.outbox_status(None), self.clock.now_ms(), &mut health);
         if status.role == Role::Leader {
             self.check_writes(&status, &mut health);
             self.check_members(&status, &mut health);
         }
         health
+    }
+
+    /// Updates the outbox's gauges.
+    pub fn measure_outbox(&self) {
+        let status = self.outbox_status(None);
+        let waited = waited_seconds(&status, self.clock.now_ms());
+        self.metrics.health.set_outbox(&status, waited);
     }
 
     fn check_replica(&self, status: &Status, health: &mut Health) {
@@ -168,6 +178,55 @@ impl Service {
         }
         if !assess_survival(self, status).held() {
             health.add(Check::SURVIVAL_AT_RISK, "");
+        }
+    }
+}
+
+fn waited_seconds(status: &OutboxStatus, now_ms: i64) -> u64 {
+    match status.oldest_waiting_ms {
+        0 => 0,
+        intake_ms => u64::try_from((now_ms - intake_ms) / 1000).unwrap_or(0),
+    }
+}
+
+fn check_outbox(status: &OutboxStatus, now_ms: i64, health: &mut Health) {
+    if waited_seconds(status, now_ms) > OUTBOX_DELAY_SECONDS {
+        health.add(Check::OUTBOX_DELAYED, format!("{} waiting", status.waiting));
+    }
+    let open = status.waiting + status.needs_review;
+    if open >= status.limit.max(1) {
+        health.add(Check::OUTBOX_FULL, format!("{open} open items"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_outbox_is_reported_when_it_is_old_or_full() {
+        let now = 10_000_000;
+        for (waiting, needs_review, oldest_waiting_ms, expected) in [
+            (0, 9, 0, ""),
+            (1, 0, now - 3_600_000, ""),
+            (1, 0, now + 9_000_000, ""),
+            (1, 0, now - 3_601_000, "outbox_delayed"),
+            (1, 9, now, "outbox_full"),
+        ] {
+            let status = OutboxStatus {
+                waiting,
+                needs_review,
+                oldest_waiting_ms,
+                limit: 10,
+                ..Default::default()
+            };
+            let mut health = Health {
+                role: Role::Learner,
+                conditions: Vec::new(),
+            };
+            check_outbox(&status, now, &mut health);
+            let names = health.conditions.iter().map(|it| it.check.name);
+            assert_eq!(String::from_iter(names), expected);
         }
     }
 }

@@ -103,6 +103,10 @@ checks! {
         "the data directory holds unencrypted personal data";
     MASTER_KEY_CHANGED "master_key_changed" Nothing "operate/encryption.md"
         "the master key in use is not the configured one";
+    OUTBOX_DELAYED "outbox_delayed" Nothing "guides/outbox.md"
+        "a queued command has waited for more than an hour";
+    OUTBOX_FULL "outbox_full" Nothing "guides/outbox.md"
+        "the outbox is full, so no more commands can be queued";
     BACKUP_STALE "backup_stale" Nothing "backup.md"
         "there is no recent restorable backup";
     BACKUP_DAMAGED "backup_damaged" Nothing "backup.md"

@@ -1,5 +1,6 @@
 //! The metrics of the health model.
 
+use banyan_wire::v1::OutboxStatus;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
@@ -13,6 +14,9 @@ pub(crate) struct HealthMetrics {
     certificates: Family<[(&'static str, String); 1], Gauge>,
     disk_available: Unsigned,
     disk_reserve: Unsigned,
+    outbox_waiting: Unsigned,
+    outbox_review: Unsigned,
+    outbox_age: Unsigned,
 }
 
 impl HealthMetrics {
@@ -29,6 +33,16 @@ impl HealthMetrics {
         registry.register("disk_available_bytes", help, self.disk_available.clone());
         let help = "Free space below which this node refuses writes";
         registry.register("disk_reserve_bytes", help, self.disk_reserve.clone());
+        let help = "Queued commands that wait for their outcome";
+        registry.register("outbox_waiting", help, self.outbox_waiting.clone());
+        let help = "Queued commands that an office must retry or withdraw";
+        registry.register("outbox_needs_review", help, self.outbox_review.clone());
+        let help = "Time since the intake of the oldest waiting command; 0 if none waits";
+        registry.register(
+            "outbox_oldest_waiting_seconds",
+            help,
+            self.outbox_age.clone(),
+        );
     }
 
     pub(super) fn set(&self, health: &Health) {
@@ -43,6 +57,12 @@ impl HealthMetrics {
     pub(crate) fn set_certificate_expiry(&self, certificate: &str, not_after: i64) {
         let labels = [("certificate", certificate.to_owned())];
         self.certificates.get_or_create(&labels).set(not_after);
+    }
+
+    pub(crate) fn set_outbox(&self, status: &OutboxStatus, waited_seconds: u64) {
+        self.outbox_waiting.set(status.waiting);
+        self.outbox_review.set(status.needs_review);
+        self.outbox_age.set(waited_seconds);
     }
 
     pub(crate) fn set_disk(&self, disk: DiskReading) {

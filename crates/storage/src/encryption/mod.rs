@@ -16,6 +16,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use banyan_encrypted_fs::{FileSystem, Format};
 
 use self::directory::{Directory, check_keys};
+pub(crate) use self::ring::FILE as KEY_RING;
 use self::ring::Ring;
 pub use self::ring::{EphemeralKey, KeyError, MasterKey};
 use self::survey::{Found, databases, list, name_of, survey};
@@ -64,6 +65,18 @@ pub fn check_master_key(path: &Path, master: Option<&Arc<dyn MasterKey>>) -> Res
         .transpose()
         .map_err(key_error(path))?;
     Unlocked::check(path, master).map(drop)
+}
+
+/// The keys of a directory that is only read.
+pub(crate) fn for_reading(
+    path: &Path,
+    master: Option<&Arc<dyn MasterKey>>,
+) -> Result<FileSystem, KeyError> {
+    let files = FileSystem::default();
+    if let Some(ring) = Unlocked::check(path, master)?.ring {
+        files.set_keys(ring.keys.iter().map(|it| it.0.clone()), ring.allows_plain);
+    }
+    Ok(files)
 }
 
 const NO_KEY: &str = "it is encrypted, but the configuration has no [encryption] section";

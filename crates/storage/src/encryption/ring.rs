@@ -10,7 +10,7 @@ use banyan_io::durable;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-const FILE: &str = "keyring.json";
+pub(crate) const FILE: &str = "keyring.json";
 const FORMAT: u32 = 1;
 /// A key and the time of its creation.
 const ENTRY_BYTES: usize = 32 + 8;

@@ -8,7 +8,7 @@ use std::{fs, io};
 use banyan_encrypted_fs::{Format, Inode, format_of};
 
 /// Databases that lie directly in the data directory. Each may be a mount point.
-pub(super) const STORES: [&str; 3] = ["log", "journal", "access"];
+pub(super) const STORES: [&str; 4] = ["log", "journal", "access", crate::outbox::STORE];
 /// Directories of databases.
 pub(super) const GROUPS: [&str; 4] = ["state", "checkpoints", "incoming", crate::repair::SET_ASIDE];
 pub(super) const SCRATCH: &str = "converting.tmp";

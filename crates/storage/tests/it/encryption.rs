@@ -17,7 +17,7 @@ use crate::workload::Workload;
 
 const MAGIC: &[u8] = b"\x89BNYF";
 
-fn encrypted() -> StoreOptions {
+pub(crate) fn encrypted() -> StoreOptions {
     StoreOptions {
         master_key: Some(Arc::new(EphemeralKey::default())),
         ..options()
@@ -35,7 +35,7 @@ fn write(stores: &Stores, workload: &mut Workload, entries: usize) {
     }
 }
 
-fn close(stores: Stores) {
+pub(crate) fn close(stores: Stores) {
     let closed = stores.closed();
     drop(stores);
     assert!(closed.wait(Duration::from_secs(30)));
@@ -52,7 +52,7 @@ fn fill(path: &Path, options: &StoreOptions) -> Workload {
     workload
 }
 
-fn convert(stores: &Stores) {
+pub(crate) fn convert(stores: &Stores) {
     try_convert(stores).unwrap();
 }
 
@@ -66,13 +66,13 @@ fn try_convert(stores: &Stores) -> Result<(), String> {
         .map_err(|it| it.to_string())
 }
 
-fn states(stores: &Stores) -> String {
+pub(crate) fn states(stores: &Stores) -> String {
     let mut states = Vec::from_iter(stores.key_usage().unwrap().into_iter().map(|it| it.state));
     states.sort();
     states.join(" ")
 }
 
-fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(crate) fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let paths = fs::read_dir(directory)
         .unwrap()
         .map(|it| it.unwrap().path());

@@ -40,6 +40,9 @@ pub(crate) struct Restore {
     /// As --fall-back, and skip what stays damaged: images, access records or the end of the log
     #[arg(long)]
     allow_incomplete: bool,
+    /// Restore even if a node's outbox cannot be kept; it stays with the previous data
+    #[arg(long)]
+    ignore_outbox: bool,
     /// Restore into a temporary directory, report the result and discard it
     #[arg(long)]
     dry_run: bool,
@@ -63,6 +66,7 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
         fall_back: arguments.fall_back,
         force: arguments.force,
         test: arguments.test,
+        ignore_outbox: arguments.ignore_outbox,
     };
     let source = arguments.access.source(global);
     let restored = match arguments.access.cluster(global) {
@@ -108,6 +112,9 @@ fn describe(restored: &Restored, next_step: &str) -> String {
         None => "The records will come from the topology's first voter: restore it too.".into(),
     });
     lines.extend(restored.state.iter().flat_map(describe_later));
+    if let items @ 1.. = restored.outbox_items {
+        lines.push(format!("Open outbox items kept: {items}."));
+    }
     if let deferred @ 1.. = restored.access_records_deferred {
         lines.push(format!(
             "{deferred} access records follow once the nodes run."
