@@ -26,6 +26,8 @@ pub(crate) enum Exit {
     Partial = 8,
     /// The key of an encrypted data directory is missing or wrong.
     EncryptionKey = 9,
+    /// The command is in a node's outbox, and not yet registered.
+    Queued = 10,
 }
 
 impl From<Exit> for ExitCode {

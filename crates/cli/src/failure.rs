@@ -102,11 +102,17 @@ impl Failure {
 
     /// Like [`Self::because`], for an error that may quote what `banyand` has printed.
     pub(crate) fn of_banyand(exit: Exit, error: &(dyn std::error::Error + 'static)) -> Self {
-        let (text, code) = (chain(error), Code::EncryptionKey);
-        match text.rsplit_once(&format!("{} {}: ", code.label(), code.name())) {
-            Some((_, cause)) => Self::of_code(Exit::EncryptionKey, code, cause),
-            None => Self::new(exit, text),
+        let text = chain(error);
+        for (exit, code) in [
+            (Exit::EncryptionKey, Code::EncryptionKey),
+            (Exit::Usage, Code::OutboxNotEmpty),
+        ] {
+            let prefix = format!("{} {}: ", code.label(), code.name());
+            if let Some((_, cause)) = text.rsplit_once(&prefix) {
+                return Self::of_code(exit, code, cause);
+            }
         }
+        Self::new(exit, text)
     }
 
     pub(crate) fn with_advice(mut self, advice: impl Into<String>) -> Self {
@@ -167,6 +173,8 @@ impl Failure {
         let exit = match kind {
             _ if detail.outcome_unknown => Exit::OutcomeUnknown,
             _ if detail.known_code() == Some(Code::EncryptionKey) => Exit::EncryptionKey,
+            _ if detail.known_code() == Some(Code::OutboxItemNotFound) => Exit::NotFound,
+            _ if detail.known_code() == Some(Code::OutboxFull) => Exit::Unavailable,
             Some(Kind::Request) => Exit::Usage,
             Some(Kind::Denied) => Exit::Denied,
             Some(Kind::Rejection) => Exit::Rejected,
@@ -285,6 +293,8 @@ mod tests {
             (Code::NotAuthorised, Exit::Denied),
             (Code::NoLeader, Exit::Unavailable),
             (Code::OutcomeUnknown, Exit::OutcomeUnknown),
+            (Code::OutboxItemNotFound, Exit::NotFound),
+            (Code::OutboxFull, Exit::Unavailable),
             (Code::NodeFault, Exit::Fault),
         ] {
             let failure = Failure::refused(&v1::ErrorDetail::new(code, "found"));

@@ -8,7 +8,8 @@ use clap::Command;
 const GROUPS: &[(&str, &str)] = &[
     (
         "For civil registrars",
-        "person birth death marriage parentage adoption guardianship correction document attachment",
+        "person birth death marriage parentage adoption guardianship correction document \
+         attachment outbox",
     ),
     (
         "For residence officers",

@@ -57,7 +57,7 @@ struct Cli {
 const ENDINGS: &str = "\
 Exit codes: 0 success, 1 failure, 2 invalid request, 3 rejected by the registry, 4 not found, 5 \
 unavailable (retry), 6 outcome unknown (retry with the same key), 7 permission denied, 8 partial \
-success, 9 encryption key missing or wrong.
+success, 9 encryption key missing or wrong, 10 queued but not yet registered.
 See docs/cli.md for the --json output formats.";
 
 #[derive(Debug, Subcommand)]
@@ -115,6 +115,9 @@ enum Noun {
     /// Scans of supporting documents: add, list, get, withdraw
     #[command(subcommand)]
     Attachment(attachment::Command),
+    /// Commands queued while a node was cut off: list, show, slip, retry, withdraw
+    #[command(subcommand)]
+    Outbox(commands::outbox::Command),
     /// The change feed: watch
     #[command(subcommand)]
     Events(events::Command),
@@ -273,6 +276,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Attachment(command) => Box::pin(attachment::run(global, command)).await,
         Noun::Correction(command) => Box::pin(correction::run(global, command)).await,
         Noun::Document(command) => commands::document::run(global, command).await,
+        Noun::Outbox(command) => Box::pin(commands::outbox::run(global, command)).await,
         Noun::Whoami => whoami::run(global).await,
         Noun::Officer(command) => officer::run(global, command).await,
         Noun::Duplicate(command) => duplicate::run(global, command).await,
@@ -423,6 +427,8 @@ mod tests {
             "stay notify",
             "stay amend",
             "stay withdraw",
+            "outbox retry",
+            "outbox withdraw",
             "card apply",
             "card capture",
             "card check",
@@ -515,6 +521,10 @@ mod tests {
             &["banyan", "person", "get", "-", "--cmnd", "1"],
             &["banyan", "person", "find", "--pin", "-", "--cmnd", "1"],
             &["banyan", "birth", "register", "--file", "f", "--name", "n"],
+            &["banyan", "birth", "register", "--slip", "f"],
+            &["banyan", "outbox", "retry"],
+            &["banyan", "outbox", "retry", "--all", "--not-duplicate"],
+            &["banyan", "outbox", "show", "Q-123"],
             &["banyan", "synth", "--dirt", "1.5"],
             &["banyan", "import", "f", "--batch", "0"],
         ] {

@@ -34,6 +34,7 @@ const OF_PERSONS: &[&str] = &[
     "duplicate",
     "officer",
     "import",
+    "outbox",
 ];
 
 /// Other nouns that talk to a cluster. Operators are found by themselves.
@@ -67,6 +68,9 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::CorrectionPending | Code::CorrectionNotOpen => "banyan correction list",
         Code::AttachmentRefused => "banyan attachment list --help",
         Code::MoveRefused => "banyan move list",
+        Code::NotQueueable => "banyan explain BNY-0123",
+        Code::OutboxFull | Code::OutboxItemState | Code::OutboxItemHeld => "banyan outbox list",
+        Code::OutboxItemNotFound | Code::OutboxNotEmpty => "banyan outbox list --node NODE",
         Code::VoidRefused => "banyan person void --help",
         Code::DraftRefused => "banyan explain BNY-0350",
         Code::CountryNumberTaken => "banyan unit reforms",

@@ -126,6 +126,14 @@ impl Named {
         )
     }
 
+    /// Names the units of the places in a command.
+    pub(crate) async fn of_command(session: &Session, command: Option<v1::Command>) -> Self {
+        let mut command = command.unwrap_or_default();
+        let on = issued(&command);
+        let places = command.kind.as_mut().map(typed).unwrap_or_default();
+        Self::of(session, places.into_iter().map(|it| (it.clone(), on))).await
+    }
+
     /// A place in words: address, ward, district, province, as they were called when it was written, and what they have become since. A code that no list has is shown
     /// as it is.
     pub(crate) fn describe(&self, place: &v1::Place) -> String {

@@ -220,6 +220,7 @@ impl Ledger {
                 command: entry.command.clone(),
                 dry_run: self.dry_run,
                 hint_leader: true,
+                queue: false,
             })
             .collect();
         v1::SubmitBatchRequest {

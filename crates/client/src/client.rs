@@ -225,6 +225,7 @@ impl Client {
             command: Some(command),
             dry_run: options.dry_run,
             hint_leader: true,
+            queue: false,
         };
         let mut journey = self.write_journey(options)?;
         let answer = journey
@@ -233,30 +234,7 @@ impl Client {
                 async move { whole(link.submit(request, time).await?.outcome) }
             })
             .await;
-        match answer {
-            Ok(outcome)
-                if journey.maybe_applied() && !options.dry_run && is_about_the_key(&outcome) =>
-            {
-                Err(CallError::OutcomeUnknown {
-                    key,
-                    reason: reason_of_key(&outcome),
-                    stats: journey.stats(),
-                })
-            }
-            Ok(outcome) => {
-                journey.note_leader();
-                Ok(Submitted {
-                    outcome,
-                    stats: journey.stats(),
-                })
-            }
-            Err(end) => Err(write_error(
-                end,
-                key,
-                !options.dry_run && journey.maybe_applied(),
-                journey.stats(),
-            )),
-        }
+        settle(&journey, key, options, answer).inspect(|_| journey.note_leader())
     }
 
     /// The way of a write: the endpoint asked for, then the node that led last, then the context's order.
@@ -299,6 +277,24 @@ impl Client {
                 .map(|t| t.name.clone())
                 .collect(),
         })
+    }
+}
+
+/// The result of a write, given how its last attempt ended.
+pub(crate) fn settle(
+    journey: &Journey<'_>,
+    key: IdempotencyKey,
+    options: &SubmitOptions,
+    answer: Result<v1::Outcome, End>,
+) -> Result<Submitted, CallError> {
+    let (maybe_applied, stats) = (journey.maybe_applied() && !options.dry_run, journey.stats());
+    match answer {
+        Ok(outcome) if maybe_applied && is_about_the_key(&outcome) => {
+            let reason = reason_of_key(&outcome);
+            Err(CallError::OutcomeUnknown { key, reason, stats })
+        }
+        Ok(outcome) => Ok(Submitted { outcome, stats }),
+        Err(end) => Err(write_error(end, key, maybe_applied, stats)),
     }
 }
 

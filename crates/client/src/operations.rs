@@ -60,6 +60,8 @@ impl Client {
         sending: Sending,
     ) -> Result<Read<R::Response>, CallError> {
         let mut journey = match endpoint {
+            // Another node would answer from its own outbox, hiding the caller's items.
+            None if R::PATH.contains("Outbox") => self.read_journey(Some(self.outbox_node()))?,
             None if at_leader => self.write_journey(&SubmitOptions::default())?,
             _ => self.read_journey(endpoint)?,
         };

@@ -11,6 +11,8 @@ pub(crate) fn required(message: &str) -> &'static str {
         "GetHistory" | "GetResidence" | "IssueConfirmation" | "Customer" | "EndStay" => "pin",
         "VerifyConfirmation" | "VerifyDocument" => "code",
         "IssueDocument" => "kind pin",
+        "GetOutboxItem" | "RetryOutboxItem" => "tracking",
+        "WithdrawOutboxItem" => "tracking reason",
         "GetMonthlyReport" => "year month",
         "GetCardImages" => "card",
         "PutAttachment" => "pin content",
@@ -96,6 +98,8 @@ pub(crate) const WORDS: &[(&str, &str, &str)] = &[
     ("Move", "state", "MoveState"),
     ("Mover", "state", "MoverState"),
     ("Mover", "relation", "Relation"),
+    ("OutboxItem", "state", "OutboxState"),
+    ("OutboxItem", "reason", "OutboxReason"),
     ("Task", "kind", "TaskKind"),
     ("Card Event Outcome OtherCapture", "state", "CardState"),
     ("CardEffect", "before", "CardState"),
@@ -140,6 +144,7 @@ pub(crate) fn example(operation: &str) -> String {
     let key = r#""idempotency_key": "3f2b8c1e-7d4a-4e96-b5a0-9c6d1e8f2a47""#;
     let images = r#""images": [{"position": "right_thumb", "content": "iVBORw0KGgo"}]"#;
     let search = format!(r#""purpose": "police", "case_number": "117/2026", {images}"#);
+    let tracking = r#""tracking": "Q-7K3M-9XWD-2HRT-B5NC""#;
     let members = match operation {
         "Submit" => command,
         "SubmitBatch" => format!(r#""submissions": [{{{key}, {command}}}]"#),
@@ -152,6 +157,10 @@ pub(crate) fn example(operation: &str) -> String {
         | "ListAccess" | "ListAudit" | "ListCorrections" => pin.into(),
         "ScanPersons" | "CountResidents" | "GetStatistics" => r#""unit": "16681""#.into(),
         "GetMonthlyReport" => r#""unit": "16681", "year": 2026, "month": 3"#.into(),
+        "ListOutbox" => r#""states": ["needs_review"]"#.into(),
+        "GetOutboxItem" => format!(r#"{tracking}, "slip": true"#),
+        "RetryOutboxItem" => format!(r#"{tracking}, "attempt": 1"#),
+        "WithdrawOutboxItem" => format!(r#"{tracking}, "reason": "entered twice""#),
         "ListMoves" => r#""list": "to_confirm""#.into(),
         "GetUnits" => r#""name": "Nam Dan""#.into(),
         "IssueDocument" => format!(r#""kind": "pin-notice", {pin}"#),

@@ -118,8 +118,8 @@ impl Api {
         });
         let (result, _permits) = serving.await;
         let (sent, answer) = result?;
-        let bytes = routes::render(answer, &sent)?;
-        Ok(json(Bytes::from_owner(Unsent { bytes, _permits })))
+        let (status, bytes) = routes::render(answer, &sent)?;
+        Ok((status, json(Bytes::from_owner(Unsent { bytes, _permits }))).into_response())
     }
 }
 

@@ -6,6 +6,7 @@ use banyan_domain::{Actor, AreaCode, EventKind, NodeId, Principal, Role};
 use banyan_service::Authenticated;
 use banyan_wire::bounded::ELEMENTS_MAX;
 use banyan_wire::json::feed::FeedEvent;
+use banyan_wire::json::outbox::Queued;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 
@@ -68,6 +69,13 @@ pub(crate) static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
                 "description": "A random UUID, or a UUIDv7 with the current time. Reuse it for every retry.",
                 "schema": { "type": "string", "format": "uuid" },
             }]);
+        }
+        if route.request == "SubmitRequest" {
+            operation["responses"]["202"] = json!({
+                "description": "Only with `queue`: stored in this node's outbox, and not registered.",
+                "headers": { "X-Request-Id": request_id },
+                "content": { JSON: { "schema": generator.subschema_for::<Queued>() } },
+            });
         }
         paths.insert(
             format!("{PREFIX}{}", route.path),

@@ -9,6 +9,7 @@ use banyan_wire::json::directory;
 use banyan_wire::json::identification;
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::json::moves::MovePage;
+use banyan_wire::json::outbox::{OutboxItem, OutboxPage, Queued};
 use banyan_wire::json::residence::{Residence, Task};
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
@@ -62,6 +63,11 @@ impl Sent {
                 "the leader returned no outcome",
             )),
         }
+    }
+
+    pub(crate) fn queued(&self, item: &v1::OutboxItem) -> Result<Queued, ErrorDetail> {
+        let (key, _) = self.commands.first().cloned().unwrap_or_default();
+        Queued::of(item, key)
     }
 
     fn batch_result(&self, at: usize, answer: v1::BatchAnswer) -> BatchResult {
@@ -135,6 +141,7 @@ shapes! {
     IdentifyResponse as identification::Identification = Ok(Self::Shape::of(it));
     ListAttachmentsResponse as Attachments = Ok(Self::Shape::of(&it));
     ListDraftsResponse as drafts::DraftPage = Ok(Self::Shape::of(it));
+    ListOutboxResponse as OutboxPage = Ok(Self::Shape::of(&it));
     ListMovesResponse as MovePage = Ok(Self::Shape::of(it));
     ListCorrectionsResponse as directory::CorrectionPage = Ok(Self::Shape::of(it));
 }
@@ -232,6 +239,18 @@ shapes! {
         correction: Option<directory::Correction> = it.correction.map(directory::Correction::of),
         command: Option<String> = given(it.command),
         time: Option<String> = banyan_wire::json::timestamp(it.time_ms),
+        queued: Option<OutboxItem> = it.queued.as_ref().map(OutboxItem::of),
+    }
+    GetOutboxItemResponse => OneOutboxItem {
+        item: OutboxItem = OutboxItem::of(&it.item.unwrap_or_default()),
+        slip_pdf: Option<String> = token(&it.slip_pdf),
+        slip_code: Option<String> = given(it.slip_code),
+    }
+    RetryOutboxItemResponse => RetriedItem {
+        item: OutboxItem = OutboxItem::of(&it.item.unwrap_or_default()),
+    }
+    WithdrawOutboxItemResponse => WithdrawnItem {
+        item: OutboxItem = OutboxItem::of(&it.item.unwrap_or_default()),
     }
     ListCustomersResponse => CustomerPage {
         pins: Vec<String> = it.pins,

@@ -1,5 +1,6 @@
 //! The HTTP routes, generated from the [operation table](banyan_wire::operations!).
 
+use axum::http::StatusCode;
 use banyan_service::operation::{Operation as _, Row};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
@@ -34,12 +35,19 @@ macro_rules! routes {
             response: SchemaGenerator::subschema_for::<<v1::$response as Json>::Shape>,
         },)+)+];
 
-        pub(crate) fn render(answer: Answer, sent: &Sent) -> Result<Vec<u8>, ErrorDetail> {
-            let json = match answer {
-                $($(Answer::$name(it) => serde_json::to_vec(&it.json(sent)?),)+)+
+        pub(crate) fn render(
+            answer: Answer,
+            sent: &Sent,
+        ) -> Result<(StatusCode, Vec<u8>), ErrorDetail> {
+            let (status, json) = match answer {
+                Answer::Submit(v1::SubmitResponse { queued: Some(item), .. }) => {
+                    (StatusCode::ACCEPTED, serde_json::to_vec(&sent.queued(&item)?))
+                }
+                $($(Answer::$name(it) => (StatusCode::OK, serde_json::to_vec(&it.json(sent)?)),)+)+
                 Answer::Error(detail) => return Err(detail),
             };
-            json.map_err(|_| ErrorDetail::new(Code::NodeFault, "cannot encode the response"))
+            json.map(|json| (status, json))
+                .map_err(|_| ErrorDetail::new(Code::NodeFault, "cannot encode the response"))
         }
     };
 }

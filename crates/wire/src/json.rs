@@ -13,6 +13,7 @@ pub mod feed;
 pub mod identification;
 pub mod imports;
 pub mod moves;
+pub mod outbox;
 pub mod residence;
 pub mod statistics;
 pub mod units;
@@ -140,6 +141,9 @@ pub struct Finding {
 pub struct Provenance {
     #[serde(skip_serializing_if = "Option::is_none")]
     time: Option<String>,
+    /// When a cut-off node took the command in, as that node claims.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    intake: Option<String>,
     principal: String,
     role: String,
     office: String,
@@ -232,6 +236,7 @@ impl Provenance {
     pub fn of(provenance: &v1::Provenance) -> Self {
         Self {
             time: timestamp(provenance.time_ms),
+            intake: provenance.intake().and_then(|it| timestamp(it.get())),
             principal: provenance.principal.clone(),
             role: provenance.role.clone(),
             office: provenance.office.clone(),

@@ -17,7 +17,7 @@ use banyan_domain::{
 };
 
 pub(crate) use data::read_person_data;
-pub use data::{person_data_to_wire, places_mut, slot, take_birth};
+pub use data::{birth_data, person_data_to_wire, places_mut, slot, take_birth};
 pub use slot::{Entry, Slot, drop_empty, select};
 pub use write::{
     birth_date_to_wire, date_to_wire, death_to_wire, document_to_wire, finding_to_wire,

@@ -11,7 +11,8 @@ use banyan_wire::v1;
 use clap::{ArgGroup, Args, Subcommand};
 use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 
-use super::write::{self, Write};
+use super::outbox::queue::Queue;
+use super::write::Write;
 use crate::exit::Exit;
 use crate::failure::{Failure, Fault};
 use crate::field_flags::{FieldFlags, GROUP, flag};
@@ -44,6 +45,8 @@ pub(crate) struct Register {
     items: Items,
     #[command(flatten)]
     write: Write,
+    #[command(flatten)]
+    queue: Queue,
 }
 
 /// The child's fields, the office and the certificate, as text.
@@ -72,8 +75,8 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     };
     let mut faults = Faults::default();
     let command = command_of(&items, &mut faults);
-    write::check(&command, faults.0)?;
-    write::submit(global, &register.write, command).await
+    let (queue, write) = (&register.queue, &register.write);
+    queue.submit(global, write, command, faults).await
 }
 
 impl Items {
@@ -216,6 +219,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+    use crate::commands::write;
 
     /// A valid birth, with these members replaced.
     fn items(changes: Value) -> Items {

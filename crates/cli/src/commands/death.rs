@@ -4,6 +4,7 @@ use banyan_wire::text::SEXES;
 use banyan_wire::v1;
 use clap::{Args, Subcommand, ValueEnum};
 
+use super::outbox::queue::Queue;
 use super::paper::{BY_COURT, Paper, civil};
 use super::write::{self, Filing, Write};
 use crate::exit::Exit;
@@ -63,6 +64,8 @@ pub(crate) struct Register {
     paper: Paper,
     #[command(flatten)]
     write: Write,
+    #[command(flatten)]
+    queue: Queue,
 }
 
 #[derive(Debug, Args)]
@@ -132,8 +135,8 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     };
     let number = whose(&register.pin)?;
     let command = command_of(&register, number, &mut faults);
-    write::check(&command, faults.0)?;
-    write::submit(global, &register.write, command).await
+    let (queue, write) = (&register.queue, &register.write);
+    queue.submit(global, write, command, faults).await
 }
 
 fn command_of(register: &Register, pin: String, faults: &mut Faults) -> v1::Command {

@@ -71,22 +71,14 @@ async fn issue(
         pin: input::whose(&pin)?,
         purpose,
     };
-    let name = out.display().to_string();
-    let unwritable =
-        |error: std::io::Error| Failure::usage(format!("cannot write {name}: {error}"));
-    // Checked first, so that a wrong path leaves no issued document in the citizen's log.
-    if out.exists() && !out.is_file() {
-        return Err(Failure::usage(format!("{name} is not a regular file")));
-    }
-    let folder = out.parent().unwrap_or(Path::new(""));
-    let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritable)?;
+    // Created first, so that a wrong path leaves no issued document in the citizen's log.
+    let file = PdfFile::create(&out)?;
     let Session { client, node, .. } = Session::open(global, Usual::Nobody)?;
     let issued = client
         .issue_document(node.as_deref(), request)
         .await?
         .answer;
-    file.write_all(&issued.pdf).map_err(unwritable)?;
-    banyan_io::durable::publish(file, &out).map_err(unwritable)?;
+    let name = file.publish(&issued.pdf)?;
     let document = issued.document.unwrap_or_default();
     let shape = json!({"file": name, "document": document, "code": issued.code});
     global
@@ -101,4 +93,37 @@ fn describe(document: &v1::IssuedDocument) -> String {
         table.add_row([label, &value]);
     }
     format!("{}\n{}", English.label(&document.kind), text_of(&table))
+}
+
+/// An output file that is known to be writable, and appears only when it is complete.
+pub(super) struct PdfFile {
+    file: tempfile::NamedTempFile,
+    path: PathBuf,
+}
+
+impl PdfFile {
+    pub(super) fn create(path: &Path) -> Result<Self, Failure> {
+        if path.exists() && !path.is_file() {
+            let name = path.display();
+            return Err(Failure::usage(format!("{name} is not a regular file")));
+        }
+        let folder = path.parent().unwrap_or(Path::new(""));
+        Ok(Self {
+            file: tempfile::NamedTempFile::new_in(folder).map_err(|it| unwritable(path, &it))?,
+            path: path.to_owned(),
+        })
+    }
+
+    /// Returns the file's name.
+    pub(super) fn publish(self, pdf: &[u8]) -> Result<String, Failure> {
+        let Self { mut file, path } = self;
+        file.write_all(pdf)
+            .and_then(|()| banyan_io::durable::publish(file, &path))
+            .map_err(|it| unwritable(&path, &it))?;
+        Ok(path.display().to_string())
+    }
+}
+
+fn unwritable(path: &Path, error: &std::io::Error) -> Failure {
+    Failure::usage(format!("cannot write {}: {error}", path.display()))
 }

@@ -33,6 +33,7 @@ pub(crate) mod link;
 pub(crate) mod member;
 pub(crate) mod moves;
 pub(crate) mod officer;
+pub(crate) mod outbox;
 pub(crate) mod paper;
 pub(crate) mod person;
 pub(crate) mod pin;

@@ -4,6 +4,7 @@ use banyan_domain::AbsenceCase;
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand};
 
+use super::outbox::queue::Queue;
 use super::paper::RESIDENCE;
 use super::write::Filing;
 use crate::exit::Exit;
@@ -47,6 +48,8 @@ struct Time {
     until: String,
     #[command(flatten)]
     filing: Filing,
+    #[command(flatten)]
+    queue: Queue,
 }
 
 #[derive(Debug, Args)]
@@ -103,6 +106,8 @@ pub(crate) struct Notify {
     reason: String,
     #[command(flatten)]
     filing: Filing,
+    #[command(flatten)]
+    queue: Queue,
 }
 
 /// Which stay, and why it is not as the office was told.
@@ -182,7 +187,9 @@ impl Time {
             from: faults.date("--from", &self.from),
             until: faults.date("--until", &self.until),
         }));
-        self.filing.send(global, RESIDENCE, kind, faults).await
+        let Filing { paper, write } = &self.filing;
+        let command = paper.carries(RESIDENCE, kind, &mut faults);
+        self.queue.submit(global, write, command, faults).await
     }
 }
 
@@ -197,7 +204,9 @@ impl Notify {
             told_ms: self.told.unwrap_or_default(),
             reason: self.reason.clone(),
         }));
-        self.filing.send(global, RESIDENCE, kind, faults).await
+        let Filing { paper, write } = &self.filing;
+        let command = paper.carries(RESIDENCE, kind, &mut faults);
+        self.queue.submit(global, write, command, faults).await
     }
 }
 

@@ -189,6 +189,8 @@ fn every_operation_needs_a_client_role(http: &Http<'_>) {
     for path in paths.keys() {
         let wrong_role = if path.contains("/cluster/") {
             CENTRE
+        } else if path.ends_with("/outbox/list") || path.ends_with("/outbox/get") {
+            "agency@central"
         } else {
             "operator@central"
         };

@@ -8,6 +8,7 @@ mod admin;
 mod batches;
 mod certificates;
 mod node;
+mod outbox;
 mod reads;
 mod streams;
 mod trust;

@@ -35,6 +35,8 @@ pub(crate) enum Reply {
     Fail(Box<ErrorDetail>),
     /// Refuses the whole call, a batch included.
     Refuse(Code),
+    /// Queues it, if the request allows that.
+    Queue,
     /// Never answers.
     Silence,
     /// Answers with a status that is none of ours.
@@ -347,6 +349,12 @@ impl Service {
                 outcome: Some(outcome),
                 ..Default::default()
             }),
+            (Method::Submit(it), Err(Reply::Queue)) if it.queue && !it.hint_leader => {
+                Answer::Submit(v1::SubmitResponse {
+                    queued: Some(Box::default()),
+                    ..Default::default()
+                })
+            }
             (Method::GetPersons(it), Err(Reply::Persons(count))) => {
                 Answer::GetPersons(persons(count, call, it))
             }

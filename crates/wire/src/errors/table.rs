@@ -143,6 +143,21 @@ codes! {
     ImageNotStored 122 "BNY-0122" "IMAGE_NOT_STORED" Request FailedPrecondition 409
         "the image is not in the image store"
         => "Capture the images again; an upload must finish before its capture is submitted.";
+    NotQueueable 123 "BNY-0123" "NOT_QUEUEABLE" Request FailedPrecondition 409
+        "this node cannot queue the command"
+        => "Queue only births, deaths and stays, one at a time, at a node of your own province.";
+    OutboxFull 124 "BNY-0124" "OUTBOX_FULL" Request ResourceExhausted 507
+        "the node's outbox is full"
+        => "Keep the paper form, and send it with the same key when the outbox has drained.";
+    OutboxItemNotFound 125 "BNY-0125" "OUTBOX_ITEM_NOT_FOUND" Request NotFound 404
+        "this node knows no item with this tracking number"
+        => "Check the number, or ask the node that queued the item.";
+    OutboxItemState 126 "BNY-0126" "OUTBOX_ITEM_STATE" Request FailedPrecondition 409
+        "the state of the queued item does not allow this"
+        => "Check the item with `banyan outbox show`.";
+    OutboxNotEmpty 127 "BNY-0127" "OUTBOX_NOT_EMPTY" Request FailedPrecondition 409
+        "the node's outbox may hold open items"
+        => "Let the outbox drain, and retry or withdraw what needs review, before removing the node.";
 
     IdentityMissing 201 "BNY-0201" "IDENTITY_MISSING" Denied Unauthenticated 401
         "the certificate does not contain exactly one Banyan identity"
@@ -337,6 +352,9 @@ codes! {
     MoveRefused 365 "BNY-0365" "MOVE_REFUSED" Rejection FailedPrecondition 409
         "a rule forbids this move request or answer"
         => "Check the request with `banyan move show`; if it is out of date, refuse or withdraw it.";
+    OutboxItemHeld 370 "BNY-0370" "OUTBOX_ITEM_HELD" Rejection FailedPrecondition 409
+        "the command was queued, and then held for review or withdrawn"
+        => "Find the item with `banyan outbox list` on the node that queued it, and retry or withdraw it.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry with the same key at the endpoint given in the error.";

@@ -77,6 +77,25 @@ pub fn take_birth(data: &mut v1::PersonData) -> v1::RegisterBirth {
     }
 }
 
+/// The fields of a birth registration: the inverse of [`take_birth`].
+#[must_use]
+pub fn birth_data(birth: v1::RegisterBirth) -> v1::PersonData {
+    v1::PersonData {
+        name: birth.name,
+        birth_date: birth.birth_date,
+        sex: birth.sex,
+        birth_registration_place: birth.birth_registration_place,
+        birth_place: birth.birth_place,
+        native_place: birth.native_place,
+        ethnicity: birth.ethnicity,
+        nationalities: birth.nationalities,
+        father: birth.father,
+        mother: birth.mother,
+        legal_representative: birth.legal_representative,
+        ..Default::default()
+    }
+}
+
 /// Converts a record's fields to protobuf.
 #[must_use]
 pub fn person_data_to_wire(data: &PersonData) -> v1::PersonData {

@@ -1,0 +1,140 @@
+//! `--queue` and `--slip`, for the writes that a cut-off node can hold.
+
+use std::path::PathBuf;
+
+use banyan_client::{SubmitOptions, SubmittedOrQueued, new_key};
+use banyan_wire::json::outbox::Queued;
+use banyan_wire::v1;
+use clap::Args;
+use serde_json::json;
+
+use crate::commands::document::PdfFile;
+use crate::commands::write::{self, Write, uuid_of};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::global::Global;
+use crate::input::Faults;
+use crate::output::note;
+use crate::session::{Session, Usual};
+use crate::{record, units};
+
+#[derive(Debug, Args)]
+pub(crate) struct Queue {
+    /// If the centre cannot be reached, store the command in the outbox of your home node (or of
+    /// --node) and exit with 10
+    #[arg(long)]
+    queue: bool,
+    /// If the command is queued, write the citizen's signed slip to this PDF file
+    #[arg(
+        long,
+        value_name = "FILE",
+        requires = "queue",
+        conflicts_with = "dry_run"
+    )]
+    slip: Option<PathBuf>,
+}
+
+impl Queue {
+    /// Checks and sends a queueable command. `faults` are those found in the arguments.
+    pub(crate) async fn submit(
+        &self,
+        global: &Global,
+        write: &Write,
+        command: v1::Command,
+        faults: Faults,
+    ) -> Result<Exit, Failure> {
+        write::check(&command, faults.0)?;
+        if self.queue {
+            return Box::pin(self.send(global, write, command)).await;
+        }
+        let key = write.key.unwrap_or_else(new_key);
+        let write = Write {
+            key: Some(key),
+            ..*write
+        };
+        let result = write::submit(global, &write, command).await;
+        result.map_err(|failure| match failure.exit {
+            Exit::Unavailable | Exit::OutcomeUnknown if !write.dry_run => {
+                failure.with_next(format!(
+                    "banyan COMMAND --queue --key {} ...   # a registrar's node can send it later",
+                    uuid_of(&key)
+                ))
+            }
+            _ => failure,
+        })
+    }
+
+    async fn send(
+        &self,
+        global: &Global,
+        write: &Write,
+        mut command: v1::Command,
+    ) -> Result<Exit, Failure> {
+        let slip = self.slip.as_deref().map(PdfFile::create).transpose()?;
+        let session = super::open(global, Usual::Nobody)?;
+        units::complete(&session, write.day(), &mut command).await?;
+        let key = write.key.unwrap_or_else(new_key);
+        let options = SubmitOptions {
+            dry_run: write.dry_run,
+            first: session.node.clone(),
+            deadline: None,
+        };
+        match session.client.submit_or_queue(key, command, &options).await {
+            Ok(SubmittedOrQueued::Submitted(it)) => {
+                let exit = write::report(global, write, &key, &it.outcome)?;
+                if slip.is_some() {
+                    note("No slip was written, because the command is already registered.");
+                }
+                Ok(exit)
+            }
+            Ok(SubmittedOrQueued::Queued { item, .. }) => {
+                report(global, &session, &item, uuid_of(&key), slip).await
+            }
+            Ok(_) => Err(Failure::new(Exit::Fault, "the node's response is unknown")),
+            Err(error) if error.is_retryable() && !error.outcome_is_unknown() => {
+                Err(Failure::from(error).with_advice(
+                    "This attempt queued nothing. The node must be running, at feature level 3 or \
+                     later; --node selects another node of your province.",
+                ))
+            }
+            Err(error) => Err(write::explain(error, &key)),
+        }
+    }
+}
+
+async fn report(
+    global: &Global,
+    session: &Session,
+    item: &v1::OutboxItem,
+    key: String,
+    slip: Option<PdfFile>,
+) -> Result<Exit, Failure> {
+    let v1::OutboxItem { tracking, node, .. } = item;
+    let state = record::outbox::state(item);
+    let mut text = format!(
+        "Queued at {node}. It is NOT registered yet.\n\
+         tracking  {tracking}\nstate     {state}\nkey       {key}"
+    );
+    let mut shape = json!(Queued::of(item, key).map_err(|it| Failure::refused(&it))?);
+    if let Some(file) = slip {
+        let slip = super::fetch(session, tracking, true).await;
+        match slip.and_then(|it| file.publish(&it.slip_pdf)) {
+            Ok(name) => {
+                text += &format!("\nslip      {name}");
+                shape["slip"] = name.into();
+            }
+            // The item is stored, so a failure here must not hide its tracking number.
+            Err(failure) => {
+                let cause = failure.message;
+                text += &format!("\nNo slip was written: {cause}. Use `banyan outbox slip`.");
+                shape["slip_error"] = cause.into();
+            }
+        }
+    }
+    if !item.candidates.is_empty() {
+        text += "\n\nThis may be the same person as:\n";
+        text += &record::list(&item.candidates);
+    }
+    global.output().answer(&shape, || text);
+    Ok(Exit::Queued)
+}
