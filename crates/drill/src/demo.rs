@@ -2,6 +2,7 @@
 
 mod births;
 mod cards;
+mod cut_off;
 mod families;
 
 use std::fs;
@@ -33,6 +34,7 @@ use crate::rehearsal;
 use crate::rehearsal::plan::Plan;
 use crate::rehearsal::scenario::Scenario;
 use crate::reports::demo_report::{self, Births, Drill, LocalRead, Report};
+use crate::reports::outbox::{QueuedBirths, WithOutbox};
 use banyan_import::pipeline::{self as import, ImportError};
 use banyan_pki::identities;
 
@@ -140,6 +142,17 @@ pub enum DemoError {
 /// # Errors
 /// [`DemoError`] when it could not be carried through.
 pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finished, DemoError> {
+    Ok(Box::pin(run_with_outbox(options, observer)).await?.0)
+}
+
+/// Like [`run`], and also returns the figures of the queued births.
+///
+/// # Errors
+/// As [`run`].
+pub async fn run_with_outbox(
+    options: &Options,
+    observer: &mut dyn Observer,
+) -> Result<(Finished, QueuedBirths), DemoError> {
     let start = Instant::now();
     clear(&options.directory).await?;
 
@@ -183,6 +196,9 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
         .measure(options.reads, Duration::ZERO, observer)
         .await?;
 
+    let queuing = cut_off::queue_births(&mut cluster, &places, options.seed ^ 0xC07, observer);
+    let outbox = Box::pin(queuing).await?;
+
     observer.phase(&format!("losing the site {} under load", places.central));
     let day = days_ago(2)?;
     let losing = Scenario::SiteDown {
@@ -194,7 +210,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
     let rehearsing = rehearsal::Options {
         down: options.down,
         persons_before: Some(Headcount::of_persons(
-            imported.progress.imported + born.acknowledged() + families.births,
+            imported.progress.imported + born.acknowledged() + families.births + outbox.accepted,
         )),
         ..rehearsal::Options::new(options.seed ^ 0xD21, day)
     };
@@ -219,6 +235,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
 
     let mut broken = broken_births(&born, options, read_back);
     broken.extend([&planned, &local].into_iter().filter_map(broken_reads));
+    broken.extend(outbox.failures.iter().map(|it| format!("outbox: {it}")));
     broken.extend(drill.broken());
     broken.extend(
         cards
@@ -252,21 +269,25 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
         seed: options.seed,
         broken,
     };
-    write_report(&options.report, &report)?;
+    write_report(
+        &options.report,
+        &WithOutbox::new(&report, Some(outbox.clone())),
+    )?;
     if !options.keep {
         observer.phase("stopping the cluster");
         for late in cluster.stop(Duration::from_secs(20)).await?.late {
             observer.note(&format!("{late} did not stop in time and was killed"));
         }
     }
-    Ok(Finished {
+    let finished = Finished {
         report,
         someone: born.pins().next().cloned(),
         registrar: places.registrar,
         citizen,
         kept: options.keep,
         directory: options.directory.clone(),
-    })
+    };
+    Ok((finished, outbox))
 }
 
 /// Issues a context for the holder of a PIN or, if the look-up fails, for the first record.
@@ -293,6 +314,7 @@ struct Places {
     centre_nodes: Vec<String>,
     other_voters: Vec<String>,
     provincial_node: String,
+    provincial_site: String,
     province: String,
     registrar: String,
 }
@@ -324,6 +346,7 @@ impl Places {
             centre_nodes: names(true),
             other_voters: names(false),
             provincial_node: node.name().to_owned(),
+            provincial_site: node.site().to_owned(),
             province: province.to_owned(),
             registrar: format!("{}@{}", identities::REGISTRAR, node.site()),
         })

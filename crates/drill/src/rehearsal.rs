@@ -14,21 +14,27 @@ use banyan_domain::{CalendarDate, ProvinceCode};
 use banyan_topology::Node;
 use time::OffsetDateTime;
 
-use crate::checks::checker::{Headcount, Verdict};
+use crate::checks::checker::{Headcount, Verdict, Violation};
 use crate::checks::digest::Comparison;
 use crate::checks::post_run;
 use crate::cluster::wait_for;
 use crate::cluster::{ClusterError, LocalCluster};
 use crate::error::DrillError;
+use crate::load::commands;
 use crate::load::history::{self, History, Pin, Read, Write};
+use crate::load::outbox::Office;
 use crate::load::probes::{Level, Probes};
 use crate::load::workload::{self, Mix, Workload};
 use crate::observer::Observer;
 use crate::rehearsal::plan::{Plan, Strike};
+use crate::rehearsal::scenario::Kind;
+use crate::reports::outbox::QueuedBirths;
 use crate::reports::timeline::Timeline;
 
 /// The first write of a load is acknowledged within this time, or the cluster is in no state for a drill.
 const FIRST_WRITE_WITHIN: Duration = Duration::from_secs(30);
+/// Births that a cut-off province queues.
+const QUEUED_BIRTHS: u64 = 20;
 
 /// How a drill runs.
 #[derive(Debug, Clone)]
@@ -174,6 +180,27 @@ pub async fn run(
     options: &Options,
     observer: &mut dyn Observer,
 ) -> Result<Outcome, DrillError> {
+    Ok(Box::pin(run_with_outbox(cluster, plan, options, observer))
+        .await?
+        .0)
+}
+
+/// Like [`run`], and also returns the figures of the births that `province-cut-off` queues.
+///
+/// # Errors
+/// As [`run`].
+pub async fn run_with_outbox(
+    cluster: &mut LocalCluster,
+    plan: Plan,
+    options: &Options,
+    observer: &mut dyn Observer,
+) -> Result<(Outcome, Option<QueuedBirths>), DrillError> {
+    let office = match &plan.site {
+        Some(site) if plan.scenario == Kind::ProvinceCutOff.name() => {
+            Some(Office::if_usable(cluster, site).await?)
+        }
+        _ => None,
+    };
     let all = cluster.node_names();
     let persons_before = match options.persons_before {
         Some(count) => count,
@@ -192,14 +219,33 @@ pub async fn run(
     let probes = Probes::start(cluster, &history, &someone)?;
     tokio::time::sleep(options.before).await;
 
+    let mut papers = Ok(Vec::new());
+    let queuing = Box::pin(async {
+        if let Some(Ok(office)) = &office {
+            let place = ProvinceCode::TEST.to_string();
+            let birth = |index| commands::birth(!seed, index, options.day, Some(&place));
+            papers = office.queue_all((0..QUEUED_BIRTHS).map(birth)).await;
+        }
+    });
     let struck =
-        fault_injection::carry_out(cluster, &plan.strike, options, &history, observer).await?;
+        fault_injection::carry_out(cluster, &plan.strike, queuing, options, &history, observer)
+            .await?;
     tokio::time::sleep(options.after).await;
     let until = history.now();
     workload.stop().await?;
     let seen = probes.stop().await?;
 
-    let (verdict, digest, settled) = post_run::compare(
+    // The timings leave out queued births, which wait for the whole cut.
+    let writes = history.writes();
+    let outbox = match office {
+        Some(Ok(office)) => Some(
+            office
+                .account(&papers?, &history, options.caught_up_within)
+                .await,
+        ),
+        other => other.and_then(Result::err),
+    };
+    let (mut verdict, digest, settled) = post_run::compare(
         cluster,
         &history,
         persons_before,
@@ -207,7 +253,10 @@ pub async fn run(
         observer,
     )
     .await?;
-    let writes = history.writes();
+    let failures = outbox.iter().flat_map(|it| it.failures.clone());
+    verdict
+        .violations
+        .extend(failures.map(|why| Violation::Unsettled { why }));
     let longest_pause = history::longest_pause(&writes, struck.from, until);
     let rto = match &plan.strike {
         Strike::Kill(_) | Strike::Cut(_) | Strike::Fill(_) => {
@@ -225,7 +274,7 @@ pub async fn run(
     };
     let learners = cluster.topology().learners();
     let provinces: Vec<String> = learners.map(|node| node.name().to_owned()).collect();
-    Ok(Outcome {
+    let outcome = Outcome {
         began,
         leader_lost: struck.leader_lost,
         rto,
@@ -259,7 +308,8 @@ pub async fn run(
         digest,
         timeline: Timeline::of(&writes, &seen, struck.away, &provinces, struck.from, until),
         plan,
-    })
+    };
+    Ok((outcome, outbox))
 }
 
 fn unanswered(read: &Read) -> bool {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banyan_client::CallError;
 use banyan_drill::demo::{self, DemoError, Finished};
+use banyan_drill::reports::outbox::{QueuedBirths, WithOutbox};
 use banyan_import::pipeline::ImportError;
 use banyan_operator::cluster::{LocalCluster, default_topology};
 use clap::Args;
@@ -83,19 +84,20 @@ pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failur
         };
         global.output().answer(&plan, || {
             format!(
-                "Would start a cluster in {}, load {} citizens, register {} births, kill the central site and compare.",
+                "Would start a cluster in {}, load {} citizens, register {} births, cut a province off, kill the central site and compare.",
                 plan.directory, plan.citizens, plan.births
             )
         });
         return Ok(Exit::Done);
     }
     let mut narrator = Narrator::new(global.json);
-    let finished = demo::run(&options, &mut narrator)
+    let (finished, outbox) = Box::pin(demo::run_with_outbox(&options, &mut narrator))
         .await
         .map_err(demo_failure)?;
+    let report = WithOutbox::new(&finished.report, Some(outbox.clone()));
     global
         .output()
-        .answer(&finished.report, || words(&finished));
+        .answer(&report, || words(&finished, &outbox));
     Ok(if finished.report.broken.is_empty() {
         Exit::Done
     } else {
@@ -119,8 +121,8 @@ pub(crate) fn demo_failure(error: DemoError) -> Failure {
     }
 }
 
-fn words(finished: &Finished) -> String {
-    let mut text = format!("\n{}", finished.report.table());
+fn words(finished: &Finished, outbox: &QueuedBirths) -> String {
+    let mut text = format!("\n{}", finished.report.table_with(Some(outbox)));
     for promise in &finished.report.broken {
         text.push_str(&format!("\nBROKEN: {promise}"));
     }

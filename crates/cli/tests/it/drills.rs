@@ -59,6 +59,23 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn a_cut_off_province_queues_test_births_if_the_drill_has_its_registrars_key() {
+    let (cluster, desk) = desk::cluster().await;
+    let drill = "banyan drill run province-cut-off --down 1 --clients 2 --dir cluster --json";
+    let run = |line| desk.types(line).ends_with(0).answer("drill run …");
+    let ran = run(drill);
+    assert_eq!(ran["outbox"]["accepted"], 20, "{ran}");
+    assert_eq!(run("banyan drill report --dir cluster --json"), ran);
+    assert_eq!(desk.persons(), 0);
+    desk.types("rm cluster/pki/clients/registrar@*")
+        .ends_with(0);
+    assert!(run(drill)["outbox"]["skipped"].is_string());
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
 fn a_drill_that_would_stop_writes_is_refused(desk: &Desk) {
     let two_of_three = "banyan drill plan node-down central-1 recovery-1 --dir cluster --json";
     let refused = desk.types(two_of_three).ends_with(2).failure();

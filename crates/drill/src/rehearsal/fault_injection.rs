@@ -42,17 +42,18 @@ pub(super) struct Struck {
     pub(super) leader_lost: bool,
 }
 
-/// Does it, and puts everything back.
+/// Injects the fault and reverts it. A cut lasts at least until `while_cut` ends.
 pub(super) async fn carry_out(
     cluster: &mut LocalCluster,
     strike: &Strike,
+    while_cut: impl Future<Output = ()>,
     options: &Options,
     history: &History,
     observer: &mut dyn Observer,
 ) -> Result<Struck, DrillError> {
     match strike {
         Strike::Kill(nodes) => kill(cluster, nodes, options, history, observer).await,
-        Strike::Cut(nodes) => cut(cluster, nodes, options, history, observer).await,
+        Strike::Cut(nodes) => cut(cluster, nodes, while_cut, options, history, observer).await,
         Strike::Lead(node) => lead(cluster, node, history, observer).await,
         Strike::Restart(nodes) => restart(cluster, nodes, options, history, observer).await,
         Strike::Slow(node) => slow(cluster, node, SYNC_DELAY, options, history, observer).await,
@@ -101,6 +102,7 @@ async fn kill(
 async fn cut(
     cluster: &mut LocalCluster,
     nodes: &[String],
+    while_cut: impl Future<Output = ()>,
     options: &Options,
     history: &History,
     observer: &mut dyn Observer,
@@ -110,7 +112,7 @@ async fn cut(
     let from = history.now();
     cluster.cut_off(nodes, options.down + HEAL_LATER).await?;
     let until = history.now();
-    tokio::time::sleep(options.down).await;
+    tokio::join!(tokio::time::sleep(options.down), while_cut);
 
     let back = history.now();
     cluster.heal(&cluster.node_names()).await?;

@@ -6,6 +6,7 @@ use crate::load::history::Pin;
 use crate::load::local_reads::Latencies;
 use crate::rehearsal;
 use crate::rehearsal::plan::Strike;
+use crate::reports::outbox::QueuedBirths;
 use crate::reports::timeline::milliseconds;
 
 /// `report.json`. Keys are stable: later versions add, none is renamed.
@@ -306,6 +307,11 @@ impl Drill {
 impl Report {
     /// The short table that ends the demonstration.
     pub fn table(&self) -> String {
+        self.table_with(None)
+    }
+
+    /// The table, with a row for queued births.
+    pub fn table_with(&self, outbox: Option<&QueuedBirths>) -> String {
         let births = &self.births;
         let mut rows = vec![
             row(
@@ -343,6 +349,7 @@ impl Report {
             ),
             row("at maximum request rate", self.local_read.line()),
         ];
+        rows.extend(outbox.map(QueuedBirths::row));
         rows.extend(self.drill.lines());
         rows.extend(self.cards.map(|cards| row("ID cards issued", cards.line())));
         let equal = if self.state_digest_equal {

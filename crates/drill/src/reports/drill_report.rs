@@ -20,6 +20,7 @@ use crate::rehearsal::Outcome;
 use crate::rehearsal::plan::Plan;
 use crate::reports::demo_report::Drill;
 use crate::reports::evidence::{self, EvidenceError};
+use crate::reports::outbox::{QueuedBirths, WithOutbox};
 use crate::reports::picture;
 use crate::reports::timeline::Timeline;
 
@@ -104,6 +105,15 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError`].
     pub fn file(&self, cluster: &LocalCluster) -> Result<PathBuf, ReportError> {
+        self.file_with(cluster, None)
+    }
+
+    /// Like [`Self::file`], with the figures of queued births.
+    pub fn file_with(
+        &self,
+        cluster: &LocalCluster,
+        outbox: Option<&QueuedBirths>,
+    ) -> Result<PathBuf, ReportError> {
         let layout = cluster.layout();
         let moment = time::OffsetDateTime::parse(&self.began, &Rfc3339).ok();
         let format = format_description!("[year][month][day]T[hour][minute][second]Z");
@@ -114,11 +124,12 @@ impl DrillReport {
             path: folder.clone(),
             source,
         };
-        let page = self.page()?;
+        let page = self.page_with(outbox)?;
         let filed = DrillReport {
             page_blake3: Some(hash(&page)),
             ..self.clone()
         };
+        let filed = WithOutbox::new(filed, outbox.cloned());
         let json = serde_json::to_string_pretty(&filed).map_err(|error| used(error.into()))?;
         fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join(JSON), json + "\n"))
@@ -161,6 +172,11 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError`].
     pub fn read(folder: &Path) -> Result<DrillReport, ReportError> {
+        Ok(Self::read_with_outbox(folder)?.report)
+    }
+
+    /// Like [`Self::read`], with the figures of queued births.
+    pub fn read_with_outbox(folder: &Path) -> Result<WithOutbox<DrillReport>, ReportError> {
         let path = folder.join(JSON);
         let text = match fs::read_to_string(&path) {
             Ok(text) => text,
@@ -189,6 +205,10 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError::Picture`].
     pub fn page(&self) -> Result<String, ReportError> {
+        self.page_with(None)
+    }
+
+    fn page_with(&self, outbox: Option<&QueuedBirths>) -> Result<String, ReportError> {
         let picture = picture::draw(&self.timeline).map_err(|error| ReportError::Picture {
             reason: error.to_string(),
         })?;
@@ -216,7 +236,7 @@ impl DrillReport {
                     (self.broken_promises())
                     (self.tiles())
                     figure { (PreEscaped(picture)) }
-                    (self.table())
+                    (self.table(outbox))
                 }
             }
         }
@@ -277,10 +297,12 @@ impl DrillReport {
         }
     }
 
-    fn table(&self) -> Markup {
+    fn table(&self, outbox: Option<&QueuedBirths>) -> Markup {
+        let mut rows = self.drill.lines();
+        rows.extend(outbox.map(QueuedBirths::row));
         html! {
             table {
-                @for (label, value) in self.drill.lines() { tr { th { (label) } td { (value) } } }
+                @for (label, value) in rows { tr { th { (label) } td { (value) } } }
                 tr { th { "elections" } td { (self.drill.elections) } }
                 tr {
                     th { "states equal on all nodes" }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_drill::reports::demo_report;
 use banyan_drill::reports::drill_report::{DrillReport, ReportError};
+use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_drill::reports::restore_report::RestoreReport;
 use clap::Args;
 use serde::Serialize;
@@ -64,6 +65,8 @@ struct Shape<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     goal_held: Option<bool>,
     drill: &'a demo_report::Drill,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outbox: Option<&'a QueuedBirths>,
     state_digest_equal: bool,
     broken: &'a [String],
     /// The page for people; the report for programs lies beside it.
@@ -114,8 +117,8 @@ pub(super) fn show(global: &Global, arguments: &Filed) -> Result<Exit, Failure> 
     if let Some(report) = RestoreReport::read(&folder) {
         return Ok(super::restore::show(global, &report, &folder));
     }
-    let report = DrillReport::read(&folder).map_err(|error| failure(&error))?;
-    Ok(tell(global, &report, &folder))
+    let filed = DrillReport::read_with_outbox(&folder).map_err(|error| failure(&error))?;
+    Ok(tell(global, &filed.report, filed.outbox.as_ref(), &folder))
 }
 
 pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failure> {
@@ -143,11 +146,17 @@ pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failur
 }
 
 /// Tells what a drill found and where that is filed.
-pub(super) fn tell(global: &Global, report: &DrillReport, folder: &Path) -> Exit {
+pub(super) fn tell(
+    global: &Global,
+    report: &DrillReport,
+    outbox: Option<&QueuedBirths>,
+    folder: &Path,
+) -> Exit {
     let shape = Shape {
         passed: report.passed,
         goal_held: report.goal_held,
         drill: &report.drill,
+        outbox,
         state_digest_equal: report.state_digest_equal,
         broken: &report.broken,
         report: DrillReport::page_in(folder).display().to_string(),
@@ -176,7 +185,8 @@ pub(super) fn failure(error: &ReportError) -> Failure {
 
 fn words(shape: &Shape<'_>) -> String {
     let mut rows = bare_table();
-    for (label, value) in shape.drill.lines() {
+    let outbox = shape.outbox.map(QueuedBirths::row);
+    for (label, value) in shape.drill.lines().into_iter().chain(outbox) {
         rows.add_row([label, value]);
     }
     rows.add_row([

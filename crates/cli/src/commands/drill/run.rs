@@ -9,6 +9,7 @@ use banyan_drill::rehearsal::lock::{Custody, CustodyError};
 use banyan_drill::rehearsal::plan::{Plan, Strike};
 use banyan_drill::rehearsal::scenario::Scenario;
 use banyan_drill::reports::drill_report::DrillReport;
+use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_operator::cluster::LocalCluster;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -57,12 +58,12 @@ pub(super) async fn rehearse(
     }
     let custody = custody(&cluster)?;
     let plan = plan(&mut cluster, &scenario, &how.override_loss).await?;
-    let report = carry_out(&mut cluster, plan, down, &how.load, global.json).await?;
+    let (report, outbox) = carry_out(&mut cluster, plan, down, &how.load, global.json).await?;
     drop(custody);
     let folder = report
-        .file(&cluster)
+        .file_with(&cluster, outbox.as_ref())
         .map_err(|error| filed::failure(&error))?;
-    Ok(filed::tell(global, &report, &folder))
+    Ok(filed::tell(global, &report, outbox.as_ref(), &folder))
 }
 
 /// The right to take nodes away. Taken before a plan, which another drill would make worthless.
@@ -107,17 +108,24 @@ pub(super) async fn carry_out(
     down: Option<u64>,
     load: &Load,
     quiet: bool,
-) -> Result<DrillReport, Failure> {
+) -> Result<(DrillReport, Option<QueuedBirths>), Failure> {
     let day = days_ago(1).map_err(|error| Failure::because(Exit::Fault, &error))?;
     let mut options = rehearsal::Options::new(load.seed, day);
     options.clients = usize::from(load.clients);
     options.down = Duration::from_secs(down.unwrap_or(0));
     let guard = Guard::start(&cluster.layout().directory)?;
     let mut narrator = Narrator::new(quiet);
-    let drill = Box::pin(rehearsal::run(cluster, plan, &options, &mut narrator));
+    let drill = Box::pin(rehearsal::run_with_outbox(
+        cluster,
+        plan,
+        &options,
+        &mut narrator,
+    ));
     let ended = until_interrupted(drill).await;
     whole_again(cluster, guard, ended.is_err()).await?;
-    Ok(DrillReport::of(cluster.topology().cluster(), &ended?))
+    let (outcome, outbox) = ended?;
+    let report = DrillReport::of(cluster.topology().cluster(), &outcome);
+    Ok((report, outbox))
 }
 
 /// Lets the guard go once all nodes are there; brings them back before, after a drill that failed.
