@@ -125,7 +125,7 @@ package: rocksdb ## Build a Debian package and a tarball in target/package
 check-package: abis
 	@cluster/package/test.sh "$(BIN)"
 
-demo: programs ## Seven nodes, 100,000 citizens, births, the loss of the central site, a report
+demo: programs ## Seven nodes, 100,000 citizens, births, a cut-off province, the loss of the central site, a report
 	@"$(BIN)/banyan" demo --citizens $(CITIZENS) --births $(BIRTHS) --report target/demo/report.json --dir target/demo $(if $(KEEP),--keep)
 
 prometheus:
@@ -197,6 +197,12 @@ bench-backup: rocksdb bench-tools ## Backup and restore of 1 M persons beside pg
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
 	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" backup
+
+.PHONY: bench-outbox
+bench-outbox: rocksdb ## Drain 10,000 queued births (or ITEMS) beside importing them; writes target/bench/outbox.json
+	@$(build_env)
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyand --bin banyan-bench
+	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" outbox $(if $(ITEMS),--items $(ITEMS))
 
 clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	@if [ -x "$(BIN)/banyan" ] && [ -d target/demo ]; then

@@ -15,6 +15,7 @@ mod learners;
 mod load;
 mod machine;
 mod markdown;
+mod outbox;
 mod pages;
 mod peers;
 mod persons;
@@ -66,6 +67,8 @@ enum Command {
     Backup(backup::Backup),
     /// Measures whole card life cycles and the production worker's memory.
     Cards(cards::Cards),
+    /// Compares draining a province's outbox with importing the same births.
+    Outbox(outbox::Outbox),
     /// Updates the tables in capacity.md from the results of `scale`.
     Capacity(scale::Page),
     /// Updates the tables in performance.md from the results of `peers`.
@@ -93,6 +96,7 @@ fn main() -> anyhow::Result<()> {
             Command::Campaign(arguments) => campaign::run(&arguments).await,
             Command::Backup(arguments) => backup::run(&arguments).await,
             Command::Cards(arguments) => cards::run(&arguments).await,
+            Command::Outbox(arguments) => outbox::run(&arguments).await,
             Command::Capacity(arguments) => scale::write_page(&arguments),
             Command::Report(arguments) => report::run(&arguments),
         }

@@ -174,6 +174,7 @@ impl Target for Flood {
             command: Some(self.source.next().command),
             dry_run: false,
             hint_leader: true,
+            queue: false,
         };
         let request = request.encode_to_vec();
         let mut message = Vec::with_capacity(PREFIX_BYTES + request.len());
