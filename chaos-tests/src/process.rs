@@ -31,3 +31,5 @@ mod start;
 mod tools;
 mod wall;
 mod windows;
+
+pub use clocks::SharedClock;

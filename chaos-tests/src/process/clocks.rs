@@ -11,6 +11,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use banyan_drill::cluster::Particular;
 use banyan_topology::Topology;
 use nix::time::{ClockId, clock_gettime};
 use rand::seq::SliceRandom;
@@ -133,6 +134,39 @@ impl Clocks {
             .open(&path)
             .and_then(|file| file.write_all_at(&value.to_ne_bytes(), place))
             .with_context(|| format!("cannot write {}", path.display()))
+    }
+}
+
+/// One wall clock for all nodes of a test, so that days can pass.
+#[derive(Debug)]
+pub struct SharedClock {
+    library: Preloaded,
+    setting: File,
+}
+
+impl SharedClock {
+    /// Compiles the library into `folder`.
+    pub fn prepare(folder: &Path) -> Result<Self> {
+        let object = preload::compile(folder, "clock", SOURCE)?;
+        let path = folder.join("clock");
+        let setting = File::create(&path)?;
+        setting.set_len(SETTING_BYTES)?;
+        let library = Preloaded::new(&object, "BANYAN_CHAOS_CLOCK", path);
+        Ok(Self { library, setting })
+    }
+
+    /// The options that start a node under this clock.
+    pub fn particular(&self) -> Particular {
+        Particular {
+            wrapper: preload::wrapper(std::slice::from_ref(&self.library)),
+            ..Particular::default()
+        }
+    }
+
+    /// Sets the clock's offset from the real time.
+    pub fn set_ahead(&self, seconds: i64) -> Result<()> {
+        let nanoseconds = (seconds * 1_000_000_000).to_ne_bytes();
+        Ok(self.setting.write_all_at(&nanoseconds, AHEAD)?)
     }
 }
 

@@ -5,6 +5,7 @@ mod chaos;
 mod durability;
 mod history;
 mod lossy_fs;
+mod outbox;
 mod process;
 mod simulation;
 mod stalled_disk;

@@ -64,13 +64,13 @@ const controls = {
   "/test/rotate": ({ alg }) => rotate(alg),
   "/test/count": ({ path }) => counts[path],
   "/test/disable": ({ login }) => disabled.add(login),
-  "/test/token": async ({ login, realm, scope }) =>
+  "/test/token": async ({ login, realm, scope, seconds }) =>
     new provider.AccessToken({
       accountId: login,
       scope,
       client: await provider.Client.find("officers"),
       resourceServer: resource(`urn:banyan:${realm}`),
-      expiresIn: 3600,
+      expiresIn: Number(seconds ?? 3600),
     }).save(),
 };
 

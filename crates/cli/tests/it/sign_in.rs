@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use banyan_drill::cluster::{LocalCluster, wait_for};
+use banyan_drill::load::outbox::Office;
 use banyan_wire::v1::registry_client::RegistryClient;
 use banyan_wire::v1::{self, call, call_answer::Answer};
 use reqwest::RequestBuilder;
@@ -256,17 +257,61 @@ async fn interop_officers_and_citizens_sign_in_through_rotation_and_outages() {
     fs::remove_dir_all(&scene.desk.folder).unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs oidc-provider and curl"]
+async fn interop_a_queued_birth_outlives_its_officers_token() {
+    let (scene, provider) = Scene::start().await;
+    let police = json!({"id": "police", "organisation": {"title": "Police"}});
+    scene.change_directory(0, &police);
+    scene.change_directory(0, &officer("an", "registrar", "40", false));
+    let (cluster, province) = (&scene.cluster, [PROVINCE.to_owned()]);
+    let office = Office::at(cluster, "nghe-an").unwrap();
+    cluster.cut_off(&province, WITHIN * 3).await.unwrap();
+    office.wait_cut_off().await.unwrap();
+    let mut request = birth_in("16681");
+    request["queue"] = true.into();
+    let token = scene.token("officers", "an&seconds=10");
+    let queued = scene.call(&token, "/commands", &request);
+    assert_eq!(office.status().await.unwrap().waiting, 1, "{queued}");
+    let expired = wait_for::condition("the token's expiry", WITHIN, async || {
+        let role = scene.role(&token);
+        (role == "BNY-0215").then_some(()).ok_or(role)
+    });
+    expired.await.unwrap();
+    let later = scene.token("officers", "an");
+    drop(provider);
+
+    cluster.heal(&cluster.node_names()).await.unwrap();
+    let tracking = json!({"tracking": queued["item"]["tracking"]});
+    let registered = wait_for::condition("the registration", WITHIN, async || {
+        let found = scene.call(&later, "/outbox/get", &tracking);
+        let pin = json!({"pin": found["item"]["accepted"]["pin"]});
+        let read = scene.call(&later, "/persons/get", &pin);
+        let provenance = read.pointer("/person/provenance").cloned();
+        provenance.ok_or(format!("{found} {read}"))
+    });
+    let provenance = registered.await.unwrap();
+    assert_eq!(provenance["principal"], "an@police");
+    assert_eq!(provenance["authentication"], "token");
+    drop(scene.cluster);
+    fs::remove_dir_all(&scene.desk.folder).unwrap();
+}
+
+fn birth_in(ward: &str) -> Value {
+    json!({"command": {
+        "office": "HT.40", "legal_basis": "birth_registration",
+        "document": {"kind": "birth_certificate", "number": "1"},
+        "register_birth": {
+            "name": {"given": "Siu"}, "birth_date": "2020-01-02", "sex": "male",
+            "nationalities": ["VN"], "birth_registration_place": {"ward": ward},
+        },
+    }})
+}
+
 /// Returns the PIN of a new citizen.
 fn tokens_get_the_rights_in_the_directory(scene: &Scene) -> String {
     let birth = |login, ward: &str| {
-        let command = json!({"command": {
-            "office": "HT.40", "legal_basis": "birth_registration",
-            "document": {"kind": "birth_certificate", "number": "1"},
-            "register_birth": {
-                "name": {"given": "Siu"}, "birth_date": "2020-01-02", "sex": "male",
-                "nationalities": ["VN"], "birth_registration_place": {"ward": ward},
-            },
-        }});
+        let command = birth_in(ward);
         scene.call(&scene.token("officers", login), "/commands", &command)
     };
     assert_eq!(birth("binh", "16681")["title"], "FORWARDER_NOT_TRUSTED");
