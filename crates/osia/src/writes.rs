@@ -212,6 +212,7 @@ impl Request {
             command: Some(command),
             dry_run,
             hint_leader: false,
+            queue: false,
         };
         match self.call(request).await?.outcome.and_then(|it| it.result) {
             Some(outcome::Result::Accepted(accepted)) => Ok(accepted),

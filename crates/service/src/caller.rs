@@ -23,6 +23,14 @@ impl Authenticated {
     /// Marks a credential as a token. A certificate begins with the byte 0x30.
     pub const TOKEN_PREFIX: &str = "Bearer ";
 
+    /// The certificate chain, which may be stored. Empty for a token, which must not be.
+    pub(crate) fn chain(&self) -> Bytes {
+        match self.authentication() {
+            Some(Authentication::Certificate) => self.certificate.clone(),
+            _ => Bytes::new(),
+        }
+    }
+
     pub(crate) fn authentication(&self) -> Option<Authentication> {
         match &*self.certificate {
             [] => None,

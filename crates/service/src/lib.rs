@@ -22,6 +22,7 @@ mod identification;
 pub mod jobs;
 pub mod metrics;
 pub mod operation;
+mod outbox;
 mod persons;
 pub mod pipeline;
 mod residence;

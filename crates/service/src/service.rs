@@ -97,6 +97,9 @@ pub struct Service {
     pub(crate) drill_reports: Option<Arc<std::path::Path>>,
     pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
     pub(crate) jobs: Arc<crate::jobs::board::Board>,
+    pub(crate) doubts: Arc<crate::outbox::doubts::Doubts>,
+    pub(crate) outbox: Arc<crate::outbox::queue::Queue>,
+    pub(crate) certificate_check: Option<Arc<crate::outbox::vouch::CertificateCheck>>,
     /// Whether the data comes from `backup restore --test`.
     pub(crate) test_copy: bool,
 }
@@ -123,6 +126,9 @@ impl Service {
             refusals: Refusals::new(&parts),
             shipping: Arc::default(),
             jobs: Arc::default(),
+            outbox: Arc::new(crate::outbox::queue::Queue::open(&parts.stores)),
+            certificate_check: None,
+            doubts: Arc::default(),
             test_copy: parts.stores.is_test_copy(),
             usage: Arc::new(Usage::new(parts.stores.journal.sequences().end)),
             parts,

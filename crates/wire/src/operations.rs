@@ -87,6 +87,22 @@ macro_rules! operations {
                 ListImports(ListImportsRequest) -> ListImportsResponse
                     = list_imports in persons::imports: OFFICES, Reads, read, public,
                     "/imports/list", unary, other;
+                /// Lists the commands that this node has queued, paginated.
+                ListOutbox(ListOutboxRequest) -> ListOutboxResponse
+                    = list_outbox in outbox::read: READ_OUTBOX, Reads, local, personal,
+                    "/outbox/list", unary, other;
+                /// Returns a queued command by tracking number. Any node knows one that is decided.
+                GetOutboxItem(GetOutboxItemRequest) -> GetOutboxItemResponse
+                    = get_outbox_item in outbox::read: READ_OUTBOX, Reads, local, personal,
+                    "/outbox/get", unary, other;
+                /// Queues an item that needs review again, under the caller's name.
+                RetryOutboxItem(RetryOutboxItemRequest) -> RetryOutboxItemResponse
+                    = retry_outbox_item in outbox::review: OFFICES, Writes, local, personal,
+                    "/outbox/retry", unary, other;
+                /// Withdraws an item that has not taken effect. Safe to repeat.
+                WithdrawOutboxItem(WithdrawOutboxItemRequest) -> WithdrawOutboxItemResponse
+                    = withdraw_outbox_item in outbox::review: OFFICES, Writes, local, personal,
+                    "/outbox/withdraw", unary, other;
             }
             Documents {
                 /// Issues a signed document as a PDF.

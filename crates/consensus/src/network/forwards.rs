@@ -50,6 +50,17 @@ pub trait ForwardHandler: Send + Sync + 'static {
             "this node stores no access records".to_owned(),
         )))
     }
+
+    /// Receives queued commands from a member. The default refuses them.
+    fn vouch(
+        &self,
+        _from: NodeId,
+        _request: wire::VouchRequest,
+    ) -> BoxFuture<'static, Result<wire::VouchReply, String>> {
+        Box::pin(std::future::ready(Err(
+            "this node takes no queued commands".to_owned(),
+        )))
+    }
 }
 
 /// A forwarded call came back without an answer.
@@ -198,7 +209,7 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
 }
 
 /// Whether the other node cannot have seen the call: there was no connection, or it refused the caller before it read the call.
-fn never_sent(status: &Status) -> bool {
+pub(super) fn never_sent(status: &Status) -> bool {
     let mut sources =
         std::iter::successors(std::error::Error::source(status), |error| error.source());
     sources.any(|error| error.is::<tonic::ConnectError>())

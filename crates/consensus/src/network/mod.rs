@@ -45,6 +45,7 @@ mod span;
 pub(crate) mod taken_out;
 pub(crate) mod tls;
 mod trust;
+mod vouching;
 
 pub use accepted::Accepted;
 pub use admission::{Admission, Peer, Refusals};

@@ -47,6 +47,7 @@ use crate::{
         replicas::Replica,
         shipping, snapshot_receive,
         tls::{PeerConfig, PeerTls, TlsError},
+        vouching,
     },
     reads::barrier::LeaderBarriers,
     state::{SnapshotHandle, SnapshotInbox},
@@ -181,6 +182,9 @@ where
         let shipping = forwarded
             .clone()
             .map(|handler| InterceptedService::new(shipping::service(handler), members.clone()));
+        let vouching = forwarded.clone().map(|handler| {
+            InterceptedService::new(vouching::service(handler, pacer.clone()), members.clone())
+        });
         let forwards = forwarded
             .map(|handler| InterceptedService::new(forwards::service(handler, pacer), members));
         let service = peer_server::PeerServer::new(self)
@@ -205,6 +209,7 @@ where
             .add_service(probes)
             .add_optional_service(forwards)
             .add_optional_service(shipping)
+            .add_optional_service(vouching)
             .serve_with_incoming_shutdown(
                 Box::pin(incoming::connections::<R>(listener, tls, cluster)),
                 async {

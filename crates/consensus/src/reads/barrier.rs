@@ -257,6 +257,8 @@ where
     wire: Arc<dyn BarrierWire>,
     clock: Arc<dyn Clock>,
     fresh: FreshAsOf,
+    /// When a leader last gave out a barrier, applied or not; at first, when this node started.
+    answered: FreshAsOf,
 }
 
 impl<R, SM> Clone for Freshness<R, SM>
@@ -271,6 +273,7 @@ where
             wire: Arc::clone(&self.wire),
             clock: Arc::clone(&self.clock),
             fresh: self.fresh.clone(),
+            answered: self.answered.clone(),
         }
     }
 }
@@ -312,6 +315,12 @@ where
 
     pub(crate) fn fresh_as_of(&self) -> Option<Duration> {
         self.freshness.fresh.get()
+    }
+
+    /// How long no leader has answered.
+    pub(crate) fn silence(&self) -> Duration {
+        let answered = self.freshness.answered.get().unwrap_or_default();
+        self.boot_time().saturating_sub(answered)
     }
 
     /// A barrier asked for after this call began; tried again until the time is over.
@@ -366,12 +375,15 @@ where
         clock: Arc<dyn Clock>,
         fresh: FreshAsOf,
     ) -> Self {
+        let answered = FreshAsOf::default();
+        answered.note(clock.boot_time());
         Self {
             raft,
             leader,
             wire,
             clock,
             fresh,
+            answered,
         }
     }
 
@@ -379,6 +391,7 @@ where
         // Before anything is sent: what is acknowledged from here on, the barrier need not cover.
         let asked_at = self.clock.boot_time();
         let position = self.ask_leader(urgency).await?;
+        self.answered.note(self.clock.boot_time());
         let asked_at = if planted(SeededBug::StalenessFromAnswer) {
             self.clock.boot_time()
         } else {

@@ -12,6 +12,9 @@ use crate::{
     types::TypeConfig,
 };
 
+/// Longer than the pause between the barriers of a node that is catching up.
+const CUT_OFF_MIN: Duration = Duration::from_secs(3);
+
 impl<R, SM> Consensus<R, SM>
 where
     R: AsyncRuntime,
@@ -30,6 +33,15 @@ where
     pub fn staleness(&self) -> Option<Duration> {
         let fresh_as_of = self.fresh_as_of()?;
         Some(self.boot_time().saturating_sub(fresh_as_of))
+    }
+
+    /// Whether no leader with a quorum has answered for longer than an election takes. A node that
+    /// only lags is not cut off.
+    #[must_use]
+    pub fn is_cut_off(&self) -> bool {
+        // One request to a dead leader times out, and the next one reaches its successor.
+        let election = self.timing().election_max * 2 + self.timing().heartbeat * 7;
+        self.barriers().silence() > election.max(CUT_OFF_MIN)
     }
 
     /// This node's boot time, now.

@@ -10,10 +10,12 @@ use banyan_consensus::network::Reloadable;
 use banyan_domain::{Actor, NodeId, Role};
 pub use banyan_service::Authenticated;
 use banyan_wire::identity::{Authority, Identity};
+use banyan_wire::v1::ErrorDetail;
 use bytes::Bytes;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
+use super::gate::identity_detail;
 use super::issuers::Issuers;
 
 /// Why a certificate that TLS accepted is not accepted here. Holds nothing of the certificate but its kind.
@@ -131,6 +133,17 @@ impl Authorities {
     ) -> Result<Authenticated, IdentityFault> {
         let now = UnixTime::since_unix_epoch(Duration::from_secs(now.try_into().unwrap_or(0)));
         self.identify(certificate.clone(), admitted_by, now)
+    }
+
+    /// [`Self::authenticate_forwarded`] for the certificate that was shown when a command was queued.
+    pub(crate) fn check_of_queued(
+        self: &Arc<Self>,
+    ) -> impl Fn(&Bytes, i64) -> Result<Actor, ErrorDetail> + use<> {
+        let this = Arc::clone(self);
+        move |chain, shown| {
+            let caller = this.authenticate_forwarded(chain, this.node, shown);
+            caller.map(|it| it.actor).map_err(identity_detail)
+        }
     }
 
     /// `chain` is concatenated DER, leaf first. A leader of release 0.1 reads only the leaf.

@@ -16,7 +16,7 @@ use banyan_service::pipeline::errors;
 use banyan_service::pipeline::trust::may_speak_for;
 use banyan_service::{Authenticated, Service, ServiceParts};
 use banyan_wire::errors::Code;
-use banyan_wire::internal_v1::{ShipReply, ShipRequest};
+use banyan_wire::internal_v1::{ShipReply, ShipRequest, VouchReply, VouchRequest};
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, CallAnswer, ErrorDetail};
 use bytes::Bytes;
@@ -70,6 +70,22 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
                     Answer::Error(ErrorDetail::new(Code::OutcomeUnknown, text))
                 })),
             })
+            .boxed()
+    }
+
+    fn vouch(
+        &self,
+        from: NodeId,
+        request: VouchRequest,
+    ) -> BoxFuture<'static, Result<VouchReply, String>> {
+        let service: Service = self.parts.clone().into();
+        let share = self.gate.forwarded.take(&from, service.clock.monotonic());
+        let deciding = self.runtime.spawn(async move {
+            let _share = share.map_err(|_| "concurrency limit for the forwarding node reached")?;
+            Ok(service.receive_outbox(from, request).await)
+        });
+        deciding
+            .map(|reply| reply.unwrap_or_else(|_| Err("internal error at the leader".to_owned())))
             .boxed()
     }
 

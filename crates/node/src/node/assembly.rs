@@ -184,6 +184,7 @@ impl Node {
         let service = service.with_backups(started.backups.agent());
         let service = service
             .with_signer(Arc::clone(&started.certificates))
+            .with_certificate_check(started.certificates.authorities.check_of_queued())
             .with_documents(started.config.documents.clone())
             .with_body_budget(started.config.storage().request_buffers.0 as usize)
             .with_matcher(matcher.map(Arc::new))
@@ -431,7 +432,12 @@ impl Node {
         let limits = self.config.limits();
         let consensus = self.consensus.clone();
         Arc::new(Gate {
-            room: Box::new(move |writes| consensus.refuses(1, writes)),
+            // A leader without a quorum has a backlog, but can still queue commands.
+            room: Box::new(move |writes| {
+                consensus
+                    .refuses(1, writes)
+                    .filter(|_| !consensus.is_cut_off())
+            }),
             writes: Counter::default(),
             places: ConcurrencyLimiter::new(limits.requests_in_flight_max()),
             // A client needs one on each connection.
@@ -487,6 +493,7 @@ impl Node {
             refresh: Arc::new(move || {
                 readings::refresh_backups(&metrics, agent.as_deref());
                 metrics.set_health(&service.health());
+                service.measure_outbox();
                 readings::refresh(&metrics, &consensus, &stores, &policy);
             }),
             readiness: Arc::clone(&self.readiness),

@@ -113,7 +113,7 @@ fn a_province_speaks_neither_for_the_centre_nor_for_another_province() {
 }
 
 /// The leader's port for nodes, as the provincial node may reach it.
-fn from_the_province(cluster: &TestCluster, leader: usize) -> Endpoint {
+pub(crate) fn from_the_province(cluster: &TestCluster, leader: usize) -> Endpoint {
     let folder = cluster.folder.path().join("tls").join("nghe-an-1");
     let read = |name: &str| std::fs::read(folder.join(name)).unwrap();
     let tls = ClientTlsConfig::new()

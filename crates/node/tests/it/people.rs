@@ -207,5 +207,6 @@ pub(crate) fn submission(key_number: u64, command: Command) -> SubmitRequest {
         command: Some(command),
         dry_run: false,
         hint_leader: false,
+        queue: false,
     }
 }

@@ -36,6 +36,7 @@ const CALLERS: [(&str, &str); 9] = [
     ("operator", "operator/operator"),
 ];
 const OFFICES: &str = "centre home away";
+const TRACKING: &str = "Q-7K3M-9XWD-2HRT-B5NC";
 const USERS: &str = "centre home away auditor planner agency self stranger";
 
 /// Path, request, and the callers who get a response. All others must be denied.
@@ -77,6 +78,11 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/attachments/list", person(), "centre home"),
         ("/attachments/get", json!({"pin": pin, "id": "0".repeat(32)}), "centre home"),
         ("/imports/list", none(), OFFICES),
+        ("/outbox/list", none(), "centre home away operator"),
+        ("/outbox/get", json!({"tracking": TRACKING}), "centre home away operator"),
+        ("/outbox/get", json!({"tracking": TRACKING, "slip": true}), OFFICES),
+        ("/outbox/retry", json!({"tracking": TRACKING}), "home away"),
+        ("/outbox/withdraw", json!({"tracking": TRACKING, "reason": "Twice"}), "home away"),
         ("/moves/list", json!({"list": "to_confirm"}), OFFICES),
         ("/drafts/list", json!({"kind": "person"}), OFFICES),
         ("/units/count", none(), OFFICES),
@@ -366,10 +372,12 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
                 errors::Code::NotAllowedAtDecision,
             ];
             let is_right = match allowed.split(' ').any(|it| it == who) {
-                // This cluster has no matcher, which only an authorised caller learns.
-                true => code
-                    .as_deref()
-                    .is_none_or(|it| it == errors::Code::MatchingOff.label()),
+                // This cluster has no matcher or queued item, which only an authorised caller learns.
+                true => code.as_deref().is_none_or(|it| {
+                    [errors::Code::MatchingOff, errors::Code::OutboxItemNotFound]
+                        .map(errors::Code::label)
+                        .contains(&it)
+                }),
                 false => denials.iter().any(|it| code.as_deref() == Some(it.label())),
             };
             let line = format!("{who} {path} {code:?}");

@@ -49,15 +49,22 @@ pub(crate) fn prepare(
 ) -> Result<Prepared, ErrorDetail> {
     let mut envelope = parse(actor, request, salt)?;
     envelope.command = envelope.command.imported_by(import);
-    let name = envelope.command.name();
+    Ok(Prepared {
+        envelope: authorise_at_key(units, envelope)?,
+        dry_run: request.dry_run,
+    })
+}
+
+/// Applies the policy by the units of today or of the day on which the key was made.
+pub(crate) fn authorise_at_key(
+    units: UnitsOn<'_>,
+    envelope: Envelope,
+) -> Result<Authorised<Envelope>, ErrorDetail> {
+    let (actor, name) = (envelope.actor.clone(), envelope.command.name());
     // A retry is judged by the day of the first try, too: its area may have had another one then.
     let made = envelope.key.is_dated().then(|| envelope.key.made());
     let then = made.map_or(units, |it| units.of_day(CalendarDate::in_viet_nam(it)));
-    let authorised = authorise([units, then], envelope);
-    Ok(Prepared {
-        envelope: authorised.map_err(|denial| refused(actor, name, denial))?,
-        dry_run: request.dry_run,
-    })
+    authorise([units, then], envelope).map_err(|denial| refused(&actor, name, denial))
 }
 
 fn refused(actor: &Actor, command: CommandName, denial: Denial) -> ErrorDetail {
@@ -120,6 +127,10 @@ pub fn prepare_import<'a>(
         .iter()
         .zip(salts)
         .map(move |(submission, salt)| {
+            if submission.queue {
+                let text = "a command in a batch cannot be queued; submit it alone";
+                return Err(ErrorDetail::new(Code::NotQueueable, text));
+            }
             let prepared = prepare(units, actor, submission, salt, import.clone()?)?;
             if keys.insert(prepared.envelope.get().key) {
                 return Ok(prepared);

@@ -5,5 +5,5 @@ pub mod derived_keys;
 mod dry_run;
 mod effects;
 pub(crate) mod quota;
-mod strangers;
+pub(crate) mod strangers;
 pub(crate) mod submit;

@@ -24,7 +24,7 @@ const PRIVATE_RULES: [Rule; 7] = [
 ];
 
 /// The records that a command is judged against and that its actor may not read in full.
-pub(super) fn of(
+pub(crate) fn of(
     view: &ReadView,
     context: &ApplyContext,
     envelope: &Envelope,
@@ -33,7 +33,7 @@ pub(super) fn of(
     if envelope.actor.role.area().is_none() {
         return Ok(Vec::new());
     }
-    let mut persons = named(view, &envelope.command)?;
+    let mut persons = named(view, envelope.command.plain())?;
     let recording = Recording::new(view);
     let transition = apply(&recording, context, envelope)?;
     if envelope.command.registration().is_none() {

@@ -56,6 +56,7 @@ pub(crate) async fn submit(
         return Ok(SubmitResponse {
             outcome: Some(judged.outcome),
             as_of: Some(as_of),
+            queued: None,
         });
     }
     require_images(service, prepared.envelope.get()).await?;
@@ -77,6 +78,7 @@ pub(crate) async fn submit(
     Ok(SubmitResponse {
         outcome,
         as_of: None,
+        queued: None,
     })
 }
 
@@ -164,7 +166,7 @@ async fn disclose_candidates(
 }
 
 /// Logs the records outside a registrar's area that findings point to.
-async fn record_duplicates(
+pub(crate) async fn record_duplicates(
     service: &Service,
     context: &CallContext,
     outcomes: &[Outcome],
@@ -184,7 +186,7 @@ async fn record_duplicates(
 }
 
 /// Logs that commands are judged against records which the caller may not read.
-async fn record_check(
+pub(crate) async fn record_check(
     service: &Service,
     context: &CallContext,
     mut strangers: Vec<PersonId>,
@@ -218,7 +220,7 @@ pub(crate) fn check_write(
 }
 
 /// A dry run says what stands in the registry (whether a number is taken, which version is the newest): it is an access like a read.
-async fn record_dry_run(
+pub(crate) async fn record_dry_run(
     service: &Service,
     context: &CallContext,
     mut persons: Vec<PersonId>,
@@ -265,7 +267,7 @@ fn outcome_with_token(
 }
 
 /// Where and when the next command would be decided.
-fn next_place(service: &Service, view: &ReadView) -> Result<ApplyContext, ViewFault> {
+pub(crate) fn next_place(service: &Service, view: &ReadView) -> Result<ApplyContext, ViewFault> {
     let last = view.applied()?.map(|it| it.position).unwrap_or_default();
     Ok(ApplyContext {
         position: Position {
@@ -313,7 +315,8 @@ async fn propose(
     // Another node's leader counts there.
     let area = context.actor().role.area();
     let area = area.filter(|_| service.consensus.leads());
-    let area = area.map(|area| Ok((service.units()?.list().province_around(area), area)));
+    let area = area
+        .map(|area| Ok::<_, ErrorDetail>((service.units()?.list().province_around(area), area)));
     let area = area.transpose()?;
     let mut strangers = vec![Vec::new(); envelopes.len()];
     if context.actor().role.area().is_some() {
@@ -398,7 +401,7 @@ fn take_numbers(
 
 /// What would become of a command on this state. Nothing is proposed, and no number is allotted.
 /// `in_full` adds the effects and the candidates, for which a batch has no room.
-fn judge(
+pub(crate) fn judge(
     service: &Service,
     view: &ReadView,
     envelope: &Envelope,
@@ -482,7 +485,7 @@ fn judge(
     let mut persons: Vec<PersonId> = person
         .filter(|_| !new)
         .into_iter()
-        .chain(duplicates)
+        .chain(duplicates.iter().copied())
         .chain(redacted)
         .collect();
     for person in affected.into_iter().flatten() {
@@ -499,16 +502,19 @@ fn judge(
         outcome,
         persons,
         strangers,
+        duplicates,
     })
 }
 
 /// What a dry run found.
-struct Judged {
-    outcome: v1::Outcome,
+pub(crate) struct Judged {
+    pub(crate) outcome: v1::Outcome,
     /// The persons whose records were looked at.
-    persons: Vec<PersonId>,
+    pub(crate) persons: Vec<PersonId>,
     /// Those among them, or beside them, whose records the caller may not read.
-    strangers: Vec<PersonId>,
+    pub(crate) strangers: Vec<PersonId>,
+    /// The probable duplicates that the outcome reports.
+    pub(crate) duplicates: Vec<PersonId>,
 }
 
 /// Whether the command was accepted just now, and not on an earlier try.
@@ -518,7 +524,7 @@ fn is_new(outcome: &Outcome) -> bool {
 
 /// Whether the registry will refuse this key for its age, whenever within that time it decides: that of an office whose clock is off by its time zone,
 /// for instance. `time` is the registry's.
-fn is_hopeless(key: &IdempotencyKey, time: Timestamp, within: Duration) -> bool {
+pub(crate) fn is_hopeless(key: &IdempotencyKey, time: Timestamp, within: Duration) -> bool {
     /// What a leader's clock may be off, and more.
     const SPARE: Duration = Duration::from_secs(10);
     let latest = i64::try_from((within + SPARE).as_millis()).unwrap_or(i64::MAX);
@@ -529,7 +535,7 @@ fn is_hopeless(key: &IdempotencyKey, time: Timestamp, within: Duration) -> bool 
 }
 
 /// Whether only the key was refused. Somebody may have been registered under it.
-fn refuses_key(rejection: &Rejection) -> bool {
+pub(crate) fn refuses_key(rejection: &Rejection) -> bool {
     matches!(
         rejection,
         Rejection::IdempotencyKeyReused
@@ -542,7 +548,7 @@ fn refuses_key(rejection: &Rejection) -> bool {
 /// Whether the command is about somebody who has no record yet.
 fn registers(command: &Command) -> bool {
     matches!(
-        command,
+        command.plain(),
         Command::RegisterPerson(_)
             | Command::ImportPerson(..)
             | Command::RecordUnidentifiedDeath(_)
@@ -553,7 +559,7 @@ fn registers(command: &Command) -> bool {
 
 /// Whether the command would be given a new number.
 fn allots(command: &Command) -> bool {
-    match command {
+    match command.plain() {
         Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
             register.number == Numbering::Now
         }

@@ -119,16 +119,22 @@ impl Service {
                 .admit(actor, method.row().effect, self.clock.now_ms())?;
             return self.check_citizen(actor, method);
         }
-        let standing = self.standings.of(&self.view()?, &actor.principal);
+        let is_active = self.look_up_account(context)?;
+        self.rates
+            .admit(context.actor(), method.row().effect, self.clock.now_ms())?;
+        is_active.then_some(()).ok_or_else(no_account)
+    }
+
+    /// Adds the caller's organisation and office to the context. Returns whether they are active.
+    pub(crate) fn look_up_account(&self, context: &mut CallContext) -> Result<bool, ErrorDetail> {
+        let standing = self.standings.of(&self.view()?, &context.actor().principal);
         let Standing {
             organisation,
             office,
             is_active,
         } = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
         (context.organisation, context.office) = (organisation, office);
-        self.rates
-            .admit(actor, method.row().effect, self.clock.now_ms())?;
-        is_active.then_some(()).ok_or_else(no_account)
+        Ok(is_active)
     }
 
     fn check_citizen(&self, actor: &Actor, method: &Method) -> Result<(), ErrorDetail> {

@@ -26,6 +26,7 @@ impl Service {
         jobs.extend(crate::access::jobs(self, archive_access_after));
         // A test copy may have production's configuration.
         if !self.test_copy {
+            jobs.push(crate::outbox::drain::job());
             jobs.extend(crate::feed::dispatcher::jobs());
             jobs.extend(crate::biometrics::jobs());
             jobs.extend(self.images.is_some().then(crate::cards::collect::job));

@@ -51,6 +51,8 @@ pub const READ_OR_QUERY: Access = Access::Policy(&[Action::ReadPerson, Action::Q
 pub const SUBSCRIPTIONS: Access = Access::Policy(&[Action::Audit, Action::QueryPerson]);
 /// Offices and operators.
 pub const MATCHING_STATUS: Access = Access::Policy(&[Action::ReadPerson, Action::ReadMetrics]);
+/// Offices, and operators without personal data.
+pub const READ_OUTBOX: Access = MATCHING_STATUS;
 pub const READ_STATISTICS: Access = Access::Policy(&[Action::ReadStatistics]);
 /// Every role but the operator.
 pub const READ_UNITS: Access = Access::Policy(&[Action::ReadUnits]);

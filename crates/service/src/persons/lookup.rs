@@ -55,7 +55,7 @@ pub(crate) async fn get_person(
     let (units, day) = (reading.units()?, reading.day());
     let judged = found.map(|person| {
         let fields = judge(units, context.actor(), Action::ReadPerson, &person, day)?;
-        Ok((person, fields))
+        Ok::<_, ErrorDetail>((person, fields))
     });
     let found = judged.transpose()?.filter(|(_, fields)| match &number {
         SearchNumber::PersonRef(whose) => is_found(whose, *fields),
@@ -129,7 +129,7 @@ pub(crate) async fn get_history(
     let (units, day) = (reading.units()?, reading.day());
     let judged = newest.map(|newest| {
         let fields = judge(units, context.actor(), Action::ReadHistory, &newest, day)?;
-        Ok((newest, fields))
+        Ok::<_, ErrorDetail>((newest, fields))
     });
     let found = judged.transpose()?;
     if let Some((newest, fields)) = found.filter(|(_, fields)| is_found(&whose, *fields)) {

@@ -52,6 +52,7 @@ fn released_by(method: &str) -> Option<&'static str> {
     Some(match method {
         "GetPerson" | "GetPersons" | "FindPersons" | "ScanPersons" | "DryRun" => "record",
         "ListWork" => "record",
+        "ListOutbox" | "GetOutboxItem" | "RetryOutboxItem" | "WithdrawOutboxItem" => "record",
         "GetHistory" => "history",
         "GetResidence" | "IssueConfirmation" | "VerifyConfirmation" => "residence",
         "GetCards" | "ListCards" | "ListBiometricReviews" => "cards",

@@ -15,6 +15,7 @@ use banyan_wire::v1::{Call, ErrorDetail};
 use super::errors;
 use crate::commands::submit::check_write;
 use crate::operation::{Effect, Operation as _, Route, dispatch, route_of};
+use crate::outbox::intake::submit_or_queue;
 use crate::{CallContext, Service};
 
 /// A try that failed is not repeated sooner, unless leadership has moved.
@@ -26,6 +27,12 @@ const WAY: Duration = Duration::from_millis(2);
 
 /// Serves an admitted call. The slower paths are boxed to keep a look-up's future small.
 pub(crate) async fn serve(service: &Service, context: &CallContext, method: Method) -> Answer {
+    if let Method::Submit(request) = &method
+        && request.queue
+        && !context.forwarded
+    {
+        return Box::pin(submit_or_queue(service, context, request)).await;
+    }
     match route_of(&method) {
         Route::Leader if !context.forwarded => {
             Box::pin(serve_at_leader(service, context, method)).await
@@ -44,7 +51,11 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
 }
 
 /// Serves a call wherever the leader is, and wherever it goes, until the time is over.
-async fn serve_at_leader(service: &Service, context: &CallContext, method: Method) -> Answer {
+pub(crate) async fn serve_at_leader(
+    service: &Service,
+    context: &CallContext,
+    method: Method,
+) -> Answer {
     let mut in_doubt = false;
     let mut checked = false;
     loop {
@@ -77,7 +88,10 @@ async fn serve_at_leader(service: &Service, context: &CallContext, method: Metho
         let Answer::Error(detail) = answer else {
             return answer;
         };
-        in_doubt |= detail.outcome_unknown;
+        if detail.outcome_unknown && !in_doubt {
+            in_doubt = true;
+            service.doubts.note(context.actor(), &method);
+        }
         let pause = detail.retry_after().unwrap_or(PAUSE).min(PAUSE);
         if !is_transient(&detail) || context.remaining() <= pause + TRY_MIN {
             return Answer::Error(settled(detail, in_doubt));
@@ -131,7 +145,7 @@ async fn forward(
     Answer::Error(failure)
 }
 
-fn doubtful(detail: ErrorDetail, in_doubt: bool) -> ErrorDetail {
+pub(crate) fn doubtful(detail: ErrorDetail, in_doubt: bool) -> ErrorDetail {
     if in_doubt {
         detail.with_outcome_unknown()
     } else {
@@ -140,7 +154,7 @@ fn doubtful(detail: ErrorDetail, in_doubt: bool) -> ErrorDetail {
 }
 
 /// What the caller is told at the end: once a try may have been proposed, only an outcome settles it.
-fn settled(detail: ErrorDetail, in_doubt: bool) -> ErrorDetail {
+pub(crate) fn settled(detail: ErrorDetail, in_doubt: bool) -> ErrorDetail {
     if !in_doubt {
         return detail;
     }

@@ -55,7 +55,7 @@ pub(crate) async fn get_residence(
     let (units, day, actor) = (reading.units()?, reading.day(), context.actor());
     let judged = newest.map(|newest| {
         let fields = judge(units, actor, Action::ReadPerson, &newest, day)?;
-        Ok((newest, fields))
+        Ok::<_, ErrorDetail>((newest, fields))
     });
     let found = judged.transpose()?;
     if let Some((newest, fields)) = found.filter(|(_, fields)| is_found(&whose, *fields)) {

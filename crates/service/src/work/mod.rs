@@ -12,6 +12,7 @@ use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
 use tokio::time::Instant;
 
 use crate::cards::viewer::Viewer;
+use crate::outbox::read::Tasks;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{ResponseBudget, judge, with_fields};
 use crate::pipeline::validation::Faults;
@@ -40,6 +41,12 @@ pub(crate) async fn list_work(
     let viewer = Viewer::new(service, context, reading);
     query.authorise(&viewer)?;
     let deadline = Instant::now() + context.remaining() / 2;
+    let tasks = Tasks {
+        unit: query.unit,
+        search: query.search.clone(),
+        after: query.after.map_or(0, |it| it.id),
+        limit: query.limit,
+    };
     let walk = Walk {
         viewer,
         query,
@@ -52,7 +59,26 @@ pub(crate) async fn list_work(
         }
         Ok((page, walk.viewer.reading))
     };
-    let (page, reading) = service.read_apart(context, read).await?;
+    let (mut page, reading) = service.read_apart(context, read).await?;
+    if let Some(count) = page
+        .counts
+        .iter_mut()
+        .find(|it| it.queue() == WorkQueue::Outbox)
+    {
+        count.items = tasks.count(service, context)?;
+    }
+    if request.queue() == WorkQueue::Outbox {
+        let (logged, items, next) = tasks.list(service, context, purpose).await?;
+        page.items.extend(items.into_iter().map(|it| v1::WorkItem {
+            queued: Some(it),
+            ..Default::default()
+        }));
+        if next != 0 {
+            page.cursor = Cursor::at(next).text();
+        }
+        page.as_of = Some(service.close_reading(reading)?);
+        return Ok(logged.with(page));
+    }
     if request.queue() == WorkQueue::Unspecified {
         let as_of = Some(service.close_reading(reading)?);
         return Ok(Logged::NOTHING.with(v1::ListWorkResponse { as_of, ..page }));

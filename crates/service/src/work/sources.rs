@@ -86,7 +86,8 @@ impl<'a> Source<'a> {
         };
         let id = after.map_or(0, |it| it.id);
         match self.queue {
-            Queue::Unspecified => Ok(Vec::new()),
+            // The outbox is not part of the replicated state.
+            Queue::Unspecified | Queue::Outbox => Ok(Vec::new()),
             Queue::Tasks | Queue::Duplicates | Queue::Voids => self.tasks(after),
             Queue::Corrections => self.corrections(id),
             Queue::Pins | Queue::Residents => self.records(after),

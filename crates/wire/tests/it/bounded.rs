@@ -211,6 +211,7 @@ fn full_form() -> v1::SubmitRequest {
         }),
         dry_run: true,
         hint_leader: false,
+        queue: false,
     }
 }
 
@@ -268,6 +269,7 @@ proptest! {
                 command: Some(command_to_wire(head, command)),
                 dry_run: false,
                 hint_leader: false,
+                queue: false,
             })
             .collect();
         let submissions = vec![submissions; repeat].concat();

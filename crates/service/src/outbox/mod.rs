@@ -1,0 +1,117 @@
+//! Commands that this node holds while it cannot reach a leader. See `docs/guides/outbox.md`.
+
+pub(crate) mod doubts;
+pub(crate) mod drain;
+pub(crate) mod intake;
+pub(crate) mod queue;
+pub(crate) mod read;
+pub(crate) mod review;
+mod viewer;
+pub(crate) mod vouch;
+
+use banyan_consensus::DiskSpace;
+use banyan_domain::outbox::{Tracking, receipt};
+use banyan_domain::{Actor, FeatureLevel, View};
+use banyan_outbox::Refusal;
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail};
+
+use crate::Service;
+use crate::cluster::upgrade::check_enabled;
+use crate::pipeline::trust::may_speak_for;
+
+impl Service {
+    /// Whether no leader has answered this node for longer than an election takes.
+    #[must_use]
+    pub fn is_cut_off(&self) -> bool {
+        self.consensus.is_cut_off()
+    }
+
+    /// The counts of the items that an actor may see, or of all items.
+    #[must_use]
+    pub fn outbox_status(&self, actor: Option<&Actor>) -> v1::OutboxStatus {
+        let units = actor.and_then(|_| self.units().ok());
+        let visible = |area| {
+            actor.is_none_or(|actor| units.iter().any(|it| viewer::sees(it.list(), actor, area)))
+        };
+        v1::OutboxStatus {
+            cut_off: self.is_cut_off(),
+            node: self.facts.name.clone(),
+            ..self.outbox.status(visible)
+        }
+    }
+
+    /// Whether this node would queue an actor's commands.
+    #[must_use]
+    pub fn queues_for(&self, actor: &Actor) -> bool {
+        require_officer(self, actor).is_ok()
+    }
+
+    /// Whether this node has an item or a receipt with a tracking number.
+    ///
+    /// # Errors
+    /// A store cannot be read.
+    pub fn knows_tracking(&self, tracking: Tracking) -> Result<bool, ErrorDetail> {
+        Ok(state_of(self, tracking)?.is_some())
+    }
+}
+
+/// The state of the local item, or else of the receipt. Anybody with the number may learn it.
+pub(crate) fn state_of(
+    service: &Service,
+    tracking: Tracking,
+) -> Result<Option<v1::OutboxState>, ErrorDetail> {
+    if let Some(item) = queue::get_blocking(service, tracking)? {
+        return Ok(Some(item.state()));
+    }
+    let outcome = service.read_local(|view| {
+        receipt(view, tracking)?
+            .map(|it| it.outcome(view))
+            .transpose()
+    })?;
+    Ok(outcome.map(|it| banyan_wire::outbox::state_of(&it).0))
+}
+
+fn require_enabled(service: &Service) -> Result<(), ErrorDetail> {
+    check_enabled(
+        service.read_local(View::features)?.level,
+        FeatureLevel::RELEASE_0_3,
+    )
+}
+
+/// Refuses an actor whose items this node could never deliver.
+fn require_officer(service: &Service, actor: &Actor) -> Result<(), ErrorDetail> {
+    require_enabled(service)?;
+    actor.role.area().ok_or(Refusal::Role)?;
+    let facts = &service.facts;
+    let text = if service.test_copy {
+        "a restored test copy does not deliver queued commands"
+    } else if !may_speak_for(&facts.topology, service.units()?.list(), facts.id, actor) {
+        "a provincial node queues only for the registrars of its own province"
+    } else {
+        return Ok(());
+    };
+    Err(ErrorDetail::new(Code::NotQueueable, text))
+}
+
+/// Refuses a change that this node could not store or deliver.
+fn require_writable(service: &Service) -> Result<(), ErrorDetail> {
+    if service.consensus.disk_space() == DiskSpace::Full {
+        return Err(ErrorDetail::new(
+            Code::DiskLow,
+            "this node has no disk space for its outbox",
+        ));
+    }
+    if !service
+        .consensus
+        .status()
+        .members
+        .contains_key(&service.facts.id)
+    {
+        return Err(ErrorDetail::new(
+            Code::NotFormed,
+            "this node is not a member of the cluster",
+        ));
+    }
+    Ok(())
+}

@@ -1,0 +1,212 @@
+//! Decides which items a caller may see, redacts them, and logs whom they name.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use banyan_domain::outbox::{Receipt, Tracking, receipt};
+use banyan_domain::policy::{Action, Denial};
+use banyan_domain::{
+    Actor, AreaCode, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, UnitsOn,
+    ViewFault,
+};
+use banyan_outbox::Item;
+use banyan_storage::ReadView;
+use banyan_wire::outbox::item_from_receipt;
+use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
+
+use crate::biometrics::gallery::kept_record;
+use crate::pipeline::access_log::{Access, Logged, Purpose};
+use crate::pipeline::errors;
+use crate::pipeline::redaction::{denied, is_found, judge, show};
+use crate::{CallContext, KnownUnits, Service};
+
+/// Whether an actor may see the items that were taken in for `area`.
+pub(super) fn sees(units: UnitsOn<'_>, actor: &Actor, area: AreaCode) -> bool {
+    match actor.role.area() {
+        Some(own) => own == area || units.is_within(area, own),
+        None => matches!(actor.role, Role::Centre | Role::Operator),
+    }
+}
+
+pub(super) struct Viewer<'a> {
+    service: &'a Service,
+    context: &'a CallContext,
+    view: Arc<ReadView>,
+    units: KnownUnits,
+    day: CalendarDate,
+    persons: BTreeSet<PersonId>,
+    identity_only: Vec<PersonId>,
+}
+
+impl<'a> Viewer<'a> {
+    pub(super) fn new(service: &'a Service, context: &'a CallContext) -> Result<Self, ErrorDetail> {
+        Ok(Self {
+            service,
+            context,
+            view: service.view()?,
+            units: service.units()?,
+            day: CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms())),
+            persons: BTreeSet::new(),
+            identity_only: Vec::new(),
+        })
+    }
+
+    pub(super) fn authorise(&self, officer: &Actor) -> Result<(), ErrorDetail> {
+        let actor = self.context.actor();
+        match officer.role.area() {
+            Some(area) if sees(self.units.list(), actor, area) => Ok(()),
+            _ => Err(denied(actor, Denial::OutsideArea)),
+        }
+    }
+
+    pub(super) fn is_operator(&self) -> bool {
+        self.context.actor().role == Role::Operator
+    }
+
+    pub(super) fn receipt(&self, tracking: Tracking) -> Result<Option<Receipt>, ErrorDetail> {
+        self.read(|view| receipt(view, tracking))
+    }
+
+    /// The receipt, unless it is for another command under the same key.
+    pub(super) fn receipt_of(&self, item: &Item) -> Result<Option<Receipt>, ErrorDetail> {
+        let found = self.receipt(item.tracking())?;
+        Ok(found.filter(|it| it.stored.fingerprint == item.envelope.fingerprint))
+    }
+
+    /// An item of this node's outbox.
+    pub(super) fn item(&mut self, item: &Item) -> Result<v1::OutboxItem, ErrorDetail> {
+        self.authorise(&item.queued.officer)?;
+        let node = self.service.facts.name.clone();
+        if self.is_operator() {
+            return Ok(v1::OutboxItem {
+                node,
+                ..item.to_wire()
+            });
+        }
+        let mut shown = v1::OutboxItem {
+            node,
+            ..item.to_wire_personal()
+        };
+        let mut person = None;
+        if item.state() == OutboxState::Accepted
+            && let Some(receipt) = self.receipt_of(item)?
+        {
+            person = self.read(|view| receipt.person(view))?;
+        }
+        if person.is_none() {
+            person = self.subject(item)?;
+        }
+        self.complete(&mut shown, person);
+        Ok(shown)
+    }
+
+    /// The name under which an item is listed, without logging it.
+    pub(super) fn name(&self, item: &Item) -> Result<String, ErrorDetail> {
+        let subject = self.subject(item)?;
+        Ok(subject.map_or_else(
+            || item.to_wire_personal().person_name,
+            |it| it.data.name.full(),
+        ))
+    }
+
+    /// An item that this node knows only from the replicated state.
+    pub(super) fn decided(
+        &mut self,
+        tracking: Tracking,
+        receipt: &Receipt,
+    ) -> Result<v1::OutboxItem, ErrorDetail> {
+        self.authorise(&receipt.officer)?;
+        let mut shown = self.read(|view| item_from_receipt(view, tracking, receipt))?;
+        let mut nodes = self.service.facts.topology.nodes().iter();
+        let node = nodes.find(|it| it.id().get() == receipt.officer.node().get());
+        shown.node = node.map(|it| it.name().to_owned()).unwrap_or_default();
+        if self.is_operator() {
+            shown.outcome = None;
+        } else {
+            self.complete(&mut shown, self.read(|view| receipt.person(view))?);
+        }
+        Ok(shown)
+    }
+
+    /// Adds the records that a held birth matches, as a search would show them.
+    pub(super) fn add_candidates(
+        &mut self,
+        shown: &mut v1::OutboxItem,
+        receipt: &Receipt,
+    ) -> Result<(), ErrorDetail> {
+        if self.is_operator() || shown.reason() != OutboxReason::ProbableDuplicate {
+            return Ok(());
+        }
+        for person in &receipt.candidates {
+            let record = self.read(|view| kept_record(view, *person))?;
+            let (units, actor) = (self.units.list(), self.context.actor());
+            let candidate = show(units, actor, Action::ReadPerson, &record, self.day)?;
+            self.persons.insert(record.person);
+            if !candidate.withheld.is_empty() {
+                self.identity_only.push(record.person);
+            }
+            shown.candidates.push(candidate);
+        }
+        Ok(())
+    }
+
+    /// Writes one access record for everything that was shown.
+    pub(super) async fn log(
+        self,
+        method: &'static str,
+        purpose: Purpose,
+    ) -> Result<Logged<()>, ErrorDetail> {
+        if self.is_operator() {
+            return Ok(Logged::NOTHING);
+        }
+        let access = Access::new(method, purpose, Vec::from_iter(self.persons))
+            .identity_of(self.identity_only);
+        let as_of = self.service.as_of(&self.view)?;
+        self.service
+            .record_access(self.context, access, &as_of)
+            .await
+    }
+
+    /// The registered person whom a command names, if a look-up would find them.
+    fn subject(&self, item: &Item) -> Result<Option<PersonVersion>, ErrorDetail> {
+        let Some(whose) = item.envelope.command.subject() else {
+            return Ok(None);
+        };
+        let (units, actor) = (self.units.list(), self.context.actor());
+        Ok(self.read(|view| view.get_by(&whose))?.filter(|record| {
+            judge(units, actor, Action::ReadPerson, record, self.day)
+                .is_ok_and(|fields| is_found(&whose, fields))
+        }))
+    }
+
+    /// Adds the person's current name and PIN, and the session token.
+    fn complete(&mut self, shown: &mut v1::OutboxItem, person: Option<PersonVersion>) {
+        if let Some(person) = &person {
+            shown.person_name = person.data.name.full();
+            self.persons.insert(person.person);
+        }
+        let Some(outcome) = &mut shown.outcome else {
+            return;
+        };
+        outcome.token = self.service.token(Position {
+            term: outcome.term,
+            index: outcome.position,
+        });
+        if let Some(v1::outcome::Result::Accepted(made)) = &mut outcome.result
+            && made.person_id != 0
+        {
+            // The replica may not have the child's record yet.
+            self.persons.insert(PersonId(made.person_id));
+            if let Some(pin) = person.and_then(|it| it.pin) {
+                made.pin = pin.as_str().to_owned();
+            }
+        }
+    }
+
+    fn read<T>(
+        &self,
+        read: impl FnOnce(&ReadView) -> Result<T, ViewFault>,
+    ) -> Result<T, ErrorDetail> {
+        read(&self.view).map_err(|fault| errors::view_detail(&self.service.stores.fault(), fault))
+    }
+}
