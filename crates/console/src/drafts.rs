@@ -17,7 +17,7 @@ use maud::{Markup, html};
 
 use crate::counter::moves;
 use crate::{Input, Page, person, ui};
-pub(crate) use outdated::stamp;
+pub(crate) use outdated::{require_current, stamp};
 pub(crate) use redirect::after_post;
 pub(crate) use store::Views;
 use store::{DRAFT_DAYS, DRAFTS_MAX, Stage, View};

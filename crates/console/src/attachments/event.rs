@@ -95,7 +95,7 @@ fn upload_form(page: &Page, event: &str) -> Markup {
             data-bytes-max=(BYTES_MAX) data-too-large=(page.t("cause.attachment.too_large"))
             data-sending=(page.t("scans.sending")) data-done=(page.t("scans.done")) data-failed=(page.t("scans.failed")) {
             h2 { (page.t("scans.attach")) }
-            (page.upgrade_notice())
+            (page.upgrade_notice()) (crate::drafts::stamp(page))
             p.muted { (page.tf("scans.limits", &[&(BYTES_MAX >> 20), &PER_EVENT_MAX])) }
             (field(Field::file("file", "scans.file")))
             (field(Field::text("description", "scans.description").optional().hint("scans.description_hint")))

@@ -18,6 +18,7 @@ function setUpScans(form) {
     if (file.size > Number(form.dataset.bytesMax)) return form.dataset.tooLarge;
     const body = new FormData();
     body.set("script", "1");
+    body.set("incarnation", form.elements.incarnation.value);
     body.set("description", description.value);
     body.set("file", file, "scan");
     const response = await fetch(form.action, { method: "POST", body, redirect: "error" });

@@ -34,6 +34,7 @@ pub(super) async fn upload(
         return Err(Failure::NotFound);
     }
     let (input, mut files) = Input::multipart(parts).await?;
+    crate::drafts::require_current(&page, &input)?;
     let mut content = files.remove("file").unwrap_or_default();
     // The service refuses this size, and a larger file would not fit a message to the leader.
     content.truncate(BYTES_MAX + 1);

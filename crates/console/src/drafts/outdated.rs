@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use maud::{Markup, html};
 
 use super::store::Stage;
-use crate::{Input, Page, ui};
+use crate::{Failure, Input, Page, ui};
 
 const STAMP: &str = "incarnation";
 
@@ -23,6 +23,14 @@ pub(super) fn is_form(values: &Input) -> bool {
 
 pub(super) fn predates_restore(page: &Page, values: &Input) -> bool {
     is_form(values) && values.number::<u64>(STAMP) != page.service().consensus.incarnation()
+}
+
+/// Refuses an outdated form that is not kept as a draft, such as an upload.
+pub(crate) fn require_current(page: &Page, values: &Input) -> Result<(), Failure> {
+    if predates_restore(page, values) {
+        return Err(notice(page, StatusCode::CONFLICT, "draft.restored").into());
+    }
+    Ok(())
 }
 
 /// Whether a form finds its subject by a number that the user did not type.
