@@ -92,6 +92,8 @@ test("reviews and refusals", async (t) => {
     await fill(centre, { reason: "Cùng người", "data.ethnicity": "Tày", "document.number": "Q" });
     await follow(centre, "Continue");
     await shows(centre, /Kinh → Tày[^]*card passes to the record that is kept/);
+    // Only one of the two equal addresses names its district.
+    assert.doesNotMatch(await centre.innerText(".effects"), /records differ/);
     await giveCard(WIFE);
     await follow(centre, "Confirm and save");
     assert.match(await centre.innerText(".irreversible"), /is closed[^]*930003\) is revoked/);

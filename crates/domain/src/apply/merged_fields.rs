@@ -9,7 +9,7 @@ use super::{correction, kin};
 use crate::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
-    PersonData, PersonField, PersonVersion, Rejection, RelationToHead, RelationshipRole,
+    PersonData, PersonField, PersonVersion, Place, Rejection, RelationToHead, RelationshipRole,
     VersionNumber, View, ViewFault,
 };
 
@@ -33,6 +33,17 @@ fn choice(command: &Duplicate, field: PersonField) -> Option<bool> {
         .or(names(&command.keep).then_some(false))
 }
 
+/// Whether two places are equal, apart from what their ward implies and one of them leaves out.
+fn is_same_place(one: &Place, other: &Place) -> bool {
+    let completed = |place: &Place, from: &Place| Place {
+        province: place.province.or(place.ward.and(from.province)),
+        district: place.district.or(place.ward.and(from.district)),
+        country: place.country.filter(|_| place.is_abroad()),
+        ..place.clone()
+    };
+    completed(one, other) == completed(other, one)
+}
+
 /// Whether two values can both be true.
 fn agree(one: FieldValue<'_>, other: FieldValue<'_>) -> bool {
     fn fits<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
@@ -46,6 +57,7 @@ fn agree(one: FieldValue<'_>, other: FieldValue<'_>) -> bool {
             fits(one.mobile.as_ref(), other.mobile.as_ref())
                 && fits(one.email.as_ref(), other.email.as_ref())
         }
+        (FieldValue::Place(one), FieldValue::Place(other)) if is_same_place(one, other) => true,
         // The names have been compared, and may differ only in spelling.
         (FieldValue::Name(_), _) => true,
         _ => one.is_empty() || other.is_empty() || one == other,
@@ -99,8 +111,8 @@ fn is_taken(field: PersonField, kept: &PersonVersion, closed: &PersonVersion) ->
             Some(_) => 2,
             None => u8::from(!person.data.permanent_residence.is_empty()),
         };
-        let adds_household =
-            ours.permanent_residence == theirs.permanent_residence && adds(PersonField::Household);
+        let adds_household = is_same_place(&ours.permanent_residence, &theirs.permanent_residence)
+            && adds(PersonField::Household);
         let keeps_address = closed.household().is_none() && rank(kept) > 0;
         return rank(closed) > rank(kept) && !keeps_address || rank(kept) < 2 && adds_household;
     }
