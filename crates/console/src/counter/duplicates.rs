@@ -109,7 +109,8 @@ async fn cards(page: &Page, holder: &v1::PersonVersion) -> Result<Markup, Failur
             div {
                 span.tag.good[state == CardState::Active.as_str_name()] { (page.t(state)) } " "
                 (page.tf("comparison.card", &[&card.card])) " "
-                (person::period(page, card.issued.as_ref(), card.expires.as_ref()))
+                @let is_current = matches!(card.state(), CardState::Active | CardState::Held);
+                (person::period(page, card.issued.as_ref(), card.expires.as_ref().filter(|_| is_current)))
             }
         }
     })

@@ -200,6 +200,7 @@ test("a card and its holder", async (t) => {
     await inspectBoth(holder, "portal-card-imported");
     await centre.goto("/console/cards/2");
     await showsSoon(centre, /Hold not released/);
+    assert.doesNotMatch(await centre.innerText("main"), /Valid until/);
     await inspectBoth(centre, "card-imported");
     await follow(centre, await centre.innerText("a[href$='steps/release']"));
     await save(centre, { document: "QD-9" });

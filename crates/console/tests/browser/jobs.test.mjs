@@ -53,6 +53,7 @@ test("the counter's less frequent jobs", async (t) => {
     await inspect(page, job);
     await follow(page, "Continue");
     await shows(page, /Check your answers/);
+    if (job === "short-stay") await shows(page, /after the legal deadline/);
     if (["void", "part", "short-stay"].includes(job)) await inspectBoth(page, `${job}-review`);
     await follow(page, "Confirm and save");
     const result = await page.innerText(".panel");
