@@ -89,6 +89,13 @@ test("an office's papers", async (t) => {
     await inspect(page, "scan-view");
     const source = await page.getAttribute("#scan img", "src");
 
+    // As if the page had been opened before a restore.
+    await page.locator("#attach [name=incarnation]").evaluate((it) => (it.value = "99"));
+    await page.setInputFiles("#attach [type=file]", [file("form.pdf", pdf)]);
+    await page.click("#attach .actions button");
+    await page.getByText("This form must be started again").waitFor();
+    await page.reload();
+
     await follow(page, "Withdraw");
     await look(page, "scan-withdraw");
     await save(page, { reason: "Nhầm hồ sơ" });
