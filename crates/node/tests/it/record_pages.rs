@@ -94,7 +94,7 @@ fn a_history_names_the_spouse_and_marks_events_of_relatives() {
 #[test]
 fn an_office_keeps_its_scans_when_the_person_moves_away() {
     let (config, _stores) = image_store();
-    let api = Api::start(1, &config);
+    let api = Api::start(3, &config);
     let pin = man(&api);
     let file = json!({"pin": pin, "content": token(&generated(1)[13].content)});
     let stored = api.ok(WARD, "/attachments/put", &file);
@@ -164,5 +164,10 @@ fn the_post_routes_of_release_0_2_still_answer() {
     let tasks = post(&api, WARD, "tasks", "");
     assert!(matches!(&tasks[9..12], "200" | "303"), "{tasks}");
     // Only a citizen has a confirmation, but a missing route would answer 405.
-    assert_eq!(&post(&api, WARD, "me/confirmation", "")[9..12], "403");
+    let redirect = post(&api, WARD, "me/confirmation", "");
+    let path = redirect
+        .lines()
+        .find_map(|it| it.strip_prefix("location: "));
+    let refusal = api.raw(0, WARD, &format!("GET {}", path.unwrap()), "", "");
+    assert_eq!(&refusal[9..12], "403");
 }
