@@ -351,6 +351,34 @@ fn a_write_whose_outcome_was_unknown_cannot_be_withdrawn_once_it_is_queued() {
     );
 }
 
+#[test]
+fn an_accepted_item_that_the_registry_lacks_shows_no_pin_and_returns_to_review() {
+    let mut api = Api::start(4, "");
+    set_cut(&api, true);
+    let item = queue(&api, "register_birth", birth("An", &vinh()));
+    // What a restore to an earlier time leaves behind.
+    let store = api.cluster.nodes[LEARNER]
+        .as_ref()
+        .unwrap()
+        .stores()
+        .outbox();
+    let mut stored = store.get(1).unwrap().unwrap();
+    let lost = v1::Accepted {
+        pin: "040226000001".into(),
+        ..Default::default()
+    };
+    stored.outcome.get_or_insert_default().result = Some(v1::outcome::Result::Accepted(lost));
+    stored.set_state(OutboxState::Accepted);
+    store.write(&[stored], &[]).unwrap();
+    api.cluster.stop(LEARNER);
+    api.cluster.restart(LEARNER);
+    assert!(reaches(&api, &item, "waiting")["accepted"].is_null());
+    set_cut(&api, false);
+    assert_eq!(reaches(&api, &item, "needs_review")["reason"], "undone");
+    at_office(&api, WARD, "/outbox/retry", &item);
+    reaches(&api, &item, "accepted");
+}
+
 fn registrar(principal: &str, area: &str) -> Actor {
     Actor {
         principal: Principal::new(principal).unwrap(),
@@ -453,6 +481,12 @@ fn a_node_vouches_only_for_its_own_registrars_in_good_standing() {
             Refused,
         ),
         (VouchedItem::default(), Refused),
+        (
+            vouched(92, ours("tinh"), &own, &people::birth(92, NGHE_AN), |it| {
+                it.intake.0 -= 367 * 86_400_000
+            }),
+            Refused,
+        ),
         (born(ours("mat"), &revoked, NGHE_AN), OfficerSuspended),
         (born(ours("moved"), "", NGHE_AN), OfficerSuspended),
         (born(ours("token"), "", NGHE_AN), Accepted),

@@ -83,6 +83,14 @@ impl Drain {
             .results
             .iter()
             .any(|it| it.reason() == OutboxReason::Quota);
+        // An item that the leader refuses now may have been accepted under a lost reply.
+        if reply
+            .results
+            .iter()
+            .any(|it| it.reason() == OutboxReason::Refused)
+        {
+            self.compared = None;
+        }
         let decided = queue::with(service, move |it| it.settle(batch, reply, now)).await?;
         self.batch_items = match &error {
             Some(it) if it.outcome_unknown => limit.div_ceil(2),

@@ -62,7 +62,12 @@ pub(crate) fn state_of(
     tracking: Tracking,
 ) -> Result<Option<v1::OutboxState>, ErrorDetail> {
     if let Some(item) = queue::get_blocking(service, tracking)? {
-        return Ok(Some(item.state()));
+        let in_doubt = service.read_local(|view| viewer::may_be_undone(service, view, &item))?;
+        return Ok(Some(if in_doubt {
+            v1::OutboxState::Waiting
+        } else {
+            item.state()
+        }));
     }
     let outcome = service.read_local(|view| {
         receipt(view, tracking)?

@@ -7,10 +7,9 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{AreaCode, Role, ValueFault, fold};
 use banyan_outbox::{Item, Refusal};
 use banyan_wire::errors::Code;
-use banyan_wire::token::Token;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
 
-use super::viewer::{Viewer, sees};
+use super::viewer::{Viewer, decided_at, sees};
 use super::{queue, require_enabled};
 use crate::pipeline::access_log::{Logged, Purpose};
 use crate::pipeline::consistency::barrier_detail;
@@ -168,17 +167,9 @@ pub(super) async fn find(
         return Ok(None);
     };
     Viewer::new(service, context)?.authorise(&item.queued.officer)?;
-    let token = item
-        .stored
-        .outcome
-        .as_ref()
-        .and_then(|it| Token::decode(&it.token).ok());
-    if let Some(token) = token.filter(|it| it.incarnation == service.consensus.incarnation()) {
+    if let Some(index) = decided_at(service, &item) {
         let within = REPLICA_WAIT.min(context.remaining() / 2);
-        let applied = service
-            .consensus
-            .applied(token.position.index, within)
-            .await;
+        let applied = service.consensus.applied(index, within).await;
         if item.stored.reason() == OutboxReason::ProbableDuplicate {
             applied.map_err(|error| barrier_detail(&error))?;
         }

@@ -18,6 +18,7 @@ pub(crate) async fn retry_outbox_item(
     request: &v1::RetryOutboxItemRequest,
 ) -> Result<Logged<v1::RetryOutboxItemResponse>, ErrorDetail> {
     let (item, reviewer) = begin(service, context, &request.tracking).await?;
+    require_officer(service, context.actor())?;
     let receipt = Viewer::new(service, context)?.receipt_of(&item)?;
     let dismissed = request
         .not_duplicate
@@ -39,13 +40,17 @@ pub(crate) async fn withdraw_outbox_item(
     let reason = Reason::new(&request.reason)
         .map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("reason")]))?;
     let (item, reviewer) = begin(service, context, &request.tracking).await?;
+    // A reform can move a ward to another province. Its office must still be able to close the item.
+    if item.stored.reason() != v1::OutboxReason::Refused {
+        require_officer(service, context.actor())?;
+    }
     let tracking = item.tracking();
     let item = queue::change(service, move |it| it.withdraw(tracking, reviewer, &reason)).await?;
     let response = |item| v1::WithdrawOutboxItemResponse { item };
     finish(service, context, "WithdrawOutboxItem", &item, response).await
 }
 
-/// The node will vouch for the reviewer, so that must be one of its registrars.
+/// The node will vouch for the reviewer, so that must be a registrar.
 async fn begin(
     service: &Service,
     context: &CallContext,
@@ -56,7 +61,6 @@ async fn begin(
         return Err(denied(&actor, Denial::Role));
     }
     let item = find(service, context, parse_tracking(tracking)?).await?;
-    require_officer(service, &actor)?;
     let (now, random) = (Timestamp(service.clock.now_ms()), service.scan_id().0);
     let reviewer = Reviewer {
         actor,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use banyan_domain::outbox::{Receipt, Tracking, receipt};
-use banyan_domain::policy::{Action, Denial};
+use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, UnitsOn,
     ViewFault,
@@ -12,6 +12,7 @@ use banyan_domain::{
 use banyan_outbox::Item;
 use banyan_storage::ReadView;
 use banyan_wire::outbox::item_from_receipt;
+use banyan_wire::token::Token;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
 
 use crate::biometrics::gallery::kept_record;
@@ -26,6 +27,27 @@ pub(super) fn sees(units: UnitsOn<'_>, actor: &Actor, area: AreaCode) -> bool {
         Some(own) => own == area || units.is_within(area, own),
         None => matches!(actor.role, Role::Centre | Role::Operator),
     }
+}
+
+/// Whether an accepted item lacks its receipt for a reason other than lag, such as a restore. It is
+/// shown as waiting until the job has compared it with the leader's state.
+pub(super) fn may_be_undone(
+    service: &Service,
+    view: &ReadView,
+    item: &Item,
+) -> Result<bool, ViewFault> {
+    if item.state() != OutboxState::Accepted
+        || receipt(view, item.tracking())?.is_some_and(|it| it.is_accepted())
+    {
+        return Ok(false);
+    }
+    Ok(decided_at(service, item).is_none() || service.consensus.staleness().is_none())
+}
+
+/// The log index of an item's outcome, if it belongs to this incarnation of the cluster.
+pub(super) fn decided_at(service: &Service, item: &Item) -> Option<u64> {
+    let token = Token::decode(&item.stored.outcome.as_ref()?.token).ok()?;
+    (token.incarnation == service.consensus.incarnation()).then_some(token.position.index)
 }
 
 pub(super) struct Viewer<'a> {
@@ -76,19 +98,20 @@ impl<'a> Viewer<'a> {
     /// An item of this node's outbox.
     pub(super) fn item(&mut self, item: &Item) -> Result<v1::OutboxItem, ErrorDetail> {
         self.authorise(&item.queued.officer)?;
-        let node = self.service.facts.name.clone();
-        if self.is_operator() {
-            return Ok(v1::OutboxItem {
-                node,
-                ..item.to_wire()
-            });
-        }
-        let mut shown = v1::OutboxItem {
-            node,
-            ..item.to_wire_personal()
+        let mut shown = match self.is_operator() {
+            true => item.to_wire(),
+            false => item.to_wire_personal(),
         };
+        shown.node.clone_from(&self.service.facts.name);
+        if self.read(|view| may_be_undone(self.service, view, item))? {
+            shown.set_state(OutboxState::Waiting);
+            (shown.outcome, shown.settled_ms, shown.maybe_sent) = (None, 0, true);
+        }
+        if self.is_operator() {
+            return Ok(shown);
+        }
         let mut person = None;
-        if item.state() == OutboxState::Accepted
+        if shown.state() == OutboxState::Accepted
             && let Some(receipt) = self.receipt_of(item)?
         {
             person = self.read(|view| receipt.person(view))?;
@@ -183,7 +206,11 @@ impl<'a> Viewer<'a> {
     fn complete(&mut self, shown: &mut v1::OutboxItem, person: Option<PersonVersion>) {
         if let Some(person) = &person {
             shown.person_name = person.data.name.full();
-            self.persons.insert(person.person);
+            let (units, actor) = (self.units.list(), self.context.actor());
+            let fields = judge(units, actor, Action::ReadPerson, person, self.day);
+            if self.persons.insert(person.person) && fields != Ok(Fields::All) {
+                self.identity_only.push(person.person);
+            }
         }
         let Some(outcome) = &mut shown.outcome else {
             return;

@@ -35,6 +35,8 @@ use crate::{Authenticated, CallContext, Deadline, KnownUnits, Service};
 
 /// The longest time for one batch.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
+/// How far back a node may date an intake, or the showing of a certificate.
+const CLAIM_AGE_MAX_MS: i64 = 366 * 86_400_000;
 
 /// Identifies a certificate chain that was shown at a time, in seconds since 1970, by the current
 /// CAs and revocation lists.
@@ -305,17 +307,27 @@ impl Batch<'_> {
             .certificate_check
             .as_ref()
             .ok_or_else(missing)?;
-        Ok(match check(&item.certificate, item.shown_ms / 1_000) {
+        let shown_ms = item.shown_ms.max(self.earliest_claim());
+        Ok(match check(&item.certificate, shown_ms / 1_000) {
             Ok(it) if it.principal == actor.principal && it.role == actor.role => Standing::Active,
             Ok(_) => Standing::Unproven,
             Err(error) => Standing::Suspended(error),
         })
     }
 
+    fn earliest_claim(&self) -> i64 {
+        self.service.clock.now_ms() - CLAIM_AGE_MAX_MS
+    }
+
     /// Applies the policy by the units of today or of the day of the intake.
     fn denial(&self, envelope: &Envelope) -> Option<ErrorDetail> {
+        let intake = envelope.command.queued()?.intake;
+        if intake.get() < self.earliest_claim() {
+            let text = "the item was taken in more than a year ago; withdraw it and enter it again";
+            return Some(ErrorDetail::new(Code::NotQueueable, text).because("outbox.too_old", &[]));
+        }
         let today = self.units.list();
-        let then = today.of_day(CalendarDate::in_viet_nam(envelope.command.queued()?.intake));
+        let then = today.of_day(CalendarDate::in_viet_nam(intake));
         authorise([today, then], envelope.clone())
             .err()
             .map(ErrorDetail::denied)
