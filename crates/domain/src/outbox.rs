@@ -39,6 +39,8 @@ pub struct Queued {
     pub key: IdempotencyKey,
     /// When it was taken in, as its node claims.
     pub intake: Timestamp,
+    /// The time of the last decision in the replica against which it was checked.
+    pub replica_time: Timestamp,
     /// 1, plus one for each retry.
     pub attempt: u32,
     /// Why it must not be executed.
@@ -48,7 +50,7 @@ pub struct Queued {
 }
 
 impl Queued {
-    /// The first attempt for a client's request.
+    /// The first attempt for a client's request, checked against an up-to-date replica.
     #[must_use]
     pub fn first(envelope: &Envelope, intake: Timestamp) -> Self {
         Self {
@@ -56,6 +58,7 @@ impl Queued {
             officer: envelope.actor.clone(),
             key: envelope.key,
             intake,
+            replica_time: intake,
             attempt: 1,
             hold: None,
             seen: Vec::new(),
@@ -124,7 +127,7 @@ pub struct Receipt {
     pub office: Office,
     /// When it was taken in.
     pub intake: Timestamp,
-    /// The attempt that was decided.
+    /// The attempt that was decided; 0 for a direct request.
     pub attempt: u32,
     /// Who retried or withdrew it.
     pub reviewed_by: Option<Principal>,
@@ -180,8 +183,11 @@ impl Receipt {
 /// # Errors
 /// The state cannot be read.
 pub fn receipt(view: &impl View, tracking: Tracking) -> Result<Option<Receipt>, ViewFault> {
-    let value = view.directory_value(&DirectoryKey::Receipt(tracking))?;
-    Ok(match value {
+    read(view, &DirectoryKey::Receipt(tracking))
+}
+
+pub(crate) fn read(view: &impl View, key: &DirectoryKey) -> Result<Option<Receipt>, ViewFault> {
+    Ok(match view.directory_value(key)? {
         Some(DirectoryValue::Receipt(receipt)) => Some(*receipt),
         _ => None,
     })

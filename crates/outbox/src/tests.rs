@@ -125,6 +125,7 @@ impl World {
             certificate: Bytes::new(),
             now: self.now,
             seen: Vec::new(),
+            replica_time: Default::default(),
             maybe_sent: false,
         })
     }

@@ -13,8 +13,8 @@ use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
 use crate::policy::Denial;
 use crate::{
     Accepted, Command, CommandName, FeatureLevel, IdempotencyKey, KeyValidity, MadeVersion,
-    Mutation, Outcome, PersonId, PersonVersion, Principal, Rejection, StoredOutcome, Transition,
-    Verdict, View, ViewFault,
+    Mutation, Outcome, PersonId, PersonVersion, Principal, Rejection, Role, StoredOutcome,
+    Transition, Verdict, View, ViewFault,
 };
 
 const WITHDRAWN: Rejection = Rejection::Held {
@@ -28,6 +28,8 @@ const DUPLICATE: Rejection = Rejection::Held {
 pub(super) struct Tracked {
     tracking: Tracking,
     receipt: Option<Receipt>,
+    /// For a queued command without a receipt, the accepted direct request under its key.
+    direct: Option<Receipt>,
 }
 
 impl Tracked {
@@ -41,7 +43,16 @@ impl Tracked {
             None => return Ok(None),
         };
         let receipt = outbox::receipt(work.view, tracking)?;
-        Ok(Some(Self { tracking, receipt }))
+        let direct = match (&receipt, work.queued()) {
+            (None, Some(_)) => outbox::read(work.view, &DirectoryKey::DirectOutcome(tracking))?,
+            _ => None,
+        };
+        let direct = direct.filter(|it| it.stored.fingerprint == sent.fingerprint);
+        Ok(Some(Self {
+            tracking,
+            receipt,
+            direct,
+        }))
     }
 
     /// The answer, if the request must not be executed whatever its key says.
@@ -78,45 +89,47 @@ impl Tracked {
         if !is_new || self.binding_receipt(work).is_some() {
             return Ok(());
         }
-        let stored = StoredOutcome {
-            fingerprint: work.sent.fingerprint,
-            verdict: verdict(work, outcome, false)?,
+        let (sent, queued) = (work.sent, work.queued());
+        let receipt = Receipt {
+            kind: sent.command.name(),
+            officer: queued.map_or(&sent.actor, |it| &it.officer).clone(),
+            office: sent.head.office.clone(),
+            intake: work.received(),
+            attempt: queued.map_or(0, |it| it.attempt),
+            reviewed_by: queued
+                .is_some_and(is_reviewed)
+                .then(|| sent.actor.principal.clone()),
+            candidates: match (queued, &outcome.result) {
+                (Some(queued), Err(DUPLICATE)) => unseen_duplicates(work, queued)?,
+                _ => Vec::new(),
+            },
+            stored: StoredOutcome {
+                fingerprint: sent.fingerprint,
+                verdict: verdict(work, outcome, false)?,
+            },
         };
-        let (key, value) = match work.queued() {
-            None => (
-                DirectoryKey::DirectOutcome(self.tracking),
-                DirectoryValue::Outcome(Box::new(stored)),
-            ),
-            Some(queued) => (
-                DirectoryKey::Receipt(self.tracking),
-                DirectoryValue::Receipt(Box::new(Receipt {
-                    kind: queued.command.name(),
-                    officer: queued.officer.clone(),
-                    office: work.sent.head.office.clone(),
-                    intake: work.received(),
-                    attempt: queued.attempt,
-                    reviewed_by: is_reviewed(queued).then(|| work.sent.actor.principal.clone()),
-                    candidates: match outcome.result {
-                        Err(DUPLICATE) => unseen_duplicates(work, queued)?,
-                        _ => Vec::new(),
-                    },
-                    stored,
-                })),
-            ),
+        let key = match queued {
+            Some(_) => DirectoryKey::Receipt(self.tracking),
+            None => DirectoryKey::DirectOutcome(self.tracking),
         };
+        let value = DirectoryValue::Receipt(Box::new(receipt));
         mutations.insert(0, Mutation::SetDirectory(key, Some(value)));
         Ok(())
     }
 
     /// The receipt, unless this request is a retry or withdrawal that supersedes it.
     fn binding_receipt<V: View>(&self, work: &Work<'_, V>) -> Option<&Receipt> {
-        let receipt = self.receipt.as_ref()?;
+        let Some(receipt) = &self.receipt else {
+            return self
+                .direct
+                .as_ref()
+                .filter(|it| mismatch(work, it).is_some());
+        };
         let is_open = receipt.rejection().is_some_and(|it| *it != WITHDRAWN);
         let is_later =
             |it: &Queued| it.attempt > receipt.attempt || it.hold == Some(Hold::Withdrawn);
-        let is_superseded = is_open
-            && work.queued().is_some_and(is_later)
-            && receipt.stored.fingerprint == work.sent.fingerprint;
+        let is_superseded =
+            is_open && work.queued().is_some_and(is_later) && mismatch(work, receipt).is_none();
         (!is_superseded).then_some(receipt)
     }
 
@@ -126,10 +139,9 @@ impl Tracked {
         work: &Work<'_, V>,
         queued: &Queued,
     ) -> Result<Option<Outcome>, ViewFault> {
-        let key = DirectoryKey::DirectOutcome(self.tracking);
-        let stored = match work.view.directory_value(&key)? {
-            Some(DirectoryValue::Outcome(stored)) => Some(*stored),
-            _ => stored_under(work, &queued.officer.principal, queued.key)?,
+        let stored = match &self.direct {
+            Some(direct) => Some(direct.stored.clone()),
+            None => stored_under(work, &queued.officer.principal, queued.key)?,
         };
         stored
             .filter(|it| it.fingerprint == work.sent.fingerprint)
@@ -142,15 +154,26 @@ fn is_reviewed(queued: &Queued) -> bool {
     queued.attempt > 1 || queued.hold == Some(Hold::Withdrawn)
 }
 
+/// Why a request may neither read nor replace a receipt. Keys and fingerprints are in the log, so
+/// knowing them does not entitle a node to decide another province's item.
+fn mismatch<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Option<Rejection> {
+    let (sent, role) = (work.sent, receipt.officer.role);
+    if receipt.stored.fingerprint != sent.fingerprint || receipt.kind != sent.command.name() {
+        return Some(Rejection::IdempotencyKeyReused);
+    }
+    let province = |role: Role| role.area().map(|it| work.units.province_around(it));
+    let is_own = match work.queued() {
+        Some(queued) => province(queued.officer.role) == province(role),
+        None => sent.actor.role == role,
+    };
+    let denial = Denial::OutsideArea;
+    (!is_own).then_some(Rejection::NotAllowed { denial })
+}
+
 /// Answers from a receipt. `None` leaves a direct request to the outcome under its own key.
 fn answer<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Result<Option<Known>, ViewFault> {
     let (sent, is_direct) = (work.sent, work.queued().is_none());
-    let refusal = if receipt.stored.fingerprint != sent.fingerprint {
-        Rejection::IdempotencyKeyReused
-    } else if is_direct && sent.actor.role != receipt.officer.role {
-        let denial = Denial::Role;
-        Rejection::NotAllowed { denial }
-    } else {
+    let Some(refusal) = mismatch(work, receipt) else {
         return Ok(Some(Known::Decided(receipt.outcome(work.view)?)));
     };
     let is_replay = is_direct && stored_under(work, &sent.actor.principal, sent.key)?.is_some();
@@ -250,9 +273,11 @@ pub(super) fn check_conflicts<V: View>(
         }) => position.index,
         _ => 0,
     };
-    // Earlier items of the same queue were received earlier, so they never conflict.
+    // The office knew its replica, and what its own node had taken in before.
     let is_unseen = |it: &PersonVersion| {
-        it.received() > work.received() && it.provenance.position.index > reviewed
+        let from = &it.provenance;
+        let is_own = from.actor.node() == queued.officer.node() && it.received() <= work.received();
+        from.time > queued.replica_time && from.position.index > reviewed && !is_own
     };
     let conflicts = history(work.view, current.person)?
         .windows(2)

@@ -48,7 +48,7 @@ pub enum DirectoryKey {
     Import(PersonId, Option<crate::AreaCode>),
     /// The receipt of a queued command.
     Receipt(Tracking),
-    /// The outcome of a queueable command that was accepted directly. It outlives the key.
+    /// The receipt of a queueable command that was accepted directly. It outlives the key.
     DirectOutcome(Tracking),
 }
 
@@ -81,8 +81,6 @@ pub enum DirectoryValue {
     Attachments(Vec<AttachmentId>),
     /// The receipt of a queued command.
     Receipt(Box<Receipt>),
-    /// An outcome.
-    Outcome(Box<crate::StoredOutcome>),
 }
 
 /// Typed reads of the directory. Each fails only if the state cannot be read.

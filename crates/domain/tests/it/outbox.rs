@@ -440,6 +440,40 @@ fn a_death_that_was_annulled_after_intake_needs_review() {
 }
 
 #[test]
+fn a_change_between_the_cut_and_the_intake_needs_review() {
+    for (replica_days, is_accepted) in [(0, false), (1, true)] {
+        let mut it = Registry::new();
+        let mut elsewhere = it.stay(2, "79", None);
+        elsewhere.actor.admitted_by.0 += 1;
+        it.now.0 += DAY;
+        it.accepts(&elsewhere);
+        it.now.0 += DAY;
+        let sent = queued_with(&it.stay(1, "01", None), |it| {
+            it.intake.0 += 2 * DAY;
+            it.replica_time.0 += replica_days * DAY;
+        });
+        assert_eq!(it.send(&sent).result.is_ok(), is_accepted);
+    }
+}
+
+#[test]
+fn another_province_cannot_decide_an_item() {
+    let own = birth(1, "40", "Lê Thị Thúy");
+    let mut foreign = birth(1, "01", "Lê Thị Mai");
+    foreign.actor.principal = own.actor.principal.clone();
+    for first in [&held(&own, Hold::OfficerSuspended), &own] {
+        let mut it = Registry::new();
+        it.send(first);
+        let before = it.receipt(&own);
+        for sent in [held(&foreign, Hold::Withdrawn), it.retry(&foreign, 2, &[])] {
+            assert!(matches!(it.rejects(&sent), Rejection::NotAllowed { .. }));
+        }
+        assert_eq!(it.receipt(&own), before);
+        it.accepts(&it.retry(&own, 2, &[]));
+    }
+}
+
+#[test]
 fn queuing_grants_nothing() {
     let mut it = Registry::new();
     let elsewhere = Envelope {

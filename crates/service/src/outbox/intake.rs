@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banyan_domain::outbox::{Queued, Tracking};
-use banyan_domain::{Command, Envelope, Position, Timestamp};
+use banyan_domain::{Command, Envelope, Position, Timestamp, View as _};
 use banyan_outbox::{Intake, Refusal};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
@@ -117,6 +117,7 @@ async fn check_and_store(
         _ => envelope.clone(),
     };
     let checked = authorise_at_key(service.units()?.list(), checked)?;
+    let replica_time = service.read_local(|view| view.counters())?.last_time;
     let view = service.view()?;
     let (judged, as_of) = (
         judge(service, &view, checked.get(), true)?,
@@ -151,6 +152,7 @@ async fn check_and_store(
         certificate: context.caller.chain(),
         now: Timestamp(outcome.time_ms),
         seen: judged.duplicates,
+        replica_time,
         maybe_sent: in_doubt,
     };
     let mut viewer = Viewer::new(service, context)?;

@@ -38,7 +38,6 @@ pub fn encode_directory_value(value: &DirectoryValue) -> Vec<u8> {
         DirectoryValue::Attachments(ids) => attachments::encode_ids(ids),
         DirectoryValue::Move(it) => moves::to_stored(it).encode_to_vec(),
         DirectoryValue::Receipt(it) => super::receipt::encode_receipt(it),
-        DirectoryValue::Outcome(it) => super::encode_outcome(it),
         DirectoryValue::Reserved => Vec::new(),
         DirectoryValue::Number(number) => number.encode_to_vec(),
         DirectoryValue::Approvals(all) => {
@@ -81,12 +80,9 @@ pub fn decode_directory_value(
         DirectoryKey::Attachments(_) => {
             attachments::decode_ids(bytes).map(DirectoryValue::Attachments)
         }
-        DirectoryKey::Receipt(_) => super::decode_receipt(bytes)
+        DirectoryKey::Receipt(_) | DirectoryKey::DirectOutcome(_) => super::decode_receipt(bytes)
             .map(Box::new)
             .map(DirectoryValue::Receipt),
-        DirectoryKey::DirectOutcome(_) => super::decode_outcome(bytes)
-            .map(Box::new)
-            .map(DirectoryValue::Outcome),
         DirectoryKey::Alias(_) => drafts::decode_alias(bytes),
         DirectoryKey::Reserved(_) => Ok(DirectoryValue::Reserved),
         DirectoryKey::Move(_) => decode("move request", bytes, moves::from_stored)

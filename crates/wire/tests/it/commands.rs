@@ -38,7 +38,8 @@ proptest! {
         first in envelope(), retry in envelope(), intake: i64, attempt: u32, seen: u64, hold in 0..5,
     ) {
         let (hold, seen) = (Hold::from_code(hold), vec![PersonId(seen)]);
-        let queued = Queued { attempt, hold, seen, ..Queued::first(&first, Timestamp(intake)) };
+        let mut queued = Queued { attempt, hold, seen, ..Queued::first(&first, Timestamp(intake)) };
+        queued.replica_time.0 /= 2;
         let sent = queued.wrap(retry);
         let message = envelope_to_wire(&sent);
         prop_assert_eq!(envelope_from_wire(&message).unwrap(), sent);

@@ -127,6 +127,7 @@ impl Process<'_> {
             certificate: Bytes::new(),
             now: self.node.clock.now(),
             seen: Vec::new(),
+            replica_time: Default::default(),
             maybe_sent,
         })?;
         let mut ledger = lock(&self.office.ledger);

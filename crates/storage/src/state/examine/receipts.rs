@@ -1,7 +1,7 @@
 //! Integrity of receipts and direct outcomes: an accepted one leads to the effect that it reports.
 
 use banyan_domain::{CommandName, Verdict, View as _, ViewFault};
-use banyan_wire::record::{decode_outcome, decode_receipt};
+use banyan_wire::record::decode_receipt;
 
 use super::{Invariant, Run};
 use crate::state::records::Records;
@@ -12,14 +12,9 @@ use crate::state::view::{StateView, fault};
 impl<S: Records> StateView<S> {
     pub(super) fn examine_receipts(&self, run: &mut Run<'_>) -> Result<(), ViewFault> {
         let visit = |key: &[u8], value: &[u8]| {
-            let (kind, stored) = if key.starts_with(&[RECEIPT]) {
-                let receipt = decode_receipt(value).map_err(fault)?;
-                (Some(receipt.kind), receipt.stored)
-            } else {
-                (None, decode_outcome(value).map_err(fault)?)
-            };
-            let fits = |made: CommandName| made.is_queueable() && kind.is_none_or(|it| it == made);
-            let is_sound = match stored.verdict {
+            let receipt = decode_receipt(value).map_err(fault)?;
+            let fits = |made: CommandName| made.is_queueable() && made == receipt.kind;
+            let is_sound = match receipt.stored.verdict {
                 Verdict::Accepted {
                     person, version, ..
                 } => self
@@ -29,7 +24,7 @@ impl<S: Records> StateView<S> {
                     fits(CommandName::NotifyStay)
                         && self.short_stay(made.person, made.stay)?.is_some()
                 }
-                Verdict::Rejected { .. } => kind.is_some(),
+                Verdict::Rejected { .. } => key.starts_with(&[RECEIPT]),
                 _ => false,
             };
             if !is_sound {

@@ -22,7 +22,7 @@
 //! | 0xc1 | person 8 | the ids of its scans |
 //! | 0xc2 | an import's first person 8, inverted; the importer's area | the import's id |
 //! | 0xc3 | tracking number 10 | `StoredReceipt` |
-//! | 0xc4 | tracking number 10 | the outcome of a queueable command that was accepted directly |
+//! | 0xc4 | tracking number 10 | the same, for a queueable command that was accepted directly |
 
 use banyan_domain::directory::DirectoryKey;
 use banyan_domain::moves::MoveList;
