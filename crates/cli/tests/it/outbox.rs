@@ -114,6 +114,12 @@ async fn queued_writes_are_listed_reviewed_and_settled() {
         .unwrap();
     let again = line + hint.split("...").next().unwrap();
     assert_eq!(queue(desk, &again), queue(desk, &again));
+
+    let key = uuid::Uuid::from_bytes(*new_key().as_bytes());
+    let line = format!("{} --key {key}", birth("Mai Thị Thu", 7, 7));
+    let tracking = queue(desk, &line);
+    office(desk, &format!("outbox withdraw {tracking} --reason x"), 0);
+    office(desk, &format!("{line} --queue"), 2).next_after("BNY-0126");
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }

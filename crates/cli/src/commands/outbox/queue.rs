@@ -111,8 +111,12 @@ async fn report(
 ) -> Result<Exit, Failure> {
     let v1::OutboxItem { tracking, node, .. } = item;
     let state = record::outbox::state(item);
+    let headline = match item.state() {
+        v1::OutboxState::NeedsReview => "It is NOT registered: retry or withdraw it",
+        _ => "It is NOT registered yet",
+    };
     let mut text = format!(
-        "Queued at {node}. It is NOT registered yet.\n\
+        "Queued at {node}. {headline}.\n\
          tracking  {tracking}\nstate     {state}\nkey       {key}"
     );
     let mut shape = json!(Queued::of(item, key).map_err(|it| Failure::refused(&it))?);
