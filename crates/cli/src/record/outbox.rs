@@ -97,7 +97,7 @@ pub(crate) fn state(item: &v1::OutboxItem) -> String {
         OutboxReason::OfficerSuspended => "the officer is no longer authorised",
         OutboxReason::KeyExpired => "its key has expired",
         OutboxReason::ProbableDuplicate => "probable duplicate",
-        OutboxReason::Refused => "refused by the centre",
+        OutboxReason::Refused => "could not be processed",
         OutboxReason::Undone => "discarded by a restore or recovery",
         OutboxReason::Quota => "the daily quota is used up",
         OutboxReason::Unspecified if item.maybe_sent && item.state() == OutboxState::Waiting => {
