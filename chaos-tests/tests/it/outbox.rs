@@ -10,7 +10,7 @@ use banyan_drill::load::outbox::{Office, Paper};
 use banyan_wire::v1::{self, OutboxReason, OutboxState, command::Kind};
 use futures::{StreamExt as _, stream};
 
-use scene::{LEADER, NEIGHBOUR, PROVINCE, Scene, birth};
+use scene::{LEADER, NEIGHBOUR, PROVINCE, Scene, UNTIL_HEALED, birth};
 
 const DAY_SECONDS: i64 = 86_400;
 
@@ -117,7 +117,11 @@ async fn the_same_birth_in_two_provinces_gets_one_pin_until_an_officer_decides()
     let ours = scene.office.queue_all((0..3).map(birth)).await.unwrap();
     let theirs = neighbour.queue_all((0..2).map(in_other_province)).await;
     let only_ours = [PROVINCE.to_owned()];
-    scene.cluster.cut_off(&only_ours, WITHIN).await.unwrap();
+    scene
+        .cluster
+        .cut_off(&only_ours, UNTIL_HEALED)
+        .await
+        .unwrap();
     let report = neighbour
         .account(&theirs.unwrap(), &scene.history, WITHIN)
         .await;
@@ -206,7 +210,10 @@ async fn after_31_days_nothing_is_lost_repeated_or_renewed_automatically() {
     lose_reply(&mut scene, &delivered).await;
     let operator = scene.cluster.operator().unwrap();
     let province = [scene.cluster.node_id(PROVINCE).unwrap().get()];
-    operator.cut_links(LEADER, &province, WITHIN).await.unwrap();
+    operator
+        .cut_links(LEADER, &province, UNTIL_HEALED)
+        .await
+        .unwrap();
     scene.crash(PROVINCE).await;
     let expired = scene.office.queue_all([birth(2)]).await.unwrap();
     let direct = scene.queue_after_lost_reply(3).await;
@@ -267,7 +274,8 @@ async fn births_over_the_daily_quota_wait_through_a_snapshot_and_do_not_block_de
     // The quota keeps the items from draining before the snapshot is installed.
     scene.cut(&[PROVINCE]).await;
     let behind = scene.status(PROVINCE).await.last_log_index;
-    for number in 10..260 {
+    // The leader keeps 200 entries for a lagging member, and purges at least 256 at once.
+    for number in 10..490 {
         scene.at_centre(birth(number)).await;
     }
     let operator = scene.cluster.operator().unwrap();
@@ -276,11 +284,11 @@ async fn births_over_the_daily_quota_wait_through_a_snapshot_and_do_not_block_de
         .wait_status(LEADER, |it| it.purged_index > behind + 1)
         .await;
     scene.heal().await;
-    scene.wait_status(PROVINCE, |it| it.persons == 254).await;
+    scene.wait_status(PROVINCE, |it| it.persons == 484).await;
     scene.crash(PROVINCE).await;
     assert_eq!(scene.office.status().await.unwrap().waiting, 2);
 
     scene.clock.set_ahead(morning + DAY_SECONDS).unwrap();
     scene.accepted(&births).await;
-    scene.finish(251).await;
+    scene.finish(481).await;
 }

@@ -195,9 +195,10 @@ pub async fn run_with_outbox(
     options: &Options,
     observer: &mut dyn Observer,
 ) -> Result<(Outcome, Option<QueuedBirths>), DrillError> {
-    let office = match &plan.site {
-        Some(site) if plan.scenario == Kind::ProvinceCutOff.name() => {
-            Some(Office::if_usable(cluster, site).await?)
+    let first_away = plan.strike.away().and_then(<[String]>::first);
+    let office = match first_away.and_then(|name| cluster.topology().node(name)) {
+        Some(node) if plan.scenario == Kind::ProvinceCutOff.name() => {
+            Some(Office::if_usable(cluster, node.site()).await?)
         }
         _ => None,
     };

@@ -16,7 +16,7 @@ use banyan_wire::v1::{self, OutboxReason, OutboxState};
 pub(super) const LEADER: &str = "central-1";
 pub(super) const PROVINCE: &str = "nghe-an-1";
 pub(super) const NEIGHBOUR: &str = "bac-ninh-1";
-const UNTIL_HEALED: Duration = Duration::from_secs(900);
+pub(super) const UNTIL_HEALED: Duration = Duration::from_secs(900);
 
 pub(super) struct Scene {
     pub(super) cluster: LocalCluster,
