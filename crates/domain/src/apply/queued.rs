@@ -8,13 +8,13 @@
 use super::replay::Known;
 use super::work::{Work, history};
 use super::{birth, dated_key, earlier_record, findings, verdict};
-use crate::directory::{DirectoryKey, DirectoryValue};
+use crate::directory::{DirectoryKey, DirectoryValue, DirectoryView as _};
 use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
 use crate::policy::Denial;
 use crate::{
-    Accepted, Command, CommandName, FeatureLevel, IdempotencyKey, KeyValidity, MadeVersion,
-    Mutation, Outcome, PersonId, PersonVersion, Principal, Rejection, Role, StoredOutcome,
-    Transition, Verdict, View, ViewFault,
+    Accepted, CalendarDate, Command, CommandName, FeatureLevel, IdempotencyKey, KeyValidity,
+    MadeVersion, Mutation, NotifyStay, Outcome, PersonId, PersonVersion, Principal, Provenance,
+    Rejection, Role, StayId, StoredOutcome, Timestamp, Transition, Verdict, View, ViewFault,
 };
 
 const WITHDRAWN: Rejection = Rejection::Held {
@@ -114,6 +114,16 @@ impl Tracked {
         };
         let value = DirectoryValue::Receipt(Box::new(receipt));
         mutations.insert(0, Mutation::SetDirectory(key, Some(value)));
+        if let (Command::NotifyStay(notice), Ok(Accepted::Stay(made))) =
+            (&work.envelope.command, &outcome.result)
+            && !outcome.replayed
+        {
+            let stay = Some(DirectoryValue::Number(made.stay.get()));
+            mutations.insert(
+                0,
+                Mutation::SetDirectory(arrival(made.person, notice), stay),
+            );
+        }
         Ok(())
     }
 
@@ -148,6 +158,10 @@ impl Tracked {
             .map(|it| outcome_of(work.view, queued.command.name(), &it.verdict))
             .transpose()
     }
+}
+
+fn arrival(guest: PersonId, notice: &NotifyStay) -> DirectoryKey {
+    DirectoryKey::Arrival(guest, CalendarDate::in_viet_nam(notice.arrived))
 }
 
 fn is_reviewed(queued: &Queued) -> bool {
@@ -257,7 +271,7 @@ pub(super) fn check_conflicts<V: View>(
             a.data.temporary_absence != b.data.temporary_absence
                 || a.data.permanent_residence != b.data.permanent_residence
         },
-        _ => return Ok(Ok(())),
+        _ => |_, _| false,
     };
     let subject = queued.command.subject().map(|it| work.named(&it));
     let Some(current) = subject.transpose()?.flatten() else {
@@ -274,14 +288,25 @@ pub(super) fn check_conflicts<V: View>(
         _ => 0,
     };
     // The office knew its replica, and what its own node had taken in before.
-    let is_unseen = |it: &PersonVersion| {
-        let from = &it.provenance;
-        let is_own = from.actor.node() == queued.officer.node() && it.received() <= work.received();
+    let is_unseen = |from: &Provenance, intake: Option<Timestamp>| {
+        let is_own = from.actor.node() == queued.officer.node()
+            && intake.unwrap_or(from.time) <= work.received();
         from.time > queued.replica_time && from.position.index > reviewed && !is_own
     };
-    let conflicts = history(work.view, current.person)?
-        .windows(2)
-        .any(|pair| is_unseen(&pair[0]) && differs(&pair[0], &pair[1]));
+    let mut conflicts = false;
+    if let Command::NotifyStay(notice) = &queued.command {
+        for guest in current.all_records() {
+            if let Some(stay) = work.view.number(&arrival(guest, notice))?
+                && let Some(stay) = work.view.short_stay(guest, StayId(stay))?
+            {
+                conflicts |= is_unseen(&stay.provenance, stay.intake);
+            }
+        }
+    } else {
+        conflicts = history(work.view, current.person)?.windows(2).any(|pair| {
+            is_unseen(&pair[0].provenance, pair[0].intake) && differs(&pair[0], &pair[1])
+        });
+    }
     let current = current.version;
     Ok(if conflicts {
         Err(Rejection::VersionConflict { current })

@@ -50,6 +50,8 @@ pub enum DirectoryKey {
     Receipt(Tracking),
     /// The receipt of a queueable command that was accepted directly. It outlives the key.
     DirectOutcome(Tracking),
+    /// The number of a guest's latest short stay that began on a day.
+    Arrival(PersonId, CalendarDate),
 }
 
 /// A value of the directory, in the order of the keys.

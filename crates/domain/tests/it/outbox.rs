@@ -474,6 +474,19 @@ fn another_province_cannot_decide_an_item() {
 }
 
 #[test]
+fn a_notice_that_was_also_entered_elsewhere_needs_review() {
+    let mut it = Registry::new();
+    let direct = it.notice();
+    it.now.0 += DAY;
+    it.accepts(&envelope(2, 0, direct.command.clone()));
+    assert!(matches!(
+        it.rejects(&queued(&direct)),
+        Rejection::VersionConflict { .. }
+    ));
+    it.accepts(&it.retry(&direct, 2, &[]));
+}
+
+#[test]
 fn queuing_grants_nothing() {
     let mut it = Registry::new();
     let elsewhere = Envelope {

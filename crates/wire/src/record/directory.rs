@@ -91,6 +91,7 @@ pub fn decode_directory_value(
         DirectoryKey::LastMove
         | DirectoryKey::OpenMove(_)
         | DirectoryKey::FirstUse(..)
+        | DirectoryKey::Arrival(..)
         | DirectoryKey::Import(..)
         | DirectoryKey::Registered(_)
         | DirectoryKey::DraftBytes(..) => {

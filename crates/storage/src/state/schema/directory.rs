@@ -23,6 +23,7 @@
 //! | 0xc2 | an import's first person 8, inverted; the importer's area | the import's id |
 //! | 0xc3 | tracking number 10 | `StoredReceipt` |
 //! | 0xc4 | tracking number 10 | the same, for a queueable command that was accepted directly |
+//! | 0xc5 | person 8, day as `yyyy-mm-dd` | the latest short stay that began on that day |
 
 use banyan_domain::directory::DirectoryKey;
 use banyan_domain::moves::MoveList;
@@ -49,6 +50,7 @@ pub(in crate::state) const ATTACHMENTS: u8 = 0xc1;
 pub(in crate::state) const IMPORT: u8 = 0xc2;
 pub(in crate::state) const RECEIPT: u8 = 0xc3;
 pub(in crate::state) const DIRECT_OUTCOME: u8 = 0xc4;
+const ARRIVAL: u8 = 0xc5;
 
 /// The stored form of a key.
 #[must_use]
@@ -76,6 +78,12 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
         }
         DirectoryKey::Receipt(it) => [&[RECEIPT][..], it.as_bytes()].concat(),
         DirectoryKey::DirectOutcome(it) => [&[DIRECT_OUTCOME][..], it.as_bytes()].concat(),
+        DirectoryKey::Arrival(person, day) => [
+            &[ARRIVAL][..],
+            &person.0.to_be_bytes(),
+            day.to_string().as_bytes(),
+        ]
+        .concat(),
         DirectoryKey::Alias(person) => [&[ALIAS][..], &person.0.to_be_bytes()].concat(),
         DirectoryKey::Reserved(pin) => crate::state::reservations::reserved(&super::pin_key(pin)),
         DirectoryKey::Approvals(id) => [&[APPROVALS], id.as_str().as_bytes()].concat(),
