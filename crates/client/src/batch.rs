@@ -221,6 +221,7 @@ impl Ledger {
                 dry_run: self.dry_run,
                 hint_leader: true,
                 queue: false,
+                sent_before: false,
             })
             .collect();
         v1::SubmitBatchRequest {

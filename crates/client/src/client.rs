@@ -226,6 +226,7 @@ impl Client {
             dry_run: options.dry_run,
             hint_leader: true,
             queue: false,
+            sent_before: false,
         };
         let mut journey = self.write_journey(options)?;
         let answer = journey

@@ -46,19 +46,47 @@ impl Client {
         command: v1::Command,
         options: &SubmitOptions,
     ) -> Result<SubmittedOrQueued, CallError> {
+        self.queue(key, command, options, false).await
+    }
+
+    /// [`Client::submit_or_queue`] for a key whose earlier outcome is unknown. The item cannot be
+    /// withdrawn until the centre has answered.
+    ///
+    /// # Errors
+    /// As [`Client::submit_or_queue`].
+    pub async fn resubmit_or_queue(
+        &self,
+        key: IdempotencyKey,
+        command: v1::Command,
+        options: &SubmitOptions,
+    ) -> Result<SubmittedOrQueued, CallError> {
+        self.queue(key, command, options, true).await
+    }
+
+    async fn queue(
+        &self,
+        key: IdempotencyKey,
+        command: v1::Command,
+        options: &SubmitOptions,
+        sent_before: bool,
+    ) -> Result<SubmittedOrQueued, CallError> {
         let request = v1::SubmitRequest {
             idempotency_key: key.as_bytes().to_vec().into(),
             command: Some(command),
             dry_run: options.dry_run,
             hint_leader: false,
             queue: true,
+            sent_before,
         };
         let node = self.target(options.first.as_deref().unwrap_or(self.outbox_node()))?;
         let deadline = options.deadline.unwrap_or(self.options().deadline);
         let mut journey = Journey::new(&self.shared, vec![node], Roaming::Stay, deadline);
+        let mut is_repeat = false;
         let answer = journey
             .run(|link, time| {
-                let request = request.clone();
+                let mut request = request.clone();
+                // A node that restarts forgets that it forwarded an attempt.
+                request.sent_before |= std::mem::replace(&mut is_repeat, true);
                 async move {
                     let response = link.call(request, time).await?;
                     match response.queued {

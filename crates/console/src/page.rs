@@ -282,9 +282,11 @@ impl Page {
         &self,
         key: &str,
         command: v1::Command,
+        sent_before: bool,
     ) -> Result<Sent, ErrorDetail> {
         let request = v1::SubmitRequest {
             queue: true,
+            sent_before,
             ..self.request(key, command, false)?
         };
         let response = self.serve(request).await?;
@@ -315,6 +317,7 @@ impl Page {
             dry_run,
             hint_leader: false,
             queue: false,
+            sent_before: false,
         })
     }
 

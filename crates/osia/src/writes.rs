@@ -213,6 +213,7 @@ impl Request {
             dry_run,
             hint_leader: false,
             queue: false,
+            sent_before: false,
         };
         match self.call(request).await?.outcome.and_then(|it| it.result) {
             Some(outcome::Result::Accepted(accepted)) => Ok(accepted),

@@ -175,6 +175,7 @@ impl Target for Flood {
             dry_run: false,
             hint_leader: true,
             queue: false,
+            sent_before: false,
         };
         let request = request.encode_to_vec();
         let mut message = Vec::with_capacity(PREFIX_BYTES + request.len());

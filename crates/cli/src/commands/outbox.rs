@@ -74,6 +74,9 @@ pub(crate) struct Retry {
     /// Retry every item that needs review only because its key expired
     #[arg(long, conflicts_with_all = ["tracking", "not_duplicate"])]
     all: bool,
+    /// With --all, retry the items that a restore or recovery discarded instead
+    #[arg(long, requires = "all", conflicts_with = "tracking")]
+    undone: bool,
     /// Confirm that the child is none of the persons that `outbox show` lists
     #[arg(long)]
     not_duplicate: bool,
@@ -166,6 +169,9 @@ fn overview(page: &v1::ListOutboxResponse) -> String {
     if status.oldest_waiting_ms != 0 {
         let oldest = moment::local(status.oldest_waiting_ms);
         summary += &format!(" The oldest has waited since {oldest}.");
+        if !status.cut_off {
+            summary += " If items stay, an operator finds the cause with `banyan job list`.";
+        }
     }
     match page.items.is_empty() {
         true => summary + " Each node has its own outbox; select another with --node.",
@@ -218,11 +224,12 @@ impl Retry {
         if let Some(tracking) = &self.tracking {
             items.push(self.one(session, &get(session, tracking).await?).await?);
         } else {
+            let reason = match self.undone {
+                true => OutboxReason::Undone,
+                false => OutboxReason::KeyExpired,
+            };
             let open = read_all(session, &[State::NeedsReview]).await?.items;
-            for item in open
-                .iter()
-                .filter(|it| it.reason() == OutboxReason::KeyExpired)
-            {
+            for item in open.iter().filter(|it| it.reason() == reason) {
                 match self.one(session, item).await {
                     Ok(item) => items.push(item),
                     // Each remaining item would wait for the timeout too.

@@ -113,13 +113,7 @@ async fn queued_writes_are_listed_reviewed_and_settled() {
         .split_once("next: banyan birth register --queue")
         .unwrap();
     let again = line + hint.split("...").next().unwrap();
-    assert_eq!(queue(desk, &again), queue(desk, &again));
-
-    let key = uuid::Uuid::from_bytes(*new_key().as_bytes());
-    let line = format!("{} --key {key}", birth("Mai Thị Thu", 7, 7));
-    let tracking = queue(desk, &line);
-    office(desk, &format!("outbox withdraw {tracking} --reason x"), 0);
-    office(desk, &format!("{line} --queue"), 2).next_after("BNY-0126");
+    keys_are_reused(desk, &again);
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }
@@ -206,4 +200,22 @@ fn over_http(desk: &Desk, origin: &str) {
     let (_, _, document) = send(web.get(format!("{origin}/api/v1/openapi.json")));
     let document: Value = document.parse().unwrap();
     assert!(document["paths"]["/api/v1/commands"]["post"]["responses"]["202"].is_object());
+}
+
+fn keys_are_reused(desk: &Desk, failed: &str) {
+    // The failed attempt may have reached the centre without passing this node.
+    let tracking = queue(desk, failed);
+    assert_eq!(queue(desk, failed), tracking);
+    office(desk, &format!("outbox withdraw {tracking} --reason x"), 2);
+
+    let line = birth("Mai Thị Thu", 7, 7) + " --queue";
+    let queued = office(desk, &format!("{line} --json"), 10).answer("--queue");
+    let tracking = queued["item"]["tracking"].as_str().unwrap();
+    assert!(
+        office(desk, &line, 2)
+            .next_after("BNY-0123")
+            .ends_with(tracking)
+    );
+    office(desk, &format!("outbox withdraw {tracking} --reason x"), 0);
+    office(desk, &format!("{line} --key {}", queued["key"]), 2).next_after("BNY-0126");
 }

@@ -148,6 +148,7 @@ async fn submit(
             dry_run,
             hint_leader: false,
             queue: false,
+            sent_before: false,
         })
     };
     let submissions: Vec<_> = rows.iter().filter_map(submission).collect();

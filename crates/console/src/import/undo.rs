@@ -135,6 +135,7 @@ async fn send<'a>(
                 dry_run,
                 hint_leader: false,
                 queue: false,
+                sent_before: false,
             });
         }
         let answers = match dry_run {

@@ -208,5 +208,6 @@ pub(crate) fn submission(key_number: u64, command: Command) -> SubmitRequest {
         dry_run: false,
         hint_leader: false,
         queue: false,
+        sent_before: false,
     }
 }

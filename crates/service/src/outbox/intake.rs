@@ -12,7 +12,7 @@ use banyan_wire::v1::{self, ErrorDetail, OutboxState, SubmitRequest, SubmitRespo
 use tokio::time::Instant;
 
 use super::viewer::Viewer;
-use super::{queue, require_officer};
+use super::{queue, require_enabled, require_officer};
 use crate::commands::batch::{authorise_at_key, parse};
 use crate::commands::submit::{judge, record_dry_run};
 use crate::operation::dispatch;
@@ -53,16 +53,23 @@ async fn serve(
     if !envelope.command.name().is_queueable() {
         return Err(Refusal::Kind.into());
     }
-    require_officer(service, context.actor())?;
-    if request.dry_run {
+    let is_cut_off = service.is_cut_off();
+    let is_enabled = require_enabled(service).is_ok();
+    if is_enabled || is_cut_off {
+        require_officer(service, context.actor())?;
+    }
+    if request.dry_run && !is_cut_off {
         return Ok(Box::pin(dispatch(service, context, direct)).await);
     }
     if let Some(item) = Box::pin(earlier(service, context, &envelope)).await? {
         return Ok(Answer::Submit(response(item)));
     }
+    if !is_enabled && !is_cut_off {
+        return Ok(Box::pin(serve_at_leader(service, context, direct.clone())).await);
+    }
     let tracking = Tracking::of(&envelope.actor.principal, envelope.key);
-    let mut in_doubt = service.doubts.contains(tracking);
-    if !service.is_cut_off() {
+    let mut in_doubt = !request.dry_run && service.doubts.contains(tracking);
+    if !is_cut_off {
         let shorter = CallContext {
             deadline: Deadline(Instant::now() + DIRECT_MAX.min(context.remaining() / 2)),
             ..context.clone()
@@ -72,7 +79,10 @@ async fn serve(
             answer => return Ok(answer),
         }
     }
-    let stored = Box::pin(check_and_store(service, context, envelope, in_doubt)).await;
+    let stored = Box::pin(check_and_store(
+        service, context, envelope, in_doubt, request,
+    ))
+    .await;
     stored
         .map(Answer::Submit)
         .map_err(|detail| settled(detail, in_doubt))
@@ -108,6 +118,7 @@ async fn check_and_store(
     context: &CallContext,
     envelope: Envelope,
     in_doubt: bool,
+    request: &SubmitRequest,
 ) -> Result<SubmitResponse, ErrorDetail> {
     let checked = match &envelope.command {
         // A drill's test birth is allowed only as a queued command.
@@ -153,8 +164,16 @@ async fn check_and_store(
         now: Timestamp(outcome.time_ms),
         seen: judged.duplicates,
         replica_time,
-        maybe_sent: in_doubt,
+        maybe_sent: in_doubt || request.sent_before,
     };
+    if request.dry_run {
+        queue::with(service, move |it| Ok(it.check(intake)?)).await?;
+        return Ok(SubmitResponse {
+            outcome: Some(outcome),
+            as_of: Some(as_of),
+            queued: None,
+        });
+    }
     let mut viewer = Viewer::new(service, context)?;
     let item = queue::change(service, move |it| it.enqueue(intake)).await?;
     // The dry run's access record covers the persons whom the response names.

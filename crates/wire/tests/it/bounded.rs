@@ -212,6 +212,7 @@ fn full_form() -> v1::SubmitRequest {
         dry_run: true,
         hint_leader: false,
         queue: false,
+        sent_before: false,
     }
 }
 
@@ -270,6 +271,7 @@ proptest! {
                 dry_run: false,
                 hint_leader: false,
                 queue: false,
+                sent_before: false,
             })
             .collect();
         let submissions = vec![submissions; repeat].concat();

@@ -79,9 +79,19 @@ impl Queue {
             first: session.node.clone(),
             deadline: None,
         };
-        match session.client.submit_or_queue(key, command, &options).await {
+        let client = &session.client;
+        let result = match write.is_retry() {
+            true => client.resubmit_or_queue(key, command, &options).await,
+            false => client.submit_or_queue(key, command, &options).await,
+        };
+        match result {
             Ok(SubmittedOrQueued::Submitted(it)) => {
                 let exit = write::report(global, write, &key, &it.outcome)?;
+                if write.dry_run {
+                    note(
+                        "If the node is cut off, it would be queued, and the centre would decide later.",
+                    );
+                }
                 if slip.is_some() {
                     note("No slip was written, because the command is already registered.");
                 }
@@ -97,7 +107,17 @@ impl Queue {
                      later; --node selects another node of your province.",
                 ))
             }
-            Err(error) => Err(write::explain(error, &key)),
+            Err(error) => {
+                let mut causes = error.detail().into_iter().flat_map(|it| &it.causes);
+                let waiting = causes.find(|it| it.reason == "outbox.already_waiting");
+                let other = waiting.and_then(|it| it.arguments.first().cloned());
+                let mut failure = write::explain(error, &key);
+                if let Some(other) = other {
+                    failure.next = vec![format!("banyan outbox show {other}")];
+                    failure = failure.with_advice("To correct that item, withdraw it first.");
+                }
+                Err(failure)
+            }
         }
     }
 }
