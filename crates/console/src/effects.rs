@@ -94,9 +94,10 @@ pub(crate) async fn submit(
     key: &str,
     command: v1::Command,
 ) -> Result<Option<Sent>, ErrorDetail> {
+    let in_doubt = input.get("unconfirmed") == "unknown";
     // A form that is sent again must not overtake its own item, or revive a withdrawn one.
     if outbox::has_key(page, key)? {
-        return page.submit_or_queue(key, command).await.map(Some);
+        return page.submit_or_queue(key, command, in_doubt).await.map(Some);
     }
     let may_queue = input.get("step") == "queue";
     // A dry run reads this node's copy, which must first hold every acknowledged write.
@@ -125,7 +126,7 @@ pub(crate) async fn submit(
         }
     }
     if may_queue {
-        return page.submit_or_queue(key, command).await.map(Some);
+        return page.submit_or_queue(key, command, in_doubt).await.map(Some);
     }
     Ok(Some(Sent::Accepted(
         page.submit(key, command).await?.into(),

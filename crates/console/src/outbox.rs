@@ -66,20 +66,27 @@ pub(crate) fn has_key(page: &Page, key: &str) -> Result<bool, ErrorDetail> {
         .knows_tracking(Tracking::of(&page.actor().principal, key))
 }
 
-const fn tone(state: State) -> &'static str {
-    match state {
+/// The key of a state in the wording of documents, and its colour.
+fn heading(state: State, is_cancelled: bool) -> (&'static str, &'static str) {
+    let tone = match state {
+        _ if is_cancelled => return ("cancelled", "bad"),
         State::Accepted => "good",
         State::Waiting | State::Unspecified => "warn",
         State::NeedsReview => "bad",
         State::Withdrawn => "",
-    }
+    };
+    (state.as_str_name(), tone)
 }
 
 /// An item's state as its slip's holder reads it.
-pub(crate) fn verdict(language: crate::i18n::Language, state: State) -> Markup {
-    let (words, key) = (crate::documents::wording(language), state.as_str_name());
+pub(crate) fn verdict(
+    language: crate::i18n::Language,
+    response: &v1::VerifyDocumentResponse,
+) -> Markup {
+    let words = crate::documents::wording(language);
+    let (key, tone) = heading(response.outbox_state(), response.reason == "cancelled");
     html! {
-        div class={ "notice document-verdict " (tone(state)) } role="alert" {
+        div class={ "notice document-verdict " (tone) } role="alert" {
             h2 { (words.label(key)) }
             p { (words.label(&format!("{key}.help"))) }
         }

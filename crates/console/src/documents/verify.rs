@@ -88,7 +88,7 @@ pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse)
     };
     html! {
         @if response.outbox_state.is_some() {
-            (outbox::verdict(language, response.outbox_state()))
+            (outbox::verdict(language, response))
             @if response.reason == "cut_off" { p.notice { (language.t("documents.authentic.help")) } }
         } @else {
             div class={ "notice document-verdict " (tone) } role="alert" {

@@ -3,12 +3,12 @@
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
-use banyan_document::SLIP;
+use banyan_document::{SLIP, tracking_number};
 use banyan_domain::CommandName;
 use banyan_wire::v1::{self, OutboxState as State};
 use maud::{Markup, html};
 
-use super::{PATH, path, read, review, tone};
+use super::{PATH, heading, path, read, review};
 use crate::counter::{OFFICES, queued};
 use crate::page::accepted;
 use crate::{Input, Page, Reply, attachments, documents, effects, person, ui};
@@ -23,15 +23,22 @@ pub(super) async fn show(page: Page, Path(tracking): Path<String>, input: Input)
     }
     let item = read(&page, &tracking).await?;
     let (state, is_office) = (item.state(), page.require(OFFICES).is_ok());
-    let title = documents::wording(page.language).label(state.as_str_name());
+    let is_cancelled =
+        tracking_number(&item.tracking).map_or(Ok(false), |it| page.service().is_cancelled(it))?;
+    let ((key, tone), words) = (
+        heading(state, is_cancelled),
+        documents::wording(page.language),
+    );
+    let title = words.label(key);
     let next = match state {
+        _ if is_cancelled => html! { p.lead { (words.label("cancelled.help")) } },
         _ if !is_office => html! {},
         State::Accepted => Box::pin(outcome(&page, &item)).await,
         _ => review::choices(&page, &item, &input),
     };
     let body = html! {
         @if let Some(problem) = &problem { p.notice.bad role="alert" tabindex="-1" autofocus { (problem) } }
-        div class={ "notice outbox-state " (tone(state)) } {
+        div class={ "notice outbox-state " (tone) } {
             p { (ui::join(" · ", [page.label("command", &item.kind), &item.person_name])) }
             h1 { (title) }
             p { (page.t("outbox.tracking")) ": " strong id="tracking" { (item.tracking) } }

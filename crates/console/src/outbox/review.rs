@@ -42,9 +42,14 @@ pub(super) async fn cause(page: &Page, item: &v1::OutboxItem) -> Markup {
 }
 
 pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Markup {
+    // Document numbers are unique only within an office.
+    let office = html! {
+        @if item.office != page.office() { p.notice.warn { (page.tf("outbox.other_office", &[&item.office, &page.office()])) } }
+    };
     let withdraw = html! {
         form method="post" action=(path(&item.tracking)) autocomplete="off" {
             p { (page.t("outbox.withdraw.help")) }
+            (office)
             (Field::textarea("reason", "outbox.reason").render(page, input, None))
             .actions {
                 button.button.secondary name="do" value="correct" { (page.t("outbox.correct")) }
@@ -55,6 +60,7 @@ pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Mark
     html! {
         @match item.state() {
             State::Withdrawn => @if let Some(form) = queued::form_path(item).filter(|_| item.command.is_some()) {
+                (office)
                 .actions { a.button.secondary href=(form) { (page.t("outbox.again")) } }
             },
             _ if item.command.is_none() || !page.can_queue() => p.notice { (page.tf("outbox.elsewhere", &[&item.node])) },

@@ -33,6 +33,15 @@ test("a cut-off province queues applications", async (t) => {
     "mother.name": mother,
     ...place("birth_registration_place", "Phường Hưng Bình"),
   });
+  // A busy machine delays some requests, but a page that waits for a leader is slow every time.
+  const isPrompt = async () => {
+    for (let tries = 0; tries < 10; tries++) {
+      const start = performance.now();
+      assert.ok(await page.evaluate(async () => (await fetch(location.href)).ok));
+      if (performance.now() - start < 1500) return;
+    }
+    assert.fail(`${page.url()} waits for the centre`);
+  };
   const queue = async () => {
     await follow(page, "Queue for sending");
     await shows(page, /Waiting, not registered yet/);
@@ -103,8 +112,7 @@ test("a cut-off province queues applications", async (t) => {
 
   await t.test("a new session is told what can be queued, and no page waits for the centre", async () => {
     page = await cluster.open("registrar@nghe-an");
-    // A call that waits for a leader takes 8 seconds.
-    page.setDefaultNavigationTimeout(6000);
+    await isPrompt();
     await shows(page, /^This server is cut off/);
     await page.goto("/console/counter/marriage");
     await shows(page, /This form cannot be queued/);
@@ -134,8 +142,11 @@ test("a cut-off province queues applications", async (t) => {
         page.$eval("main form", (it) => [...new FormData(it)].filter(([name]) => !/^key|told_ms|nationalit/.test(name)));
       await enter(page, job, values);
       const typed = await answers();
+      await isPrompt();
       await follow(page, "Continue");
+      await isPrompt();
       const wrong = await queue();
+      await isPrompt();
       assert.equal(await page.locator("main img").count(), 0);
       await fill(page, { reason: "Nhập sai" });
       await inspect(page, `outbox-${job}`);
@@ -171,7 +182,6 @@ test("a cut-off province queues applications", async (t) => {
     await enter(centre, "birth", child("Cao Thị Ba", "Đậu Thị Ví"));
     await save(centre);
     await cluster.cutOff();
-    page.setDefaultNavigationTimeout(30_000);
     await page.goto("/console/start");
     await showsSoon(page, /Needs review\s+2\s+Waiting\s+0/);
     await follow(page, "Tasks");
@@ -235,5 +245,20 @@ test("a cut-off province queues applications", async (t) => {
     await family.click("#language");
     await family.getByRole("heading", { name: "Đã đăng ký" }).waitFor();
     await inspect(family, "outbox-public");
+  });
+
+  await t.test("a registration that was voided since no longer reads as one", async () => {
+    await find(items.first);
+    const record = await page.getByRole("link", { name: "Open the record" }).getAttribute("href");
+    for (const [officer, job] of [[page, "request-void"], [centre, "void"]]) {
+      await enter(officer, `${job}?person=${record.split("/").at(-1)}`, { reason: "Nhập nhầm" });
+      await save(officer);
+    }
+    await find(items.first);
+    await showsSoon(page, /since cancelled/);
+    assert.equal(await page.locator("#pin, [data-document]").count(), 0);
+    await inspectBoth(page, "outbox-cancelled");
+    await check(slip.code, "Registered, but since cancelled");
+    await assert.rejects(verify("--as", "centre@central"), { code: 3 });
   });
 });

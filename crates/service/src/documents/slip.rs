@@ -1,8 +1,8 @@
 //! The slip for a queued command. It states nothing about the registry, so a cut-off node signs it.
 
 use banyan_document::SLIP;
-use banyan_domain::outbox::Tracking;
-use banyan_domain::{AreaCode, CalendarDate, Principal, Timestamp, View as _};
+use banyan_domain::outbox::{Tracking, receipt};
+use banyan_domain::{AreaCode, CalendarDate, CommandName, Principal, Timestamp, View as _};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::{issue, places, print};
@@ -56,10 +56,31 @@ pub(super) fn track(
     tracking: Tracking,
 ) -> Result<v1::VerifyDocumentResponse, ErrorDetail> {
     let state = crate::outbox::state_of(service, tracking)?;
-    let reason = if service.is_cut_off() { "cut_off" } else { "" };
+    let reason = match state {
+        Some(v1::OutboxState::Accepted) if service.is_cancelled(tracking)? => "cancelled",
+        _ if service.is_cut_off() => "cut_off",
+        _ => "",
+    };
     Ok(v1::VerifyDocumentResponse {
         reason: reason.into(),
         outbox_state: Some(state.unwrap_or_default().into()),
         ..Default::default()
     })
+}
+
+impl Service {
+    /// Whether the record of an accepted item has since been voided, or its death annulled.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn is_cancelled(&self, tracking: Tracking) -> Result<bool, ErrorDetail> {
+        self.read_local(|view| {
+            let Some(receipt) = receipt(view, tracking)?.filter(|it| it.is_accepted()) else {
+                return Ok(false);
+            };
+            let is_death = receipt.kind == CommandName::RecordDeath;
+            let person = receipt.person(view)?;
+            Ok(person.is_some_and(|it| it.is_voided() || is_death && it.death.is_none()))
+        })
+    }
 }

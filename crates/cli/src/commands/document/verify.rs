@@ -77,7 +77,7 @@ fn verdict(response: &v1::VerifyDocumentResponse, is_online: bool) -> (String, E
         if response.reason == "cut_off" {
             note("The node is cut off, so a later outcome may not have reached it.");
         }
-        return outcome(response.outbox_state());
+        return outcome(response.outbox_state(), response.reason == "cancelled");
     }
     let cause = Invalid::ALL.iter().find(|it| it.word() == response.reason);
     let (text, exit) = match response.validity() {
@@ -126,13 +126,19 @@ fn verdict(response: &v1::VerifyDocumentResponse, is_online: bool) -> (String, E
     (text.into(), exit)
 }
 
-fn outcome(state: v1::OutboxState) -> (String, Exit) {
+fn outcome(state: v1::OutboxState, is_cancelled: bool) -> (String, Exit) {
     let exit = match state {
+        _ if is_cancelled => Exit::Rejected,
         v1::OutboxState::Accepted => Exit::Done,
         v1::OutboxState::Waiting | v1::OutboxState::Unspecified => Exit::Queued,
         v1::OutboxState::NeedsReview | v1::OutboxState::Withdrawn => Exit::Rejected,
     };
-    let (key, help) = (state.as_str_name(), format!("{}.help", state.as_str_name()));
+    let key = if is_cancelled {
+        "cancelled"
+    } else {
+        state.as_str_name()
+    };
+    let help = format!("{key}.help");
     (
         format!("{}. {}", English.label(key), English.label(&help)),
         exit,
