@@ -102,12 +102,17 @@ impl<S: Store> Outbox<S> {
         if let Some(item) = self.find(&intake.envelope)? {
             return Ok(item);
         }
+        self.save(self.check(intake)?)
+    }
+
+    /// The item that a new command would become. Nothing is stored.
+    pub fn check(&self, intake: Intake) -> Result<Item, Refusal> {
         let item = Item::new(self.index.next_sequence(), intake)?;
         self.require_new_event(&item)?;
         if self.index.open_items() >= self.limit {
-            return Err(Refusal::Full(self.limit).into());
+            return Err(Refusal::Full(self.limit));
         }
-        self.save(item)
+        Ok(item)
     }
 
     /// Starts the next attempt, unless `attempt` was already retried; 0 means the latest attempt.

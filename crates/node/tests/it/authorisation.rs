@@ -67,7 +67,7 @@ fn every_method_is_open_to_its_audience_and_closed_to_others() {
                     Access::Policy([Action::AdministerCluster | Action::ReadMetrics]) => open[2],
                     Access::Policy([Action::Audit, ..]) => who == "centre",
                     Access::Policy([Action::QueryPerson]) => false,
-                    Access::Policy([Action::ReadPerson, Action::ReadMetrics]) => true,
+                    Access::Policy([_, Action::ReadMetrics]) => true,
                     Access::Policy(_) if row.name == "ListBiometricReviews" => who == "centre",
                     Access::Policy(_) => open[1],
                 };

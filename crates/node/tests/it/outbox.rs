@@ -119,6 +119,11 @@ fn a_cut_off_node_queues_only_valid_commands_of_its_registrars_even_after_a_rest
             Code::IdempotencyKeyReused,
         ),
         (COLLEAGUE, request.clone(), Code::NotQueueable),
+        (
+            COLLEAGUE,
+            with(request.clone(), json!({"dry_run": true})),
+            Code::NotQueueable,
+        ),
         (CENTRE, child(&api, "Dũng"), Code::NotQueueable),
         (
             STRANGER,
@@ -197,6 +202,15 @@ fn an_item_is_shown_and_changed_only_in_its_area() {
     );
     let withdrawn = at_office(&api, COLLEAGUE, "/outbox/withdraw", &mistake);
     assert_eq!(withdrawn["item"]["reviewed_by"], "lan", "{withdrawn}");
+    let slip = json!({"tracking": mistake["tracking"], "slip": true});
+    assert_refused(
+        &at_office(&api, WARD, "/outbox/get", &slip),
+        Code::OutboxItemState,
+    );
+    assert_refused(
+        &at_office(&api, AUDITOR, "/outbox/get", &item),
+        Code::NotAuthorised,
+    );
 
     set_cut(&api, false);
     reaches(&api, &item, "accepted");
@@ -379,6 +393,35 @@ fn an_accepted_item_that_the_registry_lacks_shows_no_pin_and_returns_to_review()
     reaches(&api, &item, "accepted");
 }
 
+#[test]
+fn an_item_shows_the_record_from_the_same_paper_and_a_later_void() {
+    let api = Api::start(4, "");
+    set_cut(&api, true);
+    let request = queueing(&api, "register_birth", birth("An", &vinh()));
+    let twice =
+        json!({"tracking": at_office(&api, WARD, "/commands", &request)["item"]["tracking"]});
+    let earlier = api.ok(
+        COLLEAGUE,
+        "/commands",
+        &json!({"command": request["command"]}),
+    );
+    let item = queue(&api, "register_birth", birth("Cường", &vinh()));
+    set_cut(&api, false);
+    assert_eq!(
+        reaches(&api, &twice, "needs_review")["candidates"][0]["pin"],
+        earlier["pin"]
+    );
+
+    let before = reaches(&api, &item, "accepted")["accepted"].take();
+    let void = json!({"pin": before["pin"], "reason": "Test"});
+    api.accepts(WARD, "request_void", void.clone());
+    api.accepts(CENTRE, "confirm_void", void);
+    eventually("a finding reports the void", || {
+        let findings = reaches(&api, &item, "accepted")["accepted"]["findings"].to_string();
+        findings.to_lowercase().contains("void").then_some(())
+    });
+}
+
 fn registrar(principal: &str, area: &str) -> Actor {
     Actor {
         principal: Principal::new(principal).unwrap(),
@@ -428,9 +471,11 @@ fn a_node_vouches_only_for_its_own_registrars_in_good_standing() {
         .pki
         .leaf(&leaf("client/cu/registrar/40").expired())
         .0;
-    cluster
-        .install(0, "crl.pem", &crl(&cluster.pki.client, &revoked))
-        .unwrap();
+    for voter in 0..LEARNER {
+        cluster
+            .install(voter, "crl.pem", &crl(&cluster.pki.client, &revoked))
+            .unwrap();
+    }
     set_officer(&api, "token", NGHE_AN, false);
     set_officer(&api, "moved", HA_NOI, false);
     let born = |actor, pem: &str, province| {
@@ -498,16 +543,21 @@ fn a_node_vouches_only_for_its_own_registrars_in_good_standing() {
         items,
         timeout_ms: 20_000,
     };
+    for _ in 0..2 {
+        let reply = eventually("a leader decides", || {
+            let leader = from_the_province(cluster, cluster.leader());
+            let reply = cluster.run(async {
+                let mut peer = VouchingClient::new(leader.connect().await.unwrap());
+                peer.vouch(request.clone()).await.unwrap().into_inner()
+            });
+            reply.error.is_none().then_some(reply)
+        });
+        assert_eq!(
+            Vec::from_iter(reply.results.iter().map(|it| it.reason())),
+            expected
+        );
+    }
     cluster.run(async {
-        let mut peer = VouchingClient::new(from_the_province(cluster, 0).connect().await.unwrap());
-        for _ in 0..2 {
-            let reply = peer.vouch(request.clone()).await.unwrap().into_inner();
-            assert_eq!(reply.error, None);
-            assert_eq!(
-                Vec::from_iter(reply.results.iter().map(|it| it.reason())),
-                expected
-            );
-        }
         let client = cluster.channel(0, cluster.pki.centre()).await;
         let status = VouchingClient::new(client)
             .vouch(request)
@@ -518,5 +568,5 @@ fn a_node_vouches_only_for_its_own_registrars_in_good_standing() {
             Some(Code::MethodUnknown)
         );
     });
-    assert_eq!(cluster.status(0).persons, 3);
+    assert_eq!(cluster.status(cluster.leader()).persons, 3);
 }

@@ -52,7 +52,10 @@ pub const SUBSCRIPTIONS: Access = Access::Policy(&[Action::Audit, Action::QueryP
 /// Offices and operators.
 pub const MATCHING_STATUS: Access = Access::Policy(&[Action::ReadPerson, Action::ReadMetrics]);
 /// Offices, and operators without personal data.
-pub const READ_OUTBOX: Access = MATCHING_STATUS;
+pub const READ_OUTBOX: Access = Access::Policy(&[
+    Action::Submit(CommandName::RegisterBirth),
+    Action::ReadMetrics,
+]);
 pub const READ_STATISTICS: Access = Access::Policy(&[Action::ReadStatistics]);
 /// Every role but the operator.
 pub const READ_UNITS: Access = Access::Policy(&[Action::ReadUnits]);
@@ -150,7 +153,7 @@ impl Access {
         let for_operators = actions
             .iter()
             .any(|action| matches!(action, Action::AdministerCluster | Action::ReadMetrics));
-        Err(if for_operators {
+        Err(if for_operators && self != READ_OUTBOX {
             ErrorDetail::new(Code::OperatorOnly, "this method is for operators")
         } else {
             let role = caller.map_or("", |caller| caller.actor.role.word());

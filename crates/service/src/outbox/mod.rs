@@ -78,6 +78,10 @@ pub(crate) fn state_of(
 }
 
 fn require_enabled(service: &Service) -> Result<(), ErrorDetail> {
+    if service.stores.state.applied().is_none() {
+        let text = "this node has no copy of the registry yet; it must reach the leader first";
+        return Err(ErrorDetail::new(Code::NotFormed, text));
+    }
     check_enabled(
         service.read_local(View::features)?.level,
         FeatureLevel::RELEASE_0_3,

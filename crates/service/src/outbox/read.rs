@@ -66,6 +66,7 @@ pub(crate) async fn get_outbox_item(
     let (mut item, receipt) = if let Some(local) = local {
         let mut item = viewer.item(&local)?;
         item.command = (!viewer.is_operator()).then(|| local.command());
+        viewer.add_same_paper(&mut item, &local)?;
         (item, viewer.receipt_of(&local)?)
     } else {
         require_enabled(service)?;
@@ -77,6 +78,12 @@ pub(crate) async fn get_outbox_item(
     }
     let mut response = v1::GetOutboxItemResponse::default();
     if request.slip {
+        if item.state() == OutboxState::Withdrawn {
+            return Err(ErrorDetail::new(
+                Code::OutboxItemState,
+                "a withdrawn item has no slip",
+            ));
+        }
         let (printer, item) = (service.clone(), item.clone());
         let print = move || crate::documents::slip(&printer, &item);
         let (code, pdf) = service.read_apart(context, print).await?;

@@ -56,11 +56,12 @@ async fn begin(
     context: &CallContext,
     tracking: &str,
 ) -> Result<(Item, Reviewer), ErrorDetail> {
+    let tracking = parse_tracking(tracking)?;
     let actor = service.recorded_actor(context)?;
     if actor.role.area().is_none() {
         return Err(denied(&actor, Denial::Role));
     }
-    let item = find(service, context, parse_tracking(tracking)?).await?;
+    let item = find(service, context, tracking).await?;
     let (now, random) = (Timestamp(service.clock.now_ms()), service.scan_id().0);
     let reviewer = Reviewer {
         actor,

@@ -3,14 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use banyan_domain::indexes::Term;
 use banyan_domain::outbox::{Receipt, Tracking, receipt};
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, UnitsOn,
-    ViewFault,
+    View as _, ViewFault,
 };
 use banyan_outbox::Item;
 use banyan_storage::ReadView;
+use banyan_wire::errors::Code;
 use banyan_wire::outbox::item_from_receipt;
 use banyan_wire::token::Token;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
@@ -20,6 +22,8 @@ use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::errors;
 use crate::pipeline::redaction::{denied, is_found, judge, show};
 use crate::{CallContext, KnownUnits, Service};
+
+const SAME_PAPER_MAX: usize = 10;
 
 /// Whether an actor may see the items that were taken in for `area`.
 pub(super) fn sees(units: UnitsOn<'_>, actor: &Actor, area: AreaCode) -> bool {
@@ -37,7 +41,7 @@ pub(super) fn may_be_undone(
     item: &Item,
 ) -> Result<bool, ViewFault> {
     if item.state() != OutboxState::Accepted
-        || receipt(view, item.tracking())?.is_some_and(|it| it.is_accepted())
+        || item.receipt(view)?.is_some_and(|it| it.is_accepted())
     {
         return Ok(false);
     }
@@ -91,8 +95,7 @@ impl<'a> Viewer<'a> {
 
     /// The receipt, unless it is for another command under the same key.
     pub(super) fn receipt_of(&self, item: &Item) -> Result<Option<Receipt>, ErrorDetail> {
-        let found = self.receipt(item.tracking())?;
-        Ok(found.filter(|it| it.stored.fingerprint == item.envelope.fingerprint))
+        self.read(|view| item.receipt(view))
     }
 
     /// An item of this node's outbox.
@@ -115,6 +118,12 @@ impl<'a> Viewer<'a> {
             && let Some(receipt) = self.receipt_of(item)?
         {
             person = self.read(|view| receipt.person(view))?;
+            // Unlike the stored outcome, this one says if the record was voided since.
+            if person.as_ref().is_some_and(PersonVersion::is_voided) {
+                shown.outcome = self
+                    .read(|view| item_from_receipt(view, item.tracking(), &receipt))?
+                    .outcome;
+            }
         }
         if person.is_none() {
             person = self.subject(item)?;
@@ -169,6 +178,32 @@ impl<'a> Viewer<'a> {
                 self.identity_only.push(record.person);
             }
             shown.candidates.push(candidate);
+        }
+        Ok(())
+    }
+
+    /// Adds the readable records that the office registered from the paper of a rejected birth.
+    pub(super) fn add_same_paper(
+        &mut self,
+        shown: &mut v1::OutboxItem,
+        item: &Item,
+    ) -> Result<(), ErrorDetail> {
+        let result = shown.outcome.as_ref().and_then(|it| it.result.as_ref());
+        let code = Code::FormAlreadyRegistered.label();
+        if !matches!(result, Some(v1::outcome::Result::Rejected(it)) if it.code == code) {
+            return Ok(());
+        }
+        let head = &item.envelope.head;
+        let term = Term::of_document(&head.office, &head.document);
+        let mut found = Vec::from_iter(self.read(|view| view.first_by_term(&term))?);
+        found.extend(self.read(|view| view.others_by_term(&term, SAME_PAPER_MAX))?);
+        for person in found {
+            let record = self.read(|view| kept_record(view, person))?;
+            let (units, actor) = (self.units.list(), self.context.actor());
+            let candidate = show(units, actor, Action::ReadPerson, &record, self.day)?;
+            if candidate.withheld.is_empty() && self.persons.insert(record.person) {
+                shown.candidates.push(candidate);
+            }
         }
         Ok(())
     }
