@@ -63,7 +63,7 @@ pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Mark
                 (office)
                 .actions { a.button.secondary href=(form) { (page.t("outbox.again")) } }
             },
-            _ if item.command.is_none() || !page.can_queue() => p.notice { (page.tf("outbox.elsewhere", &[&item.node])) },
+            _ if item.command.is_none() || page.actor().role.area().is_none() => p.notice { (page.tf("outbox.elsewhere", &[&item.node])) },
             State::NeedsReview => .grid.outbox-details.no-print {
                 form.card method="post" action=(path(&item.tracking)) {
                     h2 { (page.t("outbox.retry.title")) }
