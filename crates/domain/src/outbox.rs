@@ -186,6 +186,20 @@ pub fn receipt(view: &impl View, tracking: Tracking) -> Result<Option<Receipt>, 
     read(view, &DirectoryKey::Receipt(tracking))
 }
 
+/// The [`receipt`], or else that of the direct request that was accepted under the same key.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn receipt_or_direct(
+    view: &impl View,
+    tracking: Tracking,
+) -> Result<Option<Receipt>, ViewFault> {
+    match receipt(view, tracking)? {
+        None => read(view, &DirectoryKey::DirectOutcome(tracking)),
+        found => Ok(found),
+    }
+}
+
 pub(crate) fn read(view: &impl View, key: &DirectoryKey) -> Result<Option<Receipt>, ViewFault> {
     Ok(match view.directory_value(key)? {
         Some(DirectoryValue::Receipt(receipt)) => Some(*receipt),

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use banyan_domain::indexes::Term;
 use banyan_domain::outbox::Tracking;
-use banyan_domain::{AreaCode, Command, FormKey, PersonRef, Timestamp};
+use banyan_domain::{AreaCode, Command, PersonRef, Timestamp};
 use banyan_wire::v1::{OutboxState, OutboxStatus};
 
 use crate::Item;
@@ -11,7 +12,7 @@ use crate::Item;
 /// What makes two waiting commands the same event.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
-    Birth(FormKey),
+    Birth(AreaCode, Term),
     Death(PersonRef),
     /// The command's fingerprint, because one paper may list several guests or stays.
     Notice([u8; 16]),
@@ -21,12 +22,9 @@ impl Event {
     fn of(item: &Item) -> Self {
         let head = &item.envelope.head;
         match &item.envelope.command {
-            Command::RegisterBirth(_) => Self::Birth(FormKey {
-                area: Some(item.area()),
-                office: head.office.clone(),
-                kind: head.document.kind,
-                number: head.document.number.clone(),
-            }),
+            Command::RegisterBirth(_) => {
+                Self::Birth(item.area(), Term::of_document(&head.office, &head.document))
+            }
             Command::RecordDeath(death) => Self::Death(death.whose),
             _ => Self::Notice(item.envelope.fingerprint.0),
         }

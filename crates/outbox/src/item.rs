@@ -1,8 +1,9 @@
 //! One queued command and its changes of state.
 
-use banyan_domain::outbox::{Hold, Queued, Tracking};
+use banyan_domain::outbox::{Hold, Queued, Receipt, Tracking, receipt_or_direct};
 use banyan_domain::{
-    Actor, AreaCode, Command, Envelope, IdempotencyKey, PersonId, Reason, Timestamp,
+    Actor, AreaCode, CalendarDate, Command, Envelope, IdempotencyKey, PersonId, Reason, Timestamp,
+    View, ViewFault,
 };
 use banyan_wire::command::{command_to_wire, envelope_from_wire, envelope_to_wire};
 use banyan_wire::errors::Code;
@@ -109,6 +110,17 @@ impl Item {
         self.stored.state()
     }
 
+    /// The centre's decision, unless it concerns another command or province under the same key.
+    pub fn receipt(&self, view: &impl View) -> Result<Option<Receipt>, ViewFault> {
+        let today = CalendarDate::in_viet_nam(view.counters()?.last_time);
+        let units = view.units()?.on(today);
+        let province = |area| units.province_around(area);
+        Ok(receipt_or_direct(view, self.tracking())?.filter(|it| {
+            it.stored.fingerprint == self.envelope.fingerprint
+                && it.officer.role.area().map(province) == Some(province(self.area))
+        }))
+    }
+
     /// The command as a client would send it.
     #[must_use]
     pub fn command(&self) -> v1::Command {
@@ -142,7 +154,7 @@ impl Item {
     pub fn to_wire_personal(&self) -> v1::OutboxItem {
         // The state and the reason already describe a hold.
         let outcome = self.stored.outcome.clone();
-        let outcome = outcome.filter(|it| rejection(it, Code::OutboxItemHeld).is_none());
+        let outcome = outcome.filter(|it| !rejection(it).is_some_and(is_hold));
         v1::OutboxItem {
             person_name: match &self.envelope.command {
                 Command::RegisterBirth(birth) => birth.name.full(),
@@ -203,12 +215,13 @@ impl Item {
     /// Records the centre's decision.
     pub(crate) fn settle(&mut self, mut result: VouchResult, now: Timestamp) {
         let stored = &mut self.stored;
-        // The tracking number's receipt belongs to another command.
+        // The tracking number's receipt belongs to another command or province.
         if stored.withdrawal_pending
             && let Some(outcome) = &result.outcome
-            && let Some(error) = rejection(outcome, Code::IdempotencyKeyReused)
+            && let Some(rejected) =
+                rejection(outcome).filter(|it| !outcome.replayed && !is_hold(it))
         {
-            result = vouch::refused(error);
+            result = vouch::refused(ErrorDetail::rejected(rejected.clone()));
         }
         // A withdrawal that the leader refuses to record stands, or it could never leave review.
         if !stored.withdrawal_pending || result.outcome.is_some() {
@@ -243,12 +256,13 @@ impl Item {
     }
 }
 
-/// The outcome's rejection, if it has this code.
-fn rejection(outcome: &v1::Outcome, code: Code) -> Option<ErrorDetail> {
-    match &outcome.result {
-        Some(v1::outcome::Result::Rejected(it)) if it.code == code.label() => {
-            Some(ErrorDetail::rejected(it.clone()))
-        }
-        _ => None,
+fn rejection(outcome: &v1::Outcome) -> Option<&v1::Rejected> {
+    match outcome.result.as_ref()? {
+        v1::outcome::Result::Rejected(rejected) => Some(rejected),
+        v1::outcome::Result::Accepted(_) => None,
     }
+}
+
+fn is_hold(rejected: &v1::Rejected) -> bool {
+    rejected.code == Code::OutboxItemHeld.label()
 }

@@ -2,7 +2,7 @@
 //!
 //! They differ after a restore or a recovery, or if another node queued the same request.
 
-use banyan_domain::outbox::{Hold, receipt};
+use banyan_domain::outbox::Hold;
 use banyan_domain::{Timestamp, View, ViewFault};
 use banyan_wire::internal_v1::VouchResult;
 use banyan_wire::v1::{self, OutboxReason, OutboxState};
@@ -45,10 +45,7 @@ fn is_final(state: OutboxState) -> bool {
 
 /// Brings an item in line with its receipt. Returns whether it changed.
 fn correct(item: &mut Item, view: &impl View, now: Timestamp) -> Result<bool, ViewFault> {
-    let receipt = receipt(view, item.tracking())?;
-    // Another node may have queued a different command under the same key.
-    let receipt = receipt.filter(|it| it.stored.fingerprint == item.envelope.fingerprint);
-    let outcome = receipt.map(|it| it.outcome(view)).transpose()?;
+    let outcome = item.receipt(view)?.map(|it| it.outcome(view)).transpose()?;
     let result = outcome.as_ref().map(vouch::decided);
     let place = |it: &Option<v1::Outcome>| it.as_ref().map(|it| (it.term, it.position));
     match (result.filter(|it| is_final(it.state())), item.state()) {

@@ -8,7 +8,10 @@ fn a_key_a_paper_and_a_death_wait_only_once() {
     world.restart();
     assert_eq!(world.states(), [Waiting; 2]);
     assert_eq!(refusal(world.enqueue(birth(2))), Refusal::KeyReused);
-    let same_paper = request(3, "40", &form(1, "40"));
+    let mut retyped = form(1, "40");
+    let document = retyped.document.as_mut().unwrap();
+    document.number.make_ascii_lowercase();
+    let same_paper = request(3, "40", &retyped);
     let waits = |number| Refusal::AlreadyWaiting(tracking(number));
     assert_eq!(refusal(world.enqueue(same_paper)), waits(1));
     assert_eq!(refusal(world.enqueue(death(3))), waits(2));

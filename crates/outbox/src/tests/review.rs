@@ -75,15 +75,28 @@ fn an_item_that_the_centre_cannot_record_can_be_withdrawn() {
     world.withdraw(1).unwrap();
     world.answer(refused());
 
-    // Another node queued a different command under the same key.
-    let mut other = World::with([birth(2)]);
+    // The same keys were used for another command, and in another province.
+    let mut other = World::with([birth(2), request(3, "01", &form(3, "01"))]);
     world.decide(&other.batch().unwrap().unwrap());
     world.enqueue(death(2)).unwrap();
     world.withdraw(2).unwrap();
+    world.enqueue(request(3, "40", &form(3, "01"))).unwrap();
+    world.withdraw(3).unwrap();
     world.drain().unwrap();
     world.reconcile().unwrap();
-    assert_eq!(world.states(), [Withdrawn; 2]);
+    assert_eq!(world.states(), [Withdrawn; 3]);
     assert!(!world.outbox.summary().has_pending());
+}
+
+#[test]
+fn a_refusal_does_not_hide_an_earlier_acceptance() {
+    let mut world = World::with([birth(1)]);
+    world.lose_reply().unwrap();
+    world.apply(&birth(2));
+    world.enqueue(birth(2)).unwrap();
+    world.answer(reply(vec![vouch::refused(Refusal::Role.into()); 2]));
+    world.reconcile().unwrap();
+    assert_eq!(world.states(), [Accepted; 2]);
 }
 
 #[test]
