@@ -1,7 +1,7 @@
 //! Provincial offices that queue commands in the real outbox.
 //!
 //! An office runs in its node's process, so it shares the node's crashes, pauses, partitions and
-//! clock. Its store moves to the replacement of a lost machine.
+//! clock. Another node adopts its store if that one is lost or removed.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -113,16 +113,25 @@ impl Office {
                 office.report(Box::pin(office.run(&host, clients)).await);
             });
             node.spawn(async move { process.await.unwrap_or_default() });
-            while alive.strong_count() > 0 && !self.nation.is_gone(node.id()) {
+            while alive.strong_count() > 0 && !self.is_removed(&node) {
                 Simulated::sleep(POLL).await;
             }
             handle.abort();
         }
     }
 
-    /// The site's node, once it has reached the feature level of the outbox.
+    fn is_removed(&self, node: &Node) -> bool {
+        self.nation.is_gone(node.id()) || self.nation.observer().was_taken_out(node.id())
+    }
+
+    /// A running member at the outbox's feature level. After closing, it may be at any site.
     fn node(&self) -> Option<Arc<Node>> {
-        self.nation.at_site(self.site).into_iter().find(|node| {
+        let mut nodes = self.nation.at_site(self.site);
+        if now() >= self.until {
+            nodes.extend(self.nation.living());
+        }
+        nodes.retain(|node| !self.is_removed(node));
+        nodes.into_iter().find(|node| {
             let features = node.machine.state().view().features().unwrap_or_default();
             node.registry().is_some() && features.level >= FeatureLevel::RELEASE_0_3
         })

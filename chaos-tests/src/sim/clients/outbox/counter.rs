@@ -7,6 +7,7 @@ use banyan_domain::limits::KEY_WINDOW_MS;
 use banyan_domain::outbox::{Tracking, receipt};
 use banyan_domain::{
     Actor, CalendarDate, Envelope, IdempotencyKey, NodeId, Principal, Reason, Role, Timestamp,
+    View as _,
 };
 use banyan_drill::load::commands;
 use banyan_outbox::{Error, Intake, Reviewer, WriteFailure};
@@ -122,12 +123,13 @@ impl Process<'_> {
     }
 
     fn enqueue(&self, envelope: Envelope, maybe_sent: bool) -> Result<(), Failure> {
+        let counters = self.node.machine.state().view().counters();
         let item = lock(&self.outbox).enqueue(Intake {
             envelope,
             certificate: Bytes::new(),
             now: self.node.clock.now(),
             seen: Vec::new(),
-            replica_time: Default::default(),
+            replica_time: counters.unwrap_or_default().last_time,
             maybe_sent,
         })?;
         let mut ledger = lock(&self.office.ledger);
