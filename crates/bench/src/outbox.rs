@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use banyan_client::new_key;
+use banyan_client::{Client, new_key};
 use banyan_drill::cluster::{LocalCluster, Options, PortPolicy, default_topology};
 use banyan_drill::demo::days_ago;
 use banyan_drill::load::commands;
@@ -83,7 +83,14 @@ async fn start(directory: &Path) -> Result<(LocalCluster, Office)> {
     .await?;
     let all = cluster.node_names();
     cluster.wait_caught_up(&all, TIMEOUT).await?;
-    let office = Office::at(&cluster, SITE)?;
+    let mut office = Office::at(&cluster, SITE)?;
+    // A drill's short timeouts would make the import repeat batches, and flatter the ratio.
+    let patient = banyan_client::Options {
+        deadline: TIMEOUT,
+        try_timeout: Duration::from_secs(60),
+        ..Default::default()
+    };
+    office.client = Client::with_options(office.client.context().clone(), patient)?;
     Ok((cluster, office))
 }
 
