@@ -13,8 +13,7 @@ use std::{fmt, io};
 
 use banyan_domain::FeatureLevel;
 use banyan_io::durable;
-use banyan_wire::internal_v1::StoredOutboxItem;
-use banyan_wire::v1::OutboxState;
+use banyan_wire::record::outbox::{OutboxState, StoredOutboxItem};
 use prost::Message;
 use rocksdb::{
     DB, DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, Options, WriteBatch, WriteOptions,

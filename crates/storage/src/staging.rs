@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use banyan_io::durable;
-use banyan_wire::internal_v1::StoredOutboxItem;
+use banyan_wire::record::outbox::StoredOutboxItem;
 
 use crate::encryption::KEY_RING;
 use crate::lock::Hold;

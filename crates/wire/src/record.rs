@@ -15,6 +15,7 @@ mod drafts;
 pub mod feed;
 mod household;
 mod link;
+pub mod outbox;
 mod outcome;
 mod receipt;
 mod reform;

@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banyan_domain::outbox::Queued;
-use banyan_wire::command::envelope_from_wire;
-use banyan_wire::errors::Code;
-use banyan_wire::internal_v1::StoredOutboxItem;
-use banyan_wire::v1::{ErrorDetail, OutboxReason, OutboxState};
+use banyan_wire::record::outbox::{OutboxState, StoredOutboxItem, decode_queued, salvaged};
 use rocksdb::{DBRecoveryMode, Options};
 
 use super::{
@@ -55,7 +52,7 @@ pub fn salvage(
             match items_after(&db, last + gap).next() {
                 Some(Ok(item)) => {
                     (last, gap) = (item.sequence, 0);
-                    items.push(held_for_review(item));
+                    items.push(salvaged(item));
                 }
                 Some(Err(_)) => gap += 1,
                 None => break,
@@ -64,19 +61,6 @@ pub fn salvage(
         Ok(items)
     };
     unlocked(directory, cluster, options, hold(directory)?, readable)
-}
-
-/// The lost write may have been the item's withdrawal.
-fn held_for_review(mut item: StoredOutboxItem) -> StoredOutboxItem {
-    if item.state() == OutboxState::Waiting {
-        let text = "saved from a damaged outbox; retry it unless the office had withdrawn it";
-        let error = ErrorDetail::new(Code::OutboxItemState, text);
-        item.error = Some(error.because("outbox.salvaged", &[]));
-        item.set_state(OutboxState::NeedsReview);
-        item.set_reason(OutboxReason::Refused);
-        item.maybe_sent = false;
-    }
-    item
 }
 
 /// A mistyped path must not pass for an empty outbox.
@@ -106,10 +90,8 @@ fn unlocked(
 
 /// The command in an item, with the facts of its intake.
 pub fn queued(item: &StoredOutboxItem) -> Result<Queued, Fault> {
-    let stored = item.vouched.as_ref().and_then(|it| it.envelope.as_ref());
-    let envelope = stored.and_then(|it| envelope_from_wire(it).ok());
-    let queued = envelope.and_then(|it| it.command.queued().cloned());
-    queued.ok_or_else(|| Fault::damage(STORE, format!("item {} is invalid", item.sequence)))
+    decode_queued(item)
+        .ok_or_else(|| Fault::damage(STORE, format!("item {} is invalid", item.sequence)))
 }
 
 /// Orders two copies of an item. A withdrawal is final, but a restore can undo an acceptance.

@@ -1,0 +1,30 @@
+//! The stored form of an outbox item.
+
+use banyan_domain::outbox::Queued;
+
+use crate::command::envelope_from_wire;
+use crate::errors::Code;
+pub use crate::internal_v1::StoredOutboxItem;
+pub use crate::v1::OutboxState;
+use crate::v1::{ErrorDetail, OutboxReason};
+
+/// Returns an item's command with the facts of its intake, or `None` if the item is invalid.
+#[must_use]
+pub fn decode_queued(item: &StoredOutboxItem) -> Option<Queued> {
+    let envelope = envelope_from_wire(item.vouched.as_ref()?.envelope.as_ref()?).ok()?;
+    envelope.command.queued().cloned()
+}
+
+/// Holds a waiting item of a damaged outbox for review: the lost write may have withdrawn it.
+#[must_use]
+pub fn salvaged(mut item: StoredOutboxItem) -> StoredOutboxItem {
+    if item.state() == OutboxState::Waiting {
+        let text = "saved from a damaged outbox; retry it unless the office had withdrawn it";
+        let error = ErrorDetail::new(Code::OutboxItemState, text);
+        item.error = Some(error.because("outbox.salvaged", &[]));
+        item.set_state(OutboxState::NeedsReview);
+        item.set_reason(OutboxReason::Refused);
+        item.maybe_sent = false;
+    }
+    item
+}
