@@ -317,12 +317,14 @@ fn a_suspended_officers_items_become_tasks_and_the_quota_delays_only_births() {
 #[test]
 fn a_leader_that_lost_its_quorum_queues_and_later_delivers() {
     let api = Api::start(3, "");
-    let links = api.cluster.nodes[0].as_ref().unwrap().links().unwrap();
-    links.cut([2, 3], [2, 3]);
+    let links = |at: usize| api.cluster.nodes[at].as_ref().unwrap().links().unwrap();
+    // An open stream survives a cut at only one end.
+    links(0).cut([2, 3], [2, 3]);
+    (1..3).for_each(|at| links(at).cut([1], [1]));
     let request = queueing(&api, "register_birth", birth("An", &vinh()));
     let (status, queued) = api.post(WARD, "/commands", &request);
     assert_eq!(status, 202, "{queued}");
-    links.cut([], []);
+    (0..3).for_each(|at| links(at).cut([], []));
     eventually("it is accepted", || {
         (api.post(WARD, "/commands", &request).0 == 200).then_some(())
     });

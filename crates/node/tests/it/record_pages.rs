@@ -95,7 +95,9 @@ fn a_history_names_the_spouse_and_marks_events_of_relatives() {
 fn an_office_keeps_its_scans_when_the_person_moves_away() {
     let (config, _stores) = image_store();
     let api = Api::start(3, &config);
-    let pin = man(&api);
+    // The ward that registered a birth keeps the whole record.
+    let born_elsewhere = data("Ba", "1990-02-03", "male", &ha_noi());
+    let pin = api.person(with(born_elsewhere, json!({"permanent_residence": vinh()})));
     let file = json!({"pin": pin, "content": token(&generated(1)[13].content)});
     let stored = api.ok(WARD, "/attachments/put", &file);
     api.accepts(
