@@ -299,7 +299,15 @@ pub(super) fn check_conflicts<V: View>(
             if let Some(stay) = work.view.number(&arrival(guest, notice))?
                 && let Some(stay) = work.view.short_stay(guest, StayId(stay))?
             {
-                conflicts |= is_unseen(&stay.provenance, stay.intake);
+                let (known, head) = (&stay.provenance, &work.sent.head);
+                if !stay.withdrawn
+                    && (&known.office, &known.document.number, stay.until)
+                        == (&head.office, &head.document.number, notice.until)
+                    && stay.place.detail == notice.place.detail
+                {
+                    return Ok(Err(Rejection::FormAlreadyRegistered));
+                }
+                conflicts |= is_unseen(known, stay.intake);
             }
         }
     } else {

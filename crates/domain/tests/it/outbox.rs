@@ -422,6 +422,18 @@ fn a_stay_replaces_a_later_one_only_after_review() {
 }
 
 #[test]
+fn no_retry_repeats_a_short_stay_that_was_entered_from_the_same_paper() {
+    let mut it = Registry::new();
+    let notice = it.notice();
+    let mut by_hand = notice.clone();
+    by_hand.key = IdempotencyKey::new(it.now, [9; 10]);
+    it.accepts(&by_hand);
+    for sent in [queued(&notice), it.retry(&notice, 2, &[])] {
+        assert_eq!(it.rejects(&sent), Rejection::FormAlreadyRegistered);
+    }
+}
+
+#[test]
 fn a_death_that_was_annulled_after_intake_needs_review() {
     let mut it = Registry::new();
     it.now.0 += DAY;

@@ -190,7 +190,9 @@ impl<'a> Viewer<'a> {
     ) -> Result<(), ErrorDetail> {
         let result = shown.outcome.as_ref().and_then(|it| it.result.as_ref());
         let code = Code::FormAlreadyRegistered.label();
-        if !matches!(result, Some(v1::outcome::Result::Rejected(it)) if it.code == code) {
+        if item.envelope.command.subject().is_some()
+            || !matches!(result, Some(v1::outcome::Result::Rejected(it)) if it.code == code)
+        {
             return Ok(());
         }
         let head = &item.envelope.head;
