@@ -56,7 +56,7 @@ pub(crate) struct Register {
 pub(crate) struct Items {
     #[command(flatten)]
     fields: FieldFlags<true>,
-    /// Code of the registering office
+    /// Code of the registering office; defaults to `BANYAN_OFFICE`
     #[arg(long, value_name = "CODE", group = GROUP)]
     office: Option<String>,
     /// Number of the birth certificate
@@ -69,10 +69,12 @@ pub(crate) struct Items {
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let Command::Register(register) = command;
-    let items = match &register.file {
+    let mut items = match &register.file {
         Some(path) => read_items(path)?,
         None => register.items.with_numbers_of(std::io::stdin().lock())?,
     };
+    // With clap's `env`, the variable would conflict with `--file`.
+    items.office = items.office.or_else(|| std::env::var("BANYAN_OFFICE").ok());
     let mut faults = Faults::default();
     let command = command_of(&items, &mut faults);
     let (queue, write) = (&register.queue, &register.write);
