@@ -163,6 +163,7 @@ impl Item {
             outcome,
             error: self.stored.error.clone(),
             note: self.stored.note.clone(),
+            discarded_pins: self.stored.discarded_pins.clone(),
             ..self.to_wire()
         }
     }

@@ -221,6 +221,7 @@ fn wrong_state(item: &v1::OutboxItem, rule: &str) -> Failure {
 impl Retry {
     async fn run(&self, global: &Global, session: &Session) -> Result<Exit, Failure> {
         let (mut items, mut failed) = (Vec::new(), BTreeMap::new());
+        let mut undone = 0;
         if let Some(tracking) = &self.tracking {
             items.push(self.one(session, &get(session, tracking).await?).await?);
         } else {
@@ -229,6 +230,10 @@ impl Retry {
                 false => OutboxReason::KeyExpired,
             };
             let open = read_all(session, &[State::NeedsReview]).await?.items;
+            undone = open
+                .iter()
+                .filter(|it| it.reason() == OutboxReason::Undone)
+                .count();
             for item in open.iter().filter(|it| it.reason() == reason) {
                 match self.one(session, item).await {
                     Ok(item) => items.push(item),
@@ -253,6 +258,14 @@ impl Retry {
             let mut lines = vec![format!("{verb} {} again.", items.len())];
             lines.extend((!items.is_empty()).then(|| text::list(&items)));
             lines.extend(failed.iter().map(|(it, why)| format!("{it} failed: {why}")));
+            if undone > 0 && !self.undone {
+                lines.push(format!(
+                    "A restore discarded {undone} more. Add --undone to retry those."
+                ));
+            }
+            if items.iter().any(|it| !it.discarded_pins.is_empty()) {
+                lines.push("Children get new PINs. `outbox show` lists the discarded ones.".into());
+            }
             lines.join("\n")
         });
         Ok(if failed.is_empty() {

@@ -1,5 +1,6 @@
 //! Queued commands as text.
 
+use banyan_wire::errors::Code;
 use banyan_wire::json::outbox::{accepted, error};
 use banyan_wire::json::{date, word};
 use banyan_wire::person::birth_data;
@@ -33,6 +34,9 @@ pub(crate) fn card(item: &v1::OutboxItem, units: &Named) -> String {
     if let Some(error) = error(item) {
         rows.row("cause", &format!("{}: {}", error.code, error.message));
     }
+    if item.state() == OutboxState::NeedsReview {
+        rows.row("next", next_step(item));
+    }
     if let Some(accepted) = accepted(item) {
         rows.row("number (PIN)", &accepted.pin);
         if accepted.stay != 0 {
@@ -43,6 +47,7 @@ pub(crate) fn card(item: &v1::OutboxItem, units: &Named) -> String {
             rows.row("finding", &format!("{} in {}", finding.code, finding.field));
         }
     }
+    rows.row("discarded PIN", &item.discarded_pins.join(", "));
     rows.row("command", &item.kind);
     rows.row("person", &item.person_name);
     let intake = moment::local(item.intake_ms);
@@ -65,6 +70,24 @@ pub(crate) fn card(item: &v1::OutboxItem, units: &Named) -> String {
         text += &super::list(&item.candidates);
     }
     text
+}
+
+fn next_step(item: &v1::OutboxItem) -> &'static str {
+    match (item.reason(), error(item).and_then(|it| it.known_code())) {
+        (OutboxReason::ProbableDuplicate, _) => "withdraw it, or retry with --not-duplicate",
+        (OutboxReason::OfficerSuspended, _) => "another registrar checks the paper and retries",
+        (OutboxReason::KeyExpired, _) => "retry it",
+        (OutboxReason::Undone, _) => "retry it, and replace any documents that were issued",
+        (_, Some(Code::NotAllowedAtDecision)) => {
+            "if the person has moved away, withdraw it and pass the paper to their new office"
+        }
+        (_, Some(Code::PersonNotFound)) => "withdraw it, and look for another record of the person",
+        (_, Some(Code::VersionConflict)) => {
+            "check `person history` and `residence get`, then retry or withdraw it"
+        }
+        (_, Some(Code::FormAlreadyRegistered)) => "check the existing entry, then withdraw it",
+        _ => "remove the cause and retry it, or withdraw it",
+    }
 }
 
 fn entered(rows: &mut Rows<'_>, command: v1::Command) {
@@ -106,4 +129,26 @@ pub(crate) fn state(item: &v1::OutboxItem) -> String {
         OutboxReason::Unspecified => return state,
     };
     format!("{state}: {reason}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_step_depends_on_the_cause() {
+        for (code, advice) in [
+            (Code::NotAllowedAtDecision, "new office"),
+            (Code::PersonNotFound, "another record"),
+            (Code::OutboxFull, "remove the cause"),
+        ] {
+            let item = v1::OutboxItem {
+                state: OutboxState::NeedsReview.into(),
+                reason: OutboxReason::Refused.into(),
+                error: Some(v1::ErrorDetail::new(code, "")),
+                ..Default::default()
+            };
+            assert!(next_step(&item).contains(advice), "{code:?}");
+        }
+    }
 }

@@ -81,6 +81,7 @@ fn handling(page: &Page, item: &v1::OutboxItem) -> Markup {
         ("outbox.settled", settled.unwrap_or_default()),
         ("outbox.reviewer", item.reviewed_by.clone()),
         ("outbox.reason", item.note.clone()),
+        ("outbox.discarded", item.discarded_pins.join(", ")),
     ];
     person::recorded(rows.map(|(key, value)| (page.t(key), value)).into())
 }

@@ -19,10 +19,13 @@ pub(super) async fn cause(page: &Page, item: &v1::OutboxItem) -> Markup {
         Reason::Refused => item.error.clone(),
         _ => None,
     };
-    if detail
-        .as_ref()
-        .is_some_and(|it| it.known_code() == Some(Code::VersionConflict))
-    {
+    let code = detail.as_ref().and_then(v1::ErrorDetail::known_code);
+    let help = match code {
+        Some(Code::NotAllowedAtDecision) => "outbox.not_allowed.help".to_owned(),
+        Some(Code::PersonNotFound) => "outbox.not_found.help".to_owned(),
+        _ => format!("{}.help", reason.as_str_name()),
+    };
+    if code == Some(Code::VersionConflict) {
         problems.push((String::new(), page.t("outbox.conflict").to_owned()));
     } else if let Some(detail) = detail {
         problems =
@@ -32,7 +35,7 @@ pub(super) async fn cause(page: &Page, item: &v1::OutboxItem) -> Markup {
         section.card {
             h2 { (page.t(reason.as_str_name())) }
             @for (_, text) in problems { p { strong { (text) } } }
-            p { (page.t(&format!("{}.help", reason.as_str_name()))) }
+            p { (page.t(&help)) }
             @if let Some(number) = item.command.as_ref().and_then(queued::subject) {
                 form method="post" action="/console/counter" { button.link name="query" value=(number) { (page.t("counter.open_record")) } }
             }

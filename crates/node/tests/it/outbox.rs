@@ -392,7 +392,8 @@ fn an_accepted_item_that_the_registry_lacks_shows_no_pin_and_returns_to_review()
     set_cut(&api, false);
     assert_eq!(reaches(&api, &item, "needs_review")["reason"], "undone");
     at_office(&api, WARD, "/outbox/retry", &item);
-    reaches(&api, &item, "accepted");
+    let accepted = reaches(&api, &item, "accepted");
+    assert_eq!(accepted["discarded_pins"], json!(["040226000001"]));
 }
 
 #[test]

@@ -54,6 +54,8 @@ pub struct OutboxItem {
     error: Option<OutboxError>,
     /// The reason for a withdrawal.
     note: Option<String>,
+    /// PINs of the child that a restore or recovery discarded. Replace documents that carry one.
+    discarded_pins: Vec<String>,
     candidates: Vec<Person>,
 }
 
@@ -152,6 +154,7 @@ impl OutboxItem {
                 message: it.message,
             }),
             note: given(it.note),
+            discarded_pins: it.discarded_pins,
             candidates: it.candidates.iter().map(Person::of).collect(),
         }
     }

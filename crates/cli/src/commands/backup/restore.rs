@@ -112,6 +112,10 @@ fn describe(restored: &Restored, next_step: &str) -> String {
         None => "The records will come from the topology's first voter: restore it too.".into(),
     });
     lines.extend(restored.state.iter().flat_map(describe_later));
+    lines.push(
+        "Offices that queued items since then must run `banyan outbox retry --all --undone`."
+            .into(),
+    );
     if let items @ 1.. = restored.outbox_items {
         lines.push(format!("Open outbox items kept: {items}."));
     }
