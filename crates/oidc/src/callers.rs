@@ -13,7 +13,7 @@ use banyan_wire::v1::ErrorDetail;
 use serde_json::Value;
 
 use crate::provider::FETCH_PAUSE;
-use crate::{Provider, ProviderError, Realm, Settings, TokenError, token_use};
+use crate::{Provider, ProviderError, Realm, Settings, TokenError, TokenRules, token_use};
 
 const TOKEN_BYTES_MAX: usize = 8 << 10;
 
@@ -36,6 +36,18 @@ impl Providers {
     /// A CA file or a client secret cannot be read.
     pub fn open(
         settings: &[Settings],
+        directory: &Path,
+        clock: &SharedClock,
+    ) -> Result<Self, ProviderError> {
+        let all = settings
+            .iter()
+            .map(|it| (it.clone(), TokenRules::default()));
+        Self::open_with(&Vec::from_iter(all), directory, clock)
+    }
+
+    /// Like [`Self::open`], with rules for each provider's tokens.
+    pub fn open_with(
+        settings: &[(Settings, TokenRules)],
         directory: &Path,
         clock: &SharedClock,
     ) -> Result<Self, ProviderError> {
@@ -83,6 +95,7 @@ impl Provider {
         let header = jsonwebtoken::decode_header(token).map_err(|_| TokenError::Malformed)?;
         token_use::check_access(
             &self.settings,
+            &self.rules,
             &header.typ.unwrap_or_default(),
             &claims.values,
         )?;

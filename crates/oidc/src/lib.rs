@@ -15,5 +15,5 @@ pub use callers::{Account, Providers, forwarded_token};
 pub use flow::{Grant, Secret};
 pub use keys::TokenError;
 pub use provider::Provider;
-pub use settings::{Realm, Settings, parse_endpoint};
+pub use settings::{Realm, Settings, TokenRules, parse_endpoint};
 pub use transport::{ProviderError, http_client};

@@ -17,7 +17,7 @@ use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
 use crate::keys::{Claims, KeySet};
-use crate::{ProviderError, Settings, TokenError, parse_endpoint, transport};
+use crate::{ProviderError, Settings, TokenError, TokenRules, parse_endpoint, transport};
 
 /// The shortest pause between two fetches.
 pub(crate) const FETCH_PAUSE: Duration = Duration::from_secs(1);
@@ -70,6 +70,7 @@ struct State {
 /// An identity provider and its last known keys.
 pub struct Provider {
     pub(crate) settings: Settings,
+    pub(crate) rules: TokenRules,
     pub(crate) http: reqwest::Client,
     pub(crate) client_secret: Option<String>,
     clock: SharedClock,
@@ -82,7 +83,7 @@ pub struct Provider {
 impl Provider {
     /// Reads the configured files and the cache. Does not contact the provider.
     pub(crate) fn open(
-        settings: &Settings,
+        (settings, rules): &(Settings, TokenRules),
         directory: &Path,
         clock: SharedClock,
     ) -> Result<Self, ProviderError> {
@@ -102,6 +103,7 @@ impl Provider {
             http: transport::http_client(settings.ca_file.as_deref(), issuer.scheme() == "https")?,
             client_secret: secret.transpose()?.map(|text| text.trim().to_owned()),
             settings: settings.clone(),
+            rules: rules.clone(),
             clock,
             cache_file,
             state: watch::Sender::new(State {

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use crate::{Settings, TokenError};
+use crate::{Settings, TokenError, TokenRules};
 
 /// How long before the end of a sign-in the user must have authenticated, in seconds.
 const AUTHENTICATION_AGE_MAX: i64 = 300;
@@ -18,6 +18,7 @@ pub(crate) fn audiences(claims: &Value) -> &[Value] {
 /// Checks a bearer token. `typ` is from its header.
 pub(crate) fn check_access(
     settings: &Settings,
+    rules: &TokenRules,
     typ: &str,
     claims: &Value,
 ) -> Result<(), TokenError> {
@@ -27,13 +28,13 @@ pub(crate) fn check_access(
     let stated = claims["typ"].as_str().or(claims["token_use"].as_str());
     let is_access = match stated.map(str::to_ascii_lowercase).as_deref() {
         Some("id" | "refresh" | "offline" | "logout") => false,
-        _ if is_typed || settings.require_typ => is_typed,
+        _ if is_typed || rules.require_typ => is_typed,
         Some("bearer" | "access") => true,
         _ if has(&["scope", "scp"]) => true,
         _ => {
             let is_console =
                 |it: &Value| it.as_str().is_some() && it.as_str() == settings.client_id.as_deref();
-            !(settings.shared_audience
+            !(rules.shared_audience
                 || has(&["nonce", "at_hash", "c_hash", "events"])
                 || audiences(claims).iter().any(is_console))
         }
@@ -44,8 +45,8 @@ pub(crate) fn check_access(
     let client = ["azp", "client_id", "appid"]
         .iter()
         .find_map(|it| claims[it].as_str());
-    let mut allowed = settings.clients.iter().chain(&settings.client_id);
-    if settings.clients.is_empty() || allowed.any(|it| Some(it.as_str()) == client) {
+    let mut allowed = rules.clients.iter().chain(&settings.client_id);
+    if rules.clients.is_empty() || allowed.any(|it| Some(it.as_str()) == client) {
         return Ok(());
     }
     Err(TokenError::OtherClient)
@@ -88,6 +89,7 @@ mod tests {
 
     use super::*;
 
+    /// Has the fields of release 0.2.0, and must compile without more.
     fn settings() -> Settings {
         Settings {
             realm: crate::Realm::Officers,
@@ -99,21 +101,16 @@ mod tests {
             scope: "openid".into(),
             ca_file: None,
             key_refresh: Default::default(),
-            require_typ: false,
-            shared_audience: false,
-            request_resource: true,
-            clients: Vec::new(),
         }
     }
 
     #[test]
     fn only_access_tokens_of_allowed_clients_are_bearer_tokens() {
-        let (usual, mut typed, mut shared, mut listed) =
-            (settings(), settings(), settings(), settings());
+        let [usual, mut typed, mut shared, mut listed] = <[TokenRules; 4]>::default();
         typed.require_typ = true;
         shared.shared_audience = true;
         listed.clients.push("batch".into());
-        for (settings, typ, claims, accepted) in [
+        for (rules, typ, claims, accepted) in [
             (&usual, "JWT", json!({"aud": "api"}), true),
             (&usual, "JWT", json!({"typ": "Bearer", "nonce": "n"}), true),
             (&usual, "at+jwt", json!({"typ": "ID"}), false),
@@ -146,7 +143,7 @@ mod tests {
             (&listed, "JWT", json!({}), false),
         ] {
             assert_eq!(
-                check_access(settings, typ, &claims).is_ok(),
+                check_access(&settings(), rules, typ, &claims).is_ok(),
                 accepted,
                 "{typ} {claims}"
             );

@@ -36,7 +36,7 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
             .push(format!("backup.key_file: {}", chain(&error)));
     }
     let clock: SharedClock = Arc::new(SystemClock);
-    if let Err(error) = Providers::open(&config.oidc, config.data_dir(), &clock) {
+    if let Err(error) = Providers::open_with(&config.oidc, config.data_dir(), &clock) {
         report.faults.push(format!("oidc: {error}"));
     }
     let directory = config.tls().dir();

@@ -48,7 +48,7 @@ pub struct NodeConfig {
     pub(crate) encryption: Option<super::encryption::EncryptionSettings>,
     pub(crate) documents: banyan_service::documents::Settings,
     pub(crate) checks: super::checks::Checks,
-    pub(crate) oidc: Vec<banyan_oidc::Settings>,
+    pub(crate) oidc: Vec<(banyan_oidc::Settings, banyan_oidc::TokenRules)>,
     pub(crate) console_boundaries: Option<(PathBuf, std::sync::Arc<banyan_console::Boundaries>)>,
     pub(crate) console_idle_timeout: std::time::Duration,
 }

@@ -117,7 +117,7 @@ impl Node {
             .clone()
             .map(banyan_abis_client::Client::new)
             .transpose()?;
-        let providers = banyan_oidc::Providers::open(&config.oidc, config.data_dir(), &clock)?;
+        let providers = banyan_oidc::Providers::open_with(&config.oidc, config.data_dir(), &clock)?;
         let peer_tls = credentials.files.peer_tls()?;
 
         tracing::info!(
