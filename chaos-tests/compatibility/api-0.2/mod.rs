@@ -123,6 +123,7 @@ mod card;
 mod client;
 mod domain;
 mod domain_modules;
+mod drill;
 mod import;
 mod protobuf;
 mod topology;

@@ -1,5 +1,6 @@
 //! A drill from start to end: load, a strike, everything back, the account settled.
 
+pub mod damage;
 mod fault_injection;
 pub mod lock;
 pub mod plan;
@@ -207,7 +208,7 @@ pub async fn run_with_outbox(
         Some(count) => count,
         None => post_run::persons_now(cluster, &all, options.caught_up_within).await?,
     };
-    let is_damage = matches!(plan.strike, Strike::Rot(_) | Strike::RollBack(_));
+    let is_damage = plan.damage().is_some();
     if let (Some(nodes), true) = (plan.strike.away(), options.lead_there && !is_damage) {
         fault_injection::lead_from(cluster, nodes, observer).await?;
     }
@@ -229,8 +230,7 @@ pub async fn run_with_outbox(
         }
     });
     let struck =
-        fault_injection::carry_out(cluster, &plan.strike, queuing, options, &history, observer)
-            .await?;
+        fault_injection::carry_out(cluster, &plan, queuing, options, &history, observer).await?;
     tokio::time::sleep(options.after).await;
     let until = history.now();
     workload.stop().await?;
@@ -260,7 +260,7 @@ pub async fn run_with_outbox(
         .extend(failures.map(|why| Violation::Unsettled { why }));
     let longest_pause = history::longest_pause(&writes, struck.from, until);
     let rto = match &plan.strike {
-        Strike::Kill(_) | Strike::Cut(_) | Strike::Fill(_) => {
+        Strike::Kill(_) | Strike::Cut(_) | Strike::Fill(_) if !is_damage => {
             history::recovery_time(&writes, struck.from, struck.until)
         }
         _ => Some(longest_pause),

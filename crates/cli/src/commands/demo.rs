@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banyan_client::CallError;
-use banyan_drill::demo::{self, DemoError, Finished};
-use banyan_drill::reports::outbox::{QueuedBirths, WithOutbox};
+use banyan_drill::demo::{self, DemoError, Finished, RunError};
+use banyan_drill::reports::demo_report::Extras;
 use banyan_import::pipeline::ImportError;
 use banyan_operator::cluster::{LocalCluster, default_topology};
 use clap::Args;
@@ -91,13 +91,16 @@ pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failur
         return Ok(Exit::Done);
     }
     let mut narrator = Narrator::new(global.json);
-    let (finished, outbox) = Box::pin(demo::run_with_outbox(&options, &mut narrator))
+    let (finished, extras) = Box::pin(demo::run_with_extras(&options, &mut narrator))
         .await
-        .map_err(demo_failure)?;
-    let report = WithOutbox::new(&finished.report, Some(outbox.clone()));
+        .map_err(|error| match error {
+            RunError::Demo(error) => demo_failure(error),
+            error => Failure::because(Exit::Fault, &error),
+        })?;
+    let report = finished.report.with(&extras);
     global
         .output()
-        .answer(&report, || words(&finished, &outbox));
+        .answer(&report, || words(&finished, &extras));
     Ok(if finished.report.broken.is_empty() {
         Exit::Done
     } else {
@@ -121,8 +124,8 @@ pub(crate) fn demo_failure(error: DemoError) -> Failure {
     }
 }
 
-fn words(finished: &Finished, outbox: &QueuedBirths) -> String {
-    let mut text = format!("\n{}", finished.report.table_with(Some(outbox)));
+fn words(finished: &Finished, extras: &Extras) -> String {
+    let mut text = format!("\n{}", finished.report.table_with(Some(extras)));
     for promise in &finished.report.broken {
         text.push_str(&format!("\nBROKEN: {promise}"));
     }

@@ -10,6 +10,7 @@ mod run;
 use std::path::{Path, PathBuf};
 
 use banyan_drill::error::DrillError;
+use banyan_drill::rehearsal::damage::{Damage, DamageError};
 use banyan_drill::rehearsal::plan::PlanError;
 use banyan_drill::rehearsal::scenario::{Kind, Scenario};
 use banyan_operator::cluster::LocalCluster;
@@ -79,13 +80,13 @@ pub(crate) enum Drill {
     /// Simulate a full disk under load; the node pauses and resumes by itself
     DiskFull(Disk),
     /// Flip one bit in a node's state under load; the node finds it and repairs itself
-    BitRot(Damage),
+    BitRot(Damaged),
     /// Start a node on an older copy of its data under load; the node must stop
-    Rollback(Damage),
+    Rollback(Damaged),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Damage {
+pub(crate) struct Damaged {
     /// Node whose data is affected [default: a voter that follows]
     #[arg(value_name = "NODE")]
     whose: Option<String>,
@@ -196,10 +197,16 @@ struct Load {
     seed: u64,
 }
 
+/// What a drill injects.
+enum Fault {
+    Scenario(Scenario),
+    Damage(Damage, Option<String>),
+}
+
 impl Drill {
     /// What to rehearse, for how many seconds nodes stay away, and the rest.
-    fn split(self) -> (Scenario, Option<u64>, How) {
-        match self {
+    fn split(self) -> (Fault, Option<u64>, How) {
+        let (scenario, down, how) = match self {
             Self::NodeDown(NodeDown { nodes, away, how }) => {
                 (Scenario::NodeDown { nodes }, Some(away.down), how)
             }
@@ -225,11 +232,14 @@ impl Drill {
             Self::DiskFull(Disk { whose, away, how }) => {
                 (Scenario::DiskFull { node: whose }, Some(away.down), how)
             }
-            Self::BitRot(Damage { whose, how }) => (Scenario::BitRot { node: whose }, None, how),
-            Self::Rollback(Damage { whose, how }) => {
-                (Scenario::Rollback { node: whose }, None, how)
+            Self::BitRot(Damaged { whose, how }) => {
+                return (Fault::Damage(Damage::Rot, whose), None, how);
             }
-        }
+            Self::Rollback(Damaged { whose, how }) => {
+                return (Fault::Damage(Damage::RollBack, whose), None, how);
+            }
+        };
+        (Fault::Scenario(scenario), down, how)
     }
 }
 
@@ -265,7 +275,11 @@ fn list(global: &Global, extra: Option<Listed>) -> Exit {
         rehearses: kind.rehearses(),
     };
     let all = Kind::ALL.map(listed).into_iter().chain(extra);
-    let all = Vec::from_iter(all.chain(Kind::DAMAGING.map(listed)));
+    let damaging = Damage::ALL.iter().map(|it| Listed {
+        scenario: it.name(),
+        rehearses: it.rehearses(),
+    });
+    let all = Vec::from_iter(all.chain(damaging));
     global.output().answer(&all, || {
         let mut rows = table(["scenario", "rehearses"]);
         for kind in &all {
@@ -299,6 +313,13 @@ pub(crate) fn drill_failure(error: DrillError) -> Failure {
     }
 }
 
+fn damage_failure(error: &DamageError) -> Failure {
+    match error {
+        DamageError::Plan(error) => plan_failure(error),
+        _ => Failure::because(Exit::Usage, error).with_next("banyan cluster status"),
+    }
+}
+
 fn plan_failure(error: &PlanError) -> Failure {
     let status = "banyan cluster status";
     match error {
@@ -309,7 +330,6 @@ fn plan_failure(error: &PlanError) -> Failure {
         PlanError::NotVoter { .. }
         | PlanError::Leads { .. }
         | PlanError::NobodyElse
-        | PlanError::NoProvince
-        | PlanError::Elsewhere { .. } => Failure::because(Exit::Usage, error).with_next(status),
+        | PlanError::NoProvince => Failure::because(Exit::Usage, error).with_next(status),
     }
 }

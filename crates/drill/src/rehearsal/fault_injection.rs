@@ -11,7 +11,8 @@ use crate::cluster::{ClusterError, LocalCluster};
 use crate::error::DrillError;
 use crate::load::history::History;
 use crate::observer::Observer;
-use crate::rehearsal::plan::Strike;
+use crate::rehearsal::damage::Damage;
+use crate::rehearsal::plan::{Plan, Strike};
 use crate::reports::timeline::Span;
 
 /// A node that was asked to stop hands over what it has and is gone within this time, or is killed.
@@ -45,13 +46,19 @@ pub(super) struct Struck {
 /// Injects the fault and reverts it. A cut lasts at least until `while_cut` ends.
 pub(super) async fn carry_out(
     cluster: &mut LocalCluster,
-    strike: &Strike,
+    plan: &Plan,
     while_cut: impl Future<Output = ()>,
     options: &Options,
     history: &History,
     observer: &mut dyn Observer,
 ) -> Result<Struck, DrillError> {
-    match strike {
+    if let Some((damage, node)) = plan.damage() {
+        return match damage {
+            Damage::Rot => rot(cluster, node, options, history, observer).await,
+            Damage::RollBack => roll_back(cluster, node, options, history, observer).await,
+        };
+    }
+    match &plan.strike {
         Strike::Kill(nodes) => kill(cluster, nodes, options, history, observer).await,
         Strike::Cut(nodes) => cut(cluster, nodes, while_cut, options, history, observer).await,
         Strike::Lead(node) => lead(cluster, node, history, observer).await,
@@ -59,8 +66,6 @@ pub(super) async fn carry_out(
         Strike::Slow(node) => slow(cluster, node, SYNC_DELAY, options, history, observer).await,
         Strike::Stall(node) => slow(cluster, node, SYNC_STALL, options, history, observer).await,
         Strike::Fill(node) => fill(cluster, node, options, history, observer).await,
-        Strike::Rot(node) => rot(cluster, node, options, history, observer).await,
-        Strike::RollBack(node) => roll_back(cluster, node, options, history, observer).await,
     }
 }
 
@@ -258,7 +263,9 @@ async fn roll_back(
     cluster.roll_back(node).await?;
     observer.note(&format!("{node} started on the older copy"));
     if !cluster.end_rollback(node).await? {
-        return Err(ClusterError::RollbackUnnoticed { node: node.clone() }.into());
+        let why = format!("{node} did not notice that it was rolled back, and must be replaced");
+        let (path, source) = (cluster.layout().node(node), std::io::Error::other(why));
+        return Err(ClusterError::File { path, source }.into());
     }
     let back = history.now();
     cluster.start_node(node)?;

@@ -28,10 +28,6 @@ pub enum Strike {
     Stall(String),
     /// Its disk is full: it pauses, and resumes when there is room.
     Fill(String),
-    /// One bit of its state is flipped; it repairs itself.
-    Rot(String),
-    /// It starts on an older copy of its data, stops, and gets its current data back.
-    RollBack(String),
 }
 
 impl Strike {
@@ -40,20 +36,20 @@ impl Strike {
         match self {
             Strike::Kill(nodes) | Strike::Cut(nodes) => Some(nodes),
             Strike::Fill(node) => Some(std::slice::from_ref(node)),
-            Strike::Rot(node) | Strike::RollBack(node) => Some(std::slice::from_ref(node)),
             Strike::Lead(_) | Strike::Restart(_) | Strike::Slow(_) | Strike::Stall(_) => None,
         }
     }
 }
 
 /// A scenario for one cluster as it stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Plan {
     /// Name of the scenario, for instance `site-down`.
     pub scenario: String,
     /// The site that is lost or cut off, if it is a site.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
+    /// [`Plan::damage`] takes its place where there is one.
+    #[serde(deserialize_with = "super::damage::read_strike")]
     pub strike: Strike,
     pub voters: usize,
     /// Voters that stay, or stay together, at the worst moment.
@@ -91,10 +87,6 @@ pub enum PlanError {
     NobodyElse,
     #[error("no province has only learners")]
     NoProvince,
-    #[error(
-        "this drill changes the data directory of {node}, which is not in nodes/{node}/data under --dir"
-    )]
-    Elsewhere { node: String },
 }
 
 impl Plan {
@@ -222,21 +214,7 @@ impl Members<'_> {
                 })
             }
             Scenario::DiskFull { node } => Strike::Fill(self.or_leader(cluster, node.as_deref())?),
-            Scenario::BitRot { node } => Strike::Rot(self.to_damage(cluster, node.as_deref())?),
-            Scenario::Rollback { node } => {
-                Strike::RollBack(self.to_damage(cluster, node.as_deref())?)
-            }
         })
-    }
-
-    /// The named node, or a voter that follows. Another voter must hold the data too.
-    fn to_damage(&self, cluster: &LocalCluster, node: Option<&str>) -> Result<String, PlanError> {
-        let follower = self.next_leader(None)?;
-        let node = self.or_leader(cluster, node.or(Some(&follower)))?;
-        match cluster.has_data_of(&node) {
-            true => Ok(node),
-            false => Err(PlanError::Elsewhere { node }),
-        }
     }
 
     /// The named node, or the one that leads.
@@ -284,7 +262,7 @@ impl Members<'_> {
                 let lost = |voter: &&&v1::MemberStatus| nodes.contains(&voter.node);
                 self.voters.iter().filter(lost).collect()
             }
-            Strike::Fill(node) | Strike::Rot(node) | Strike::RollBack(node) => {
+            Strike::Fill(node) => {
                 let lost = |voter: &&&v1::MemberStatus| voter.node == *node;
                 self.voters.iter().filter(lost).collect()
             }

@@ -1,4 +1,4 @@
-//! The drill scenarios.
+//! The drill scenarios that leave stored data alone. [`super::damage`] has the others.
 
 /// A loss, or a piece of work on the machines, as an operator names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,10 +21,6 @@ pub enum Scenario {
     DiskStall { node: Option<String> },
     /// A node's disk is full for a while. `None`: the leader's.
     DiskFull { node: Option<String> },
-    /// One bit of a node's state is flipped. `None`: a voter that follows.
-    BitRot { node: Option<String> },
-    /// A node starts on an older copy of its data. `None`: a voter that follows.
-    Rollback { node: Option<String> },
 }
 
 impl Scenario {
@@ -40,8 +36,6 @@ impl Scenario {
             Scenario::SlowDisk { .. } => Kind::SlowDisk,
             Scenario::DiskStall { .. } => Kind::DiskStall,
             Scenario::DiskFull { .. } => Kind::DiskFull,
-            Scenario::BitRot { .. } => Kind::BitRot,
-            Scenario::Rollback { .. } => Kind::Rollback,
         }
     }
 }
@@ -58,12 +52,10 @@ pub enum Kind {
     SlowDisk,
     DiskStall,
     DiskFull,
-    BitRot,
-    Rollback,
 }
 
 impl Kind {
-    /// Those that leave stored data alone, from planned work to the worst.
+    /// All of them, from planned work to the worst.
     pub const ALL: [Kind; 9] = [
         Kind::LeaderTransfer,
         Kind::RollingRestart,
@@ -75,9 +67,6 @@ impl Kind {
         Kind::ProvinceCutOff,
         Kind::Partition,
     ];
-
-    /// Those that damage a node's data directory, which must be on this machine.
-    pub const DAMAGING: [Kind; 2] = [Kind::BitRot, Kind::Rollback];
 
     /// For instance `site-down`.
     pub fn name(self) -> &'static str {
@@ -91,8 +80,6 @@ impl Kind {
             Kind::SlowDisk => "slow-disk",
             Kind::DiskStall => "disk-stall",
             Kind::DiskFull => "disk-full",
-            Kind::BitRot => "bit-rot",
-            Kind::Rollback => "rollback",
         }
     }
 
@@ -100,8 +87,6 @@ impl Kind {
     pub fn alerts(self) -> &'static [&'static str] {
         match self {
             Kind::NodeDown | Kind::DiskFull => &["BanyanNodeDown"],
-            // The node is away too briefly for an alert.
-            Kind::BitRot | Kind::Rollback => &[],
             Kind::SlowDisk => &["BanyanDiskSlow"],
             Kind::DiskStall => &["BanyanApplyBehind", "BanyanStateNotFlushed"],
             Kind::SiteDown => &["BanyanSiteDown"],
@@ -124,8 +109,6 @@ impl Kind {
             Kind::SlowDisk => "slow disk on the leader",
             Kind::DiskStall => "stalled disk on a provincial node",
             Kind::DiskFull => "full disk on the leader",
-            Kind::BitRot => "a flipped bit in a voter's state, which it repairs",
-            Kind::Rollback => "a voter that starts on an older copy of its data",
         }
     }
 }

@@ -18,8 +18,6 @@ pub struct Report {
     pub rejected: u64,
     pub import_per_second: f64,
     pub births: Births,
-    #[serde(default)]
-    pub families: Families,
     /// As fast as the clients can ask: they and the nodes share the cores, which are never idle.
     pub local_read: LocalRead,
     /// At the load that a province is planned for.
@@ -39,8 +37,17 @@ pub struct Report {
     pub broken: Vec<String>,
 }
 
+/// The keys of `report.json` that [`Report`] cannot gain, because it is closed.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Extras {
+    pub families: Families,
+    pub outbox: QueuedBirths,
+}
+
 /// Events recorded in families that only imported forms had linked.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Families {
     pub deaths: u64,
     pub divorces: u64,
@@ -185,9 +192,7 @@ impl Drill {
                 Strike::Lead(node)
                 | Strike::Slow(node)
                 | Strike::Stall(node)
-                | Strike::Fill(node)
-                | Strike::Rot(node)
-                | Strike::RollBack(node) => vec![node.clone()],
+                | Strike::Fill(node) => vec![node.clone()],
             },
             rto_ms: outcome.rto.map(milliseconds),
             longest_pause_ms: milliseconds(outcome.longest_pause),
@@ -305,13 +310,28 @@ impl Drill {
 }
 
 impl Report {
+    /// All of `report.json`.
+    pub fn with<'a>(&'a self, extras: &'a Extras) -> impl Serialize {
+        #[derive(Serialize)]
+        struct Whole<'a> {
+            #[serde(flatten)]
+            report: &'a Report,
+            #[serde(flatten)]
+            extras: &'a Extras,
+        }
+        Whole {
+            report: self,
+            extras,
+        }
+    }
+
     /// The short table that ends the demonstration.
     pub fn table(&self) -> String {
         self.table_with(None)
     }
 
-    /// The table, with a row for queued births.
-    pub fn table_with(&self, outbox: Option<&QueuedBirths>) -> String {
+    /// The table, with rows for families and queued births.
+    pub fn table_with(&self, extras: Option<&Extras>) -> String {
         let births = &self.births;
         let mut rows = vec![
             row(
@@ -321,7 +341,6 @@ impl Report {
                     self.imported, self.import_per_second, self.rejected
                 ),
             ),
-            row("in imported families", self.families.line()),
             row(
                 "births at the centre",
                 format!(
@@ -349,7 +368,10 @@ impl Report {
             ),
             row("at maximum request rate", self.local_read.line()),
         ];
-        rows.extend(outbox.map(QueuedBirths::row));
+        if let Some(extras) = extras {
+            rows.insert(1, row("in imported families", extras.families.line()));
+            rows.push(extras.outbox.row());
+        }
         rows.extend(self.drill.lines());
         rows.extend(self.cards.map(|cards| row("ID cards issued", cards.line())));
         let equal = if self.state_digest_equal {
@@ -424,7 +446,6 @@ mod tests {
     fn report() -> Report {
         Report {
             imported: 10,
-            families: Families::default(),
             rejected: 0,
             import_per_second: 5.0,
             births: Births {
@@ -476,10 +497,12 @@ mod tests {
 
     #[test]
     fn report_has_the_keys_that_others_rely_on() {
-        let json = serde_json::to_value(report()).unwrap();
+        let json = serde_json::to_value(report().with(&Extras::default())).unwrap();
         for path in [
             "/imported",
             "/rejected",
+            "/families/deaths",
+            "/outbox/queued",
             "/import_per_second",
             "/births/acknowledged",
             "/births/distinct_pins",

@@ -92,8 +92,6 @@ pub enum ClusterError {
     },
     #[error("{node} cannot recover the cluster: {said}")]
     Recover { node: String, said: String },
-    #[error("{node} did not notice that it was rolled back, and must be replaced")]
-    RollbackUnnoticed { node: String },
     #[error("the cluster could not be formed")]
     Bootstrap(#[source] CallError),
 }

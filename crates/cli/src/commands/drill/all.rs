@@ -11,7 +11,7 @@ use banyan_drill::reports::summary::Line;
 use clap::Args;
 use serde::Serialize;
 
-use super::{Away, Load, attach, filed, run};
+use super::{Away, Fault, Load, attach, filed, run};
 use crate::commands::cluster::cluster_failure;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -80,8 +80,6 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             Kind::SlowDisk => Scenario::SlowDisk { node: None },
             Kind::DiskStall => Scenario::DiskStall { node: None },
             Kind::DiskFull => Scenario::DiskFull { node: None },
-            Kind::BitRot => Scenario::BitRot { node: None },
-            Kind::Rollback => Scenario::Rollback { node: None },
         };
         if !global.json {
             note(kind.name());
@@ -92,7 +90,7 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             }
         }
         let began = Instant::now();
-        let plan = run::plan(&mut cluster, &scenario, "").await?;
+        let plan = run::plan(&mut cluster, &Fault::Scenario(scenario), "").await?;
         let down = match (&alerts, kind) {
             (Some(_), Kind::SlowDisk) => arguments.away.down.max(DISK_SLOW_FOR),
             (Some(_), Kind::DiskStall) => arguments.away.down.max(DISK_STALLS_FOR),

@@ -7,7 +7,6 @@ use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal;
 use banyan_drill::rehearsal::lock::{Custody, CustodyError};
 use banyan_drill::rehearsal::plan::{Plan, Strike};
-use banyan_drill::rehearsal::scenario::Scenario;
 use banyan_drill::reports::drill_report::DrillReport;
 use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_operator::cluster::LocalCluster;
@@ -15,7 +14,7 @@ use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::guard::Guard;
-use super::{Drill, Load, attach, drill_failure, filed, plan_failure};
+use super::{Drill, Fault, Load, attach, damage_failure, drill_failure, filed, plan_failure};
 use crate::commands::cluster::cluster_failure;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -42,10 +41,10 @@ pub(super) async fn rehearse(
     drill: Drill,
     only_plan: bool,
 ) -> Result<Exit, Failure> {
-    let (scenario, down, how) = drill.split();
+    let (fault, down, how) = drill.split();
     let mut cluster = attach(&how.load.dir)?;
     if only_plan || how.dry_run {
-        let plan = plan(&mut cluster, &scenario, &how.override_loss).await?;
+        let plan = plan(&mut cluster, &fault, &how.override_loss).await?;
         let planned = Planned {
             dry_run: true,
             stops_writes: plan.stops_writes(),
@@ -57,7 +56,7 @@ pub(super) async fn rehearse(
         return Ok(Exit::Done);
     }
     let custody = custody(&cluster)?;
-    let plan = plan(&mut cluster, &scenario, &how.override_loss).await?;
+    let plan = plan(&mut cluster, &fault, &how.override_loss).await?;
     let (report, outbox) = carry_out(&mut cluster, plan, down, &how.load, global.json).await?;
     drop(custody);
     let folder = report
@@ -80,7 +79,7 @@ pub(crate) fn custody(cluster: &LocalCluster) -> Result<Custody, Failure> {
 /// Judges a scenario. A cluster without a majority takes no writes from anybody: whoever wants to see that says its name.
 pub(super) async fn plan(
     cluster: &mut LocalCluster,
-    scenario: &Scenario,
+    fault: &Fault,
     overridden: &str,
 ) -> Result<Plan, Failure> {
     let name = cluster.topology().cluster().to_owned();
@@ -88,8 +87,15 @@ pub(super) async fn plan(
         let message = format!("--override requires the full cluster name: {name}");
         return Err(Failure::usage(message));
     }
-    let plan = Plan::make(cluster, scenario).await;
-    let plan = plan.map_err(|error| plan_failure(&error))?;
+    let plan = match fault {
+        Fault::Scenario(scenario) => Plan::make(cluster, scenario)
+            .await
+            .map_err(|error| plan_failure(&error))?,
+        Fault::Damage(damage, node) => damage
+            .plan(cluster, node.as_deref())
+            .await
+            .map_err(|error| damage_failure(&error))?,
+    };
     if !plan.stops_writes() || overridden == name {
         return Ok(plan);
     }
@@ -191,13 +197,8 @@ fn words(planned: &Planned) -> String {
             "simulate a full disk on {node}, which pauses it for {} s",
             planned.down_seconds.unwrap_or_default()
         ),
-        Strike::Rot(node) => format!(
-            "flip one bit in the state of {node}, which then refills all of it from a voter"
-        ),
-        Strike::RollBack(node) => {
-            format!("start {node} on an older copy of its data, then put its current data back")
-        }
     };
+    let does = plan.damage().map_or(does, |(it, node)| it.describe(node));
     let goal = match (plan.survival_goal.as_str(), plan.covered) {
         ("none", false) => "not covered: the cluster has no survival goal".to_owned(),
         (goal, true) => format!("covered by the survival goal “{goal}”"),
