@@ -272,5 +272,5 @@ fn place_contradicts(units: UnitsOn<'_>, pin: Option<Pin>, data: &PersonData) ->
         let province = pin.bucket().province().map(AreaCode::Province);
         return province.is_some_and(|province| units.knows(province));
     }
-    units.province_of(place).is_some() && !units.is_numbered_in(&pin, place)
+    !units.is_numbered_in(&pin, place) && units.province_of(place).is_some()
 }

@@ -18,10 +18,10 @@ pub(super) struct Indexer<'a, V> {
 }
 
 impl<'a, V: View> Indexer<'a, V> {
-    pub(super) const fn new(view: &'a V) -> Self {
+    pub(super) fn new(view: &'a V) -> Self {
         Self {
             view,
-            mutations: Vec::new(),
+            mutations: Vec::with_capacity(12),
             firsts: BTreeMap::new(),
             counts: BTreeMap::new(),
         }
@@ -57,7 +57,7 @@ impl<'a, V: View> Indexer<'a, V> {
         before: &PersonVersion,
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
-        if after.is_test() {
+        if after.is_test() || before.is_indexed_like(after) {
             return Ok(());
         }
         if before.data != after.data || before.is_closed() != after.is_closed() {

@@ -87,7 +87,7 @@ pub(super) fn first<V: View>(
         .findings
         .extend(duplicates.into_iter().map(Finding::of_duplicate));
     let person = version.person;
-    let mut mutations = Vec::with_capacity(24);
+    let mut mutations = Vec::with_capacity(32);
     if let Some(pin) = pin {
         allotment::bind(work.view, pin, person, &mut mutations)?;
     }

@@ -23,6 +23,9 @@ impl Deltas {
         // The cards that may now count differently, as they will be.
         let mut cards = BTreeMap::<CardId, Card>::new();
         for &(before, after) in &versions {
+            if before.is_some_and(|it| it.is_indexed_like(after)) {
+                continue;
+            }
             deltas.add(Fact::of_record(after), 1);
             if let Some(before) = before {
                 deltas.add(Fact::of_record(before), -1);

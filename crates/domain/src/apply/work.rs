@@ -251,7 +251,14 @@ impl<'a, V: View> Work<'a, V> {
             provenance: self.provenance(),
             intake: self.intake(),
             key: self.envelope.key,
-            ..current.clone()
+            person: current.person,
+            pin: current.pin,
+            data: Arc::clone(&current.data),
+            death: current.death.clone(),
+            death_recorded: current.death_recorded,
+            residence: current.residence,
+            links: current.links.clone(),
+            officer: current.officer.clone(),
         }
     }
 

@@ -65,7 +65,7 @@ impl Writes {
         let (before, is_listed) = (previous.as_ref(), is_listed(&version));
         self.mutations.reserve(12);
         self.follow_officer(before, &version);
-        if is_listed {
+        if is_listed && !before.is_some_and(|it| it.is_indexed_like(&version)) {
             self.closed += i64::from(version.is_closed());
             self.closed -= i64::from(before.is_some_and(PersonVersion::is_closed));
             self.follow_names(features, before, &version);

@@ -21,8 +21,10 @@ const ONCE: &[u8; 6] = b"banyan";
 
 /// Names one request of one principal: a retry carries the same key and gets the first outcome.
 /// Made by the client, a UUIDv7 (RFC 9562 §5.7); holds nothing about a person. Keys sort by the time at which they were made.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct IdempotencyKey([u8; 16]);
+
+crate::values::order::order_as_number!(IdempotencyKey);
 
 /// What a key's age says at a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

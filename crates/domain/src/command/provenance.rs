@@ -271,7 +271,7 @@ pub struct SourceDocument {
 ///
 /// The office is what the client writes. The area is what its certificate says, so that nobody takes up the numbers of an
 /// office outside its own province (ADR 0017).
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FormKey {
     /// Province of the registrar who entered it, by the first list that has the area: no reform changes it. None for the centre, whose forms count in the whole
     /// country.

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// A key of the append-only term index.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Term(pub [u8; 12]);
 
 order_as_number!(Term);

@@ -100,6 +100,18 @@ impl PersonVersion {
         matches!(self.residence, Some(Residence::Emigrated { .. }))
     }
 
+    /// Whether two versions of a record have the same index entries, tasks and counts, apart from
+    /// the officer index and family terms. Gaining a relative or a household changes none of them.
+    pub(crate) fn is_indexed_like(&self, other: &Self) -> bool {
+        self.data == other.data
+            && self.pin == other.pin
+            && self.death == other.death
+            && self.findings == other.findings
+            && self.is_emigrant() == other.is_emigrant()
+            && self.merged_into() == other.merged_into()
+            && self.possible_duplicate() == other.possible_duplicate()
+    }
+
     /// Where the person is listed and counted. The dead, emigrants and closed records are not.
     #[must_use]
     pub fn domicile(&self) -> Option<Domicile> {

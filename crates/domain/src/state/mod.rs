@@ -6,5 +6,6 @@ pub(crate) mod features;
 pub(crate) mod memory;
 pub(crate) mod overlay;
 pub(crate) mod recording;
+mod table;
 pub(crate) mod transition;
 pub(crate) mod view;

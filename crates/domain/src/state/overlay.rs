@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use banyan_seeded_bugs::{SeededBug, planted};
 
@@ -19,11 +19,18 @@ use crate::residence::domicile::Locality;
 use crate::residence::household::HouseholdVersion;
 use crate::residence::short_stay::ShortStay;
 use crate::state::features::Features;
+use crate::state::table::Table;
 use crate::state::transition::Mutation;
 use crate::state::view::{Counters, View, ViewFault};
 use crate::statistics::{Counts, RowKey};
 use crate::units::Units;
 use crate::values::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
+
+/// Stored versions that an overlay keeps decoded. Forms of one family mostly arrive together.
+const DECODED_MAX: usize = 256;
+
+/// Versions read from the base. `None` stands for the newest.
+type Decoded = BTreeMap<(PersonId, Option<VersionNumber>), Box<PersonVersion>>;
 
 /// What a list of mutations says about the keys it touched.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -31,21 +38,21 @@ pub(crate) struct Changes {
     pub(crate) versions: BTreeMap<(PersonId, VersionNumber), Box<PersonVersion>>,
     pub(crate) households: BTreeMap<(HouseholdId, VersionNumber), Box<HouseholdVersion>>,
     pub(crate) stays: BTreeMap<(PersonId, StayId, VersionNumber), Box<ShortStay>>,
-    pub(crate) pins: BTreeMap<Pin, PersonId>,
-    pub(crate) pages: BTreeMap<PinPage, u16>,
+    pub(crate) pins: Table<Pin, PersonId>,
+    pub(crate) pages: Table<PinPage, u16>,
     pub(crate) full_pages: BTreeMap<PinBucket, u16>,
-    pub(crate) cmnds: BTreeMap<Cmnd, Option<PersonId>>,
-    pub(crate) forms: BTreeMap<FormKey, Option<PersonId>>,
+    pub(crate) cmnds: Table<Cmnd, Option<PersonId>>,
+    pub(crate) forms: Table<FormKey, Option<PersonId>>,
     pub(crate) officers: BTreeMap<Principal, Option<PersonId>>,
-    pub(crate) residents: BTreeMap<Locality, u32>,
+    pub(crate) residents: Table<Locality, u32>,
     /// None: dropped.
     pub(crate) outcomes: BTreeMap<IdempotencyKey, BTreeMap<Principal, Option<Box<StoredOutcome>>>>,
     pub(crate) directory: BTreeMap<DirectoryKey, Option<DirectoryValue>>,
     pub(crate) cards: BTreeMap<CardKey, Option<CardValue>>,
-    pub(crate) first_by_term: BTreeMap<Term, PersonId>,
+    pub(crate) first_by_term: Table<Term, PersonId>,
     others_by_term: BTreeMap<Term, BTreeSet<PersonId>>,
-    pub(crate) quality: BTreeMap<Locality, QualityCounts>,
-    pub(crate) statistics: BTreeMap<RowKey, Counts>,
+    pub(crate) quality: Table<Locality, QualityCounts>,
+    pub(crate) statistics: Table<RowKey, Counts>,
     pub(crate) units: Option<Arc<Units>>,
     pub(crate) counters: Option<Counters>,
 }
@@ -212,6 +219,7 @@ impl Changes {
 pub struct OverlayView<'a, V> {
     base: &'a V,
     changes: Changes,
+    decoded: Mutex<Decoded>,
 }
 
 impl<'a, V: View> OverlayView<'a, V> {
@@ -220,6 +228,7 @@ impl<'a, V: View> OverlayView<'a, V> {
         Self {
             base,
             changes: Changes::default(),
+            decoded: Mutex::default(),
         }
     }
 
@@ -228,6 +237,58 @@ impl<'a, V: View> OverlayView<'a, V> {
         for mutation in mutations {
             self.changes.absorb(mutation);
         }
+    }
+
+    /// The last value of each [total](Mutation::is_total) that was absorbed.
+    pub fn into_totals(self) -> impl Iterator<Item = Mutation> {
+        let changes = self.changes;
+        let residents = changes
+            .residents
+            .into_entries()
+            .map(|(locality, residents)| Mutation::CountResidents {
+                locality,
+                residents,
+            });
+        let quality = changes
+            .quality
+            .into_entries()
+            .map(|(locality, counts)| Mutation::CountQuality { locality, counts });
+        let statistics = changes
+            .statistics
+            .into_entries()
+            .map(|(row, counts)| Mutation::SetStatisticsRow(row, counts));
+        residents
+            .chain(quality)
+            .chain(statistics)
+            .chain(changes.counters.map(Mutation::PutCounters))
+    }
+
+    /// A version in the base, by default its newest.
+    fn stored(
+        &self,
+        person: PersonId,
+        version: Option<VersionNumber>,
+    ) -> Result<Option<PersonVersion>, ViewFault> {
+        let mut decoded = self.decoded.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = || {
+            decoded
+                .get(&(person, None))
+                .filter(|it| Some(it.version) == version)
+        };
+        if let Some(known) = decoded.get(&(person, version)).or_else(newest) {
+            return Ok(Some(PersonVersion::clone(known)));
+        }
+        let read = match version {
+            Some(version) => self.base.version_at(person, version)?,
+            None => self.base.version(person)?,
+        };
+        if let Some(read) = &read {
+            if decoded.len() == DECODED_MAX {
+                decoded.clear();
+            }
+            decoded.insert((person, version), Box::new(read.clone()));
+        }
+        Ok(read)
     }
 }
 
@@ -254,6 +315,10 @@ impl<V: View> View for OverlayView<'_, V> {
     }
 
     fn others_by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        // A term gets its first person once, before any other.
+        if self.changes.first_by_term.contains_key(term) {
+            return Ok(self.changes.others_by_term(term).take(max).collect());
+        }
         let mut persons = BTreeSet::from_iter(self.base.others_by_term(term, max)?);
         persons.extend(self.changes.others_by_term(term).take(max));
         Ok(persons.into_iter().take(max).collect())
@@ -295,7 +360,7 @@ impl<V: View> View for OverlayView<'_, V> {
     fn version(&self, person: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
         match self.changes.newest(person) {
             Some(version) => Ok(Some(version.clone())),
-            None => self.base.version(person),
+            None => self.stored(person, None),
         }
     }
 
@@ -306,7 +371,7 @@ impl<V: View> View for OverlayView<'_, V> {
     ) -> Result<Option<PersonVersion>, ViewFault> {
         match self.changes.version_at(person, version) {
             Some(version) => Ok(Some(version.clone())),
-            None => self.base.version_at(person, version),
+            None => self.stored(person, Some(version)),
         }
     }
 

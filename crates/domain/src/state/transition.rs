@@ -202,6 +202,21 @@ pub enum Mutation {
     PutCounters(Counters),
 }
 
+impl Mutation {
+    /// Whether this sets a running total, which many commands of a batch overwrite. A store may
+    /// skip these and write [`OverlayView::into_totals`](crate::OverlayView::into_totals) instead.
+    #[must_use]
+    pub const fn is_total(&self) -> bool {
+        matches!(
+            self,
+            Self::CountResidents { .. }
+                | Self::CountQuality { .. }
+                | Self::SetStatisticsRow(..)
+                | Self::PutCounters(_)
+        )
+    }
+}
+
 /// What a command does, and what is answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transition {

@@ -19,7 +19,7 @@ pub const FIRST_YEAR: u16 = 2020;
 const COHORT_YEARS: u16 = 5;
 
 /// The place that a row counts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Scope {
     /// Exactly these units.
     Locality(Locality),
@@ -46,7 +46,7 @@ impl Scope {
 }
 
 /// The years that a row counts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Period {
     /// The residents born in the five years from this one.
     Cohort(u16),
@@ -55,7 +55,7 @@ pub enum Period {
 }
 
 /// The key of a stored row.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RowKey(pub Scope, pub Period);
 
 /// One count in a row.

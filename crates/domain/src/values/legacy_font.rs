@@ -14,10 +14,19 @@ pub(crate) fn is_legacy_font(text: &str) -> bool {
     if text.is_ascii() || text.chars().any(|sign| sign > 'ÿ') {
         return false;
     }
-    let small: String = format!(" {text} ").chars().map(lower).collect();
-    text.chars().zip(text.chars().skip(1)).any(is_legacy_pair)
-        || ["aên", "aêm"].iter().any(|rhyme| small.contains(rhyme))
-        || HINTS.iter().filter(|hint| small.contains(*hint)).count() >= 2
+    if text.chars().zip(text.chars().skip(1)).any(is_legacy_pair) {
+        return true;
+    }
+    let mut small = String::with_capacity(text.len() + 2);
+    small.push(' ');
+    small.extend(text.chars().map(lower));
+    small.push(' ');
+    // The texts are too short to repay the set-up of a substring search.
+    let has = |part: &&str| {
+        let mut windows = small.as_bytes().windows(part.len());
+        windows.any(|it| it[1] == part.as_bytes()[1] && it == part.as_bytes())
+    };
+    ["aên", "aêm"].iter().any(has) || HINTS.into_iter().filter(has).count() >= 2
 }
 
 fn is_legacy_pair((first, second): (char, char)) -> bool {

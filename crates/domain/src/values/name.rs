@@ -132,7 +132,7 @@ impl PersonName {
     /// Whether two names are spellings of each other under the rules of `level`.
     #[must_use]
     pub fn matches(&self, other: &Self, level: FeatureLevel) -> bool {
-        common(&self.search_key_at(level)) == common(&other.search_key_at(level))
+        self == other || common(&self.search_key_at(level)) == common(&other.search_key_at(level))
     }
 
     /// The full name, [folded](crate::fold).
@@ -185,7 +185,7 @@ fn part(raw: &str) -> Result<String, ValueFault> {
     if !text.is_empty() && !text.chars().any(is_letter) {
         return Err(ValueFault::new(reasons::NAME_LETTER));
     }
-    Ok(text)
+    Ok(text.into_owned())
 }
 
 /// Key of the index on name and birth date: 8 bytes of BLAKE3 over the search key and the date.

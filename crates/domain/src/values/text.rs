@@ -1,6 +1,8 @@
 //! Text that was normalised and measured: NFC, trimmed, single spaces, no control characters, bounded.
 
+use std::borrow::Cow;
 use std::fmt;
+use std::sync::Arc;
 
 use unicode_normalization::{
     IsNormalized, UnicodeNormalization, char::is_combining_mark, is_nfc_quick,
@@ -16,7 +18,7 @@ use crate::values::letters::is_space;
 /// # Errors
 /// More than [`RAW_TEXT_CHARS_MAX`] characters before or `chars_max` after normalisation, a control, invisible or private-use
 /// character (white space of any kind counts as a space), or more than [`COMBINING_RUN_MAX`] combining marks in a row.
-pub(crate) fn normalise(raw: &str, chars_max: usize) -> Result<String, ValueFault> {
+pub(crate) fn normalise(raw: &str, chars_max: usize) -> Result<Cow<'_, str>, ValueFault> {
     // Bytes bound characters from above, so that short texts are not counted.
     if raw.len() > RAW_TEXT_CHARS_MAX && raw.chars().count() > RAW_TEXT_CHARS_MAX {
         return Err(ValueFault::new(reasons::fill(
@@ -25,13 +27,13 @@ pub(crate) fn normalise(raw: &str, chars_max: usize) -> Result<String, ValueFaul
         )));
     }
     if is_normal_already(raw) {
-        return bounded(raw.to_owned(), chars_max);
+        return bounded(raw.into(), chars_max);
     }
     let composed = match is_nfc_quick(raw.chars()) {
         IsNormalized::Yes => fold_spaces(raw.chars(), raw.len())?,
         _ => fold_spaces(raw.nfc(), raw.len())?,
     };
-    bounded(composed, chars_max)
+    bounded(composed.into(), chars_max)
 }
 
 /// Whether nothing is left to do, told without tables: single spaces inside, and otherwise printable ASCII and the blocks
@@ -50,7 +52,7 @@ fn is_normal_already(raw: &str) -> bool {
     !after_space || raw.is_empty()
 }
 
-fn bounded(text: String, chars_max: usize) -> Result<String, ValueFault> {
+fn bounded(text: Cow<'_, str>, chars_max: usize) -> Result<Cow<'_, str>, ValueFault> {
     if text.len() > chars_max {
         let count = text.chars().count();
         if count > chars_max {
@@ -117,7 +119,7 @@ const fn is_invisible_or_private(character: char) -> bool {
 
 /// A text of at most `MAX` characters, NFC, trimmed, never empty. Its `Debug` hides it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Text<const MAX: usize>(String);
+pub struct Text<const MAX: usize>(Arc<str>);
 
 impl<const MAX: usize> Text<MAX> {
     /// Normalises a text (NFC, trimmed, white space folded to single spaces) and measures it.
@@ -138,7 +140,7 @@ impl<const MAX: usize> Text<MAX> {
             return Ok(None);
         }
         let text = normalise(raw, MAX)?;
-        Ok((!text.is_empty()).then_some(Self(text)))
+        Ok((!text.is_empty()).then(|| Self(text.into())))
     }
 
     /// The text, for those who may see it.
@@ -158,7 +160,7 @@ impl<const MAX: usize> fmt::Debug for Text<MAX> {
 ///
 /// Codes name offices and accounts, not citizens, and may be logged.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct AsciiCode<const MAX: usize>(String);
+pub struct AsciiCode<const MAX: usize>(Arc<str>);
 
 impl<const MAX: usize> AsciiCode<MAX> {
     /// A code that is not empty.
@@ -182,7 +184,7 @@ impl<const MAX: usize> AsciiCode<MAX> {
         {
             return Err(ValueFault::new(reasons::ASCII));
         }
-        Ok(Self(raw.to_owned()))
+        Ok(Self(raw.into()))
     }
 
     /// The code.

@@ -13,6 +13,7 @@ use crate::fixtures::{NOON, centre, context, key, made, person, province, regist
 use crate::households::households_agree_with_records;
 use crate::links::links_are_two_sided;
 use crate::plans::{Plan, plan};
+use crate::watched::Watched;
 
 /// One by one, against the state itself.
 fn one_by_one(plans: &[Plan]) -> (MemoryView, Vec<(ApplyContext, Envelope)>, Vec<Transition>) {
@@ -54,6 +55,8 @@ fn in_batches(log: &[(ApplyContext, Envelope)], sizes: &[usize]) -> (MemoryView,
             changes.extend(transition.mutations.clone());
             transitions.push(transition);
         }
+        changes.retain(|it| !it.is_total());
+        changes.extend(overlay.into_totals());
         view.absorb(changes);
     }
     (view, transitions)
@@ -303,4 +306,40 @@ fn births_with_equal_salts_in_one_batch_never_share_a_number() {
             other: None,
         }
     );
+}
+
+#[test]
+fn a_batch_reads_a_stored_version_once() {
+    let mut view = MemoryView::new();
+    let data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
+    view.absorb(
+        apply(&view, &context(1, 0), &registration(1, 5, data))
+            .unwrap()
+            .mutations,
+    );
+    let successor = |of: &PersonVersion| PersonVersion {
+        version: VersionNumber(of.version.get() + 1),
+        ..of.clone()
+    };
+    let id = PersonId(1);
+    let first = view.version(id).unwrap().unwrap();
+    let second = successor(&first);
+    let third = successor(&second);
+    view.absorb([Mutation::PutVersion(second.clone().into())]);
+
+    let watched = Watched::over(&view);
+    let mut overlay = OverlayView::new(&watched);
+    for newest in [&second, &third] {
+        assert_eq!(
+            overlay.version_at(id, first.version),
+            Ok(Some(first.clone()))
+        );
+        assert_eq!(overlay.version(id), Ok(Some(newest.clone())));
+        assert_eq!(
+            overlay.version_at(id, second.version),
+            Ok(Some(second.clone()))
+        );
+        overlay.absorb([Mutation::PutVersion(third.clone().into())]);
+    }
+    assert_eq!(watched.versions_read.get(), 2);
 }

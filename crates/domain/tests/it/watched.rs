@@ -15,6 +15,7 @@ pub(crate) struct Watched<'a> {
     view: &'a MemoryView,
     look_ups: RefCell<Vec<LookUp>>,
     passed: Cell<u32>,
+    pub(crate) versions_read: Cell<u32>,
     pub(crate) reserved: fn(&Pin) -> bool,
 }
 
@@ -24,6 +25,7 @@ impl<'a> Watched<'a> {
             view,
             look_ups: RefCell::default(),
             passed: Cell::new(0),
+            versions_read: Cell::new(0),
             reserved: |_| false,
         }
     }
@@ -72,6 +74,7 @@ impl View for Watched<'_> {
     }
 
     fn version(&self, person: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
+        self.versions_read.update(|it| it + 1);
         self.view.version(person)
     }
 
@@ -80,6 +83,7 @@ impl View for Watched<'_> {
         person: PersonId,
         version: VersionNumber,
     ) -> Result<Option<PersonVersion>, ViewFault> {
+        self.versions_read.update(|it| it + 1);
         self.view.version_at(person, version)
     }
 

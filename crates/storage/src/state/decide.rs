@@ -2,11 +2,13 @@
 //!
 //! Pure but for the view: it writes nothing. The apply thread writes what comes out as one batch, and so does the simulation.
 
+use std::collections::BTreeMap;
 use std::iter;
 use std::sync::Arc;
 
 use banyan_domain::{
-    ApplyContext, Command, Mutation, OverlayView, Timestamp, ViewFault, apply, expire,
+    ApplyContext, Mutation, OverlayView, PersonData, PersonId, PersonVersion, Timestamp, ViewFault,
+    apply, expire,
 };
 use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::record::{self, EncodedData};
@@ -61,7 +63,8 @@ pub fn decide<S: Records>(
     let mut group = Group {
         view,
         overlay: OverlayView::new(view),
-        changes: Changes::with_capacity(64 << 10),
+        changes: Changes::with_capacity(expected_bytes(entries).min(bounds.bytes) + (16 << 10)),
+        encoded: BTreeMap::new(),
         applied,
         membership: None,
         commands: 0,
@@ -89,21 +92,17 @@ pub fn decide<S: Records>(
             break;
         }
     }
-    let Group {
-        changes,
-        applied,
-        membership,
-        commands,
-        ..
-    } = group.finish();
-    Ok(Decided {
-        results,
-        applied,
-        membership,
-        commands,
-        marked,
-        changes,
-    })
+    Ok(group.finish(results, marked))
+}
+
+/// A guess at the size of the changes, which saves copying them as they grow.
+fn expected_bytes(entries: &[StateEntry]) -> usize {
+    let bytes = |entry: &StateEntry| match &entry.kind {
+        EntryKind::Commands { envelopes, .. } => 3_000 * envelopes.len(),
+        EntryKind::Values(values) => 1_000 * values.len(),
+        _ => 0,
+    };
+    entries.iter().map(bytes).sum()
 }
 
 /// A write group while it is put together.
@@ -112,6 +111,9 @@ struct Group<'a, S> {
     view: &'a StateView<S>,
     overlay: OverlayView<'a, StateView<S>>,
     changes: Changes,
+    /// The data last encoded for each person. A parent gets a version for each child, with the same
+    /// data. Bytes from the log are not kept here, so that grouping cannot affect what is stored.
+    encoded: BTreeMap<PersonId, (Arc<PersonData>, EncodedData)>,
     applied: Option<Applied>,
     membership: Option<Bytes>,
     commands: usize,
@@ -165,12 +167,10 @@ impl<S: Records> Group<'_, S> {
                             |mutation: &Mutation| !matches!(mutation, Mutation::AppendEvent(_));
                         transition.mutations.retain(stays);
                     }
-                    let record = record
-                        .as_ref()
-                        .filter(|_| stores_as_sent(&envelope.command, &transition.mutations));
+                    let sent = envelope.command.registration().map(|it| &it.data);
                     super::guests::stage(&self.overlay, &mut self.changes, &transition.mutations)
                         .map_err(cannot_read)?;
-                    self.carry_out(transition.mutations, record);
+                    self.carry_out(transition.mutations, sent.zip(record.as_ref()));
                     outcomes.push(transition.outcome);
                 }
                 self.commands += envelopes.len();
@@ -203,10 +203,23 @@ impl<S: Records> Group<'_, S> {
         Ok(EntryResult { position, outcomes })
     }
 
-    /// `record`: the data that the command registers, encoded.
-    fn carry_out(&mut self, mutations: Vec<Mutation>, record: Option<&EncodedData>) {
+    /// `sent`: the data that the command registers, and their bytes in the log entry.
+    fn carry_out(
+        &mut self,
+        mutations: Vec<Mutation>,
+        sent: Option<(&Arc<PersonData>, &EncodedData)>,
+    ) {
         for mutation in mutations.iter().filter(|mutation| carried(mutation)) {
-            stage(&mut self.changes, mutation, record);
+            if let Mutation::PutVersion(version) = mutation {
+                // Apply may have completed a place, and this may be a relative's record.
+                let data = match sent {
+                    Some((data, bytes)) if Arc::ptr_eq(data, &version.data) => bytes.clone(),
+                    _ => self.encode_data(version),
+                };
+                stage(&mut self.changes, mutation, Some(&data));
+            } else if !mutation.is_total() || planted(SeededBug::OverlayMissing) {
+                stage(&mut self.changes, mutation, None);
+            }
         }
         super::audit::stage_index(&mut self.changes, &mutations);
         if !planted(SeededBug::OverlayMissing) {
@@ -214,8 +227,23 @@ impl<S: Records> Group<'_, S> {
         }
     }
 
+    fn encode_data(&mut self, version: &PersonVersion) -> EncodedData {
+        if let Some((data, bytes)) = self.encoded.get(&version.person)
+            && Arc::ptr_eq(data, &version.data)
+        {
+            return bytes.clone();
+        }
+        let bytes = record::encode_data(&version.data);
+        self.encoded
+            .insert(version.person, (Arc::clone(&version.data), bytes.clone()));
+        bytes
+    }
+
     /// Adds what the group as a whole changes.
-    fn finish(mut self) -> Self {
+    fn finish(mut self, results: Vec<EntryResult>, marked: bool) -> Decided {
+        for total in self.overlay.into_totals() {
+            stage(&mut self.changes, &total, None);
+        }
         if let Some(applied) = self.applied {
             self.changes.put(
                 Family::Markers,
@@ -227,19 +255,15 @@ impl<S: Records> Group<'_, S> {
             self.changes
                 .put(Family::Markers, &schema::MEMBERSHIP_KEY, membership);
         }
-        self
+        Decided {
+            results,
+            applied: self.applied,
+            membership: self.membership,
+            commands: self.commands,
+            marked,
+            changes: self.changes,
+        }
     }
-}
-
-/// Whether the encoded data of the log entry can be stored. Apply may have completed a place, or
-/// changed a relative's record too.
-fn stores_as_sent(command: &Command, mutations: &[Mutation]) -> bool {
-    mutations
-        .iter()
-        .all(|mutation| match (mutation, command.registration()) {
-            (Mutation::PutVersion(version), Some(sent)) => Arc::ptr_eq(&version.data, &sent.data),
-            _ => true,
-        })
 }
 
 /// Whether a mutation is carried out: always, unless a seeded bug loses it.
@@ -257,7 +281,7 @@ fn carried(mutation: &Mutation) -> bool {
 
 /// Turns a mutation into changes of keys.
 pub(super) fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&EncodedData>) {
-    let person_bytes = |person: &banyan_domain::PersonId| person.get().to_be_bytes();
+    let person_bytes = |person: &PersonId| person.get().to_be_bytes();
     match mutation {
         Mutation::PutVersion(version) => changes.put(
             Family::Versions,
