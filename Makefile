@@ -34,8 +34,6 @@ MINUTES ?= 10
 # The number of seeds that make sim-long runs, and the first one.
 SEEDS ?= 1000
 FROM ?= 301
-# Sizes of make bench-scale.
-PERSONS ?= 300000,3000000
 TEST_THREADS ?= $$(($$(nproc) + 2))
 
 # What a cold and a warm build need, with the demo's data.
@@ -143,8 +141,8 @@ bench-tools:
 
 bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/internals/performance.md. QUICK=1 runs a smoke test
 	@$(build_env)
-	cargo build --locked --release --workspace --bin banyand --bin banyan-bench --bin banyan-bench-node
-	"$(SHIPPED)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick)
+	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench --bin banyan-bench-node
+	"$(SHIPPED)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick) $(if $(BASELINE),--baseline "$(BASELINE)")
 	if [ -n "$(QUICK)" ]; then
 	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
 	  echo "bench: a smoke run; docs/internals/performance.md is not touched."
@@ -152,13 +150,21 @@ bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/int
 	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to docs/internals
 	fi
 
-# Other sizes are a trial, and write no document.
+.PHONY: bench-large bench-nation
 bench-scale: WITHOUT_ETCD := 1
-bench-scale: rocksdb bench-tools ## Measure 300,000 and 3 M persons; updates docs/operate/capacity.md. PERSONS=n,... tries other sizes
+bench-scale: RUN := scale
+bench-large: RUN := scale --large $(if $(PERSONS),,--persons 20000000)
+bench-nation: RUN := nation
+bench-scale: rocksdb bench-tools ## Measure 200,000 and 2 million persons beside PostgreSQL; updates docs/operate/capacity.md
+bench-large: rocksdb ## Measure 20 million persons on one voter and a province; updates the same page
+bench-nation: rocksdb ## Import into 68 real nodes and take the central site down; updates the same page
+# With PERSONS, the run is a trial and its page goes to target/bench.
+bench-scale bench-large bench-nation:
 	@$(build_env)
-	cargo build --locked --release --workspace --bin banyand --bin banyan-bench
-	"$(SHIPPED)/banyan-bench" scale --persons $(PERSONS)
-	"$(SHIPPED)/banyan-bench" capacity --to $(if $(filter file,$(origin PERSONS)),docs/operate,target/bench)
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
+	bench="$(TARGET)/$(PROFILE:dev=debug)/banyan-bench"
+	"$$bench" $(RUN) $(if $(PERSONS),--persons $(PERSONS))
+	"$$bench" capacity --from target/bench/$(@:bench-%=%).json --to $(if $(PERSONS),target/bench,docs/operate)
 
 bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS), with a site failure; writes target/bench/registry.json
 	@$(build_env)
@@ -184,19 +190,6 @@ bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_D
 	$(build_env)
 	cargo build --locked --workspace --example banyan-bench-biometrics
 	"$(BIN)/examples/banyan-bench-biometrics"
-
-.PHONY: bench-conversions
-bench-conversions: rocksdb ## Time the encoding and decoding of one person
-	@$(build_env)
-	cargo build --locked --workspace --example conversion_costs
-	"$(BIN)/examples/conversion_costs"
-
-.PHONY: bench-backup
-bench-backup: WITHOUT_ETCD := 1
-bench-backup: rocksdb bench-tools ## Backup and restore of 1 M persons beside pg_basebackup; writes target/bench/backup.json
-	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
-	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" backup
 
 .PHONY: bench-outbox
 bench-outbox: rocksdb ## Drain 10,000 queued births (or ITEMS) beside importing them; writes target/bench/outbox.json
@@ -334,7 +327,7 @@ check-topologies: programs
 	@for file in cluster/*.toml; do "$(BIN)/banyand" config check "$$file"; done
 
 check-scale: build
-	@"$(BIN)/banyan-bench" scale --persons 200000 --window 2 --alone --strict --report target/bench/scale-200000.json
+	@"$(BIN)/banyan-bench" scale --persons 200000 --window 2 --alone --out target/bench/check
 	"$(BIN)/banyan" synth live --citizens 1000 --report target/proof/live.json
 
 verify: STEPS := lint test

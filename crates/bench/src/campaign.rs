@@ -120,7 +120,7 @@ async fn measure(arguments: &Campaign) -> anyhow::Result<()> {
     let (_, data) = folder::of_run(&arguments.out, false)?;
     let persons = Arc::new(Persons::new()?);
     let forms = |path: &Path| persons.write_crowded_forms(path, CROWD, count);
-    let (mut banyan, _) = beginning::with(data.path(), count, forms).await?;
+    let mut banyan = beginning::with(data.path(), count, 1, forms).await?;
     let voters = VOTERS.map(str::to_owned);
     let batches = waiting.div_ceil(BATCH as u64);
     let mut seconds = 0.0;

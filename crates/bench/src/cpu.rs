@@ -79,7 +79,7 @@ impl Cpu {
 
     pub(crate) fn of(self, product: Product) -> f64 {
         match product {
-            Product::Banyan => self.banyan,
+            Product::Banyan | Product::Baseline => self.banyan,
             Product::Etcd => self.etcd,
             Product::Postgres => self.postgres,
         }
@@ -99,6 +99,12 @@ pub(crate) async fn wait_until_idle() {
             return;
         }
     }
+}
+
+/// Returns the parent of a running process.
+pub(crate) fn parent(process: i32) -> Option<i32> {
+    let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    Process::parse(&stat)?.1.parent.try_into().ok()
 }
 
 struct Process<'a> {

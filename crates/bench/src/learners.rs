@@ -257,7 +257,13 @@ impl peer_server::Peer for Learner {
         let answers = call
             .into_inner()
             .map(move |request| Ok(learner.take(request?)));
-        Ok(Response::new(Box::pin(answers)))
+        let mut response: Response<Answers<_>> = Response::new(Box::pin(answers));
+        // Like a real province, it asks the leader to compress entries.
+        let zlib = tonic::metadata::MetadataValue::from_static("zlib");
+        response
+            .metadata_mut()
+            .insert("banyan-entry-encoding", zlib);
+        Ok(response)
     }
 
     async fn append(

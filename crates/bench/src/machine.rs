@@ -5,11 +5,15 @@ use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
+use std::sync::OnceLock;
 use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
 const SYNCS: usize = 200;
+
+/// Describes a build that differs from the Cargo profile that its directory names.
+pub(crate) static BUILD: OnceLock<String> = OnceLock::new();
 
 /// What is told of it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -80,7 +84,7 @@ pub(crate) fn command() -> String {
 }
 
 /// Returns the Cargo profile of this program, going by its directory.
-pub(crate) fn profile() -> String {
+fn profile() -> String {
     let program = std::env::current_exe().unwrap_or_default();
     let folder = program.parent().and_then(|folder| folder.file_name());
     folder.unwrap_or_default().to_string_lossy().into_owned()
@@ -94,8 +98,8 @@ pub(crate) fn build() -> String {
     let commit = git.ok().filter(|git| git.status.success());
     let commit = commit.and_then(|git| String::from_utf8(git.stdout).ok());
     format!(
-        "{} build of commit {}",
-        profile(),
+        "{}, commit {}",
+        BUILD.get_or_init(|| profile() + " build"),
         commit.as_deref().unwrap_or("unknown").trim()
     )
 }

@@ -2,10 +2,10 @@
 
 mod access;
 mod authority;
-mod away;
-mod backup;
 mod campaign;
+mod capacity;
 mod cards;
+mod cli;
 mod cores;
 mod cpu;
 mod endurance;
@@ -15,6 +15,7 @@ mod learners;
 mod load;
 mod machine;
 mod markdown;
+mod nation;
 mod outbox;
 mod pages;
 mod peers;
@@ -28,6 +29,7 @@ mod results;
 mod rows;
 mod scale;
 mod search;
+mod sheet;
 mod systems;
 mod watched;
 mod webhooks;
@@ -43,6 +45,9 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 struct Line {
     #[command(subcommand)]
     command: Command,
+    /// How the programs were built, for the pages [default: the name of their directory]
+    #[arg(long, global = true, value_name = "TEXT", env = "BANYAN_BENCH_BUILD")]
+    build: Option<String>,
 }
 
 #[derive(Subcommand)]
@@ -57,29 +62,31 @@ enum Command {
     Peers(peers::Peers),
     /// Loads seven nodes of this cluster with a mix of calls for hours, and looks for drift.
     Endurance(endurance::Endurance),
-    /// Takes a province away while the country writes, and brings it back.
-    Away(away::Away),
-    /// Registries that begin with more and more persons, up to millions, with everything measured at each size.
+    /// Imports into the 68 nodes of the national topology, then takes the central site down.
+    Nation(nation::Nation),
+    /// Measures loading, reads, writes, joining, a digest, backup and restore at several sizes.
     Scale(scale::Scale),
     /// Gives numbers to persons who were registered without, where millions are given out and one bucket is nearly used up.
     Campaign(campaign::Campaign),
-    /// Compares backup and restore with `pg_basebackup`.
-    Backup(backup::Backup),
     /// Measures whole card life cycles and the production worker's memory.
     Cards(cards::Cards),
     /// Compares draining a province's outbox with importing the same births.
     Outbox(outbox::Outbox),
-    /// Updates the tables in capacity.md from the results of `scale`.
-    Capacity(scale::Page),
+    /// Updates the tables in capacity.md from the results of `scale` or `nation`.
+    Capacity(capacity::Capacity),
     /// Updates the tables in performance.md from the results of `peers`.
     Report(report::Report),
 }
 
 fn main() -> anyhow::Result<()> {
+    let line = Line::parse();
+    if let Some(build) = line.build {
+        machine::BUILD.get_or_init(|| build);
+    }
     let runtime = tokio::runtime::Runtime::new()?;
     // On the main thread, as the processes that are started need it: they end with the thread that started them.
     runtime.block_on(async {
-        match Line::parse().command {
+        match line.command {
             Command::Search(arguments) => {
                 process::until_told_to_end(Box::pin(search::run(&arguments))).await
             }
@@ -91,13 +98,16 @@ fn main() -> anyhow::Result<()> {
             }
             Command::Peers(arguments) => peers::run(&arguments).await,
             Command::Endurance(arguments) => endurance::run(&arguments).await,
-            Command::Away(arguments) => away::run(&arguments).await,
-            Command::Scale(arguments) => scale::run(&arguments).await,
+            Command::Nation(arguments) => {
+                process::until_told_to_end(Box::pin(nation::run(&arguments))).await
+            }
+            Command::Scale(arguments) => {
+                process::until_told_to_end(Box::pin(scale::run(&arguments))).await
+            }
             Command::Campaign(arguments) => campaign::run(&arguments).await,
-            Command::Backup(arguments) => backup::run(&arguments).await,
             Command::Cards(arguments) => cards::run(&arguments).await,
             Command::Outbox(arguments) => outbox::run(&arguments).await,
-            Command::Capacity(arguments) => scale::write_page(&arguments),
+            Command::Capacity(arguments) => capacity::run(&arguments),
             Command::Report(arguments) => report::run(&arguments),
         }
     })

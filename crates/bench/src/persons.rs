@@ -32,6 +32,7 @@ const CMND_NUMBERS: u64 = 1_000_000_000;
 /// Where registrations come from.
 pub(crate) struct Persons {
     templates: Vec<Template>,
+    numbered: bool,
 }
 
 struct Template {
@@ -158,7 +159,16 @@ impl Persons {
                 .get(&template.prefix)
                 .context("each prefix has a rank")?;
         }
-        Ok(Persons { templates })
+        Ok(Persons {
+            templates,
+            numbered: true,
+        })
+    }
+
+    /// Registers the persons without PINs and card numbers, which another population may hold.
+    pub(crate) fn without_numbers(mut self) -> Persons {
+        self.numbered = false;
+        self
     }
 
     /// What stands on the form of the person of that number.
@@ -167,12 +177,16 @@ impl Persons {
         let place = |number: u64| usize::try_from(number % count).unwrap_or(0);
         let (template, round) = (&self.templates[place(number)], number / count);
         let serial = (round * template.of + template.rank) % BUCKET * STEP % BUCKET;
+        let stated = |number| if self.numbered { number } else { String::new() };
         Drawn {
             template,
             named: &self.templates[place(number + round * 31)],
-            pin: format!("{}{serial:06}", template.prefix),
+            pin: stated(format!("{}{serial:06}", template.prefix)),
             form_number: format!("BM-{number:010}"),
-            cmnd: format!("{:09}", number % CMND_NUMBERS * STEP % CMND_NUMBERS),
+            cmnd: stated(format!(
+                "{:09}",
+                number % CMND_NUMBERS * STEP % CMND_NUMBERS
+            )),
             household: match template.form.get(Column::HouseholdNumber) {
                 "" => String::new(),
                 household => format!("{household}-{round}"),

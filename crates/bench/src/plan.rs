@@ -1,5 +1,6 @@
 //! Which workloads run on which systems, how often and for how long.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, value_parser};
@@ -25,12 +26,13 @@ pub(crate) enum Phase {
 /// The rows in running order, with their default number of alternations.
 #[rustfmt::skip]
 const ROWS: &[(Phase, Row, u32, &[System])] = &[
-    (Phase::Peers, RegistryWrites256, 5, &[Etcd, Postgres, Banyan]),
-    (Phase::Peers, RegistryStreamWrites, 5, &[Postgres, Banyan]),
-    (Phase::Peers, RegistryBatch, 3, &[Banyan]),
+    (Phase::Peers, RegistryWrites256, 5, &[Etcd, Postgres, Banyan, Baseline]),
+    (Phase::Peers, RegistryStreamWrites, 5, &[Postgres, Banyan, Baseline]),
+    (Phase::Peers, RegistryBatch, 3, &[Banyan, Baseline]),
     (Phase::Peers, RegistryWrite1, 3, &[Etcd, Postgres, Banyan]),
     (Phase::Peers, LocalRead64, 5, &[Etcd, PostgresLogged, Postgres, Banyan]),
-    (Phase::Peers, LocalStreamRead, 5, &[Banyan, BanyanRegistrar, Postgres, PostgresLogged]),
+    (Phase::Peers, LocalStreamRead, 5,
+        &[Baseline, Banyan, BaselineRegistrar, BanyanRegistrar, Postgres, PostgresLogged]),
     (Phase::Peers, Linearizable64, 3, &[Etcd, Banyan]),
     (Phase::Peers, SteadyWrites, 3, &[Banyan]),
     (Phase::Overload, Overload, 5, &[Banyan, BanyanOverloaded]),
@@ -57,6 +59,9 @@ pub(crate) struct Selection {
     /// Measure only these systems
     #[arg(long, value_name = "SYSTEM,...", value_delimiter = ',')]
     systems: Vec<Product>,
+    /// Another banyand, such as the last release, to alternate with on the main rows
+    #[arg(long, value_name = "FILE")]
+    baseline: Option<PathBuf>,
     /// Length of each run [default: 2 to 4, depending on the row]
     #[arg(long, value_parser = value_parser!(u64).range(1..=600))]
     seconds: Option<u64>,
@@ -75,6 +80,7 @@ pub(crate) struct Plan {
     pub(crate) window: Window,
     pub(crate) quick: bool,
     pub(crate) persons: Option<u64>,
+    pub(crate) baseline: Option<PathBuf>,
     runs: Vec<(Row, System, u32)>,
 }
 
@@ -92,7 +98,11 @@ impl Selection {
                 .alternations
                 .unwrap_or(if self.quick { 1 } else { default });
             for &system in systems {
-                if selects(&self.only, &row) && selects(&self.systems, &system.product()) {
+                let selected = match system.product() {
+                    Product::Baseline => self.baseline.is_some(),
+                    product => selects(&self.systems, &product),
+                };
+                if selected && selects(&self.only, &row) {
                     runs.extend((1..=count).map(|alternation| (row, system, alternation)));
                 }
             }
@@ -114,6 +124,7 @@ impl Selection {
             },
             quick: self.quick,
             persons: self.persons,
+            baseline: self.baseline.clone(),
             runs,
         })
     }
@@ -146,11 +157,11 @@ mod tests {
 
     #[test]
     fn default_plan_measures_every_ratio_at_least_three_times() {
-        let runs: Vec<_> = Selection::default()
-            .plans()
-            .iter()
-            .flat_map(Plan::runs)
-            .collect();
+        let selection = Selection {
+            baseline: Some("banyand".into()),
+            ..Selection::default()
+        };
+        let runs: Vec<_> = selection.plans().iter().flat_map(Plan::runs).collect();
         for key in KEYS {
             for Side(row, system, _) in key.sides() {
                 assert!(runs.contains(&(row, system, 3)), "{}", key.name);

@@ -170,11 +170,48 @@ impl Drop for Running {
 /// # Errors
 /// That it does not run.
 pub(crate) fn resident(process: i32) -> anyhow::Result<u64> {
-    let text = std::fs::read_to_string(format!("/proc/{process}/status"))?;
-    let line = text.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    memory(process, "status", "VmRSS:")
+}
+
+/// The most memory that a process has had in use, in bytes.
+pub(crate) fn resident_peak(process: i32) -> anyhow::Result<u64> {
+    memory(process, "status", "VmHWM:")
+}
+
+/// Like [`resident`], but shared pages are divided among the processes that map them.
+pub(crate) fn proportional(process: i32) -> anyhow::Result<u64> {
+    memory(process, "smaps_rollup", "Pss:")
+}
+
+/// Like [`resident`], including child processes. A process that has ended counts as zero.
+pub(crate) fn resident_with_children(process: i32) -> u64 {
+    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let all = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    all.filter(|&id| id == process || crate::cpu::parent(id) == Some(process))
+        .filter_map(|id| resident(id).ok())
+        .sum()
+}
+
+fn memory(process: i32, file: &str, field: &'static str) -> anyhow::Result<u64> {
+    let text = std::fs::read_to_string(format!("/proc/{process}/{file}"))?;
+    let line = text.lines().find_map(|line| line.strip_prefix(field));
     let kib = line.and_then(|line| line.split_whitespace().next());
-    let kib: u64 = kib.context("no VmRSS")?.parse()?;
-    Ok(kib << 10)
+    Ok(kib.context(field)?.parse::<u64>()? << 10)
+}
+
+/// Runs `work` and returns the largest sample taken meanwhile. Sampling takes at most about 1% of
+/// the time.
+pub(crate) async fn peak<T>(work: impl Future<Output = T>, sample: impl Fn() -> u64) -> (T, u64) {
+    let (mut work, mut most) = (std::pin::pin!(work), 0);
+    loop {
+        let started = Instant::now();
+        most = most.max(sample());
+        let pause =
+            (started.elapsed() * 100).clamp(Duration::from_millis(50), Duration::from_secs(2));
+        if let Ok(result) = tokio::time::timeout(pause, &mut work).await {
+            return (result, most);
+        }
+    }
 }
 
 /// The last lines of a log, for an error.

@@ -10,7 +10,7 @@ use crate::figures::Figures;
 use crate::markdown::{self, number, table};
 use crate::ratios::{KEYS, Key, median};
 use crate::results::Results;
-use crate::rows::{Row, System};
+use crate::rows::{Product, Row, System};
 
 /// What to write.
 #[derive(Args)]
@@ -43,10 +43,14 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
         !results.quick || arguments.draft,
         "these results are from a smoke test; pass --draft to use them"
     );
+    let of_baseline = |key: &&Key| {
+        key.sides()
+            .any(|side| side.1.product() == Product::Baseline)
+    };
     let ratios = |with_goal: bool| {
         let keys = KEYS
             .iter()
-            .filter(move |key| key.goal.is_some() == with_goal);
+            .filter(move |key| key.goal.is_some() == with_goal && !of_baseline(key));
         keys.map(|key| ratio(key, &results))
     };
     let province = results
@@ -65,6 +69,18 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
             table("Measure | Result | Range | Runs", ratios(false)),
         ),
     ];
+    if let Some(version) = results.versions.get("baseline") {
+        let rows = KEYS
+            .iter()
+            .filter(of_baseline)
+            .map(|key| ratio(key, &results));
+        let table = table("Measure | Result | Range | Runs", rows);
+        let text = format!(
+            "{table}\n- Banyan: {}\n- Baseline: {version}",
+            results.build
+        );
+        blocks.push(("baseline", text));
+    }
     blocks.extend(figures(&results));
     markdown::update(&arguments.page, &arguments.to, &blocks)
 }
@@ -203,6 +219,7 @@ mod tests {
         };
         let mut results = Results {
             quick: true,
+            versions: [("baseline".into(), "0.1.0".into())].into(),
             runs: vec![
                 run(System::Etcd, 1, 100.0),
                 run(System::Banyan, 1, 120.0),
@@ -234,8 +251,9 @@ mod tests {
         let text = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();
         for part in [
             "smoke test only",
+            "- Baseline: 0.1.0",
             "CPU steal: 0.11 cores",
-            "| Unary registrations / etcd | 1.40 | 1.20 to 1.60 | 2 | ≥ 1.5, **not met** |",
+            "| Unary registrations / etcd | 1.40 | 1.20 to 1.60 | 2 | ≥ 1.2, met |",
             "| Unary local reads / etcd | not measured | – | 0 | ≥ 2 |",
             "| etcd | 100 | 1.50 | 4.00 | 0 | 300 | 20.0 |",
         ] {

@@ -69,6 +69,9 @@ impl Row {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Product {
     Banyan,
+    /// The server that `--baseline` names.
+    #[value(skip)]
+    Baseline,
     Etcd,
     Postgres,
 }
@@ -86,6 +89,8 @@ pub(crate) enum System {
     BanyanOverloaded,
     BanyanTransferring,
     BanyanCompacting,
+    Baseline,
+    BaselineRegistrar,
     Etcd,
     EtcdFast,
     Postgres,
@@ -104,6 +109,8 @@ impl System {
             System::BanyanOverloaded => "Banyan, overloaded",
             System::BanyanTransferring => "Banyan, transferring",
             System::BanyanCompacting => "Banyan, compacting",
+            System::Baseline => "Baseline",
+            System::BaselineRegistrar => "Baseline, registrar",
             System::Etcd => "etcd",
             System::EtcdFast => "etcd, short timeouts",
             System::Postgres => "PostgreSQL",
@@ -115,6 +122,7 @@ impl System {
         match self {
             System::Etcd | System::EtcdFast => Product::Etcd,
             System::Postgres | System::PostgresLogged => Product::Postgres,
+            System::Baseline | System::BaselineRegistrar => Product::Baseline,
             _ => Product::Banyan,
         }
     }

@@ -44,7 +44,7 @@ pub(crate) async fn run(arguments: &Search) -> anyhow::Result<()> {
     let mut registries = Vec::new();
     for size in sizes {
         let folder = data.path().join(size.to_string());
-        let (banyan, _) = beginning::with(&folder, size, |file| {
+        let banyan = beginning::with(&folder, size, 1, |file| {
             Ok(population::write(file, size, 1).map(drop)?)
         })
         .await?;
@@ -108,7 +108,10 @@ async fn residents(client: &Client) -> anyhow::Result<Vec<(v1::PersonName, v1::D
 }
 
 /// Names are typed without diacritics, so a scan cannot stop early at exact matches.
-fn query(kind: &str, (name, born): &(v1::PersonName, v1::Date)) -> v1::FindPersonsRequest {
+pub(crate) fn query(
+    kind: &str,
+    (name, born): &(v1::PersonName, v1::Date),
+) -> v1::FindPersonsRequest {
     let mut typed = v1::PersonName {
         given: fold(&name.given),
         ..Default::default()

@@ -78,9 +78,12 @@ pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
         Box::pin(loads.start_postgres(bench))
             .await
             .context("PostgreSQL")?,
-        Box::pin(loads.start_banyan(bench))
+        Box::pin(loads.start_banyan(bench, Product::Banyan))
             .await
             .context("Banyan")?,
+        Box::pin(loads.start_banyan(bench, Product::Baseline))
+            .await
+            .context("the baseline")?,
     );
     let window = bench.plan.window;
     let mut capacity = None;
@@ -180,13 +183,26 @@ impl Loads {
         Ok(Some(postgres))
     }
 
-    async fn start_banyan(&mut self, bench: &mut Bench) -> Result<Option<Banyan>> {
-        let rows = bench.plan.rows_of(Product::Banyan);
+    async fn start_banyan(
+        &mut self,
+        bench: &mut Bench,
+        product: Product,
+    ) -> Result<Option<Banyan>> {
+        let rows = bench.plan.rows_of(product);
         if rows.is_empty() {
             return Ok(None);
         }
-        let mut banyan = Banyan::start(&bench.folder.join("banyan"), banyan::Timing::Local).await?;
-        bench.version("banyan", banyan.version().await?);
+        let (name, server) = match product {
+            Product::Baseline => ("baseline", bench.plan.baseline.clone()),
+            _ => ("banyan", Some(banyan::server()?)),
+        };
+        let folder = bench.folder.join(name);
+        let mut banyan = Banyan::start_with(&folder, banyan::Timing::Local, 0, |mut options| {
+            options.banyand = server;
+            options
+        })
+        .await?;
+        bench.version(name, banyan.version().await?);
         let source = Source::new(Arc::clone(&bench.persons));
         let batches = |clients| {
             Arc::new(Batches {
@@ -205,7 +221,9 @@ impl Loads {
         let leader = banyan.leader().await?;
         for (row, system) in rows {
             let clients = match row {
-                _ if system == System::BanyanRegistrar => vec![banyan.registrar()?],
+                _ if matches!(system, System::BanyanRegistrar | System::BaselineRegistrar) => {
+                    vec![banyan.registrar()?]
+                }
                 Row::RegistryStreamWrites | Row::LocalStreamRead | Row::SteadyWrites => {
                     banyan.streams(1)?
                 }

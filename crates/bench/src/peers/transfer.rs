@@ -30,7 +30,7 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
         bench.plan.alternations as usize,
     );
     let forms = |path: &Path| bench.persons.write_forms(path, count);
-    let (mut banyan, _) = beginning::with_provinces(&folder, count, provinces, forms).await?;
+    let mut banyan = beginning::with(&folder, count, provinces, forms).await?;
     let source = Source::after(Arc::clone(&bench.persons), count);
     let target = banyan::registrations(banyan.streams(1)?, source);
     bench.setting(

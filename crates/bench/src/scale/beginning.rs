@@ -1,78 +1,60 @@
-//! A registry that begins with a population: from a file of forms to three voters that hold everybody.
+//! Starts a cluster from an offline import. Its provinces are members, but are not started.
 
 use std::fs;
 use std::path::Path;
-use std::time::Instant;
 
-use anyhow::{Context as _, ensure};
-use banyan_drill::cluster::{self, LocalCluster, find_banyand};
-use banyan_drill::load::population;
-use banyan_import::pipeline::{self as import, Loading};
-use banyan_topology::Node;
+use anyhow::{Result, ensure};
+use banyan_drill::cluster::{LocalCluster, Options};
 
 use super::LEVEL_WITHIN;
-use crate::systems::banyan::{self, Banyan, Timing};
+use crate::cli::{self, Finished};
+use crate::systems::banyan::{self, Banyan, Timing, VOTERS};
 
-/// Three voters with the first persons, and how many a second that were: from the first row that is read until all voters have installed and checked what the
-/// first one sent them. A province is a member and was never started.
-///
-/// # Errors
-/// That somebody was refused, or the cluster does not start.
+/// Starts three voters that hold the `count` persons whose forms the caller writes.
 pub(crate) async fn with(
     folder: &Path,
     count: u64,
-    write_forms: impl FnOnce(&Path) -> anyhow::Result<()>,
-) -> anyhow::Result<(Banyan, f64)> {
-    with_provinces(folder, count, 1, write_forms).await
+    provinces: usize,
+    write_forms: impl FnOnce(&Path) -> Result<()>,
+) -> Result<Banyan> {
+    fs::create_dir_all(folder)?;
+    write_forms(&folder.join("forms.csv"))?;
+    let (options, _) = load(folder, VOTERS.len(), provinces, "").await?;
+    let cluster = LocalCluster::start(options).await?;
+    let banyan = Banyan { cluster };
+    let imported = banyan.leader_status().await?.persons;
+    ensure!(
+        imported == count,
+        "{imported} of {count} persons were imported"
+    );
+    Ok(banyan)
 }
 
-/// Like [`with`], for any number of provinces.
-pub(crate) async fn with_provinces(
+/// Prepares a cluster, imports `folder/forms.csv` into its first voter, and deletes that file.
+pub(super) async fn load(
     folder: &Path,
-    count: u64,
+    voters: usize,
     provinces: usize,
-    write_forms: impl FnOnce(&Path) -> anyhow::Result<()>,
-) -> anyhow::Result<(Banyan, f64)> {
-    fs::create_dir_all(folder)?;
-    let forms = folder.join("forms.csv");
-    write_forms(&forms)?;
+    config: &str,
+) -> Result<(Options, Finished)> {
     let topology = folder.join("bench.toml");
-    fs::write(&topology, banyan::topology(Timing::Wide, provinces))?;
-    let options = cluster::Options {
+    fs::write(
+        &topology,
+        banyan::topology_of(Timing::Wide, voters, provinces),
+    )?;
+    // The daily digest would start five minutes into the measurements.
+    let config = format!("[checks]\ndigest_every = \"0s\"\n{config}");
+    let options = banyan::with_config(&config)(Options {
         ready_within: LEVEL_WITHIN,
         simulated: (0..provinces)
             .map(|number| banyan::learner_site(number) + "-1")
             .collect(),
         ..banyan::local(topology, &folder.join("cluster"))
-    };
-    let prepared = LocalCluster::prepare(&options)?;
-    let first = prepared.topology().first_voter().map(Node::name);
-    let first = first.context("the topology has a voter")?;
-    let config = prepared.layout().node_config(first);
-    let name = prepared.topology().cluster().to_owned();
-
-    let begun = Instant::now();
-    let banyand = find_banyand(options.banyand.as_deref())?;
-    let loading = Loading::start(&banyand, &config, &name, "forms").await?;
-    let rows = population::rows(&forms)?;
-    let sending = import::Options::offline();
-    let loader = [loading.loader()];
-    let mut refused = None;
-    let mut note = |_: &_, rejects: &[import::Reject]| {
-        refused = refused.take().or_else(|| rejects.first().cloned());
-        Ok(())
-    };
-    let summary = import::run(&loader, rows, &sending, &mut note).await?;
-    loading.finish().await?;
-    let cluster = LocalCluster::start(options).await?;
-    let took = begun.elapsed();
-    fs::remove_file(&forms)?;
-    let imported = summary.progress.imported;
-    let why = refused.map(|reject| format!(", {}: {}", reject.field, reject.reason));
-    let why = why.unwrap_or_default();
-    ensure!(
-        imported == count,
-        "{imported} of {count} persons are in{why}"
-    );
-    Ok((Banyan { cluster }, count as f64 / took.as_secs_f64()))
+    });
+    LocalCluster::prepare(&options)?;
+    let command =
+        "import forms.csv --offline cluster/nodes/central-1/node.toml --confirm banyan-bench";
+    let import = cli::run(folder, command).await?;
+    fs::remove_file(folder.join("forms.csv"))?;
+    Ok((options, import))
 }

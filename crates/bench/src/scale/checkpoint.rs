@@ -12,8 +12,8 @@ use crate::process::Launch;
 
 const COPIED_WITHIN: Duration = Duration::from_secs(3_600);
 /// Tables are merged long after they were written: so long none has come or gone once that is over.
-const QUIET_FOR: Duration = Duration::from_secs(10);
-const QUIET_WITHIN: Duration = Duration::from_secs(900);
+const QUIET_FOR: Duration = Duration::from_secs(5);
+const QUIET_WITHIN: Duration = Duration::from_secs(120);
 
 /// The newest checkpoint in a node's data directory.
 ///

@@ -1,15 +1,14 @@
 //! This cluster: three voters at three sites, settings as shipped, the development infrastructure of the drills.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use banyan_client::{Client, Contexts, Options, Submission, Transport, new_key};
 use banyan_domain::IdempotencyKey;
-use banyan_drill::cluster::{self, Lifetime, LocalCluster, PortPolicy};
+use banyan_drill::cluster::{self, Lifetime, LocalCluster, PortPolicy, access, wait_for};
 use banyan_wire::v1;
 
 use super::{Pins, Source};
@@ -44,14 +43,20 @@ impl Timing {
 
 /// The topology of three voters, and of so many learners in provinces.
 pub(crate) fn topology(timing: Timing, learners: usize) -> String {
+    topology_of(timing, VOTERS.len(), learners)
+}
+
+/// The same with one voter or three.
+pub(crate) fn topology_of(timing: Timing, voters: usize, learners: usize) -> String {
+    let goal = if voters == 1 { "none" } else { "site" };
     let [heartbeat, min, max] = timing.milliseconds();
     let mut text = format!(
-        "[cluster]\nname = \"banyan-bench\"\nsurvival_goal = \"site\"\n\n\
+        "[cluster]\nname = \"banyan-bench\"\nsurvival_goal = \"{goal}\"\n\n\
          [timing]\nheartbeat_ms = {heartbeat}\nelection_min_ms = {min}\nelection_max_ms = {max}\n\n\
          [ports]\npeer = 7400\nclient = 7500\nhttp = 7600\nhealth = 7700\nadd_node_id = true\n"
     );
     let sites = ["central", "recovery", "quorum"];
-    for (id, (name, node)) in (1..).zip(sites.into_iter().zip(VOTERS)) {
+    for (id, (name, node)) in (1..=voters).zip(sites.into_iter().zip(VOTERS)) {
         // A site with a province gets a registrar. The learners' codes end at 63.
         let province = if id == 1 { "province = \"79\"\n" } else { "" };
         let _ = write!(
@@ -95,6 +100,12 @@ impl NodeOverrides {
     pub(crate) fn install(&self) {
         OVERRIDES.get_or_init(|| self.clone());
     }
+}
+
+/// The server under test.
+pub(crate) fn server() -> anyhow::Result<PathBuf> {
+    let given = OVERRIDES.get().and_then(|it| it.banyand.as_deref());
+    Ok(cluster::find_banyand(given)?)
 }
 
 /// A cluster on ports that the system gives, which ends with this program.
@@ -204,16 +215,23 @@ impl Banyan {
     /// # Errors
     /// That none does.
     pub(crate) async fn leader(&mut self) -> anyhow::Result<String> {
-        let running: BTreeSet<String> = self.cluster.running().into_iter().collect();
-        for state in self.cluster.status().await? {
-            if let Ok(status) = &state.status
-                && status.role == "leader"
-                && running.contains(&state.name)
-            {
-                return Ok(state.name);
-            }
-        }
-        bail!("no voter leads")
+        Ok(self.leader_status().await?.node)
+    }
+
+    /// Waits for a leader and returns its status.
+    pub(crate) async fn leader_status(&self) -> anyhow::Result<v1::StatusResponse> {
+        let (operator, voters) = (self.cluster.operator()?, self.voters());
+        let leader = async || {
+            let answers = access::status_of_all(&operator, &voters).await;
+            let leader = access::leader(answers.values().flatten());
+            leader.cloned().ok_or("no voter leads".to_owned())
+        };
+        Ok(wait_for::condition("an election", READY_WITHIN, leader).await?)
+    }
+
+    pub(crate) fn voters(&self) -> Vec<String> {
+        let voters = self.cluster.topology().voters();
+        voters.map(|node| node.name().to_owned()).collect()
     }
 
     /// The version that the nodes say.

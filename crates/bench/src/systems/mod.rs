@@ -36,11 +36,6 @@ impl Source {
         Source { persons, next }
     }
 
-    /// How many were handed out.
-    pub(crate) fn taken(&self) -> u64 {
-        self.next.load(Ordering::Relaxed)
-    }
-
     pub(crate) fn next(&self) -> Registration {
         self.persons
             .registration(self.next.fetch_add(1, Ordering::Relaxed))

@@ -9,7 +9,7 @@ use banyan_wire::backup::{RestoreOptions, Source};
 use banyan_wire::internal_v1::{ArchiveSegment, ArchivedRecord};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use prost::Message as _;
-use serde_json::{Value, json};
+use serde_json::json;
 
 const NODES: u64 = 68;
 /// One record every 5 seconds. Merging leaves fewer objects than one for every 12 hours.
@@ -17,7 +17,8 @@ const MERGED: (u64, u64) = (2, 8_640);
 /// The segments of the last 10 minutes are not merged yet.
 const UNMERGED: u64 = 120;
 
-pub(super) async fn compare(cluster: &mut LocalCluster, url: &str, days: u64) -> Result<Value> {
+/// Returns the restore time with the records over the time without.
+pub(super) async fn compare(cluster: &mut LocalCluster, url: &str, days: u64) -> Result<f64> {
     let keys = Keys::load(cluster.layout().backup_key())?;
     let store = &Store::open(Location::Directory(url.into()), "", keys).map_err(Error::msg)?;
     let before = restore(cluster, url).await?;
@@ -48,13 +49,7 @@ pub(super) async fn compare(cluster: &mut LocalCluster, url: &str, days: u64) ->
         .try_collect::<()>()
         .await?;
     nix::unistd::sync();
-    let after = restore(cluster, url).await?;
-    Ok(json!({
-        "objects_added": 2 * NODES * (sizes.len() as u64 + 1),
-        "restore_seconds_before": before,
-        "restore_seconds_after": after,
-        "ratio": after / before,
-    }))
+    Ok(restore(cluster, url).await? / before)
 }
 
 async fn restore(cluster: &mut LocalCluster, url: &str) -> Result<f64> {
