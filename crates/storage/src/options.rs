@@ -25,7 +25,7 @@ const MIB: usize = 1 << 20;
 const CACHE_SHARD_BITS: i32 = 4;
 /// By so much compaction is nicer than the rest of the node: where cores are short, it gets a ninth of the time of a thread that serves requests
 /// (`sched(7)`). Until a family has several levels all of it is written again each time, which takes the longer the more it holds.
-const COMPACTION_NICE: i32 = 10;
+pub(crate) const COMPACTION_NICE: i32 = 10;
 /// At so many tables level 0 of a family of the state is compacted.
 pub(crate) const LEVEL_ZERO_TABLES: i32 = 8;
 /// ... and at so many while the node is quiet: a quarter of an hour's flushes. Well below the number at which writes are slowed down.
@@ -37,7 +37,8 @@ pub(crate) const LEVEL_ZERO_TABLES_QUIET: i32 = 32;
 /// `background_threads` to the number of cores.
 #[derive(Clone, Debug)]
 pub struct StoreOptions {
-    /// Cache of uncompressed blocks, shared by the three stores. Default 64 MiB.
+    /// Cache of uncompressed blocks, shared by the three stores. Default 64 MiB. Apply takes up to
+    /// half as much again for its key filter, and an eighth for its rows.
     pub block_cache_bytes: usize,
     /// Threads for compaction, in this process (all stores, and all nodes that run in it). They give way to the threads that serve requests.
     /// Default 1; flushes have one more, which does not.
@@ -87,6 +88,9 @@ pub struct StoreOptions {
     pub conformance: bool,
     /// A population is loaded into a node that never ran: the state waits for no log, since there is none. Default false.
     pub loading: bool,
+    /// For an offline import, with `loading`: entries are written in sorted runs of
+    /// `state_flush_commands`, and are answered only once durable. Default false.
+    pub bulk: bool,
     /// The highest feature level that this node accepts. Default: the latest.
     pub feature_level_max: FeatureLevel,
     /// Encrypts the directory, or starts to convert a plain one. Default none.
@@ -122,6 +126,7 @@ impl Default for StoreOptions {
             open_files_max: 256,
             conformance: false,
             loading: false,
+            bulk: false,
             feature_level_max: FeatureLevel::LATEST,
             master_key: None,
             compression: true,
@@ -219,8 +224,7 @@ impl StoreOptions {
         env.set_low_priority_background_threads(count);
     }
 
-    fn common(&self, shared: &Shared) -> Options {
-        let mut options = Options::default();
+    fn common(&self, mut options: Options, shared: &Shared) -> Options {
         options.set_env(&shared.env);
         options.create_if_missing(true);
         options.create_missing_column_families(true);
@@ -277,7 +281,7 @@ impl StoreOptions {
 
     /// The log: one family, WAL on, every group synced by the flusher.
     pub(crate) fn log_database(&self, shared: &Shared) -> Options {
-        let mut options = self.common(shared);
+        let mut options = self.common(Options::default(), shared);
         options.set_block_based_table_factory(&Self::table(shared, false));
         options.set_write_buffer_size(self.log_write_buffer_bytes);
         options.set_max_write_buffer_number(4);
@@ -295,9 +299,21 @@ impl StoreOptions {
 
     /// The state: what holds for the database and for all families. WAL off by the writer, atomic flush.
     pub(crate) fn state_database(&self, shared: &Shared) -> Options {
-        let mut options = self.common(shared);
+        // A memtable resumes its search where it last inserted a key with the same tag. The option
+        // has no setter, and parsing must come first because it drops what the options keep alive.
+        let hinted = Options::default()
+            .get_options_from_string("memtable_insert_with_hint_prefix_extractor=fixed:1");
+        let mut options = self.common(hinted.unwrap_or_default(), shared);
         options.set_atomic_flush(true);
+        if self.bulk {
+            options.set_max_subcompactions(self.background_threads);
+        }
         options.set_enable_pipelined_write(false);
+        // Pacing cannot interrupt a compaction while it encrypts, writes or reads one buffer, and
+        // a sync of the log waits for what the disk was last given.
+        options.set_writable_file_max_buffer_size(128 * KIB as u64);
+        options.set_compaction_readahead_size(256 * KIB);
+        options.set_bytes_per_sync(256 * KIB as u64);
         options.set_write_buffer_size(self.state_write_buffer_bytes);
         options.set_max_write_buffer_number(4);
         // The apply thread must not be slowed down for a compaction that two cores will do later.
@@ -317,7 +333,7 @@ impl StoreOptions {
             Family::Indexes => {
                 let mut options = self.state_rewritten(shared, true);
                 // Most look-ups by number, name, form and idempotency key are for absent keys while a population is loaded.
-                options.set_memtable_prefix_bloom_ratio(0.1);
+                options.set_memtable_prefix_bloom_ratio(0.02);
                 options.set_memtable_whole_key_filtering(true);
                 options
             }
@@ -332,9 +348,14 @@ impl StoreOptions {
             Family::Events | Family::Households | Family::Stays => 1,
         };
         options.set_write_buffer_size(self.state_write_buffer_bytes / 8 * eighths);
-        options.set_compaction_filter_factory(shared.pacing.clone());
+        if !self.bulk {
+            options.set_compaction_filter_factory(shared.pacing.clone());
+        } else if family == Family::Indexes {
+            crate::state::tier(&mut options);
+        }
         // With a filter, RocksDB would by default rewrite every table after 30 days.
         options.set_periodic_compaction_seconds(0);
+        crate::codec::stamp_tables(&mut options);
         options
     }
 
@@ -385,7 +406,7 @@ impl StoreOptions {
 
     /// The journal: like the log, but small.
     pub(crate) fn journal_database(&self, shared: &Shared) -> Options {
-        let mut options = self.common(shared);
+        let mut options = self.common(Options::default(), shared);
         options.set_block_based_table_factory(&Self::table(shared, false));
         options.set_write_buffer_size(8 * MIB);
         // The same at all levels: files of records that do not overlap then move down without being written again.

@@ -1,7 +1,7 @@
 //! Look-ups that are made together, before the first command of a group is applied.
 //!
-//! Nearly every look-up of a registration is for a key that is not there, and has to be refused by the filter of each table that could hold it.
-//! One by one that was half of what applying costs. Sorted and asked for together, neighbours share the way to their filter.
+//! While the [cache](super::cache) has no filter, index keys are sorted and fetched in one call, so
+//! that neighbours share the way to each table's filter.
 //! A campaign for numbers names records by their keys, mostly neighbours: one iterator reads them all.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,17 +26,30 @@ pub(super) struct Ahead {
 }
 
 impl Ahead {
-    /// Looks up what the first commands of `entries` are expected to ask for, until `commands_max` are reached.
-    pub(super) fn of(reader: &Reader<'_>, entries: &[StateEntry], commands_max: usize) -> Self {
-        let envelopes = envelopes(entries, commands_max);
-        let records = records(reader, &envelopes);
+    /// Reads the records that the commands name by key.
+    pub(super) fn of(reader: &Reader<'_>, envelopes: &[&Envelope]) -> Self {
+        Self {
+            records: records(reader, envelopes),
+            ..Self::default()
+        }
+    }
+
+    /// Fetches the `wanted` ones of the index keys that the commands are expected to read.
+    pub(super) fn fetch_keys(
+        &mut self,
+        reader: &Reader<'_>,
+        envelopes: &[&Envelope],
+        wanted: impl Fn(&[u8]) -> bool,
+    ) {
         // Each with its head, by which most are sorted.
         let mut keys = Vec::with_capacity(16 * envelopes.len());
         for envelope in envelopes {
-            let record = named_by_key(envelope).and_then(|person| records.get(&person));
+            let record = named_by_key(envelope).and_then(|person| self.record(person));
             prefetch_keys(envelope, record, |look_up| {
                 let key = key(&look_up);
-                keys.push((head(&key), key));
+                if wanted(&key) {
+                    keys.push((head(&key), key));
+                }
             });
         }
         keys.sort_unstable();
@@ -48,11 +61,8 @@ impl Ahead {
         let values = values
             .into_iter()
             .map(|value| Some(value.ok()?.map(|value| value.to_vec())));
-        Self {
-            values: values.collect(),
-            keys,
-            records,
-        }
+        self.values = values.collect();
+        self.keys = keys;
     }
 
     /// The stored value under a key, none inside if there is none; none outside if it was not looked up.
@@ -74,7 +84,7 @@ impl Ahead {
 }
 
 /// The commands of the first group.
-fn envelopes(entries: &[StateEntry], commands_max: usize) -> Vec<&Envelope> {
+pub(super) fn envelopes(entries: &[StateEntry], commands_max: usize) -> Vec<&Envelope> {
     let mut all = Vec::new();
     for entry in entries {
         if all.len() >= commands_max {

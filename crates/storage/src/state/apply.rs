@@ -1,6 +1,5 @@
 //! The apply thread: takes committed entries, lets the domain decide, and writes each group as one atomic batch.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, SyncSender};
 use std::time::{Duration, Instant};
@@ -11,6 +10,7 @@ use banyan_wire::record::EncodedData;
 use bytes::Bytes;
 use rocksdb::WriteOptions;
 
+use super::cache::Cache;
 use super::core::Core;
 use super::decide::decide;
 use super::digest::DigestJob;
@@ -18,7 +18,7 @@ use super::generation::OwnedReader;
 use super::install::{self, InstallError, VerifiedCheckpoint};
 use super::time::TimeChange;
 use super::upgrade::{self, UpgradeStep};
-use super::view::{Applied, ReadView};
+use super::view::{Applied, StateView};
 use crate::fault::Fault;
 use crate::identity;
 use crate::pending::Answer;
@@ -94,6 +94,7 @@ pub(super) enum ApplyJob {
 
 /// Runs until the store is closed.
 pub(super) fn run(core: &Core, jobs: &Receiver<ApplyJob>, digests: &SyncSender<DigestJob>) {
+    let mut cache = Cache::new(core.options.block_cache_bytes);
     let mut held = None;
     loop {
         let job = match held.take() {
@@ -106,6 +107,7 @@ pub(super) fn run(core: &Core, jobs: &Receiver<ApplyJob>, digests: &SyncSender<D
         match job {
             ApplyJob::Install { verified, answer } => {
                 core.counters.queued.fetch_sub(1, Ordering::Relaxed);
+                cache.clear();
                 // Whoever asked may have stopped waiting.
                 let _ = answer.send(install::install(core, verified));
             }
@@ -126,13 +128,13 @@ pub(super) fn run(core: &Core, jobs: &Receiver<ApplyJob>, digests: &SyncSender<D
                         }
                     }
                 }
-                serve(core, digests, batch);
+                serve(core, &mut cache, digests, batch);
             }
         }
     }
 }
 
-fn count(entries: &[StateEntry]) -> usize {
+pub(super) fn count(entries: &[StateEntry]) -> usize {
     entries
         .iter()
         .map(|entry| match &entry.kind {
@@ -147,6 +149,7 @@ fn count(entries: &[StateEntry]) -> usize {
 /// Applies the entries of several requests as one sequence, and answers each.
 fn serve(
     core: &Core,
+    cache: &mut Cache,
     digests: &SyncSender<DigestJob>,
     requests: Vec<(Vec<StateEntry>, Answer<Vec<EntryResult>>)>,
 ) {
@@ -159,7 +162,7 @@ fn serve(
         answers.push((entries.len(), answer));
         sequence.extend(entries);
     }
-    match apply_all(core, digests, &sequence) {
+    match apply_all(core, cache, digests, &sequence) {
         Ok(results) => {
             let mut results = results.into_iter();
             for (length, answer) in answers {
@@ -183,6 +186,7 @@ fn serve(
 
 fn apply_all(
     core: &Core,
+    cache: &mut Cache,
     digests: &SyncSender<DigestJob>,
     entries: &[StateEntry],
 ) -> Result<Vec<EntryResult>, Fault> {
@@ -190,7 +194,7 @@ fn apply_all(
     let mut rest = entries;
     while !rest.is_empty() {
         core.fault.check()?;
-        let taken = apply_group(core, digests, rest, &mut results)?;
+        let taken = apply_group(core, cache, digests, rest, &mut results)?;
         rest = &rest[taken..];
     }
     Ok(results)
@@ -199,22 +203,18 @@ fn apply_all(
 /// Applies entries until the group is full or a digest mark ends it, writes them as one batch, and says how many they were.
 fn apply_group(
     core: &Core,
+    cache: &mut Cache,
     digests: &SyncSender<DigestJob>,
     entries: &[StateEntry],
     results: &mut Vec<EntryResult>,
 ) -> Result<usize, Fault> {
-    if let Some(EntryKind::Upgrade(step)) = entries.first().map(|entry| &entry.kind) {
-        upgrade::check_supported(step.target, core.options.feature_level_max)?;
-        identity::raise_format(&core.paths.data, step.target.storage_format())
-            .map_err(|error| Fault::new("state", format!("raising the format: {error}")))?;
-    }
+    admit(core, entries)?;
     let generation = core.current();
-    let mut view = ReadView::of(Arc::clone(&generation))?;
     let bounds = core.options.group_bounds();
     let started = Instant::now();
-    view.records.look_ahead(entries, bounds.commands);
+    let view = StateView::over(cache.records(&generation, entries, bounds.commands)?);
     let decided = decide(&view, core.applied(), entries, &bounds)?;
-    let batch = decided.changes.into_batch(view.reader());
+    let batch = view.records.into_batch(decided.changes);
     core.counters.decide.add(started.elapsed());
 
     let taken = decided.results.len();
@@ -259,6 +259,16 @@ fn apply_group(
     core.shared.pacing.count(commands);
     core.publish(applied, decided.membership, commands);
     Ok(taken)
+}
+
+/// Prepares the directory if the next group is an upgrade, or refuses an unsupported one.
+pub(super) fn admit(core: &Core, entries: &[StateEntry]) -> Result<(), Fault> {
+    if let Some(EntryKind::Upgrade(step)) = entries.first().map(|entry| &entry.kind) {
+        upgrade::check_supported(step.target, core.options.feature_level_max)?;
+        identity::raise_format(&core.paths.data, step.target.storage_format())
+            .map_err(|error| Fault::new("state", format!("raising the format: {error}")))?;
+    }
+    Ok(())
 }
 
 fn timed(work: impl FnOnce() -> Result<(), Fault>) -> Result<Duration, Fault> {

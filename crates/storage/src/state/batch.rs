@@ -105,13 +105,20 @@ impl Changes {
         }
     }
 
-    /// Everything as one atomic batch.
-    pub(super) fn into_batch(self, reader: &Reader<'_>) -> WriteBatch {
+    /// Everything as one atomic batch. `observe` sees each change in it.
+    pub(super) fn into_batch(
+        self,
+        reader: &Reader<'_>,
+        mut observe: impl FnMut(Family, &[u8], Option<&[u8]>),
+    ) -> WriteBatch {
         let bytes = self.buffer.len() + 12 * self.keys() + 64;
         let mut batch = WriteBatch::with_capacity_bytes(bytes);
-        self.visit(|family, key, value| match value {
-            Some(value) => batch.put_cf(reader.family(family), key, value),
-            None => batch.delete_cf(reader.family(family), key),
+        self.visit(|family, key, value| {
+            observe(family, key, value);
+            match value {
+                Some(value) => batch.put_cf(reader.family(family), key, value),
+                None => batch.delete_cf(reader.family(family), key),
+            }
         });
         batch
     }

@@ -7,8 +7,6 @@ use std::sync::Arc;
 use banyan_domain::{PersonId, PersonVersion, ViewFault};
 use rocksdb::{DBPinnableSlice, ReadOptions};
 
-use super::ahead::Ahead;
-use super::apply::StateEntry;
 use super::generation::{Generation, OwnedReader, Reader};
 use super::schema::Family;
 use crate::codec::{self, CodecError, Kind};
@@ -48,7 +46,6 @@ pub trait Records {
 /// A snapshot of RocksDB.
 pub struct Snapshot {
     reader: OwnedReader,
-    ahead: Ahead,
     one_pass: bool,
 }
 
@@ -62,7 +59,6 @@ impl Snapshot {
     pub(super) fn of(generation: Arc<Generation>) -> Result<Self, Fault> {
         Ok(Self {
             reader: OwnedReader::of(generation)?,
-            ahead: Ahead::default(),
             one_pass: false,
         })
     }
@@ -76,9 +72,17 @@ impl Snapshot {
         self.reader.borrow_dependent()
     }
 
-    /// Makes the look-ups of `entries` now, all together. What is read is the same with and without this.
-    pub(super) fn look_ahead(&mut self, entries: &[StateEntry], commands_max: usize) {
-        self.ahead = Ahead::of(self.reader(), entries, commands_max);
+    /// The value under a key, as it is stored.
+    pub(super) fn sealed(
+        &self,
+        family: Family,
+        key: &[u8],
+    ) -> Result<Option<DBPinnableSlice<'_>>, ViewFault> {
+        let reader = self.reader();
+        reader
+            .db
+            .get_pinned_cf_opt(reader.family(family), key, &reader.options)
+            .map_err(|error| unread(&error))
     }
 }
 
@@ -89,16 +93,7 @@ impl Records for Snapshot {
         key: &[u8],
         decode: impl FnOnce(&[u8]) -> Result<T, ViewFault>,
     ) -> Result<Option<T>, ViewFault> {
-        if family == Family::Indexes
-            && let Some(found) = self.ahead.get(key)
-        {
-            return found.map(|value| decode(open(key, value)?)).transpose();
-        }
-        let reader = self.reader();
-        let found: Option<DBPinnableSlice<'_>> = reader
-            .db
-            .get_pinned_cf_opt(reader.family(family), key, &reader.options)
-            .map_err(|error| unread(&error))?;
+        let found = self.sealed(family, key)?;
         found.map(|value| decode(open(key, &value)?)).transpose()
     }
 
@@ -127,10 +122,6 @@ impl Records for Snapshot {
             iterator.next();
         }
         iterator.status().map_err(|error| unread(&error))
-    }
-
-    fn read_ahead(&self, person: PersonId) -> Option<&PersonVersion> {
-        self.ahead.record(person)
     }
 }
 

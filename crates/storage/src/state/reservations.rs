@@ -279,6 +279,7 @@ fn write(view: &ReadView, changes: Changes) -> Result<(), ViewFault> {
     let mut options = WriteOptions::default();
     options.disable_wal(true);
     let reader = view.reader();
-    let written = reader.db.write_opt(changes.into_batch(reader), &options);
+    let batch = changes.into_batch(reader, |_, _, _| {});
+    let written = reader.db.write_opt(batch, &options);
     written.map_err(|error| unread(&error))
 }

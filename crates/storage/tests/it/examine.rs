@@ -82,6 +82,17 @@ impl Memory {
         });
     }
 
+    pub(crate) fn digest(&self) -> [u8; 32] {
+        let mut hasher = blake3::Hasher::new();
+        for (key, value) in &self.0 {
+            for part in [key, open(key, value).unwrap()] {
+                hasher.update(&(part.len() as u32).to_le_bytes());
+                hasher.update(part);
+            }
+        }
+        hasher.finalize().into()
+    }
+
     fn examine(&self) -> IntegrityReport {
         let view = StateView::over(self.clone());
         let examined = view.examine(1, |_| true).unwrap();

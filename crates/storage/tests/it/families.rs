@@ -147,6 +147,14 @@ fn tables_are_not_rewritten_because_of_their_age() {
     assert_eq!(count(" periodic_compaction_seconds=0\n"), all);
 }
 
+#[test]
+fn memtables_use_insert_hints() {
+    let directory = tempfile::tempdir().unwrap();
+    let _stores = open(directory.path());
+    let setting = "with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
+    assert!(families_with(&directory.path().join("state/1"), setting) > 0);
+}
+
 /// Counts the families that have this setting in RocksDB's options files.
 fn families_with(state: &Path, setting: &str) -> usize {
     let files = fs::read_dir(state).unwrap().map(|file| file.unwrap());

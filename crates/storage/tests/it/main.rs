@@ -2,6 +2,8 @@
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod access;
+mod bulk;
+mod cache;
 mod compatibility;
 mod crash;
 mod damage;

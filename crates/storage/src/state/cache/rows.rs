@@ -1,0 +1,85 @@
+//! A bounded, direct-mapped cache of sealed values.
+//!
+//! A key has exactly one slot, so overwriting or emptying that slot makes its old value
+//! unreachable. Rows are appended to one buffer, and all are dropped when it is full.
+
+/// Room for about two million counts. More would only slow the look-ups.
+const BYTES_MAX: usize = 128 << 20;
+const BYTES_PER_SLOT: usize = 64;
+const ROW_BYTES_MAX: usize = 4 << 10;
+/// The lengths of the key and the value, two bytes each.
+const HEADER: usize = 4;
+
+pub(super) struct Rows {
+    /// A row's [`check`] and offset. Zeros if the slot is empty.
+    slots: Vec<[u32; 2]>,
+    /// For each row its header, key and value. An empty value means that the key is absent.
+    buffer: Vec<u8>,
+}
+
+/// Bits of the hash that save most reads of the buffer. Never zero.
+fn check(hash: u64) -> u32 {
+    hash as u32 | 1
+}
+
+/// Maps the high bits of a hash to `0..length`.
+pub(super) fn place(hash: u64, length: usize) -> usize {
+    ((u128::from(hash) * length as u128) >> 64) as usize
+}
+
+impl Rows {
+    pub(super) fn new(bytes: usize) -> Self {
+        let bytes = bytes.clamp(ROW_BYTES_MAX, BYTES_MAX);
+        Self {
+            slots: vec![[0; 2]; bytes / BYTES_PER_SLOT],
+            buffer: Vec::with_capacity(bytes),
+        }
+    }
+
+    /// None if the key is not cached, `Some(None)` if it is known to be absent.
+    pub(super) fn get(&self, hash: u64, key: &[u8]) -> Option<Option<&[u8]>> {
+        let value = &self.buffer[self.find(hash, key)?];
+        Some((!value.is_empty()).then_some(value))
+    }
+
+    fn find(&self, hash: u64, key: &[u8]) -> Option<std::ops::Range<usize>> {
+        let [stored, offset] = self.slots[place(hash, self.slots.len())];
+        if stored != check(hash) {
+            return None;
+        }
+        let row = &self.buffer[offset as usize..];
+        let length = |at: usize| usize::from(u16::from_le_bytes([row[at], row[at + 1]]));
+        let start = offset as usize + HEADER + key.len();
+        (row[HEADER..][..length(0)] == *key).then(|| start..start + length(2))
+    }
+
+    pub(super) fn put(&mut self, hash: u64, key: &[u8], value: Option<&[u8]>) {
+        // An empty stored value is damaged, and must not come back as an absent one.
+        let is_damaged = value.is_some_and(<[u8]>::is_empty);
+        let value = value.unwrap_or_default();
+        let size = HEADER + key.len() + value.len();
+        if is_damaged || size > ROW_BYTES_MAX {
+            return self.forget(hash);
+        }
+        if let Some(old) = self.find(hash, key).filter(|old| old.len() == value.len()) {
+            return self.buffer[old].copy_from_slice(value);
+        }
+        if self.buffer.len() + size > self.buffer.capacity() {
+            self.buffer.clear();
+            self.slots.fill([0; 2]);
+        }
+        let at = place(hash, self.slots.len());
+        self.slots[at] = [check(hash), self.buffer.len() as u32];
+        let header = [key.len(), value.len()].map(|length| (length as u16).to_le_bytes());
+        for part in [header.as_flattened(), key, value] {
+            self.buffer.extend_from_slice(part);
+        }
+    }
+
+    pub(super) fn forget(&mut self, hash: u64) {
+        let at = place(hash, self.slots.len());
+        if self.slots[at][0] == check(hash) {
+            self.slots[at] = [0; 2];
+        }
+    }
+}
