@@ -65,7 +65,7 @@ use crate::command::metadata::{CommandFamily, CommandName, Submitters};
 use crate::command::provenance::{Actor, DocumentKind, Role};
 use crate::command::{Command, Envelope};
 use crate::persons::pin::Pin;
-use crate::persons::record::{Death, PersonData};
+use crate::persons::record::{Death, PersonData, TemporaryStay};
 use crate::persons::version::PersonVersion;
 use crate::units::{Units, UnitsOn};
 use crate::values::date::CalendarDate;
@@ -74,7 +74,7 @@ use crate::values::places::{AreaCode, CountryCode, Place, ProvinceCode};
 
 pub use fields::Fields;
 pub use home::is_at_home;
-use home::{is_numbered_elsewhere, record_lies_in, vouches};
+use home::{addresses_lie_in, is_numbered_elsewhere, record_lies_in, vouches};
 use residence::is_let_go;
 pub use residence::moves;
 
@@ -203,6 +203,15 @@ pub enum Resource<'a> {
     Own(PersonId),
     /// The new address or an old home in a move request.
     Address(&'a Place),
+    /// The parts of a [`Resource::Record`] that decide an office's read.
+    RecordAddresses {
+        /// The place of birth registration, and the permanent and current residence.
+        places: [&'a Place; 3],
+        /// The temporary residence.
+        stay: Option<&'a TemporaryStay>,
+        /// The day in Viet Nam.
+        day: CalendarDate,
+    },
 }
 
 impl<'a> Resource<'a> {
@@ -327,6 +336,11 @@ pub fn decide(
             _,
         ) => Ok(match resource {
             Resource::Record { data, day } if record_lies_in(units, data, *area, Some(*day)) => {
+                Fields::All
+            }
+            Resource::RecordAddresses { places, stay, day }
+                if addresses_lie_in(units, *places, *stay, *area, Some(*day)) =>
+            {
                 Fields::All
             }
             _ if card_lies_in(units, resource, *area) => Fields::All,

@@ -299,7 +299,8 @@ impl<'a> Walk<'a> {
 
 /// Takes a field off the front: its number, and its bytes if it is of the kind that has a length. `None` for what is no field; groups,
 /// which proto3 does not have, are none.
-fn next_field<'b>(bytes: &mut &'b [u8]) -> Option<(u32, Option<&'b [u8]>)> {
+#[inline]
+pub(crate) fn next_field<'b>(bytes: &mut &'b [u8]) -> Option<(u32, Option<&'b [u8]>)> {
     let (number, wire_type) = decode_key(bytes).ok()?;
     let length = match wire_type {
         WireType::Varint => {

@@ -4,6 +4,7 @@
 //! absent place means an empty one, an empty text a value that is not given.
 
 mod data;
+mod redact;
 mod slot;
 mod write;
 
@@ -18,6 +19,7 @@ use banyan_domain::{
 
 pub(crate) use data::read_person_data;
 pub use data::{birth_data, person_data_to_wire, places_mut, slot, take_birth};
+pub use redact::with_fields;
 pub use slot::{Entry, Slot, drop_empty, select};
 pub use write::{
     birth_date_to_wire, date_to_wire, death_to_wire, document_to_wire, finding_to_wire,
@@ -210,7 +212,7 @@ fn read_household(household: &v1::Household) -> Result<Household, Faults> {
     gather.finish(built)
 }
 
-fn read_stay(stay: &v1::TemporaryStay) -> Result<TemporaryStay, Faults> {
+pub(crate) fn read_stay(stay: &v1::TemporaryStay) -> Result<TemporaryStay, Faults> {
     let mut gather = Gather::default();
     let place = read_place_or_none(&mut gather, "place", stay.place.as_ref());
     let from = gather.maybe("from", stay.from.as_ref(), read_date);

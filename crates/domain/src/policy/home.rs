@@ -1,10 +1,10 @@
 //! Where a person belongs: which offices can know of a number, whose the home is, and in which areas a record lies.
 
 use crate::persons::pin::Pin;
-use crate::persons::record::PersonData;
+use crate::persons::record::{PersonData, TemporaryStay};
 use crate::units::UnitsOn;
 use crate::values::date::CalendarDate;
-use crate::values::places::AreaCode;
+use crate::values::places::{AreaCode, Place};
 
 /// The first year whose births were registered with a number (Decree 137/2015/ND-CP, in force from 1 January 2016).
 const NUMBERED_FROM: u16 = 2016;
@@ -47,10 +47,24 @@ pub(super) fn record_lies_in(
     area: AreaCode,
     day: Option<CalendarDate>,
 ) -> bool {
-    let stay = data.temporary_residence.as_ref();
+    let places = [
+        &data.birth_registration_place,
+        &data.permanent_residence,
+        &data.current_residence,
+    ];
+    addresses_lie_in(units, places, data.temporary_residence.as_ref(), area, day)
+}
+
+pub(super) fn addresses_lie_in(
+    units: UnitsOn<'_>,
+    places: [&Place; 3],
+    stay: Option<&TemporaryStay>,
+    area: AreaCode,
+    day: Option<CalendarDate>,
+) -> bool {
     let stay = stay.filter(|stay| day.is_none_or(|day| !stay.is_over(day)));
-    units.lies_in(&data.birth_registration_place, area)
-        || units.lies_in(&data.permanent_residence, area)
-        || units.lies_in(&data.current_residence, area)
-        || stay.is_some_and(|stay| units.lies_in(stay.place(), area))
+    // Most people's places are equal, and resolving one is the expensive part.
+    let lies_in =
+        |at: usize| !places[..at].contains(&places[at]) && units.lies_in(places[at], area);
+    (0..places.len()).any(lies_in) || stay.is_some_and(|stay| units.lies_in(stay.place(), area))
 }

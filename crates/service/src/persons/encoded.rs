@@ -1,7 +1,7 @@
 //! `GetPerson` for adapters that send protobuf. An office's look-up of a current record by PIN is
-//! most of a node's work, and is answered from the stored bytes if nothing is withheld.
+//! most of a node's work, and is answered without decoding the record.
 
-use banyan_domain::policy::{Action, Fields};
+use banyan_domain::policy::{Action, Fields, Resource, decide};
 use banyan_domain::{Actor, Pin, Role, Text};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;
@@ -84,28 +84,33 @@ fn find(
     let Some(found) = reading.read(|view| view.encoded_by_pin(pin))? else {
         return Ok((Access::new("GetPerson", purpose, Vec::new()), Vec::new()));
     };
-    let mut redacted = None;
-    // Policy shows the centre every record. For a registrar, it needs the person's addresses.
-    if actor.role != Role::Centre {
-        let whole = reading.read(|_| found.decode())?;
-        let fields = judge(
-            reading.units()?,
-            actor,
-            Action::ReadPerson,
-            &whole,
-            reading.day(),
-        )?;
-        if fields != Fields::All {
-            let shown = with_fields(&whole, fields);
-            redacted = Some((shown.pin.clone(), shown.encode_to_vec()));
+    let (units, day) = (reading.units()?, reading.day());
+    let copied = found.parts().and_then(|parts| {
+        let allowed = |it: Resource<'_>| decide(units, actor, Action::ReadPerson, &it).ok();
+        let fields = match allowed(Resource::UnreadRecord)? {
+            Fields::All => Fields::All,
+            Fields::Identity => allowed(parts.addresses()?.on(day))?,
+        };
+        Some((fields, parts.pin() != pin.as_str(), parts.to_wire(fields)?))
+    });
+    let (fields, replaced, person) = match copied {
+        Some(copied) => copied,
+        // The decoder and policy report what is wrong.
+        None => {
+            let whole = reading.read(|_| found.decode())?;
+            let fields = judge(units, actor, Action::ReadPerson, &whole, day)?;
+            (
+                fields,
+                whole.pin != Some(*pin),
+                with_fields(&whole, fields).encode_to_vec(),
+            )
         }
-    }
+    };
     let access = Access::new("GetPerson", purpose, vec![found.person]);
-    let access = access.identity_of(redacted.is_some().then_some(found.person));
-    let (current, person) = redacted.map_or_else(|| reading.read(|_| found.into_wire()), Ok)?;
+    let access = access.identity_of((fields != Fields::All).then_some(found.person));
     let mut response = Vec::with_capacity(person.len() + REST_BYTES);
     encoding::bytes::encode(PERSON, &person, &mut response);
-    if current != pin.as_str() {
+    if replaced {
         encoding::bool::encode(REPLACED, &true, &mut response);
     }
     Ok((access, response))

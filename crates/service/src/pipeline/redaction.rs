@@ -2,7 +2,7 @@
 
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, CalendarDate, PersonRef, PersonVersion, UnitsOn};
-use banyan_wire::person;
+pub(crate) use banyan_wire::person::with_fields;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail};
 use prost::Message;
@@ -69,35 +69,6 @@ pub(crate) fn show(
     day: CalendarDate,
 ) -> Result<v1::PersonVersion, ErrorDetail> {
     judge(units, actor, action, person, day).map(|fields| with_fields(person, fields))
-}
-
-/// A version with the fields that may be seen.
-pub(crate) fn with_fields(version: &PersonVersion, fields: Fields) -> v1::PersonVersion {
-    let whole = person::person_version_to_wire(version);
-    match fields {
-        Fields::All => whole,
-        Fields::Identity => identity_only(whole, fields),
-    }
-}
-
-/// The identity fields, and the names of all others. Made of what may be seen, so that a field added later is withheld.
-fn identity_only(whole: v1::PersonVersion, fields: Fields) -> v1::PersonVersion {
-    let data = whole
-        .data
-        .map(|data| person::select(data, |info| fields.shows(info)));
-    v1::PersonVersion {
-        person_id: whole.person_id,
-        version: whole.version,
-        pin: whole.pin,
-        data,
-        life_status: whole.life_status,
-        withheld: fields
-            .withheld()
-            .iter()
-            .map(|field| (*field).to_owned())
-            .collect(),
-        ..v1::PersonVersion::default()
-    }
 }
 
 /// Removes what may concern a stranger from a citizen's own data: officers' notes and documents,

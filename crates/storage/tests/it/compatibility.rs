@@ -104,6 +104,17 @@ fn released_checkpoints_verify_and_install() {
 }
 
 #[test]
+fn released_versions_are_redacted_alike_with_and_without_decoding() {
+    for release in RELEASES {
+        let folder = tempfile::tempdir().unwrap();
+        let stores = open_released(&release.unpack(folder.path()));
+        let view = stores.state.view().unwrap();
+        assert!(view.count_persons().unwrap() > 0);
+        crate::state::compare_encoded(&view);
+    }
+}
+
+#[test]
 fn released_access_records_are_all_kept() {
     const ACCESS_TAG: u8 = 0x02;
     for release in RELEASES {

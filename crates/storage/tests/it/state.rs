@@ -85,11 +85,12 @@ fn a_shared_view_has_every_applied_entry_and_never_changes() {
     assert!((0..10).any(|_| std::sync::Arc::ptr_eq(&view(), &view())));
 }
 
-fn compare_encoded(view: &ReadView) {
+pub(crate) fn compare_encoded(view: &ReadView) {
     let compare = |pin, _| {
         let whole = view.get_by_pin(&pin)?.unwrap();
         let encoded = view.encoded_by_pin(&pin)?.unwrap();
         assert_eq!(encoded.decode()?, whole);
+        compare_redacted(view, &encoded.parts().unwrap(), &whole);
         let expected = banyan_wire::person::person_version_to_wire(&whole);
         let (current, bytes) = encoded.into_wire()?;
         assert_eq!(current, expected.pin);
@@ -97,6 +98,34 @@ fn compare_encoded(view: &ReadView) {
         Ok(())
     };
     view.visit_pins(compare).unwrap();
+}
+
+fn compare_redacted(
+    view: &ReadView,
+    parts: &banyan_wire::record::VersionParts<'_>,
+    whole: &PersonVersion,
+) {
+    use banyan_domain::policy::{Action, Fields, Resource, decide};
+    use banyan_domain::{AreaCode, CalendarDate, Role};
+
+    let bytes = parts.to_wire(Fields::Identity).unwrap();
+    let expected = banyan_wire::person::with_fields(whole, Fields::Identity);
+    assert_eq!(prost::Message::decode(&bytes[..]), Ok(expected));
+    let day = CalendarDate::in_viet_nam(whole.provenance.time);
+    let (units, addresses) = (
+        view.shared_units().unwrap().on(day),
+        parts.addresses().unwrap(),
+    );
+    let mut actor = whole.provenance.actor.clone();
+    let provinces = units.provinces().map(|it| AreaCode::Province(it.0));
+    for area in provinces.chain(units.of(&whole.data.permanent_residence)) {
+        actor.role = Role::Registrar { area };
+        let allowed = |it| decide(units, &actor, Action::ReadPerson, &it);
+        assert_eq!(
+            allowed(addresses.on(day)),
+            allowed(Resource::record(&actor, whole, day))
+        );
+    }
 }
 
 fn history_after(view: &ReadView, person: PersonId, after: u32) -> Vec<PersonVersion> {

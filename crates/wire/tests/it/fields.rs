@@ -17,6 +17,8 @@ fn members(message: &str) -> Vec<String> {
     let files = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).unwrap().file;
     let mut messages = files.iter().flat_map(|file| &file.message_type);
     let fields = &messages.find(|it| it.name() == message).unwrap().field;
+    // Redaction of stored bytes finds a field's row by its number.
+    assert!(message != "PersonData" || fields.iter().zip(1..).all(|(it, at)| it.number() == at));
     fields.iter().map(|it| it.name().to_owned()).collect()
 }
 

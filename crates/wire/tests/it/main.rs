@@ -16,3 +16,4 @@ mod fields;
 mod generators;
 mod records;
 mod redaction;
+mod transcode;

@@ -53,6 +53,12 @@ impl EncodedVersion {
         record::decode_version(self.person, self.version, &self.stored).map_err(fault)
     }
 
+    /// The version's encoded parts; `None` if it must be decoded instead.
+    #[must_use]
+    pub fn parts(&self) -> Option<record::VersionParts<'_>> {
+        record::VersionParts::of(self.person, self.version, &self.stored)
+    }
+
     /// The current PIN, and the unredacted version as an encoded `PersonVersion` message.
     ///
     /// # Errors

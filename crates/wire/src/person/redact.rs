@@ -1,0 +1,37 @@
+//! Redacts a decoded version. [`crate::record::VersionParts`] does the same for a stored one.
+
+use banyan_domain::PersonVersion;
+use banyan_domain::policy::Fields;
+
+use super::{person_version_to_wire, select};
+use crate::v1;
+
+/// A version with the fields that may be seen.
+#[must_use]
+pub fn with_fields(version: &PersonVersion, fields: Fields) -> v1::PersonVersion {
+    let whole = person_version_to_wire(version);
+    match fields {
+        Fields::All => whole,
+        Fields::Identity => identity_only(whole, fields),
+    }
+}
+
+/// The identity fields, and the names of all others. A field added later is withheld.
+fn identity_only(whole: v1::PersonVersion, fields: Fields) -> v1::PersonVersion {
+    let data = whole
+        .data
+        .map(|data| select(data, |info| fields.shows(info)));
+    v1::PersonVersion {
+        person_id: whole.person_id,
+        version: whole.version,
+        pin: whole.pin,
+        data,
+        life_status: whole.life_status,
+        withheld: fields
+            .withheld()
+            .iter()
+            .map(|field| (*field).to_owned())
+            .collect(),
+        ..v1::PersonVersion::default()
+    }
+}
