@@ -193,23 +193,23 @@ impl Move {
     /// Its entries in the offices' lists and in the index of open requests.
     #[must_use]
     pub fn index(&self) -> Vec<(DirectoryKey, DirectoryValue)> {
-        let listed = |list, slot, locality| {
-            let key = DirectoryKey::ListedMove(list, self.listed_at(), self.number, slot);
+        let listed = |list, locality| {
+            let key = DirectoryKey::ListedMove(list, locality, self.listed_at(), self.number);
             (key, DirectoryValue::Locality(locality))
         };
         let destination = Locality::of(&self.place, &Place::default());
         if self.state != MoveState::Open {
             let was_asked = self.movers.iter().any(|it| it.state != MoverState::Exempt);
-            return Vec::from_iter(was_asked.then(|| listed(MoveList::Answered, 0, destination)));
+            return Vec::from_iter(was_asked.then(|| listed(MoveList::Answered, destination)));
         }
-        let mut entries = vec![listed(MoveList::Waiting, 0, destination)];
+        let mut entries = vec![listed(MoveList::Waiting, destination)];
         let mut homes = Vec::new();
-        for (mover, slot) in self.movers.iter().zip(0..=u8::MAX) {
+        for mover in &self.movers {
             let number = DirectoryValue::Number(self.number.into());
             entries.push((DirectoryKey::OpenMove(mover.person), number));
             if mover.state == MoverState::Waiting && !homes.contains(&mover.home) {
                 homes.push(mover.home);
-                entries.push(listed(MoveList::ToConfirm, slot, mover.home));
+                entries.push(listed(MoveList::ToConfirm, mover.home));
             }
         }
         entries

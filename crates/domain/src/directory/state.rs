@@ -38,8 +38,8 @@ pub enum DirectoryKey {
     LastMove,
     /// The number of a person's open move request.
     OpenMove(PersonId),
-    /// A locality in whose list a move request is: list, time, number, and a slot per locality.
-    ListedMove(MoveList, crate::Timestamp, u32, u8),
+    /// A move request in a locality's list, with its time and number.
+    ListedMove(MoveList, Locality, crate::Timestamp, u32),
     /// A scan.
     Attachment(AttachmentId),
     /// The scans of a record.

@@ -52,3 +52,40 @@ fn only_its_wards_see_a_request_and_a_cursor_outlives_its_answer() {
         assert_eq!(closed["principal"] == "home", sees_home, "{who}");
     }
 }
+
+#[test]
+fn the_lists_of_several_wards_are_merged_by_time() {
+    let api = Api::start(1, "");
+    let other = json!({"province": "01", "ward": "00001"});
+    let homes = [
+        ha_noi(),
+        other.clone(),
+        json!({"province": "42"}),
+        ha_noi(),
+        other,
+    ];
+    for (home, year) in homes.iter().zip(1980..) {
+        let pin = api.person(data("Tí", &format!("{year}-01-01"), "male", home));
+        let request =
+            json!({"members": [{"pin": pin}], "place": vinh(), "date": day(0), "consented": true});
+        api.accepts(WARD, "request_move", request);
+    }
+    let numbers = |who, cursor: u32| {
+        let page = api.ok(
+            who,
+            "/moves/list",
+            &json!({"list": "to_confirm", "cursor": cursor}),
+        );
+        Vec::from_iter(
+            page["moves"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|it| it["number"].clone()),
+        )
+    };
+    assert_eq!(numbers(HOME, 0), [1, 2, 4, 5]);
+    assert_eq!(numbers(HOME, 4), [4, 5]);
+    assert_eq!(numbers(STRANGER, 0), [3]);
+    assert_eq!(numbers(CENTRE, 2), [2, 3, 4, 5]);
+}

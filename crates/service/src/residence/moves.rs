@@ -1,10 +1,8 @@
 //! Lists move requests for the wards that take part in them.
 
-use std::collections::BTreeMap;
-
 use banyan_domain::moves::{Move, MoveList, MoveState, MoveView as _, MoverState};
 use banyan_domain::policy::{Action, Fields};
-use banyan_domain::{Actor, CalendarDate, PersonId, Pin, Place, View as _};
+use banyan_domain::{Actor, CalendarDate, Locality, PersonId, Pin, Place, View as _};
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
 use banyan_wire::moves::move_to_wire;
@@ -91,21 +89,20 @@ fn listed(
 ) -> Result<Vec<u32>, ErrorDetail> {
     let (units, today, area) = (reading.units()?, reading.day(), actor.role.area());
     let days = u16::try_from(days).unwrap_or(u16::MAX);
-    let (mut numbers, mut ours) = (Vec::new(), BTreeMap::new());
+    let is_ours = |it: Locality| area.is_none_or(|area| units.lies_in(&it.place(), area));
+    let mut found = Vec::new();
     reading.read(|view| {
         let from = view.move_request(cursor)?.map(|it| match list {
             MoveList::Answered => (it.listed_at(), cursor),
             _ => (it.requested.time, cursor),
         });
-        view.visit_moves(list, from, |time, number, locality| {
-            if list == MoveList::Answered
-                && CalendarDate::in_viet_nam(time).days_later(days) < today
-            {
-                return false;
-            }
-            let is_ours = || area.is_none_or(|area| units.lies_in(&locality.place(), area));
-            if *ours.entry(locality).or_insert_with(is_ours) && numbers.last() != Some(&number) {
-                numbers.push(number);
+        view.visit_moves(list, from, is_ours, |time, number| {
+            match list {
+                MoveList::Answered if CalendarDate::in_viet_nam(time).days_later(days) < today => {
+                    return false;
+                }
+                MoveList::Answered => found.push((!time.get(), number)),
+                _ => found.push((time.get(), number)),
             }
             Instant::now() < deadline
         })
@@ -117,7 +114,9 @@ fn listed(
             "the deadline expired",
         ));
     }
-    Ok(numbers)
+    found.sort_unstable();
+    found.dedup();
+    Ok(found.into_iter().map(|(_, number)| number).collect())
 }
 
 /// A request with the identity fields of its persons, or `None` for an area that has no part in it.

@@ -8,6 +8,7 @@ mod encoded;
 mod entries;
 mod households;
 mod imports;
+mod moves;
 mod pages;
 mod search;
 mod statistics;

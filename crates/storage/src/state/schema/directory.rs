@@ -17,7 +17,7 @@
 //! | 0xb0 | number 4 | `StoredMove` |
 //! | 0xb1 | | the number of the latest move request |
 //! | 0xb2 | person 8 | the number of the open move request |
-//! | 0xb3 | list 1, time 8 (inverted once closed), number 4, slot 1 | a locality, as for 0x64 |
+//! | 0xb3 | list 1, locality 6, time 8 (inverted once closed), number 4 | the locality, as for 0x64 |
 //! | 0xc0 | scan id 16, which starts with the hour of its upload | `StoredAttachment` |
 //! | 0xc1 | person 8 | the ids of its scans |
 //! | 0xc2 | an import's first person 8, inverted; the importer's area | the import's id |
@@ -97,9 +97,15 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
         DirectoryKey::Move(number) => [&[MOVE][..], &number.to_be_bytes()].concat(),
         DirectoryKey::LastMove => vec![LAST_MOVE],
         DirectoryKey::OpenMove(person) => [&[OPEN_MOVE][..], &person.0.to_be_bytes()].concat(),
-        DirectoryKey::ListedMove(list, time, number, slot) => {
+        DirectoryKey::ListedMove(list, locality, time, number) => {
             let (time, number) = (order(*list, time.0).to_be_bytes(), number.to_be_bytes());
-            [&[LISTED_MOVE, *list as u8][..], &time, &number, &[*slot]].concat()
+            [
+                &[LISTED_MOVE, *list as u8][..],
+                &super::locality_bytes(locality),
+                &time,
+                &number,
+            ]
+            .concat()
         }
         DirectoryKey::Subject(subject) => [&[SUBJECT], subject.as_str().as_bytes()].concat(),
         DirectoryKey::Correction(person, number) => {
@@ -125,7 +131,7 @@ fn order(list: MoveList, time: i64) -> i64 {
 
 /// The time and number in a key of this list.
 pub(in crate::state) fn listed_move(list: MoveList, key: &[u8]) -> Option<(Timestamp, u32)> {
-    let (time, rest) = key.get(2..)?.split_first_chunk()?;
+    let (time, rest) = key.get(8..)?.split_first_chunk()?;
     let time = Timestamp(order(list, i64::from_be_bytes(*time)));
     Some((time, u32::from_be_bytes(*rest.first_chunk()?)))
 }

@@ -1,8 +1,7 @@
 //! Range reads of the directory.
 
 use banyan_domain::directory::{DirectoryKey, DirectoryValue, EntryKind, EntryVersion};
-use banyan_domain::moves::MoveList;
-use banyan_domain::{Locality, PersonId, Timestamp, ViewFault};
+use banyan_domain::{Locality, PersonId, ViewFault};
 use banyan_wire::record::{decode_directory_entry, decode_directory_value};
 
 use super::{StateView, fault};
@@ -25,33 +24,6 @@ impl<S: Records> StateView<S> {
         self.records.scan(Family::Indexes, &from, &until, |_, it| {
             decode_directory_entry(it).map(&mut visit).map_err(fault)
         })
-    }
-
-    /// Visits a list of move requests from a time and number on, until `visit` returns false. A
-    /// request is visited once for each locality that lists it.
-    ///
-    /// # Errors
-    /// A record cannot be read.
-    pub fn visit_moves(
-        &self,
-        list: MoveList,
-        from: Option<(Timestamp, u32)>,
-        mut visit: impl FnMut(Timestamp, u32, Locality) -> bool,
-    ) -> Result<(), ViewFault> {
-        let (time, number) = from.unwrap_or_default();
-        let first = DirectoryKey::ListedMove(list, time, number, 0);
-        let [start, until] = [0, 1].map(|next| [directory::LISTED_MOVE, list as u8 + next]);
-        let from = from.map_or(start.to_vec(), |_| directory::key(&first));
-        self.records
-            .scan(Family::Indexes, &from, &until, |key, value| {
-                let value = decode_directory_value(&first, value).map_err(fault)?;
-                match (directory::listed_move(list, key), value) {
-                    (Some((time, number)), DirectoryValue::Locality(it)) => {
-                        Ok(visit(time, number, it))
-                    }
-                    _ => Err(fault("a move list key does not parse")),
-                }
-            })
     }
 
     /// Visits the records with an open correction request, until `visit` returns false.
