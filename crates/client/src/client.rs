@@ -246,11 +246,10 @@ impl Client {
             .map(|name| self.target(name))
             .transpose()?;
         let head = first.into_iter().chain(self.shared.leader());
-        let route = distinct(head.chain(self.shared.context.targets().iter().cloned()));
         let deadline = options.deadline.unwrap_or(self.shared.options.deadline);
-        Ok(Journey::new(
+        Ok(Journey::preferring(
             &self.shared,
-            route,
+            head,
             Roaming::Anywhere,
             deadline,
         ))

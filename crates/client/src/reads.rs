@@ -5,7 +5,7 @@ use std::time::Duration;
 use banyan_wire::v1;
 use tonic::Status;
 
-use crate::client::{Client, distinct, read_error};
+use crate::client::{Client, read_error};
 use crate::error::CallError;
 use crate::link::Link;
 use crate::options::Stats;
@@ -266,10 +266,9 @@ impl Client {
             .home()
             .iter()
             .map(|place| targets[*place].clone());
-        let route = distinct(home.chain(targets.iter().cloned()));
-        Ok(Journey::new(
+        Ok(Journey::preferring(
             &self.shared,
-            route,
+            home,
             Roaming::Endpoints,
             deadline,
         ))

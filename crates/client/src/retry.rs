@@ -9,7 +9,7 @@ use tonic::Status;
 
 use crate::channels::Channels;
 use crate::classify::{Next, Trouble};
-use crate::client::Shared;
+use crate::client::{Shared, distinct};
 use crate::link::Link;
 use crate::options::{Options, Stats};
 use crate::target::{Target, normal_url};
@@ -50,6 +50,8 @@ pub(crate) struct Journey<'a> {
     roaming: Roaming,
     deadline: Instant,
     route: Vec<Target>,
+    /// The context's other endpoints follow the route, but have not been added yet.
+    then_all: bool,
     here: usize,
     tried: BTreeSet<usize>,
     untrusted: BTreeSet<usize>,
@@ -79,6 +81,7 @@ impl<'a> Journey<'a> {
             roaming,
             deadline: Instant::now() + deadline,
             route,
+            then_all: false,
             here: 0,
             tried: BTreeSet::new(),
             untrusted: BTreeSet::new(),
@@ -90,6 +93,24 @@ impl<'a> Journey<'a> {
             try_timeout_grows: false,
             forwarding: shared.forwards(),
             stats: Stats::default(),
+        }
+    }
+
+    /// A call that tries the preferred endpoints, then the context's others. A national context has
+    /// dozens, so they are listed only once an attempt has failed.
+    pub(crate) fn preferring(
+        shared: &'a Shared,
+        preferred: impl Iterator<Item = Target>,
+        roaming: Roaming,
+        deadline: Duration,
+    ) -> Self {
+        let mut route = distinct(preferred);
+        if route.is_empty() {
+            route.extend(shared.context.targets().first().cloned());
+        }
+        Self {
+            then_all: true,
+            ..Self::new(shared, route, roaming, deadline)
         }
     }
 
@@ -204,6 +225,10 @@ impl<'a> Journey<'a> {
 
     /// Chooses the next endpoint after trouble and waits as long as needed, or ends the call.
     pub(crate) async fn go_on(&mut self, trouble: Trouble) -> Result<(), End> {
+        if std::mem::take(&mut self.then_all) {
+            let all = self.shared.context.targets().iter().cloned();
+            self.route = distinct(self.route.drain(..).chain(all));
+        }
         self.tried.insert(self.here);
         self.maybe_applied |= trouble.maybe_applied;
         tracing::debug!(
