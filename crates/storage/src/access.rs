@@ -15,7 +15,7 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use banyan_wire::record::access::{AccessSegment, ChainHead, ChainId, Heads};
+use banyan_wire::record::access::{AccessSegment, ChainHead, ChainId, Heads, StoredAccess};
 use bytes::Bytes;
 use prost::Message;
 use rocksdb::{
@@ -202,7 +202,7 @@ impl AccessStore {
             index.dedup();
             let family = self.family(INDEX)?;
             for entry in index {
-                batch.put_cf(family, words(&entry), b"");
+                batch.put_cf(family, entry.map(u64::to_be_bytes).as_flattened(), b"");
             }
             self.write(batch)?;
         }
@@ -265,7 +265,7 @@ impl AccessStore {
     /// Whether the index has every entry of a segment.
     pub fn is_indexed(&self, segment: &AccessSegment) -> Result<bool, ChainError> {
         let (db, family) = (self.db()?, self.family(INDEX)?);
-        for entry in index_entries(segment) {
+        for entry in BTreeSet::from_iter(index_entries(segment)) {
             if db.get_pinned_cf(family, words(&entry))?.is_none() {
                 return Ok(false);
             }
@@ -331,29 +331,38 @@ impl AccessStore {
 /// The index keys of a segment. Some may repeat.
 fn index_entries(segment: &AccessSegment) -> Vec<[u64; 6]> {
     let mut entries = Vec::new();
-    for first in segment.joins.iter().copied().chain([segment.first]) {
-        let mut add = |AccessTerm([kind, term]), second: u64| {
+    // Every voter does this for every read, so two records take turns and keep their buffers.
+    let (mut record, mut previous) = (StoredAccess::default(), StoredAccess::default());
+    let mut previous_slot = None;
+    for (sequence, bytes) in (segment.first..segment.next).zip(&segment.records) {
+        record.clear();
+        if record.merge(&bytes[..]).is_err() {
+            record.clear();
+        }
+        let joins = &segment.joins[..segment.joins.partition_point(|it| *it <= sequence)];
+        let first = joins.last().copied().unwrap_or(segment.first);
+        let second = record.time_ms.max(0) as u64 / 1_000;
+        let mut add = |AccessTerm([kind, term])| {
             entries.push([kind, term, !second, segment.node, segment.chain, first]);
         };
-        let mut callers = BTreeSet::new();
-        for (_, record) in segment.part(first) {
-            let second = record.time_ms.max(0) as u64 / 1_000;
-            let term = if record.is_read() {
-                AccessTerm::person
-            } else {
-                AccessTerm::mention
-            };
-            for person in record.person_ids {
-                add(term(person), second);
-            }
-            callers.insert((second, record.principal, record.organisation));
+        let term = if record.is_read() {
+            AccessTerm::person
+        } else {
+            AccessTerm::mention
+        };
+        for person in &record.person_ids {
+            add(term(*person));
         }
-        for (second, principal, organisation) in callers {
-            add(AccessTerm::ALL, second);
-            add(AccessTerm::principal(&principal), second);
-            if !organisation.is_empty() {
-                add(AccessTerm::organisation(&organisation), second);
+        if previous_slot.replace((first, second)) != Some((first, second))
+            || record.principal != previous.principal
+            || record.organisation != previous.organisation
+        {
+            add(AccessTerm::ALL);
+            add(AccessTerm::principal(&record.principal));
+            if !record.organisation.is_empty() {
+                add(AccessTerm::organisation(&record.organisation));
             }
+            std::mem::swap(&mut record, &mut previous);
         }
     }
     entries
