@@ -1,4 +1,4 @@
-//! Routes requests. The two busiest methods bypass the generated servers, which cannot send a
+//! Routes requests. The busiest methods bypass the generated servers, which cannot send a
 //! response that is already encoded.
 
 use std::convert::Infallible;
@@ -6,15 +6,16 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use banyan_service::operation::Operation as _;
 use banyan_service::{MESSAGE_BYTES_MAX, Service};
-use banyan_wire::bounded::{BoundedCodec, BoundedDecoder};
+use banyan_wire::bounded;
 use banyan_wire::coalesce::Coalesced;
 use banyan_wire::{errors, v1};
-use bytes::BufMut as _;
+use bytes::{Buf as _, BufMut as _};
 use futures::future::{BoxFuture, Ready, ready};
 use prost::{Message, Name};
 use tonic::body::Body;
-use tonic::codec::{BufferSettings, Codec, EncodeBuf, Encoder};
+use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::server::{Grpc, StreamingService, UnaryService};
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
@@ -49,6 +50,11 @@ impl tower::Service<http::Request<Body>> for Router {
                     .unary(handler, request)
                     .await)
             }),
+            "/banyan.v1.Registry/Submit" => {
+                Box::pin(
+                    async move { Ok(server::<v1::SubmitRequest>().unary(handler, request).await) },
+                )
+            }
             "/banyan.v1.Registry/Calls" => {
                 Box::pin(async move { Ok(server::<v1::Call>().streaming(handler, request).await) })
             }
@@ -71,6 +77,23 @@ impl UnaryService<v1::GetPersonRequest> for Handler {
             result
                 .map(Response::new)
                 .map_err(|detail| errors::to_status(&detail))
+        })
+    }
+}
+
+impl UnaryService<v1::SubmitRequest> for Handler {
+    type Response = Vec<u8>;
+    type Future = BoxFuture<'static, Result<Response<Vec<u8>>, Status>>;
+
+    fn call(&mut self, request: Request<v1::SubmitRequest>) -> Self::Future {
+        let (service, context) = (Arc::clone(&self.0), context_of(request.extensions()));
+        let request = request.into_inner();
+        Box::pin(async move {
+            let (context, _counted) = context?;
+            match &request.execute(&service, context).await {
+                Ok(response) => Ok(Response::new(response.encode_to_vec())),
+                Err(detail) => Err(errors::to_status(detail)),
+            }
         })
     }
 }
@@ -98,14 +121,34 @@ impl<R: Message + Name + Default + 'static> Codec for Encoded<R> {
     type Encode = Vec<u8>;
     type Decode = R;
     type Encoder = Self;
-    type Decoder = BoundedDecoder<R>;
+    type Decoder = Self;
 
     fn encoder(&mut self) -> Self {
         Self(PhantomData)
     }
 
-    fn decoder(&mut self) -> Self::Decoder {
-        BoundedCodec::<(), R>::default().decoder()
+    fn decoder(&mut self) -> Self {
+        Self(PhantomData)
+    }
+}
+
+impl<R: Message + Name + Default> Decoder for Encoded<R> {
+    type Item = R;
+    type Error = Status;
+
+    fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<R>, Status> {
+        // prost reads a slice faster than tonic's buffer.
+        let bytes = buffer.copy_to_bytes(buffer.remaining());
+        if bytes.len() > bounded::WALKED_FROM_BYTES {
+            bounded::check::<R>(&bytes)?;
+        }
+        R::decode(&bytes[..])
+            .map(Some)
+            .map_err(|error| Status::internal(error.to_string()))
+    }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        BufferSettings::new(BUFFER_BYTES, FRAME_BYTES)
     }
 }
 
