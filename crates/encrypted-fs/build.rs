@@ -4,12 +4,13 @@
 fn main() -> Result<(), std::env::VarError> {
     let sources = std::env::var("DEP_ROCKSDB_CARGO_MANIFEST_DIR")?;
     println!("cargo::rerun-if-changed=src/shim.cc");
+    println!("cargo::rerun-if-changed=src/tables.cc");
     cc::Build::new()
         .cpp(true)
         .std("c++20")
         .define("NDEBUG", "1")
         .flag(format!("-isystem{sources}/rocksdb/include"))
-        .file("src/shim.cc")
+        .files(["src/shim.cc", "src/tables.cc"])
         .compile("banyan_shim");
     Ok(())
 }

@@ -36,11 +36,13 @@ impl Replica {
     ) -> Result<BackupSummary> {
         let started_ms = self.catch_up().await?;
         let checkpoint = self.stores.state.checkpoint().await.map_err(local)?;
-        let state = checkpoint.manifest().clone();
+        let mut state = checkpoint.manifest().clone();
         let own = (self.history(&state.membership)?, state.index);
         let history = self.start_archive(repository, own, options.take_over, options.interval);
         let history = Box::pin(history).await?;
         self.check_state(&checkpoint).await?;
+        // It has just been checked, and would make a restore read every record again.
+        state.digest = None;
         let (last_write, persons) = checkpoint.statistics().map_err(local)?;
 
         let time = timestamp(started_ms).unwrap_or_default();
@@ -85,7 +87,7 @@ impl Replica {
         Ok(manifest.summary)
     }
 
-    /// Reads every file and record, as a restore does. Damage starts this node's repair.
+    /// Reads every file and record. Damage starts this node's repair.
     async fn check_state(&self, checkpoint: &Checkpoint) -> Result<()> {
         let checkpoint = checkpoint.clone();
         let result = Pace::run(u64::MAX, move |pace| checkpoint.scrub(pace)).await;

@@ -9,8 +9,9 @@ use banyan_storage::{CheckpointFile, CheckpointManifest};
 use banyan_wire::v1::BackupSummary;
 use futures::{Stream, StreamExt as _, stream};
 use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
 
-use crate::error::{BackupError, Result, or_damage};
+use crate::error::{BackupError, Result, local, or_damage};
 use crate::history::History;
 use crate::repository::{CONCURRENCY, Repository};
 
@@ -146,21 +147,28 @@ impl Repository {
         })
     }
 
-    /// Reads a state file as offsets and data, in order.
-    pub(crate) fn read_file<'a>(
+    /// Reads state files in order, as each chunk's file number, offset and data.
+    pub(crate) fn read_files<'a>(
         &'a self,
-        file: &'a CheckpointFile,
-    ) -> impl Stream<Item = Result<(u64, Vec<u8>)>> + Unpin + 'a {
-        let read = move |(offset, name): (u64, String)| async move {
-            let cause = match or_damage(self.get(&name).await)? {
-                Ok(data) => return Ok((offset, data)),
+        files: &'a [CheckpointFile],
+    ) -> impl Stream<Item = Result<(usize, u64, Vec<u8>)>> + Unpin + 'a {
+        let of_file = move |number: usize| std::iter::repeat(number).zip(chunks(&files[number]));
+        let read = move |(number, (offset, name)): (usize, (u64, String))| async move {
+            // A task decrypts the chunk while the caller works on earlier ones.
+            let (this, mut task) = (self.clone(), JoinSet::new());
+            task.spawn(async move { this.get(&name).await });
+            let read = task.join_next().await.expect("a task was spawned");
+            let cause = match or_damage(read.map_err(local)?)? {
+                Ok(data) => return Ok((number, offset, data)),
                 Err(cause) => cause,
             };
-            let rebuilt = or_damage(self.rebuild(file, offset).await)?;
+            let rebuilt = or_damage(self.rebuild(&files[number], offset).await)?;
             let data = rebuilt.map_err(|_| BackupError::Damaged(cause.clone()))?;
-            self.fall_back(cause).map(|()| (offset, data))
+            self.fall_back(cause).map(|()| (number, offset, data))
         };
-        stream::iter(chunks(file)).map(read).buffered(CONCURRENCY)
+        stream::iter((0..files.len()).flat_map(of_file))
+            .map(read)
+            .buffered(CONCURRENCY)
     }
 
     async fn rebuild(&self, file: &CheckpointFile, offset: u64) -> Result<Vec<u8>> {

@@ -244,8 +244,9 @@ impl<'a> Verification<'a> {
         self.access.add_all(&manifest.access);
         for file in &manifest.checkpoint.files {
             if self.files.insert(file.blake3) {
-                let (mut chunks, mut hasher) = (repository.read_file(file), blake3::Hasher::new());
-                while let Some((_, data)) = chunks.try_next().await? {
+                let mut chunks = repository.read_files(std::slice::from_ref(file));
+                let mut hasher = blake3::Hasher::new();
+                while let Some((.., data)) = chunks.try_next().await? {
                     hasher.update(&data);
                 }
                 if hasher.finalize() != file.blake3 {

@@ -15,7 +15,7 @@ use std::{io, slice};
 use nix::errno::Errno;
 use nix::libc;
 
-use crate::file::Refusal;
+use crate::file::{File, Refusal};
 use crate::handle::{Handle, Mode};
 use crate::{FileSystem, lock_names};
 
@@ -93,16 +93,21 @@ extern "C" fn bny_sync(file: &Arc<Handle>) -> c_int {
     code(file.sync())
 }
 
-/// Starts writing a range to the disk, so that the final sync is short.
 #[unsafe(no_mangle)]
 extern "C" fn bny_write_back(file: &Arc<Handle>, offset: u64, size: u64) -> c_int {
-    let file = file.file();
-    let [offset, size] = [offset + file.start(), size].map(u64::cast_signed);
-    let (descriptor, flags) = (file.raw.as_raw_fd(), libc::SYNC_FILE_RANGE_WRITE);
-    // SAFETY: the descriptor is open, and no memory is passed.
-    match Errno::result(unsafe { libc::sync_file_range(descriptor, offset, size, flags) }) {
-        Ok(_) | Err(Errno::ENOSYS) => 0,
-        Err(errno) => errno as c_int,
+    code(file.file().write_back(offset, size))
+}
+
+impl File {
+    /// Starts writing a range to the disk, so that the final sync is short.
+    pub fn write_back(&self, offset: u64, size: u64) -> io::Result<()> {
+        let [offset, size] = [offset + self.start(), size].map(u64::cast_signed);
+        let (descriptor, flags) = (self.raw.as_raw_fd(), libc::SYNC_FILE_RANGE_WRITE);
+        // SAFETY: the descriptor is open, and no memory is passed.
+        match Errno::result(unsafe { libc::sync_file_range(descriptor, offset, size, flags) }) {
+            Ok(_) | Err(Errno::ENOSYS) => Ok(()),
+            Err(errno) => Err(errno.into()),
+        }
     }
 }
 

@@ -9,6 +9,7 @@ mod file;
 mod handle;
 mod header;
 mod rewrite;
+pub mod tables;
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;

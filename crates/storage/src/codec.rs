@@ -8,6 +8,8 @@
 //! under another key, or as another kind, is refused like a damaged one. Sealing at rest will use the same inputs (kind and
 //! key as associated data) and change only this file.
 
+use banyan_encrypted_fs::tables::{self, RecordCheck};
+
 /// What a value is. The number is part of the checksum: never reused, never changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
@@ -104,6 +106,22 @@ fn checksum_of_key(kind: Kind, key: &[u8]) -> u32 {
     head[0] = kind as u8;
     head[1..].copy_from_slice(&u32::try_from(key.len()).unwrap_or(u32::MAX).to_le_bytes());
     crc32c::crc32c_append(crc32c::crc32c(&head), key)
+}
+
+/// The check that a state value opens.
+pub(crate) struct StateSeal;
+
+impl RecordCheck for StateSeal {
+    const STAMP: u8 = VERSION;
+
+    fn accepts(key: &[u8], value: &[u8]) -> bool {
+        open(Kind::StateValue, key, value).is_ok()
+    }
+}
+
+/// Stamps new state tables whose values all open, so that a receiver need not read their records.
+pub(crate) fn stamp_tables(options: &mut rocksdb::Options) {
+    tables::stamp::<StateSeal>(options);
 }
 
 #[cfg(test)]

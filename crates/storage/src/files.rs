@@ -25,9 +25,18 @@ pub(crate) fn sync_all_in(directory: &Path) -> io::Result<()> {
 /// BLAKE3 of a file's content. `pace` is told the size of each piece.
 pub(crate) fn hash(
     file: &File,
+    pace: impl FnMut(usize) -> io::Result<()>,
+) -> io::Result<blake3::Hash> {
+    hash_rest(&mut blake3::Hasher::new(), file, pace)
+}
+
+/// Like [`hash`], with a `hasher` that has the start of the file already.
+pub(crate) fn hash_rest(
+    hasher: &mut blake3::Hasher,
+    file: &File,
     mut pace: impl FnMut(usize) -> io::Result<()>,
 ) -> io::Result<blake3::Hash> {
-    let (mut hasher, mut buffer) = (blake3::Hasher::new(), vec![0; 128 << 10]);
+    let mut buffer = vec![0; 128 << 10];
     while let count @ 1.. = file.read_at(&mut buffer, hasher.count())? {
         hasher.update(&buffer[..count]);
         pace(count)?;

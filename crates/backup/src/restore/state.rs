@@ -24,11 +24,9 @@ impl Repository {
         let incoming = state
             .begin_install(manifest.checkpoint.clone())
             .map_err(local)?;
-        for (number, file) in manifest.checkpoint.files.iter().enumerate() {
-            let mut chunks = self.read_file(file);
-            while let Some((offset, data)) = chunks.try_next().await? {
-                incoming.write(number, offset, &data).map_err(local)?;
-            }
+        let mut chunks = self.read_files(&manifest.checkpoint.files);
+        while let Some((file, offset, data)) = chunks.try_next().await? {
+            incoming.write(file, offset, &data).map_err(local)?;
         }
         let verified = incoming.verified().map_err(|error| match error {
             InstallError::Verify(_) => damaged(&manifest.name(), chain(&error)),

@@ -106,7 +106,9 @@ where
         .try_acquire()
         .map_err(|_| Status::resource_exhausted("another snapshot is being received"))?;
     let state = inbox.state.clone();
-    let begun = blocking::<R, _, io::Error>(move || Ok(state.begin_install(manifest))).await?;
+    // This may first delete a broken transfer as large as the state.
+    let begun = blocking::<R, _, io::Error>(move || Ok(state.begin_install(manifest)));
+    let begun = while_alive::<R, _>(Box::pin(begun), answers).await?;
     let incoming = Arc::new(begun.map_err(|error| not_begun(&error))?);
     let source = Arc::clone(&incoming);
     let (needs, lacking) =

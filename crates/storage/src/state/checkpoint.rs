@@ -360,11 +360,16 @@ pub(super) fn take(
     }
     let names = state_files(&scratch).map_err(io_fault)?;
     cache.seed(generation.number, &[]);
-    let entries: io::Result<Vec<_>> = names
-        .into_iter()
-        .map(|name| cache.entry(&core.shared.files, &scratch, name))
-        .collect();
+    let apart = Apart::of(&core.options, &core.shared);
+    let entry = |name: &String| cache.entry(&apart.files, &scratch, name.clone());
+    // On a serving node, flushes would wait for the low-priority threads.
+    let entries: io::Result<Vec<_>> = match apart.is_offline() {
+        true => apart.map(&names, entry).into_iter().collect(),
+        false => names.iter().map(entry).collect(),
+    };
     let entries = entries.map_err(io_fault)?;
+    // Tables that were compacted away never return.
+    cache.known.clear();
     cache.seed(generation.number, &entries);
     let manifest = CheckpointManifest {
         format: level.storage_format(),
@@ -383,7 +388,6 @@ pub(super) fn take(
     files::remove_directory(&directory).map_err(io_fault)?;
     files::rename(&scratch, &directory).map_err(io_fault)?;
     durable::sync(&core.paths.checkpoints).map_err(io_fault)?;
-    let apart = Apart::of(&core.options, &core.shared);
     Ok(Checkpoint::new(
         directory,
         manifest,
@@ -477,7 +481,7 @@ pub(super) fn is_state_file(name: &str) -> bool {
         && (name == "CURRENT" || name.starts_with("MANIFEST-") || name.ends_with(".sst"))
 }
 
-fn state_files(directory: &Path) -> io::Result<Vec<String>> {
+pub(super) fn state_files(directory: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(directory)? {
         if let Ok(name) = entry?.file_name().into_string()

@@ -5,19 +5,18 @@
 //! into batches, on flushes, on file boundaries, or on the codec. Nothing node-local is in the state.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{mem, thread};
 
 use banyan_domain::ViewFault;
-use rocksdb::ReadOptions;
 use serde::{Deserialize, Serialize};
 
 use super::core::Core;
 use super::generation::{OwnedReader, Reader};
-use super::records::{open, unread};
-use super::schema::Family;
-use super::verify::NICE;
+use super::span::{SPAN_BYTES, Span};
+use super::verify::{NICE, threads};
 
 /// Results that are kept.
 const RESULTS_KEPT: usize = 16;
@@ -25,6 +24,8 @@ const RESULTS_KEPT: usize = 16;
 const QUEUE: usize = 4;
 /// Bytes gathered before they are hashed together.
 const CHUNK: usize = 128 << 10;
+/// Chunks by which a thread may read ahead of the hasher: more than a typical span.
+const CHUNKS_AHEAD: usize = 128;
 
 /// This node's digest at a mark.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,7 +123,11 @@ impl DigestBoard {
 pub(super) fn run(core: &Core, jobs: &Receiver<DigestJob>) {
     let _ = rustix::process::nice(NICE);
     while let Ok(DigestJob { index, reader }) = jobs.recv() {
-        let state = match hash_until(reader.borrow_dependent(), &core.closing) {
+        let proceed = |_| match core.closing.load(Ordering::Relaxed) {
+            true => Err(stopped()),
+            false => Ok(()),
+        };
+        let state = match hash_paced(reader.borrow_dependent(), SPAN_BYTES, proceed) {
             Ok((digest, entries)) => DigestState::Ready { digest, entries },
             Err(_) if core.closing.load(Ordering::Relaxed) => return,
             Err(error) => DigestState::Unknown(core.fault.set(error.into()).to_string()),
@@ -133,54 +138,84 @@ pub(super) fn run(core: &Core, jobs: &Receiver<DigestJob>) {
 
 /// The digest of everything in a snapshot, and the number of its keys.
 pub(super) fn hash(reader: &Reader<'_>) -> Result<([u8; 32], u64), ViewFault> {
-    hash_until(reader, &AtomicBool::new(false))
+    hash_paced(reader, SPAN_BYTES, |_| Ok(()))
 }
 
-fn hash_until(reader: &Reader<'_>, stop: &AtomicBool) -> Result<([u8; 32], u64), ViewFault> {
-    let mut hasher = blake3::Hasher::new();
-    let mut chunk = Vec::with_capacity(CHUNK + 4096);
-    let mut entries = 0;
-    // Families stand in the order of their tags and do not share any, so that this is the order of all keys.
-    for family in Family::ALL {
-        scan(reader, family, |key, plain| {
-            for part in [key, plain] {
-                let length = u32::try_from(part.len()).map_err(|_| {
-                    ViewFault::Unreadable("a stored value exceeds 4 GiB".to_owned())
-                })?;
-                chunk.extend_from_slice(&length.to_le_bytes());
-                chunk.extend_from_slice(part);
-            }
-            if chunk.len() >= CHUNK {
-                hasher.update(&chunk);
-                chunk.clear();
-                if stop.load(Ordering::Relaxed) {
-                    return Err(ViewFault::Unreadable("the store is closing".to_owned()));
-                }
-            }
-            entries += 1;
-            Ok(())
-        })?;
-    }
-    hasher.update(&chunk);
-    Ok((*hasher.finalize().as_bytes(), entries))
-}
-
-/// Visits every key and plain value of a family in key order, and checks their checksums.
-pub(super) fn scan(
+/// Like [`hash`]. Threads read the spans in turn, and this one hashes their records in order.
+/// `pace` is told the size of each piece's keys and values, and can end the work.
+pub(super) fn hash_paced(
     reader: &Reader<'_>,
-    family: Family,
-    mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), ViewFault>,
+    span_bytes: u64,
+    mut pace: impl FnMut(usize) -> Result<(), ViewFault>,
+) -> Result<([u8; 32], u64), ViewFault> {
+    let (spans, count) = (Span::all(reader, span_bytes), threads(false));
+    thread::scope(|scope| {
+        // Returning drops these, which stops the threads.
+        let mut queues = Vec::new();
+        for first in 0..count {
+            let (sender, queue) = sync_channel(CHUNKS_AHEAD);
+            let mut own = spans.iter().skip(first).step_by(count);
+            let read = move || {
+                let send = |chunk| sender.send(Ok(chunk)).map_err(|_| stopped());
+                if let Err(error) = own.try_for_each(|span| encode(reader, span, send)) {
+                    let _ = sender.send(Err(error));
+                }
+            };
+            let builder = thread::Builder::new().name("state-scan".to_owned());
+            queues.push(builder.spawn_scoped(scope, read).ok().map(|_| queue));
+        }
+        let (mut hasher, mut entries) = (blake3::Hasher::new(), 0);
+        let mut add = |chunk: Chunk| {
+            hasher.update(&chunk.bytes);
+            entries += chunk.entries as u64;
+            pace(chunk.bytes.len() - 2 * size_of::<u32>() * chunk.entries).map(|()| chunk.is_last)
+        };
+        for (span, queue) in spans.iter().zip(queues.iter().cycle()) {
+            match queue {
+                Some(queue) => while !add(queue.recv().map_err(|_| stopped())??)? {},
+                // Its thread could not be started.
+                None => encode(reader, span, |chunk| add(chunk).map(drop))?,
+            }
+        }
+        Ok((*hasher.finalize().as_bytes(), entries))
+    })
+}
+
+/// Consecutive records of a span, as they are hashed.
+struct Chunk {
+    bytes: Vec<u8>,
+    entries: usize,
+    is_last: bool,
+}
+
+fn encode(
+    reader: &Reader<'_>,
+    span: &Span,
+    mut send: impl FnMut(Chunk) -> Result<(), ViewFault>,
 ) -> Result<(), ViewFault> {
-    let mut options = ReadOptions::default();
-    options.fill_cache(false);
-    options.set_readahead_size(1 << 20);
-    let mut iterator = reader
-        .snapshot
-        .raw_iterator_cf_opt(reader.family(family), options);
-    iterator.seek_to_first();
-    while let Some((key, value)) = iterator.item() {
-        visit(key, open(key, value)?)?;
-        iterator.next();
-    }
-    iterator.status().map_err(|error| unread(&error))
+    let empty = || Chunk {
+        bytes: Vec::with_capacity(CHUNK + 4096),
+        entries: 0,
+        is_last: false,
+    };
+    let mut chunk = empty();
+    span.scan(reader, |key, plain| {
+        for part in [key, plain] {
+            let length = u32::try_from(part.len())
+                .map_err(|_| ViewFault::Unreadable("a stored value exceeds 4 GiB".to_owned()))?;
+            chunk.bytes.extend_from_slice(&length.to_le_bytes());
+            chunk.bytes.extend_from_slice(part);
+        }
+        chunk.entries += 1;
+        if chunk.bytes.len() >= CHUNK {
+            send(mem::replace(&mut chunk, empty()))?;
+        }
+        Ok(())
+    })?;
+    chunk.is_last = true;
+    send(chunk)
+}
+
+fn stopped() -> ViewFault {
+    ViewFault::Unreadable("the digest was stopped".to_owned())
 }

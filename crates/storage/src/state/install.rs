@@ -9,6 +9,7 @@
 //! | `Switched`: `CURRENT` names it, durably | the new state; the old generation is removed at open |
 //! | `Swapped`: readers get it | the same |
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -241,8 +242,11 @@ impl Incoming {
             .files
             .append(&self.directory.join(&entry.name), offset, data);
         let target = target.map_err(InstallError::Receive)?;
-        if !self.apart.is_offline() && (end == entry.size || end / SYNC_BYTES > offset / SYNC_BYTES)
-        {
+        if self.apart.is_offline() {
+            target
+                .write_back(offset, data.len() as u64)
+                .map_err(|error| self.unsynced(&error))?;
+        } else if end == entry.size || end / SYNC_BYTES > offset / SYNC_BYTES {
             target.sync().map_err(|error| self.unsynced(&error))?;
         }
         Ok(())
@@ -254,7 +258,7 @@ impl Incoming {
         self.fault.set(Fault::new("state", cause))
     }
 
-    /// Compares what was received with the manifest and reads every record, so that damage is found before anyone relies on it, and makes it
+    /// Compares what was received with the manifest and checks its tables, so that damage is found before anyone relies on it, and makes it
     /// durable. Files that differ are removed: [`needs`](Self::needs) names them again when the same checkpoint is begun again. Reads and syncs everything; blocks, for as long as the disk takes, and so belongs on a thread that nobody waits for.
     ///
     /// # Errors
@@ -262,8 +266,8 @@ impl Incoming {
     /// [`InstallError::Fault`] if a sync failed, or if a table that was taken over from this node's own state differs: the node must stop.
     pub fn verified(self) -> Result<VerifiedCheckpoint, InstallError> {
         self.fault.check()?;
-        self.remove_damaged()?;
-        verify_records(&self.directory, &self.manifest, &self.apart)?;
+        let sound = self.remove_damaged()?;
+        verify_records(&self.directory, &self.manifest, &self.apart, &sound)?;
         files::sync_all_in(&self.directory).map_err(|error| self.unsynced(&error))?;
         Ok(VerifiedCheckpoint {
             directory: self.directory,
@@ -274,13 +278,17 @@ impl Incoming {
 
     /// Removes every file that differs from the manifest, and returns the first difference as the error. Left in place they would have their full
     /// length, would not be asked for again, and the same checkpoint would be refused for ever.
-    fn remove_damaged(&self) -> Result<(), InstallError> {
-        let mut first = None;
+    /// Returns the names of the [sound](verify_file) tables.
+    fn remove_damaged(&self) -> Result<BTreeSet<&str>, InstallError> {
+        let (mut first, mut sound) = (None, BTreeSet::new());
         let files = &self.manifest.files;
         let checks = self.apart.map(files, |file| {
             verify_file(&self.apart.files, &self.directory, file)
         });
         for (file, check) in files.iter().zip(checks) {
+            if let Ok(true) = check {
+                sound.insert(file.name.as_str());
+            }
             let Err(error) = check else {
                 continue;
             };
@@ -304,7 +312,7 @@ impl Incoming {
             }
             first.get_or_insert(error);
         }
-        first.map_or(Ok(()), |error| Err(error.into()))
+        first.map_or(Ok(sound), |error| Err(error.into()))
     }
 }
 

@@ -7,14 +7,15 @@ use nix::errno::Errno;
 
 use super::checkpoint::{Checkpoint, CheckpointFile};
 use super::digest;
-use super::schema::Family;
+use super::span::SPAN_BYTES;
+use super::verify::verify_digest;
 use crate::fault::Fault;
 use crate::files;
 use crate::scrub::{Pace, ScrubError};
 
 impl Checkpoint {
     /// Compares the files with the manifest, then reads every record. The second pass finds damage
-    /// that was there before the manifest was written. Blocks.
+    /// that was there before the manifest was written, and checks its digest. Blocks.
     ///
     /// # Errors
     /// [`ScrubError`].
@@ -24,14 +25,13 @@ impl Checkpoint {
         }
         let mut cancelled = None;
         let read = self.apart().read(self.directory(), |view| {
-            Family::ALL.into_iter().try_for_each(|family| {
-                digest::scan(view.reader(), family, |key, plain| {
-                    pace.spend(key.len() + plain.len())
-                        .map_err(|error| ViewFault::Unreadable(cancelled.insert(error).to_string()))
-                })
+            digest::hash_paced(view.reader(), SPAN_BYTES, |bytes| {
+                pace.spend(bytes)
+                    .map_err(|error| ViewFault::Unreadable(cancelled.insert(error).to_string()))
             })
         });
-        read.map_err(|error| cancelled.unwrap_or_else(|| Fault::from(error).into()))
+        let found = read.map_err(|error| cancelled.unwrap_or_else(|| Fault::from(error).into()))?;
+        verify_digest(self.manifest(), found).map_err(|error| error.into_fault().into())
     }
 
     fn scrub_file(&self, file: &CheckpointFile, pace: &mut Pace) -> Result<(), ScrubError> {

@@ -1,5 +1,9 @@
 //! Compares the files of a checkpoint with its manifest, and reads what is in them.
 
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -7,12 +11,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 use banyan_domain::ViewFault;
-use banyan_encrypted_fs::FileSystem;
+use banyan_encrypted_fs::{FileSystem, tables};
 
 use super::checkpoint::{CheckpointFile, CheckpointManifest, ManifestError, read_apart};
-use super::digest;
-use super::schema::Family;
+use super::records::unread;
+use super::span::{SPAN_BYTES, Span};
 use super::view::ReadView;
+use crate::codec::StateSeal;
 use crate::fault::Fault;
 use crate::files;
 use crate::lock::WeakHold;
@@ -21,7 +26,7 @@ use crate::options::{Shared, StoreOptions};
 /// Tables that are open at one time while all records are read: a reader of a table takes memory, and there may be thousands.
 const TABLES_OPEN_MAX: i32 = 64;
 const CACHE_BYTES: usize = 8 << 20;
-const THREADS_MAX: usize = 4;
+const THREADS_MAX: usize = 8;
 /// Added to the nice value of verification threads, so that requests go first.
 pub(crate) const NICE: i32 = 10;
 
@@ -81,6 +86,12 @@ impl VerifyError {
     }
 }
 
+/// The threads for reading a whole state. A serving node uses just over half of its cores.
+pub(super) fn threads(is_offline: bool) -> usize {
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    THREADS_MAX.min(if is_offline { cores } else { cores / 2 + 1 })
+}
+
 /// What a checkpoint is read with, apart from the node's own databases.
 #[derive(Clone, Debug)]
 pub(super) struct Apart {
@@ -109,23 +120,18 @@ impl Apart {
         self.options.loading
     }
 
-    /// Checks `items` in parallel and returns the results in order. A serving node uses half of its
-    /// cores, at low priority. Blocks.
+    /// Checks `items` in parallel and returns the results in order. A serving node does so at low
+    /// priority. Blocks.
     pub(super) fn map<I: Sync, T: Send + Sync>(
         &self,
         items: &[I],
         check: impl Fn(&I) -> T + Sync,
     ) -> Vec<T> {
-        let cores = thread::available_parallelism().map_or(1, usize::from);
-        let (threads, nice) = if self.is_offline() {
-            (cores, 0)
-        } else {
-            (cores / 2, NICE)
-        };
+        let nice = if self.is_offline() { 0 } else { NICE };
         let slots: Vec<_> = items.iter().map(|item| (item, OnceLock::new())).collect();
         let next = AtomicUsize::new(0);
         thread::scope(|scope| {
-            for _ in 0..threads.clamp(1, THREADS_MAX) {
+            for _ in 0..threads(self.is_offline()) {
                 let builder = thread::Builder::new().name("verify".to_owned());
                 let _ = builder.spawn_scoped(scope, || {
                     let _ = rustix::process::nice(nice);
@@ -167,40 +173,60 @@ pub(super) fn verify(
     manifest
         .files
         .iter()
-        .try_for_each(|file| verify_file(&apart.files, directory, file))?;
-    verify_records(directory, manifest, apart)
+        .try_for_each(|file| verify_file(&apart.files, directory, file).map(drop))?;
+    verify_records(directory, manifest, apart, &BTreeSet::new())
 }
 
-/// Reads every record of the checkpoint in `directory`. The manifest cannot tell what was damaged before it was written: a table
-/// that had rotted by then was hashed as it was. If the manifest has the digest of this very position, it must come out again. Blocks.
+/// Reads the records of all tables but the `sound` ones. File hashes cannot show damage from before
+/// they were computed. If the manifest has the digest of this very position, all records are read
+/// and must have it. Blocks.
 pub(super) fn verify_records(
     directory: &Path,
     manifest: &CheckpointManifest,
     apart: &Apart,
+    sound: &BTreeSet<&str>,
 ) -> Result<(), VerifyError> {
-    let Some(known) = manifest.digest.filter(|it| it.index == manifest.index) else {
-        // The indexes come last and take longest, so they start first.
-        let mut families = Family::ALL;
-        families.reverse();
-        let read = apart.read(directory, |view| {
-            let scan = |family: &Family| digest::scan(view.reader(), *family, |_, _| Ok(()));
-            apart.map(&families, scan).into_iter().collect()
-        });
-        return read.map_err(VerifyError::Record);
-    };
-    let found = apart.read(directory, ReadView::digest);
-    if found.map_err(VerifyError::Record)? != (known.blake3, known.entries) {
-        return Err(VerifyError::Digest { index: known.index });
+    if manifest.digest.is_some_and(|it| it.index == manifest.index) {
+        let found = apart.read(directory, ReadView::digest);
+        return verify_digest(manifest, found.map_err(VerifyError::Record)?);
     }
-    Ok(())
+    let read = apart.read(directory, |view| {
+        let reader = view.reader();
+        let mut tables = reader.db.live_files().map_err(|error| unread(&error))?;
+        // RocksDB checks that a table is the one it expects only when it reads from it.
+        let mut spans = Vec::from_iter(tables.iter().filter_map(Span::start_of));
+        tables.retain(|table| !sound.contains(table.name.trim_start_matches('/')));
+        if !tables.is_empty() {
+            let all = Span::all(reader, SPAN_BYTES).into_iter();
+            spans.extend(all.filter(|span| tables.iter().any(|table| span.overlaps(table))));
+        }
+        let scan = |span: &Span| span.scan(reader, |_, _| Ok(()));
+        apart.map(&spans, scan).into_iter().collect()
+    });
+    read.map_err(VerifyError::Record)
 }
 
-/// Compares one file in `directory` with its entry in a manifest. Reads it whole; blocks.
+/// Compares a checkpoint's digest with the manifest's, if that is of the same position.
+pub(super) fn verify_digest(
+    manifest: &CheckpointManifest,
+    found: ([u8; 32], u64),
+) -> Result<(), VerifyError> {
+    match manifest.digest {
+        Some(known) if known.index == manifest.index && found != (known.blake3, known.entries) => {
+            Err(VerifyError::Digest { index: known.index })
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Compares one file in `directory` with its entry in a manifest. The same pass finds out whether
+/// it is a *sound* table: its values opened when it was written, and its blocks have not changed
+/// since. Blocks.
 pub(super) fn verify_file(
     files: &FileSystem,
     directory: &Path,
     file: &CheckpointFile,
-) -> Result<(), VerifyError> {
+) -> Result<bool, VerifyError> {
     let path = directory.join(&file.name);
     let io_error = |source: io::Error| {
         let name = file.name.clone();
@@ -218,14 +244,21 @@ pub(super) fn verify_file(
             expected: file.size,
         });
     }
-    if *files::hash(&source, |_| Ok(()))
-        .map_err(io_error)?
-        .as_bytes()
-        != file.blake3
-    {
+    let mut hasher = blake3::Hasher::new();
+    let mut read = |data: &mut [u8], offset: u64| {
+        // After an error, `hash_rest` reads this part again and reports it.
+        let count = source.read_at(data, offset).unwrap_or(0);
+        let known = hasher.count().checked_sub(offset);
+        if let Some(new) = known.and_then(|known| data.get(usize::try_from(known).ok()?..count)) {
+            hasher.update(new);
+        }
+        count
+    };
+    let is_sound = file.name.ends_with(".sst") && tables::is_sound::<StateSeal>(found, &mut read);
+    if files::hash_rest(&mut hasher, &source, |_| Ok(())).map_err(io_error)? != file.blake3 {
         return Err(VerifyError::Checksum {
             name: file.name.clone(),
         });
     }
-    Ok(())
+    Ok(is_sound)
 }
