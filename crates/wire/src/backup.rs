@@ -177,9 +177,12 @@ pub struct RestoredState {
     /// See [`Until::Position`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub digest: Option<String>,
-    /// The number of later commands that were discarded, by name.
+    /// The number of later commands that the replaced registry had, by name.
     #[serde(default)]
     pub discarded: BTreeMap<String, u64>,
+    /// The number of later commands that it had already lost to a restore or recovery, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub discarded_earlier: BTreeMap<String, u64>,
     /// The first and last reserved number of each kind.
     #[serde(default)]
     pub reserved_numbers: BTreeMap<String, [u64; 2]>,

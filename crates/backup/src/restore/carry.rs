@@ -267,9 +267,11 @@ impl Restrictions {
                 .carried_forward
                 .push(format!("customers {list}: {count} removed"));
         }
-        report
-            .discarded_subscriptions
-            .extend(self.discarded_subscriptions);
+        for name in self.discarded_subscriptions {
+            if !report.discarded_subscriptions.contains(&name) {
+                report.discarded_subscriptions.push(name);
+            }
+        }
         Ok(refused)
     }
 }

@@ -35,6 +35,8 @@ const SERIES: [(Series, &str, u64); 6] = [
 struct Later {
     next: BTreeMap<Series, u64>,
     restrictions: Vec<Restrictions>,
+    /// The accepted commands of all histories, by name.
+    commands: BTreeMap<String, u64>,
     /// Commands up to this time are counted. Histories share their beginnings.
     counted: Option<Timestamp>,
     /// The first event that an earlier restore discarded and this one brings back.
@@ -86,9 +88,16 @@ impl Restore<'_> {
             std::fs::remove_dir_all(scratch).map_err(local)?;
         }
 
+        for (name, all) in &later.commands {
+            let now = restored.discarded.get(name).copied().unwrap_or(0);
+            if *all > now {
+                restored.discarded_earlier.insert(name.clone(), all - now);
+            }
+        }
+
         // An older release would ignore reservations. Without any, the level stays, so that a
         // restore can undo an upgrade.
-        let is_untouched = restored.discarded.is_empty()
+        let is_untouched = later.commands.is_empty()
             && restored.reserved_pins + restored.reserved_serials == 0
             && later.restrictions.iter().all(Restrictions::is_empty);
         if is_untouched && level(state)? < FeatureLevel::RELEASE_0_3 {
@@ -181,7 +190,8 @@ impl Later {
         Ok(())
     }
 
-    /// Counts the accepted commands that `later` has and `own` lacks.
+    /// Counts the accepted commands that `later` has and `own` lacks. Histories come oldest first,
+    /// and only the last is the registry that this restore replaces.
     fn count(
         &mut self,
         own: &ReadView,
@@ -193,11 +203,7 @@ impl Later {
         let mut from = (restored.position + 1, 0);
         if !is_same_log {
             // The histories number their entries differently, so search by time.
-            let time = own
-                .applied()
-                .map_err(local)?
-                .map(|it| it.time)
-                .max(self.counted);
+            let time = own.applied().map_err(local)?.map(|it| it.time);
             let (mut low, mut high) = (
                 0,
                 later
@@ -215,18 +221,22 @@ impl Later {
             }
             from.0 = low;
         }
+        let counted = self.counted;
+        restored.discarded.clear();
         while let records = page(from.0, from.1, AUDIT_PAGE)?
             && let Some(last) = records.last()
         {
-            (from, self.counted) = ((last.position.index, last.ordinal + 1), Some(last.time));
+            from = (last.position.index, last.ordinal + 1);
+            self.counted = self.counted.max(Some(last.time));
             for record in records
                 .iter()
                 .filter(|it| it.decision == Decision::Accepted)
             {
-                *restored
-                    .discarded
-                    .entry(record.command.label().into())
-                    .or_default() += 1;
+                let name = record.command.label();
+                *restored.discarded.entry(name.into()).or_default() += 1;
+                if Some(record.time) > counted {
+                    *self.commands.entry(name.into()).or_default() += 1;
+                }
             }
         }
         Ok(())

@@ -157,12 +157,17 @@ fn describe(restored: &Restored, next_step: &str) -> String {
 /// What became of the history after the restore point.
 fn describe_later(state: &RestoredState) -> Vec<String> {
     let mut lines = Vec::new();
-    if !state.discarded.is_empty() {
-        let counts = state
-            .discarded
-            .iter()
-            .map(|(name, count)| format!("{count} {name}"));
-        lines.push(format!("Discarded: {}.", Vec::from_iter(counts).join(", ")));
+    for (title, counts) in [
+        ("Discarded", &state.discarded),
+        (
+            "Already discarded by an earlier restore or recovery",
+            &state.discarded_earlier,
+        ),
+    ] {
+        if !counts.is_empty() {
+            let counts = counts.iter().map(|(name, count)| format!("{count} {name}"));
+            lines.push(format!("{title}: {}.", Vec::from_iter(counts).join(", ")));
+        }
     }
     let carried = state.carried_forward.iter().take(CARRIED_LINES_MAX);
     lines.extend(carried.map(|it| format!("Carried forward: {it}")));

@@ -201,6 +201,10 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
     archived(&desk).await;
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);
+    // The same restore again would discard only the newcomer.
+    let again = json(&desk, &format!("{restore} --until {point} --dry-run"), 0);
+    assert_eq!(again["state"]["discarded"]["RegisterBirth"], 1);
+    assert_eq!(again["state"]["discarded_earlier"], state["discarded"]);
     json(&desk, restore, 0);
     let cluster = start(&desk, &[]).await;
     check(&discarded);
