@@ -12,6 +12,8 @@ use crate::cluster::wait_for;
 
 /// Marks that are tried: a node that was starting at the first may take part in the second.
 const MARKS_MAX: usize = 3;
+/// A hundred times what hashing takes on an idle core. A slower node is taken to hang.
+const TIME_PER_PERSON: Duration = Duration::from_millis(1);
 
 /// What one node says of its state at the mark.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -87,6 +89,29 @@ pub async fn compare(
     nodes: &[String],
     deadline: Duration,
 ) -> Result<Comparison, CallError> {
+    compare_within(operator, nodes, (deadline, Duration::ZERO)).await
+}
+
+/// Like [`compare`], but a node that is hashing gets more time, according to the registry's size.
+///
+/// # Errors
+/// When no mark can be proposed.
+pub async fn compare_patiently(
+    operator: &Client,
+    nodes: &[String],
+    deadline: Duration,
+) -> Result<Comparison, CallError> {
+    compare_within(operator, nodes, (deadline, TIME_PER_PERSON)).await
+}
+
+/// The time for every node, and the time per person for one that is hashing.
+type Patience = (Duration, Duration);
+
+async fn compare_within(
+    operator: &Client,
+    nodes: &[String],
+    patience @ (deadline, _): Patience,
+) -> Result<Comparison, CallError> {
     let Some(first) = nodes.first() else {
         return Ok(Comparison {
             position: 0,
@@ -94,12 +119,12 @@ pub async fn compare(
         });
     };
     let end = Instant::now() + deadline;
-    let mut comparison = at_new_mark(operator, first, nodes, deadline).await?;
+    let mut comparison = at_new_mark(operator, first, nodes, patience).await?;
     for _ in 1..MARKS_MAX {
         if !comparison.incomplete() || Instant::now() >= end {
             break;
         }
-        comparison = at_new_mark(operator, first, nodes, deadline).await?;
+        comparison = at_new_mark(operator, first, nodes, patience).await?;
     }
     Ok(comparison)
 }
@@ -108,12 +133,12 @@ async fn at_new_mark(
     operator: &Client,
     first: &str,
     nodes: &[String],
-    deadline: Duration,
+    patience: Patience,
 ) -> Result<Comparison, CallError> {
     let position = operator.start_digest(first).await?.answer.position;
     let asked = nodes
         .iter()
-        .map(|node| of_node(operator, node, position, deadline));
+        .map(|node| of_node(operator, node, position, patience));
     let digests = join_all(asked).await;
     Ok(Comparison {
         position,
@@ -121,8 +146,39 @@ async fn at_new_mark(
     })
 }
 
-async fn of_node(operator: &Client, node: &str, position: u64, deadline: Duration) -> NodeDigest {
-    let answered = wait_for::condition("the digest", deadline, async || {
+async fn of_node(
+    operator: &Client,
+    node: &str,
+    position: u64,
+    (deadline, per_person): Patience,
+) -> NodeDigest {
+    let began = Instant::now();
+    loop {
+        let reason = match ask(operator, node, position, deadline).await {
+            Ok(digest) => return digest,
+            Err(elapsed) => elapsed.to_string(),
+        };
+        let is_hashing = |status: v1::StatusResponse| {
+            status.applied_index >= position
+                && began.elapsed() < per_person.mul_f64(status.persons as f64)
+        };
+        if per_person.is_zero()
+            || !Box::pin(operator.status(node))
+                .await
+                .is_ok_and(|it| is_hashing(it.answer))
+        {
+            return NodeDigest::Unknown { reason };
+        }
+    }
+}
+
+async fn ask(
+    operator: &Client,
+    node: &str,
+    position: u64,
+    deadline: Duration,
+) -> Result<NodeDigest, wait_for::Elapsed> {
+    wait_for::condition("the digest", deadline, async || {
         let answer = operator
             .get_digest(node, position)
             .await
@@ -141,10 +197,7 @@ async fn of_node(operator: &Client, node: &str, position: u64, deadline: Duratio
             }
         }
     })
-    .await;
-    answered.unwrap_or_else(|elapsed| NodeDigest::Unknown {
-        reason: elapsed.to_string(),
-    })
+    .await
 }
 
 #[cfg(test)]

@@ -13,11 +13,13 @@ use crate::global::Global;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
 
+const WAIT: Duration = Duration::from_secs(120);
+
 #[derive(Debug, Args)]
 pub(crate) struct Digest {
-    /// How long to wait for each node, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..=3600))]
-    wait: u64,
+    /// How long to wait for each node, in seconds [default: 120, and longer while it is hashing]
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    wait: Option<u64>,
 }
 
 #[derive(Serialize)]
@@ -53,8 +55,10 @@ pub(crate) async fn run(global: &Global, arguments: &Digest) -> Result<Exit, Fai
     let Strangers { left_out, unknown } = strangers(&session).await;
     let mut nodes = session.nodes.clone();
     nodes.retain(|node| !left_out.contains(node));
-    let compared =
-        digest::compare(&session.client, &nodes, Duration::from_secs(arguments.wait)).await?;
+    let compared = match arguments.wait.map(Duration::from_secs) {
+        Some(wait) => digest::compare(&session.client, &nodes, wait).await?,
+        None => digest::compare_patiently(&session.client, &nodes, WAIT).await?,
+    };
     let asked = compared.nodes.iter();
     let asked = asked.map(|(name, node)| Node::of(name, node));
     let shape = Shape {

@@ -113,7 +113,7 @@ pub async fn compare(
         .violations
         .extend(checker::check_counts(&told, settled.persons_expected));
 
-    let digest = digest::compare(&operator, &all, deadline)
+    let digest = digest::compare_patiently(&operator, &all, deadline)
         .await
         .map_err(|source| DrillError::Call {
             what: "no digest mark could be proposed",
