@@ -1,6 +1,7 @@
 //! Fault tests. Those that are slow or need FUSE are ignored, and run in `make test-full`.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod bulk;
 mod chaos;
 mod durability;
 mod history;
@@ -9,4 +10,5 @@ mod outbox;
 mod process;
 mod simulation;
 mod stalled_disk;
+mod starvation;
 mod stores;

@@ -8,13 +8,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::thread;
-use std::time::Duration;
 
 use anyhow::Context as _;
 use banyan_node::config::NodeConfig;
 use banyan_node::node::{Added, Loading};
 use banyan_node::program::{self, exit};
-use banyan_storage::StateStore;
 use banyan_wire::LOAD_FRAME_BYTES_MAX;
 use banyan_wire::v1::SubmitBatchRequest;
 use bytes::{Bytes, BytesMut};
@@ -22,10 +20,6 @@ use clap::Args;
 use prost::Message as _;
 use tokio_util::codec::{Decoder as _, Encoder as _, LengthDelimitedCodec};
 
-/// Commands after which those that are applied are made durable and answered.
-const ANSWERED_AT: usize = 100_000;
-/// ... or as soon as nothing more has come for so long: then somebody waits for the answers.
-const IDLE: Duration = Duration::from_millis(100);
 /// Batches that are applied and not answered.
 const UNANSWERED_MAX: usize = 256;
 /// Bytes that are read at a time.
@@ -68,13 +62,12 @@ pub(crate) fn run(arguments: &Load) -> anyhow::Result<ExitCode> {
 /// Takes in batches until the other end says that this was all.
 fn load(loading: &mut Loading) -> anyhow::Result<()> {
     answer(&mut io::stdout().lock(), loading.id().to_owned().into())?;
-    let state = loading.state();
     let (added, adding) = sync_channel(UNANSWERED_MAX);
     thread::scope(|scope| {
         // Whoever answers ends when this does.
         let added = added;
         scope.spawn(move || {
-            if let Err(error) = answer_all(&adding, &state) {
+            if let Err(error) = answer_all(&adding) {
                 // The other thread waits for somebody who waits for an answer.
                 program::fail_at_once("banyand", &error);
             }
@@ -92,25 +85,14 @@ fn load(loading: &mut Loading) -> anyhow::Result<()> {
     })
 }
 
-/// Answers batches in order, many at a time: each only when it is durable.
-fn answer_all(added: &Receiver<Added>, state: &StateStore) -> anyhow::Result<()> {
-    let mut out = io::BufWriter::new(io::stdout().lock());
-    while let Ok(first) = added.recv() {
-        let mut commands = first.commands;
-        let mut group = vec![first];
-        while commands < ANSWERED_AT
-            && let Ok(next) = added.recv_timeout(IDLE)
-        {
-            commands += next.commands;
-            group.push(next);
-        }
-        let settled: Result<Vec<_>, _> = group.into_iter().map(Added::settled).collect();
-        let settled = settled.context("the population cannot be applied")?;
-        state.flush().wait().context("it cannot be made durable")?;
-        for response in settled {
-            answer(&mut out, response.encode_to_vec().into())?;
-        }
-        out.flush()?;
+/// Answers batches in order, each once it is durable.
+fn answer_all(added: &Receiver<Added>) -> anyhow::Result<()> {
+    let mut out = io::stdout().lock();
+    for batch in added {
+        let response = batch
+            .settled()
+            .context("the population cannot be applied")?;
+        answer(&mut out, response.encode_to_vec().into())?;
     }
     Ok(())
 }

@@ -31,8 +31,12 @@ use super::error::StartError;
 use super::opening::{open_stores_with, runtime, store_options};
 use crate::config::NodeConfig;
 
-/// Commands in memory alone at most, on top of what flushes leave: nobody waits for them to be applied again after a crash.
-const FLUSH_COMMANDS: u64 = 200_000;
+/// Commands in one sorted run. The importer sends 128,000 ahead of the answers, which must cover
+/// the run that is being written and the one that is being decided.
+const RUN_COMMANDS: u64 = 48_000;
+/// Parsed batches that wait to be decided.
+const QUEUED_BATCHES: usize = 8;
+const BLOCK_CACHE_BYTES_MIN: usize = 256 << 20;
 
 /// The data directory of a node that never ran, opened to be filled.
 pub struct Loading {
@@ -106,10 +110,16 @@ impl Loading {
             role: Role::Centre,
             admitted_by: id,
         };
+        let usual = store_options(config);
+        let cores = std::thread::available_parallelism().map_or(1, |it| it.get() as u32);
         let options = StoreOptions {
             loading: true,
-            state_flush_commands: FLUSH_COMMANDS,
-            ..store_options(config)
+            bulk: true,
+            state_flush_commands: RUN_COMMANDS,
+            apply_queue: QUEUED_BATCHES,
+            background_threads: cores,
+            block_cache_bytes: usual.block_cache_bytes.max(BLOCK_CACHE_BYTES_MIN),
+            ..usual
         };
         let stores = open_stores_with(config, FirstStart::Permitted, &options)?;
         loading::never_ran(&stores, id)?;
@@ -150,7 +160,7 @@ impl Loading {
         &self.id
     }
 
-    /// The state, to make durable what was added.
+    /// The state. It shows the batches that are settled.
     #[must_use]
     pub fn state(&self) -> StateStore {
         self.stores.state.clone()
@@ -169,7 +179,8 @@ impl Loading {
                 position: self.next,
                 kind: EntryKind::Upgrade(UpgradeStep { target, records: 0 }),
             };
-            self.stores.state.apply(vec![entry]).wait()?;
+            // A fault is sticky, so the next entry reports it.
+            drop(self.stores.state.apply(vec![entry]));
             self.next.index += 1;
         }
         Ok(())
@@ -251,7 +262,7 @@ impl Loading {
 }
 
 impl Added {
-    /// Waits until the batch is applied. It is durable only after a flush.
+    /// Waits until the batch is applied and durable.
     ///
     /// # Errors
     /// The fault of the stores.

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use tokio::sync::watch;
 
 use super::apply::{self, ApplyJob, EntryResult, StateEntry};
+use super::bulk;
 use super::checkpoint::{self, Checkpoint, CheckpointManifest, HashCache};
 use super::core::{self, Core, Counters, Paths, Published, int_property};
 use super::digest::{self, DigestBoard, DigestState};
@@ -137,7 +138,13 @@ impl StateStore {
         let threads = [
             spawn("state-apply", {
                 let core = Arc::clone(&core);
-                move || apply::run(&core, &apply_queue, &digest_jobs)
+                move || {
+                    if core.options.bulk {
+                        bulk::run(&core, &apply_queue);
+                    } else {
+                        apply::run(&core, &apply_queue, &digest_jobs);
+                    }
+                }
             }),
             spawn("state-digest", {
                 let core = Arc::clone(&core);
