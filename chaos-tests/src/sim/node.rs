@@ -267,6 +267,7 @@ impl Node {
             self.id(),
             self.net.clone(),
             state.voters(),
+            settings.timing,
             self.observer.clone(),
         );
         let pacer = wire.pacer.clone();

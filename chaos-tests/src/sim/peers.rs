@@ -6,7 +6,8 @@ use std::{sync::Arc, time::Duration};
 
 use banyan_consensus::{
     Admission, BarrierError, BarrierWire, Clock as _, Donated, Donors, LogFloor, Member, NotSent,
-    Peer, PingWire, SnapshotHandle, SnapshotRequest, TypeConfig, Urgency, Voters, network::Pacer,
+    Peer, PingWire, SnapshotHandle, SnapshotRequest, Timing, TypeConfig, Urgency, Voters,
+    network::Pacer,
 };
 use banyan_domain::{NodeId, Position, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -53,7 +54,7 @@ pub const CLIENTS: Lane = Lane::unordered(4);
 
 /// Appends under way on one lane.
 const APPENDS_UNDER_WAY: usize = 16;
-/// An append may stay unanswered for so long, as in production.
+/// How long an append may stay unanswered. Production waits longer, because TCP repairs a loss.
 const APPEND_SILENCE: Duration = Duration::from_secs(1);
 /// A question for a barrier or a clock.
 pub(super) const QUESTION_SILENCE: Duration = Duration::from_millis(800);
@@ -259,6 +260,7 @@ pub struct Wire {
     pub(super) from: u64,
     pub(super) net: Net,
     floor: LogFloor,
+    timing: Timing,
     pub(super) pacer: Pacer,
     pub(super) donors: Donors,
     pub(super) observer: Observer,
@@ -266,11 +268,12 @@ pub struct Wire {
 
 impl Wire {
     /// Of the node with this number, in a cluster with these voters.
-    pub fn new(from: u64, net: Net, voters: Voters, observer: Observer) -> Self {
+    pub fn new(from: u64, net: Net, voters: Voters, timing: Timing, observer: Observer) -> Self {
         Self {
             from,
             net,
             floor: LogFloor::default(),
+            timing,
             pacer: Pacer::default(),
             donors: Donors::among(voters),
             observer,
@@ -396,10 +399,8 @@ impl RaftNetworkV2<C> for Link {
         request: AppendEntriesRequest<C>,
         option: RPCOption,
     ) -> Result<AppendResult<C>, Rpc> {
-        match self
-            .ask(Request::Append(request), option.soft_ttl())
-            .await?
-        {
+        let limit = option.soft_ttl().max(self.wire.timing.heartbeat_timeout());
+        match self.ask(Request::Append(request), limit).await? {
             Answer::Append(response) => Ok(response),
             _ => Err(unreachable(NO_ANSWER)),
         }

@@ -42,7 +42,7 @@ use crate::{
     reads::barrier::{Barriers, Freshness, LeaderBarriers},
     settings::{SettingsError, Timing, raft_config},
     state::{Incarnation, Retired, StateMachine},
-    types::TypeConfig,
+    types::{TypeConfig, is_province},
     writes::{error::ProposeError, proposer::Proposer},
 };
 
@@ -297,7 +297,12 @@ where
             clocks,
         });
         let weak = || WeakConsensus(Arc::downgrade(&inner));
-        drop(R::spawn(election_priority::run(weak(), steward.clone())));
+        let wire = Arc::clone(&pings.wire);
+        drop(R::spawn(election_priority::run(
+            weak(),
+            steward.clone(),
+            wire,
+        )));
         drop(R::spawn(auto_transfer::run(weak(), steward)));
         drop(R::spawn(pings::run(weak(), pings)));
         Ok(Self { inner })
@@ -402,6 +407,22 @@ where
     #[must_use]
     pub fn leads(&self) -> bool {
         self.inner.raft.server_metrics().borrow_watched().state == openraft::ServerState::Leader
+    }
+
+    /// Whether this node is a member that does not lead, does not vote and is not meant to. Unlike
+    /// [`Consensus::status`], this does not copy the membership.
+    #[must_use]
+    pub fn is_province(&self) -> bool {
+        let metrics = self.inner.raft.server_metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.state != openraft::ServerState::Leader
+            && is_province(metrics.membership_config.membership(), metrics.id)
+    }
+
+    pub(crate) fn has_stopped(&self) -> bool {
+        let metrics = self.inner.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.running_state.is_err() || metrics.state == openraft::ServerState::Shutdown
     }
 
     /// Resolves when the predicate holds for this node's status, or fails when the time is over or the node has stopped.

@@ -9,7 +9,7 @@ use openraft::{Config, SnapshotPolicy};
 /// is also the longest stall of a leader that goes on: its lease (ADR 0026).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// How often a leader that has nothing to replicate shows that it lives. Also the time limit of one heartbeat.
+    /// How often a leader that has nothing to replicate shows that it lives.
     pub heartbeat: Duration,
     /// The shortest wait of a follower before it stands for election.
     pub election_min: Duration,
@@ -31,6 +31,12 @@ impl Timing {
             election_min: Duration::from_millis(election_min),
             election_max: Duration::from_millis(election_max),
         }
+    }
+
+    /// How long a leader waits for the response to a heartbeat: as long as it can renew the lease.
+    #[must_use]
+    pub fn heartbeat_timeout(self) -> Duration {
+        self.lease()
     }
 
     /// For how long nobody is elected after a leader was heard.

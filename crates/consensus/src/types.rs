@@ -191,6 +191,15 @@ pub(crate) fn log_id(position: Position) -> LogId {
     LogId::new_term_index(position.term, position.index)
 }
 
+/// Whether `node` is a member that neither votes nor is meant to.
+pub(crate) fn is_province(membership: &Membership, node: u64) -> bool {
+    let mut voters = membership.get_joint_config().iter();
+    membership
+        .get_node(&node)
+        .is_some_and(|member| !member.voter)
+        && !voters.any(|set| set.contains(&node))
+}
+
 /// Who votes: one set, or two while the membership is joint.
 pub(crate) fn voter_sets(membership: &Membership) -> Vec<BTreeSet<NodeId>> {
     let sets = membership.get_joint_config().iter();

@@ -165,6 +165,16 @@ where
         peers.network.version(member).await
     }
 
+    /// Bytes of appends that this node has sent since its start, to voters and to provinces.
+    #[must_use]
+    pub fn append_bytes_sent(&self) -> [u64; 2] {
+        self.peers().map_or([0; 2], |peers| {
+            let traffic = peers.network.traffic();
+            [&traffic.to_voters, &traffic.to_provinces]
+                .map(|bytes| bytes.load(std::sync::atomic::Ordering::Relaxed))
+        })
+    }
+
     /// Bytes of snapshots that this node has sent since its start, for a leader or as one; zero under a simulated wire.
     #[must_use]
     pub fn snapshot_bytes_sent(&self) -> u64 {

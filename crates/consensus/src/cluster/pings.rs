@@ -20,10 +20,9 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use crate::{
     clock::Clock,
     cluster::member::Member,
-    cluster::status::Role,
     consensus::WeakConsensus,
     leader::voter_clocks::{Heard, VoterClocks, Voters},
-    types::{TypeConfig, voter_sets},
+    types::{LogId, TypeConfig, voter_sets},
 };
 
 /// How often a voter is pinged.
@@ -65,11 +64,11 @@ where
     let mut heard_among = Vec::new();
     while consensus
         .upgrade()
-        .is_some_and(|consensus| consensus.status().role != Role::Stopped)
+        .is_some_and(|consensus| !consensus.has_stopped())
     {
-        let (others, voters) = {
+        let (others, voters, seen) = {
             let metrics = metrics.borrow_watched();
-            (others(&metrics), voters(&metrics))
+            (others(&metrics), voters(&metrics), standing(&metrics))
         };
         // Two wrong clocks of five are most of three, and one of them may have been set right since: all are asked again, at once.
         if voters.sets != heard_among {
@@ -89,11 +88,25 @@ where
                 member
             });
         }
+        // The metrics also change with every append that a follower receives.
+        let changed = async {
+            while standing(&metrics.borrow_watched()) == seen {
+                metrics.changed().await.ok()?;
+            }
+            Some(())
+        };
         // The time is for handles that are gone, which no change tells of.
-        if let Ok(Err(_closed)) = R::timeout(EVERY, Box::pin(metrics.changed())).await {
+        if let Ok(None) = R::timeout(EVERY, Box::pin(changed)).await {
             return;
         }
     }
+}
+
+/// What decides whom this node pings.
+fn standing<R: AsyncRuntime>(
+    metrics: &RaftServerMetrics<TypeConfig<R>>,
+) -> (ServerState, Option<LogId>) {
+    (metrics.state, *metrics.membership_config.log_id())
 }
 
 fn voters<R: AsyncRuntime>(metrics: &RaftServerMetrics<TypeConfig<R>>) -> Voters {

@@ -25,7 +25,7 @@ use std::{
 use banyan_domain::NodeId;
 use banyan_seeded_bugs::{SeededBug, planted};
 use openraft::storage::RaftStateMachine;
-use openraft_rt::{AsyncRuntime, Instant as _};
+use openraft_rt::AsyncRuntime;
 
 use crate::{
     clock::Clock,
@@ -39,6 +39,8 @@ use crate::{
 
 /// How often the task looks.
 const TICK: Duration = Duration::from_millis(200);
+/// How often a province checks whether it has become a voter.
+pub(super) const PROVINCE_TICK: Duration = Duration::from_secs(1);
 /// One write of the log that lasts longer than this is a stall. Leadership is elsewhere within two seconds.
 const STALL: Duration = Duration::from_secs(1);
 /// A leader with a stalled disk or a wrong clock tries again to give leadership away after this.
@@ -221,16 +223,18 @@ where
     SM: RaftStateMachine<TypeConfig<R>>,
 {
     let mut memory = Memory::default();
+    let mut is_province = false;
     loop {
-        R::sleep_until(R::Instant::now() + TICK).await;
-        let Some(consensus) = consensus.upgrade() else {
+        R::sleep(if is_province { PROVINCE_TICK } else { TICK }).await;
+        let Some(consensus) = consensus.upgrade().filter(|it| !it.has_stopped()) else {
             return;
         };
+        is_province = consensus.is_province();
+        if is_province {
+            continue;
+        }
         let now = steward.clock.boot_time();
         let status = consensus.status();
-        if status.role == Role::Stopped {
-            return;
-        }
         let timing = consensus.timing();
         let within = timing.election_max * 2;
         let wall = steward.clock.now();

@@ -7,7 +7,7 @@
 //!
 //! An election begins with a Pre-Vote, to which nobody agrees who still hears the leader (section 9.6): standing early unseats nobody.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use banyan_domain::NodeId;
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -16,9 +16,11 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 
 use crate::{
     cluster::disk_space::DiskSpace,
-    cluster::status::{Role, Status},
+    cluster::pings::PingWire,
+    cluster::status::Status,
     consensus::WeakConsensus,
-    leader::auto_transfer::AutoTransfer,
+    leader::auto_transfer::{AutoTransfer, PROVINCE_TICK},
+    leader::grace::Grace,
     leader::voter_clocks::ClockVerdict,
     settings::Timing,
     types::TypeConfig,
@@ -63,55 +65,84 @@ fn unfit(steward: &AutoTransfer, timing: Timing) -> bool {
 }
 
 /// Stands for election when it is this node's turn. Runs until the last handle of consensus is gone.
-pub(crate) async fn run<R, SM>(consensus: WeakConsensus<R, SM>, steward: AutoTransfer)
-where
+pub(crate) async fn run<R, SM>(
+    consensus: WeakConsensus<R, SM>,
+    steward: AutoTransfer,
+    pings: Arc<dyn PingWire>,
+) where
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
 {
     // Whoever was refused is in line again behind the others.
     let mut again = R::Instant::now();
+    let mut grace = Grace::default();
+    // Whether openraft's own election timer is off.
+    let mut held = false;
+    // The last contact with a leader that has failed a ping since.
+    let mut lost = None;
     loop {
-        let Some(consensus) = consensus.upgrade() else {
+        let Some(consensus) = consensus.upgrade().filter(|it| !it.has_stopped()) else {
             return;
         };
-        let status = consensus.status();
-        if status.role == Role::Stopped {
-            return;
+        let (raft, timing) = (consensus.raft(), consensus.timing());
+        let status = (!consensus.is_province()).then(|| consensus.status());
+        let line = status.and_then(|mut status| {
+            let place = place(&status)?;
+            let leader = status.leader.and_then(|id| status.members.remove(&id));
+            Some((place, status.term, leader.map(|it| it.member)))
+        });
+        let holds = line.as_ref().is_some_and(|(_, term, leader)| {
+            let unconfirmed = consensus.barriers().silence();
+            grace.applies(*term, unconfirmed, consensus.boot_time())
+                && leader.is_some()
+                && lost.is_none()
+        });
+        if std::mem::replace(&mut held, holds) != holds {
+            raft.runtime_config().elect(!holds);
         }
-        let timing = consensus.timing();
-        let mut wake = R::Instant::now() + timing.heartbeat;
-        if let Some((before, all)) = place(&status) {
-            let raft = consensus.raft();
-            let Ok(heard) = raft
+        let pause = if consensus.is_province() {
+            PROVINCE_TICK
+        } else {
+            timing.heartbeat
+        };
+        let mut wake = R::Instant::now() + pause;
+        if let Some(((before, all), _, leader)) = line
+            && let Ok(Some(heard)) = raft
                 .with_raft_state(|state| state.vote_last_modified())
                 .await
-            else {
-                return;
-            };
-            if let Some(heard) = heard {
-                let first = heard + first_stands_after(timing) + timing.heartbeat * before;
-                let turn = first.max(again);
-                if turn > R::Instant::now() {
-                    wake = turn;
-                } else if !unfit(&steward, timing) && consensus.disk_space() == DiskSpace::Enough {
-                    if first == turn {
-                        let silent = status.leader.map(NodeId::get);
-                        tracing::info!(
-                            silent,
-                            before,
-                            "lost contact with the leader: starting an election"
-                        );
-                    }
-                    again = R::Instant::now() + timing.heartbeat * all;
-                    let asks_first = !planted(SeededBug::HeardLeaderUnseated);
-                    if raft.trigger().elect(asks_first).await.is_err() {
-                        return;
-                    }
+        {
+            lost = lost.filter(|lost| *lost == heard);
+            let first = heard + first_stands_after(timing) + timing.heartbeat * before;
+            let turn = first.max(again);
+            if turn > R::Instant::now() {
+                wake = wake.min(turn);
+            } else if let Some(leader) = leader.as_ref().filter(|_| held) {
+                drop(consensus);
+                match pings.ping(leader.node.get(), leader).await {
+                    Ok(_) => R::sleep_until(wake).await,
+                    Err(_) => lost = Some(heard),
+                }
+                continue;
+            } else if !unfit(&steward, timing) && consensus.disk_space() == DiskSpace::Enough {
+                if first == turn {
+                    let silent = leader.map(|leader| leader.node.get());
+                    tracing::info!(
+                        silent,
+                        before,
+                        ping_failed = lost.is_some(),
+                        "lost contact with the leader: starting an election"
+                    );
+                }
+                again = R::Instant::now() + timing.heartbeat * all;
+                let asks_first = !planted(SeededBug::HeardLeaderUnseated);
+                if raft.trigger().elect(asks_first).await.is_err() {
+                    return;
                 }
             }
         }
         drop(consensus);
         R::sleep_until(wake).await;
+        grace.woke(wake.elapsed(), steward.clock.boot_time());
     }
 }
 

@@ -3,5 +3,6 @@
 pub(crate) mod auto_transfer;
 pub(crate) mod bootstrap;
 pub(crate) mod election_priority;
+mod grace;
 pub(crate) mod transfer;
 pub(crate) mod voter_clocks;

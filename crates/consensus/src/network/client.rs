@@ -43,7 +43,7 @@ use crate::{
         messages,
         outgoing::Outgoing,
         pacing::Pacer,
-        pipeline,
+        pipeline::{self, Traffic},
         snapshot_send::{self, Route},
         span::Span,
         taken_out::TakenOut,
@@ -71,6 +71,7 @@ struct Shared {
     taken_out: TakenOut,
     outgoing: Outgoing,
     pacer: Pacer,
+    traffic: Arc<Traffic>,
     donors: Donors,
     disks: Disks,
     rollbacks: Rollbacks,
@@ -116,6 +117,7 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             taken_out: TakenOut::default(),
             outgoing: Outgoing::new(snapshot_rate),
             pacer: Pacer::default(),
+            traffic: Arc::default(),
             donors: Donors::among(voters),
             disks: Disks::default(),
             rollbacks: Rollbacks::default(),
@@ -151,6 +153,10 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
 
     pub(crate) fn pacer(&self) -> &Pacer {
         &self.shared.pacer
+    }
+
+    pub(crate) fn traffic(&self) -> &Traffic {
+        &self.shared.traffic
     }
 
     pub(crate) fn disks(&self) -> &Disks {
@@ -402,11 +408,11 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
     ) -> Result<AppendResult<TypeConfig<R>>, Rpc<R>> {
         let mut client = self.client()?;
         let asked = Span::of::<R>(&request);
+        let limit = option
+            .soft_ttl()
+            .max(self.network.timing().heartbeat_timeout());
         let reply = self
-            .call(
-                option.soft_ttl(),
-                client.append(messages::append_to_wire(request)),
-            )
+            .call(limit, client.append(messages::append_to_wire(request)))
             .await?;
         let response =
             messages::append_result_from_wire(reply, asked, self.votes()).map_err(unreachable)?;
@@ -454,7 +460,10 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
             let mut input = input.peekable();
             Pin::new(&mut input).peek().await;
             match reached::<R>(&shared.links, target, &client) {
-                Ok(client) => pipeline::open::<R, _>(client, input, silence, votes).boxed(),
+                Ok(client) => {
+                    let traffic = Arc::clone(&shared.traffic);
+                    pipeline::open::<R, _>(client, input, silence, votes, traffic)
+                }
                 Err(refused) => stream::once(ready(Err(refused))).boxed(),
             }
         };

@@ -12,7 +12,7 @@ use openraft_rt::AsyncRuntime;
 
 use crate::{
     log::payload,
-    network::span::Span,
+    network::{FRAME_BYTES_MAX, compression, span::Span},
     types::{Entry, LeaderId, LogId, TypeConfig, Vote},
 };
 
@@ -27,6 +27,10 @@ pub(crate) enum MessageFault {
     TermFalls { index: u64, found: u64, before: u64 },
     #[error("an entry of term {found} at index {index} comes from a leader of term {leader}")]
     TermAhead { index: u64, found: u64, leader: u64 },
+    #[error("the entries inflate to {bytes} bytes; the limit is {FRAME_BYTES_MAX}")]
+    TooLarge { bytes: u64 },
+    #[error("the compressed entry at index {index} is damaged or has the wrong size")]
+    Compression { index: u64 },
     #[error("the peer responded with an unexpected position")]
     NotAsked,
     #[error("a permanent learner reported a different vote")]
@@ -77,12 +81,14 @@ fn entry_to_wire(entry: Entry) -> wire::LogEntry {
     wire::LogEntry {
         position: Some(log_id_to_wire(&entry.log_id)),
         payload: payload::body_to_bytes(entry.payload),
+        inflated_bytes: 0,
     }
 }
 
 pub(crate) fn append_from_wire<R: AsyncRuntime>(
-    request: wire::AppendRequest,
+    mut request: wire::AppendRequest,
 ) -> Result<AppendEntriesRequest<TypeConfig<R>>, MessageFault> {
+    compression::inflate(&mut request.entries)?;
     let vote = ballot_from_wire(request.ballot)?;
     let prev_log_id = request.previous.map(log_id_from_wire);
     let mut before = prev_log_id;
@@ -361,6 +367,7 @@ mod tests {
                 .map(|at| wire::LogEntry {
                     position: Some(position(*at)),
                     payload: payload::body_to_bytes(EntryPayload::Blank),
+                    inflated_bytes: 0,
                 })
                 .collect(),
         };

@@ -23,7 +23,7 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use crate::{
     reads::barrier::{BarrierError, Urgency},
     settings::Timing,
-    types::TypeConfig,
+    types::{TypeConfig, is_province},
 };
 
 /// The interval between two turns. With `n` learners, each waits at most `n` times this.
@@ -80,9 +80,7 @@ impl Pacer {
         let recent = (timing.heartbeat * 2).min(timing.election_max / 3);
         let _ = self.0.observe.set(Box::new(move |node| {
             let metrics = metrics.borrow_watched();
-            let membership = metrics.membership_config.membership();
-            let mut voters = membership.get_joint_config().iter();
-            if membership.get_node(&node)?.voter || voters.any(|set| set.contains(&node)) {
+            if !is_province(metrics.membership_config.membership(), node) {
                 return None;
             }
             let acked = metrics.heartbeat.as_ref()?.get(&node)?;

@@ -23,11 +23,13 @@ use openraft::{
     raft::{AppendEntriesRequest, AppendResult},
 };
 use openraft_rt::AsyncRuntime;
+use prost::Message as _;
 use tonic::{Status, Streaming};
 
 use crate::{
     network::{
         client::{refused, unreachable, within},
+        compression::{self, Compressor},
         connections::Client,
         messages,
         span::Span,
@@ -38,13 +40,33 @@ use crate::{
 
 type Answer<R> = Result<AppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
 
-/// How long an append under way may stay unanswered. openraft's own limit is one heartbeat, which suits an empty append; an
-/// append of a mebibyte waits for the receiver's disk as well, and a stream that is cut too early sends it all again.
+/// How long an append may stay unanswered. TCP loses nothing, so a new stream would only queue the
+/// same entries again behind those that a slow peer has yet to read.
 pub(crate) fn silence_max(timing: Timing, option: &RPCOption) -> Duration {
     option
         .soft_ttl()
         .max(timing.election_max)
-        .max(Duration::from_secs(1))
+        .max(Duration::from_secs(5))
+}
+
+/// What all of a node's streams share.
+#[derive(Default)]
+pub(crate) struct Traffic {
+    compressor: Compressor,
+    pub(crate) to_voters: AtomicU64,
+    pub(crate) to_provinces: AtomicU64,
+}
+
+impl Traffic {
+    fn counted(&self, request: wire::AppendRequest, votes: bool) -> wire::AppendRequest {
+        let bytes = if votes {
+            &self.to_voters
+        } else {
+            &self.to_provinces
+        };
+        bytes.fetch_add(request.encoded_len() as u64, Ordering::Relaxed);
+        request
+    }
 }
 
 type Asked = Arc<Mutex<VecDeque<Span>>>;
@@ -75,7 +97,11 @@ struct Pipeline {
 /// Where a stream stands between two answers.
 enum Stage<S> {
     /// Nothing was sent yet.
-    Fresh { client: Client, input: S },
+    Fresh {
+        client: Client,
+        input: S,
+        traffic: Arc<Traffic>,
+    },
     /// The peer answers.
     Open(Box<Pipeline>),
     /// An error or a refusal ended it.
@@ -91,20 +117,29 @@ pub(crate) fn open<R, S>(
     input: S,
     silence: Duration,
     votes: bool,
+    traffic: Arc<Traffic>,
 ) -> BoxStream<'static, Answer<R>>
 where
     R: AsyncRuntime,
     S: Stream<Item = AppendEntriesRequest<TypeConfig<R>>> + Send + Unpin + 'static,
 {
     Box::pin(futures::stream::unfold(
-        Stage::Fresh { client, input },
+        Stage::Fresh {
+            client,
+            input,
+            traffic,
+        },
         move |stage| async move {
             let mut pipeline = match stage {
                 Stage::Over => return None,
                 Stage::Open(pipeline) => pipeline,
-                Stage::Fresh { client, mut input } => {
+                Stage::Fresh {
+                    client,
+                    mut input,
+                    traffic,
+                } => {
                     let first = input.next().await?;
-                    match connect::<R, S>(client, first, input, silence, votes).await {
+                    match connect::<R, S>(client, first, input, silence, votes, traffic).await {
                         Ok(pipeline) => Box::new(pipeline),
                         Err(error) => return Some((Err(error), Stage::Over)),
                     }
@@ -127,6 +162,7 @@ async fn connect<R, S>(
     rest: S,
     silence: Duration,
     votes: bool,
+    traffic: Arc<Traffic>,
 ) -> Result<Pipeline, RPCError<TypeConfig<R>>>
 where
     R: AsyncRuntime,
@@ -134,15 +170,24 @@ where
 {
     let asked = Asked::new(Mutex::new([Span::of::<R>(&first)].into()));
     let (handed, requests) = mpsc::channel(0);
-    let first = futures::stream::once(future::ready(messages::append_to_wire(first)));
+    let first = traffic.counted(messages::append_to_wire(first), votes);
+    let first = futures::stream::once(future::ready(first));
     let response = within::<R, _>(silence, client.append_stream(first.chain(requests))).await?;
     let sent = Arc::new(AtomicU64::new(1));
     let (count, spans) = (Arc::clone(&sent), Arc::clone(&asked));
-    let rest = rest.map(move |request| {
+    // Commits wait for voters, so their entries are not delayed by compression.
+    let compresses = !votes && compression::is_announced(response.metadata());
+    let rest = rest.then(move |request| {
         count.fetch_add(1, Ordering::Relaxed);
         let mut spans = spans.lock().unwrap_or_else(PoisonError::into_inner);
         spans.push_back(Span::of::<R>(&request));
-        Ok(messages::append_to_wire(request))
+        let (mut request, traffic) = (messages::append_to_wire(request), Arc::clone(&traffic));
+        async move {
+            if compresses {
+                traffic.compressor.compress::<R>(&mut request).await;
+            }
+            Ok(traffic.counted(request, votes))
+        }
     });
     // It fails when the transport has ended the stream, which the answers say as well, and with a reason.
     let requests = rest.forward(handed).map(|_| ()).boxed().fuse();

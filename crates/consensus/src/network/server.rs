@@ -39,7 +39,7 @@ use crate::{
         admission::{Admission, Peer},
         barriers,
         client::PeerNetwork,
-        donations,
+        compression, donations,
         forwards::{self, ForwardHandler},
         incoming,
         messages::{self, MessageFault},
@@ -373,7 +373,9 @@ where
             requests: call.into_inner(),
             refusal: Arc::default(),
         };
-        Ok(Response::new(answer_appends(appends)))
+        let mut response = Response::new(answer_appends(appends));
+        compression::announce(response.metadata_mut());
+        Ok(response)
     }
 
     async fn ping(

@@ -129,6 +129,7 @@ async fn a_caller_that_cannot_be_admitted_is_refused_before_its_message_is_read(
     let entry = LogEntry {
         position: Some(LogPosition { term: 1, index: 0 }),
         payload: vec![0; 9 << 20].into(),
+        inflated_bytes: 0,
     };
     let append = AppendRequest {
         entries: vec![entry],
@@ -160,6 +161,7 @@ async fn entries_with_a_gap_do_not_reach_the_log() {
     let entry = |index| LogEntry {
         position: Some(LogPosition { term: 1_000, index }),
         payload: Vec::new().into(),
+        inflated_bytes: 0,
     };
     let append = AppendRequest {
         ballot: Some(Ballot {

@@ -89,6 +89,8 @@ impl Peer {
             self.0.takes.acquire().await.expect("open").forget();
         }
         let request = requests.message().await.ok()??;
+        let plain = request.entries.iter().all(|it| it.inflated_bytes == 0);
+        assert!(plain, "like release 0.2.0, it announces no compression");
         let last = request.entries.last().expect("an entry").position;
         let last = last.expect("a position");
         self.streams()[stream].push(last.index);
@@ -194,7 +196,13 @@ async fn serve(peer: Peer, links: Links) -> (PeerNetwork<TokioRuntime>, Member) 
         None,
         Voters::default(),
     );
-    (network, member)
+    (
+        network,
+        Member {
+            voter: false,
+            ..member
+        },
+    )
 }
 
 /// What is to be sent to the peer. openraft's streams to one peer share it like this, behind a lock that they hold while they wait.

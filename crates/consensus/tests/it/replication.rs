@@ -116,3 +116,16 @@ async fn more_than_an_entry_holds_is_refused() {
     );
     assert_eq!(cluster.propose(0..1_000).await.len(), 1_000);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_province_receives_compressed_entries_and_reaches_the_same_state() {
+    let cluster = Cluster::started(1, 1, LogPolicy::default()).await;
+    for batch in 0..10 {
+        cluster.propose(batch * 100..(batch + 1) * 100).await;
+        cluster.caught_up(2).await;
+    }
+    cluster.assert_equal().await;
+    let [_, sent] = cluster.consensus(1).append_bytes_sent();
+    let stored = cluster.stores(2).metrics().log.appended_bytes;
+    assert!((1..stored / 2).contains(&sent), "{sent} of {stored} bytes");
+}

@@ -44,11 +44,22 @@ pub(super) fn refresh(
     for reading in store_readings(stores, policy) {
         metrics.set_store(&reading);
     }
-    metrics.set_store(&StoreReading {
-        store: "state",
-        property: "snapshots_sent_bytes",
-        value: consensus.snapshot_bytes_sent(),
-    });
+    let [to_voters, to_provinces] = consensus.append_bytes_sent();
+    for (store, property, value) in [
+        (
+            "state",
+            "snapshots_sent_bytes",
+            consensus.snapshot_bytes_sent(),
+        ),
+        ("log", "sent_bytes", to_voters + to_provinces),
+        ("log", "sent_to_provinces_bytes", to_provinces),
+    ] {
+        metrics.set_store(&StoreReading {
+            store,
+            property,
+            value,
+        });
+    }
 }
 
 pub(super) fn refresh_backups(metrics: &Metrics, agent: Option<&banyan_backup::Agent>) {

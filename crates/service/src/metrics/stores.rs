@@ -13,6 +13,8 @@ use super::StoreReading;
 const ROWS: &[[&str; 4]] = &[
     ["log", "appended_entries", "appended_entries_total", "Entries appended"],
     ["log", "appended_bytes", "appended_bytes_total", "Bytes appended"],
+    ["log", "sent_bytes", "sent_bytes_total", "Bytes replicated to all members"],
+    ["log", "sent_to_provinces_bytes", "sent_to_provinces_bytes_total", "Bytes replicated to provinces"],
     ["log", "groups", "write_groups_total", "Groups of writes"],
     ["log", "syncs", "syncs_total", "Syncs"],
     ["log", "sync_sum_us", "sync_seconds_total", "Time spent in syncs"],
