@@ -76,11 +76,13 @@ struct Recorder {
     contact_ms: i64,
     /// When the previous step read the jobs.
     sampled_ms: i64,
+    /// When a leader last answered a probe of this node, while it is stale.
+    answered: Option<tokio::time::Instant>,
 }
 
 impl Recorder {
     async fn step(&mut self, service: &Service) -> io::Result<Outcome> {
-        if !service.consensus.status().initialized {
+        if self.saved.is_none() && !service.consensus.status().initialized {
             return Ok(Outcome::Idle);
         }
         let began_ms = service.clock.now_ms();
@@ -118,6 +120,11 @@ impl Recorder {
     async fn probe(&mut self, service: &Service) -> bool {
         let limit = service.facts.topology.timing().election_max;
         let age = service.consensus.staleness().filter(|age| *age < limit);
+        // Every probe costs the leader a round of heartbeats, and an overloaded cluster has many
+        // stale nodes.
+        if age.is_none() && self.answered.is_some_and(|at| at.elapsed() < limit) {
+            return false;
+        }
         if age.is_none()
             && matches!(
                 service.consensus.barrier(limit).await,
@@ -126,6 +133,7 @@ impl Recorder {
         {
             return true;
         }
+        self.answered = age.is_none().then(tokio::time::Instant::now);
         self.contact_ms = service.clock.now_ms() - age.unwrap_or_default().as_millis() as i64;
         false
     }

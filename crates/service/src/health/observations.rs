@@ -78,13 +78,13 @@ impl Service {
 
     /// Samples the commit index, against which voters are measured. Call it several times a second.
     pub fn observe_replication(&self) {
-        let (status, now) = (self.consensus.status(), self.clock.monotonic());
-        let mut seen = self.observations();
-        if status.role != Role::Leader {
+        let status = self.consensus.leads().then(|| self.consensus.status());
+        let (now, mut seen) = (self.clock.monotonic(), self.observations());
+        let Some(status) = status.filter(|status| status.role == Role::Leader) else {
             seen.commits.clear();
             seen.due = None;
             return;
-        }
+        };
         seen.commits
             .push_back((now, status.committed.map(|position| position.index)));
         while let Some(&(then, index)) = seen.commits.front()

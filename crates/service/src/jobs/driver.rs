@@ -1,6 +1,6 @@
 //! Runs one job: waits until it is due here, bounds each step, and records the result.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use banyan_wire::v1;
@@ -14,8 +14,23 @@ use crate::metrics::jobs::JobGauges;
 
 /// The longest time between two evaluations of a placement.
 const PLACEMENT_INTERVAL: Duration = Duration::from_millis(500);
+/// The same at a province, where a placement changes only if the node is made a voter.
+const PROVINCE_INTERVAL: Duration = Duration::from_secs(1);
 /// A job that keeps failing is logged this often.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Frequent jobs wake together at multiples of this. Waking a thread costs more than an idle step.
+const GRID: Duration = Duration::from_millis(100);
+
+/// The end of a pause that starts now. One of up to a second ends early, on the grid.
+fn after(pause: Duration) -> Instant {
+    static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
+    let (origin, end) = (*ORIGIN, Instant::now() + pause);
+    if !(GRID..=10 * GRID).contains(&pause) {
+        return end;
+    }
+    end - Duration::from_nanos(((end - origin).as_nanos() % GRID.as_nanos()) as u64)
+}
 
 impl Service {
     /// Lists a job at once, and returns the future that runs it until it is dropped. Give each job
@@ -68,7 +83,10 @@ impl Driver {
                 self.run_once(request, requested).await;
                 continue;
             }
-            let recheck = Instant::now() + PLACEMENT_INTERVAL.min(self.job.usual_pause());
+            let recheck = after(match self.service.consensus.is_province() {
+                true => PROVINCE_INTERVAL,
+                false => PLACEMENT_INTERVAL.min(self.job.usual_pause()),
+            });
             let until = match due {
                 Some(due) if self.job.placement == Placement::EveryNode => due,
                 Some(due) => due.min(recheck),
@@ -124,7 +142,7 @@ impl Driver {
             });
             tokio::task::yield_now().await;
         }
-        self.due = Some(Instant::now() + self.job.pause_after(&result));
+        self.due = Some(after(self.job.pause_after(&result)));
         self.record(request, result);
     }
 

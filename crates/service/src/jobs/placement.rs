@@ -34,6 +34,7 @@ impl Placement {
         match self {
             Self::EveryNode => true,
             Self::Leader => consensus.leads(),
+            Self::Voters | Self::OneFollower if consensus.is_province() => false,
             Self::Voters => {
                 let members = consensus.status().members;
                 members
