@@ -73,8 +73,12 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Some(path) => read_items(path)?,
         None => register.items.with_numbers_of(std::io::stdin().lock())?,
     };
-    // With clap's `env`, the variable would conflict with `--file`.
-    items.office = items.office.or_else(|| std::env::var("BANYAN_OFFICE").ok());
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "read by clap, it would conflict with --file"
+    )]
+    let office = std::env::var("BANYAN_OFFICE");
+    items.office = items.office.or(office.ok());
     let mut faults = Faults::default();
     let command = command_of(&items, &mut faults);
     let (queue, write) = (&register.queue, &register.write);
