@@ -92,6 +92,20 @@ impl Term {
             .collect()
     }
 
+    /// The terms under which later forms may look for the record that this form makes.
+    pub fn of_form(data: &PersonData) -> impl Iterator<Item = Self> {
+        let household = match data.household.as_ref().and_then(|it| it.head()) {
+            None => Self::of_heads(data),
+            Some(head) => head
+                .pin
+                .map(Self::of_named)
+                .or_else(|| Self::of_members(data, &head.name)),
+        };
+        let relatives = [&data.father, &data.mother, &data.spouse];
+        let pins = relatives.into_iter().filter_map(|it| it.as_ref()?.pin);
+        pins.map(Self::of_named).chain(household)
+    }
+
     /// The records that an import made.
     #[must_use]
     pub fn of_import(import: ImportId) -> Self {

@@ -5,6 +5,7 @@
 //! durable. Digest marks are not hashed, and snapshots cannot be installed.
 
 mod layers;
+mod links;
 mod segment;
 mod summary;
 mod writer;
@@ -99,6 +100,7 @@ impl Loader<'_> {
                 break;
             }
         }
+        self.summary.links.expect(&sequence);
         let mut rest = &sequence[..];
         while !rest.is_empty() {
             let results = self.decide_group(rest)?;
@@ -122,7 +124,8 @@ impl Loader<'_> {
         core.fault.check()?;
         admit(core, entries)?;
         let segments = self.previous.iter().chain(&self.open.segments);
-        let layers = Layers::new(&self.summary, segments, Snapshot::of(core.current())?);
+        let snapshot = Snapshot::of(core.current())?;
+        let layers = Layers::new(&self.summary, segments, &snapshot);
         let bounds = core.options.group_bounds();
         let decided = decide(&StateView::over(layers), self.applied, entries, &bounds)?;
 

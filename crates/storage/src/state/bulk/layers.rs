@@ -1,16 +1,17 @@
 //! The state during an import: segments in memory, above a snapshot of RocksDB.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::iter;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use banyan_domain::ViewFault;
+use rocksdb::DBRawIterator;
 
 use super::segment::{Change, Segment};
 use super::summary::Summary;
-use crate::state::records::{Records, Snapshot, open};
+use crate::state::records::{Records, Snapshot, open, unread};
 use crate::state::schema::Family;
 
 /// A sealed value, or none if the key is absent.
@@ -21,7 +22,9 @@ pub(super) struct Layers<'a> {
     summary: &'a Summary,
     /// Newest first.
     segments: Vec<&'a Segment>,
-    snapshot: Snapshot,
+    snapshot: &'a Snapshot,
+    /// Kept between scans, because making an iterator costs more than moving one.
+    iterators: [Cell<Option<DBRawIterator<'a>>>; Family::ALL.len()],
     /// Earlier searches, because some keys are read by every command.
     found: RefCell<BTreeMap<Vec<u8>, Found>>,
 }
@@ -30,12 +33,13 @@ impl<'a> Layers<'a> {
     pub(super) fn new(
         summary: &'a Summary,
         oldest_first: impl DoubleEndedIterator<Item = &'a Arc<Segment>>,
-        snapshot: Snapshot,
+        snapshot: &'a Snapshot,
     ) -> Self {
         Self {
             summary,
             segments: oldest_first.rev().map(AsRef::as_ref).collect(),
             snapshot,
+            iterators: Default::default(),
             found: RefCell::default(),
         }
     }
@@ -44,7 +48,7 @@ impl<'a> Layers<'a> {
         if let Some(found) = self.found.borrow().get(key) {
             return Ok(found.clone());
         }
-        let segments = self.segments.iter();
+        let segments = Segment::candidates(&self.segments, family, key, key);
         let mut nearest = segments.filter_map(|it| it.seek(family, key).next());
         let found: Found = match nearest.find(|it| it.key == key) {
             Some(change) => change.value.map(Rc::from),
@@ -62,7 +66,7 @@ impl<'a> Layers<'a> {
         until: &[u8],
     ) -> impl Iterator<Item = Change<'a>> {
         let mut ranges = Vec::new();
-        for segment in &self.segments {
+        for segment in Segment::candidates(&self.segments, family, from, until) {
             let range = segment.seek(family, from);
             let mut range = range.take_while(move |it| it.key < until).peekable();
             if range.peek().is_some() {
@@ -88,11 +92,16 @@ impl Records for Layers<'_> {
         key: &[u8],
         decode: impl FnOnce(&[u8]) -> Result<T, ViewFault>,
     ) -> Result<Option<T>, ViewFault> {
-        let answer = |found: Option<&[u8]>| found.map(|it| decode(open(key, it)?)).transpose();
-        match self.summary.get(family, key) {
-            Some(found) => answer(found),
-            None => answer(self.search(family, key)?.as_deref()),
-        }
+        let searched;
+        let found = if let Some(found) = self.summary.get(family, key) {
+            found
+        } else if let Some(plain) = self.summary.links.get(key) {
+            return decode(&plain).map(Some);
+        } else {
+            searched = self.search(family, key)?;
+            searched.as_deref()
+        };
+        found.map(|it| decode(open(key, it)?)).transpose()
     }
 
     fn scan(
@@ -105,29 +114,38 @@ impl Records for Layers<'_> {
         if self.summary.excludes_range(family, from, until) {
             return Ok(());
         }
-        let mut changes = self.changes(family, from, until).peekable();
-        // Visits the changes up to a stored key and then that key, or all remaining changes.
-        let mut advance = |stored: Option<(&[u8], &[u8])>| {
-            let mut visible = stored;
-            while let Some(change) = changes.next_if(|it| stored.is_none_or(|end| it.key <= end.0))
-            {
-                visible = visible.filter(|(key, _)| *key != change.key);
-                if let Some(value) = change.value
-                    && !visit(change.key, open(change.key, value)?)?
-                {
-                    return Ok(false);
+        if let Some(keys) = self.summary.links.range(from, until) {
+            for key in keys {
+                if !visit(key, &[])? {
+                    break;
                 }
             }
-            visible.map_or(Ok(true), |(key, plain)| visit(key, plain))
-        };
-        let mut wants_more = true;
-        self.snapshot.scan(family, from, until, |key, plain| {
-            wants_more = advance(Some((key, plain)))?;
-            Ok(wants_more)
-        })?;
-        if wants_more {
-            advance(None)?;
+            return Ok(());
         }
+        let mut changes = self.changes(family, from, until).peekable();
+        let (kept, reader) = (&self.iterators[family.place()], self.snapshot.reader());
+        let new = || reader.snapshot.raw_iterator_cf(reader.family(family));
+        let mut stored = kept.take().unwrap_or_else(new);
+        stored.seek(from);
+        loop {
+            stored.status().map_err(|error| unread(&error))?;
+            let row = stored.item().filter(|(key, _)| *key < until);
+            let change = changes.next_if(|it| row.is_none_or(|(key, _)| it.key <= key));
+            let (key, value) = match (change, row) {
+                (Some(change), _) => (change.key, change.value),
+                (None, Some((key, value))) => (key, Some(value)),
+                (None, None) => break,
+            };
+            if let Some(value) = value
+                && !visit(key, open(key, value)?)?
+            {
+                break;
+            }
+            if row.is_some_and(|row| row.0 == key) {
+                stored.next();
+            }
+        }
+        kept.set(Some(stored));
         Ok(())
     }
 }

@@ -18,6 +18,18 @@ pub(super) struct Change<'a> {
 pub(super) struct Segment {
     buffer: Vec<u8>,
     slots: [Vec<Slot>; Family::ALL.len()],
+    /// The [`record_bit`] of each key, so that most reads of a record need no search.
+    records: Box<[u64; 2_048]>,
+}
+
+/// The versions of one person or household share so many bytes of their keys.
+const RECORD_BYTES: usize = 9;
+
+fn record_bit(family: Family, key: &[u8]) -> Option<usize> {
+    let &[.., high, low] = key.first_chunk::<RECORD_BYTES>()?;
+    let kinds = [Family::Versions, Family::Households];
+    let kind = kinds.iter().position(|it| *it == family)?;
+    Some(kind << 16 | usize::from(u16::from_be_bytes([high, low])))
 }
 
 /// The place of a key in the buffer. Its value follows, and is empty for a deletion.
@@ -33,8 +45,12 @@ impl Segment {
         let mut segment = Self {
             buffer: Vec::with_capacity(changes.bytes()),
             slots: Default::default(),
+            records: Box::new([0; _]),
         };
         changes.visit(|family, key, value| {
+            if let Some(bit) = record_bit(family, key) {
+                segment.records[bit / 64] |= 1 << (bit % 64);
+            }
             let value = value.unwrap_or_default();
             segment.slots[family.place()].push(Slot {
                 head: head(key),
@@ -72,6 +88,18 @@ impl Segment {
             .flat_map(|family| self.seek(family, &[]))
     }
 
+    /// Leaves out segments that certainly have no key from `from` to `until`.
+    pub(super) fn candidates<'a>(
+        segments: &[&'a Self],
+        family: Family,
+        from: &[u8],
+        until: &[u8],
+    ) -> impl Iterator<Item = &'a Self> {
+        let bit = record_bit(family, from).filter(|_| until.starts_with(&from[..RECORD_BYTES]));
+        let all = segments.iter().copied();
+        all.filter(move |it| bit.is_none_or(|bit| it.records[bit / 64] >> (bit % 64) & 1 == 1))
+    }
+
     /// The changes of a family from a key on.
     pub(super) fn seek<'a>(
         &'a self,
@@ -83,11 +111,7 @@ impl Segment {
             Ordering::Equal => self.key(slot) < from,
             order => order.is_lt(),
         };
-        // Older segments of an ascending family lie wholly before most keys.
-        let first = match slots.last() {
-            Some(last) if is_before(last) => slots.len(),
-            _ => slots.partition_point(is_before),
-        };
+        let first = slots.partition_point(is_before);
         slots[first..].iter().map(move |it| self.change(family, it))
     }
 }

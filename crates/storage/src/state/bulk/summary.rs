@@ -1,4 +1,4 @@
-//! What an import keeps in memory about the whole state: its counts, and a filter of its index keys.
+//! What an import keeps in memory about the whole state: counts, family links and a key filter.
 //!
 //! A miss costs far more here than in the [cache](crate::state::cache) of a running node, because
 //! tables are rarely merged. So counts are never evicted, and the filter is more precise.
@@ -7,6 +7,7 @@ use std::collections::HashMap;
 
 use rocksdb::ReadOptions;
 
+use super::links::Links;
 use super::segment::Change;
 use crate::fault::Fault;
 use crate::state::batch::head;
@@ -17,12 +18,12 @@ use crate::state::schema::Family;
 /// About twice the nation's PIN pages and statistics rows. Further counts go into the filter.
 const COUNTS_MAX: usize = if cfg!(test) { 100 } else { 7_000_000 };
 /// When a filter is full, the next one is added. The last takes all further keys, and loses
-/// precision beyond a billion in total.
-const FILTER_SIZES: [usize; 4] = [16, 128, 512, 1_280];
+/// precision beyond 800 million in total.
+const FILTER_SIZES: [usize; 3] = [64, 512, 1_536];
 /// Those sizes are in MiB.
 const BLOCKS_PER_SIZE: usize = if cfg!(test) { 1 } else { 1 << 14 };
-/// 16 bits per key, for 0.1% false positives.
-const KEYS_PER_BLOCK: usize = 32;
+/// 21 bits per key, for 0.02% false positives.
+const KEYS_PER_BLOCK: usize = 24;
 
 /// One cache line of a Bloom filter. A key sets one bit in each word.
 #[derive(Clone, Default)]
@@ -36,12 +37,24 @@ fn locate(hash: u64, blocks: usize) -> (usize, [u64; 8]) {
     ((((hash >> 32) * blocks as u64) >> 32) as usize, bits)
 }
 
+fn excludes(filters: &[Vec<Block>], hash: u64) -> bool {
+    // Without an early exit, the filters are fetched from memory at the same time.
+    let mut excluded = true;
+    for filter in filters {
+        let (block, bits) = locate(hash, filter.len());
+        let words = filter[block].0.iter().zip(bits);
+        excluded &= words.fold(0, |missing, (word, bit)| missing | bit & !word) != 0;
+    }
+    excluded
+}
+
 /// The key of a count as a number; none for any other key.
 fn count_id(key: &[u8]) -> Option<u128> {
     (key.len() < 16 && COUNTS.contains(key.first()?)).then(|| head(key) | key.len() as u128)
 }
 
 pub(super) struct Summary {
+    pub(super) links: Links,
     hasher: KeyHasher,
     /// Sealed values; none once deleted.
     counts: HashMap<u128, Option<Box<[u8]>>>,
@@ -55,6 +68,7 @@ pub(super) struct Summary {
 impl Summary {
     fn new() -> Self {
         Self {
+            links: Links::default(),
             hasher: KeyHasher::default(),
             counts: HashMap::new(),
             filters: Vec::new(),
@@ -90,7 +104,8 @@ impl Summary {
     }
 
     /// Keeps a count, or returns the hash that the filter needs.
-    fn note(&mut self, Change { family, key, value }: Change<'_>) -> Option<u64> {
+    fn note(&mut self, change: Change<'_>) -> Option<u64> {
+        let Change { family, key, value } = change;
         if family != Family::Indexes {
             return None;
         }
@@ -103,6 +118,10 @@ impl Summary {
             }
             return None;
         }
+        self.links.note(change, || {
+            let others = self.hasher.hash(family, &[key, &[0]].concat());
+            others.is_some_and(|hash| excludes(&self.filters, hash))
+        });
         self.tags[usize::from(*key.first()?)] = true;
         self.hasher.hash(family, key)
     }
@@ -124,14 +143,6 @@ impl Summary {
         }
     }
 
-    fn excludes(&self, hash: u64) -> bool {
-        self.filters.iter().all(|filter| {
-            let (block, bits) = locate(hash, filter.len());
-            let words = filter[block].0.iter().zip(bits);
-            words.fold(0, |missing, (word, bit)| missing | bit & !word) != 0
-        })
-    }
-
     /// None if the key must be searched for, `Some(None)` if it is known to be absent.
     pub(super) fn get(&self, family: Family, key: &[u8]) -> Option<Option<&[u8]>> {
         if family != Family::Indexes {
@@ -141,13 +152,13 @@ impl Summary {
             return Some(count.as_deref());
         }
         let has_tag = self.tags[usize::from(*key.first()?)];
-        (!has_tag || self.excludes(self.hasher.hash(family, key)?)).then_some(None)
+        (!has_tag || excludes(&self.filters, self.hasher.hash(family, key)?)).then_some(None)
     }
 
     /// Whether a range certainly holds no key.
     pub(super) fn excludes_range(&self, family: Family, from: &[u8], until: &[u8]) -> bool {
         let hash = self.hasher.hash_range(family, from, until);
-        hash.is_some_and(|hash| self.excludes(hash))
+        hash.is_some_and(|hash| excludes(&self.filters, hash))
     }
 }
 
@@ -174,7 +185,7 @@ mod tests {
             let known = keys().filter_map(|key| summary.get(Family::Indexes, &key));
             assert_eq!(Vec::from_iter(known), [value; COUNTS_MAX]);
         }
-        assert_eq!((summary.filters.len(), summary.room), (4, 0));
+        assert_eq!((summary.filters.len(), summary.room), (3, 0));
     }
 
     #[test]
@@ -182,6 +193,6 @@ mod tests {
         let mut summary = Summary::new();
         (0..20_000).for_each(|it| put(&mut summary, &key(PIN, it), Some(b"a")));
         let is_unknown = |it: &u32| summary.get(Family::Indexes, &key(PIN, *it)).is_none();
-        assert!((20_000..120_000).filter(is_unknown).count() < 1_000);
+        assert!((20_000..120_000).filter(is_unknown).count() < 300);
     }
 }
