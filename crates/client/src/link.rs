@@ -70,20 +70,17 @@ impl Link {
         &self,
         request: v1::GetPersonRequest,
         time: Duration,
-    ) -> Result<Box<v1::GetPersonResponse>, Status> {
+    ) -> Result<boxed::PersonAnswer, Status> {
         let Some(stream) = &self.stream else {
-            return Box::pin(boxed::get_person(
+            let call = Box::pin(boxed::get_person(
                 self.channel.clone(),
                 timed(request, time),
-            ))
-            .await;
+            ));
+            return call.await.map(boxed::PersonAnswer::Unary);
         };
-        match stream
-            .call_boxed(Method::GetPerson(request), time)
-            .await?
-            .answer
-        {
-            Some(Answer::GetPerson(answer)) => Ok(Box::new(answer)),
+        let answer = stream.call_boxed(Method::GetPerson(request), time).await?;
+        match answer.answer {
+            Some(Answer::GetPerson(_)) => Ok(boxed::PersonAnswer::Streamed(answer)),
             _ => Err(other_method()),
         }
     }

@@ -111,17 +111,6 @@ macro_rules! release {
     };
 }
 
-/// Boxes every handler but the look-up by number, which is most of a node's work and would
-/// otherwise carry a future large enough for all the others.
-macro_rules! boxed {
-    (GetPerson, $future:expr) => {
-        $future
-    };
-    ($name:ident, $future:expr) => {
-        Box::pin($future)
-    };
-}
-
 macro_rules! row {
     ($service:ident, $name:ident, $access:ident, $effect:ident) => {
         Row {
@@ -181,7 +170,7 @@ macro_rules! implement {
             let detail = match method {
                 $($(Method::$name(request) => {
                     use crate::$($module)::+::$handler;
-                    let result = boxed!($name, $handler(service, context, request)).await;
+                    let result = Box::pin($handler(service, context, request)).await;
                     match release!($data, result) {
                         Ok(response) => return Answer::$name(response),
                         Err(detail) => detail,

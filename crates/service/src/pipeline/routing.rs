@@ -25,7 +25,7 @@ const TRY_MIN: Duration = Duration::from_millis(5);
 /// What the way to the leader and back may take of the time that is left.
 const WAY: Duration = Duration::from_millis(2);
 
-/// Serves an admitted call. The slower paths are boxed to keep a look-up's future small.
+/// Serves an admitted call. The slower paths are boxed to keep the future small.
 pub(crate) async fn serve(service: &Service, context: &CallContext, method: Method) -> Answer {
     if let Method::Submit(request) = &method
         && request.queue
@@ -38,16 +38,18 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
             Box::pin(serve_at_leader(service, context, method)).await
         }
         Route::LeaderIfStale if !context.forwarded => {
-            let half = context.with_half_the_time();
-            match Box::pin(dispatch(service, &half, &method)).await {
-                Answer::Error(detail) if is_not_fresh(&detail) => {
-                    Box::pin(serve_at_leader(service, context, method)).await
-                }
-                answer => answer,
-            }
+            Box::pin(serve_here_if_fresh(service, context, method)).await
         }
         _ => dispatch(service, context, &method).await,
     }
+}
+
+async fn serve_here_if_fresh(service: &Service, context: &CallContext, method: Method) -> Answer {
+    match dispatch(service, &context.with_half_the_time(), &method).await {
+        Answer::Error(detail) if is_not_fresh(&detail) => {}
+        answer => return answer,
+    }
+    Box::pin(serve_at_leader(service, context, method)).await
 }
 
 /// Serves a call wherever the leader is, and wherever it goes, until the time is over.

@@ -178,12 +178,13 @@ impl<S: ServeCall> Calls<S> {
         match admitted {
             Ok(admitted) => {
                 let parts = Arc::clone(&self.parts);
-                self.running.spawn(async move {
+                // Boxed, because spawning would copy its kilobytes several times.
+                self.running.spawn(Box::pin(async move {
                     let (served, permits) = admitted
                         .run(|context| parts.serve_call(context, call))
                         .await;
                     (ResponsePermits { turn, ..permits }, S::answer(id, served))
-                });
+                }));
             }
             Err(detail) => {
                 let permits = ResponsePermits { place: None, turn };
