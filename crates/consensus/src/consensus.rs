@@ -381,7 +381,9 @@ where
             .peers
             .as_ref()
             .map_or(0, |peers| peers.admission().refusals().count());
-        Status::of(&self.inner.raft.metrics().borrow_watched(), refused)
+        // Raft waits for this lock, so the members are copied after it is released.
+        let metrics = self.inner.raft.metrics().borrow_watched().clone();
+        Status::of(&metrics, refused)
     }
 
     /// The leader as this node knows it, itself included. One that is no member here yet is none: it cannot be asked. A node that missed an

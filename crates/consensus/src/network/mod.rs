@@ -3,7 +3,7 @@
 //! * `client`: what openraft calls, over `connections`: one each for the log, for heartbeats and for snapshots, so that a
 //!   heartbeat never queues behind bulk data.
 //! * `server`: what peers call, over the connections of `incoming`, each an [`Accepted`] one; `admission` decides who may say what.
-//! * `pacing`: learners take turns to receive appends.
+//! * `pacing`: learners take `turns` to receive appends.
 //! * `compression`: entries are compressed once for all provinces.
 //! * `barriers`: read barriers, which every member may ask for.
 //! * `forwards`: clients' calls that a node sends on to the leader.
@@ -47,6 +47,7 @@ mod span;
 pub(crate) mod taken_out;
 pub(crate) mod tls;
 mod trust;
+mod turns;
 mod vouching;
 
 pub use accepted::Accepted;

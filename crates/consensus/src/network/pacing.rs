@@ -7,7 +7,7 @@
 use std::{
     collections::BTreeMap,
     fmt,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak},
     task::{Poll, Waker, ready},
     time::Duration,
 };
@@ -15,19 +15,21 @@ use std::{
 use banyan_domain::Position;
 use futures::{Stream, StreamExt as _, stream};
 use openraft::{
-    Raft, async_runtime::watch::WatchReceiver as _, base::BoxStream, raft::AppendEntriesRequest,
-    storage::RaftStateMachine,
+    EntryPayload, Raft, async_runtime::watch::WatchReceiver as _, base::BoxStream,
+    raft::AppendEntriesRequest, storage::RaftStateMachine,
 };
 use openraft_rt::{AsyncRuntime, Instant as _};
 
 use crate::{
+    network::turns::{Turn, Turns},
     reads::barrier::{BarrierError, Urgency},
     settings::Timing,
     types::{TypeConfig, is_province},
 };
 
-/// The interval between two turns. With `n` learners, each waits at most `n` times this.
-const TURN: Duration = Duration::from_millis(1);
+/// A new leader's first contact with a province opens four TLS connections, and counts as an append
+/// of at least this size.
+const FIRST_CONTACT_BYTES: usize = 128 << 10;
 
 /// A leader's schedule of appends to learners. Clones share it.
 #[derive(Clone, Default)]
@@ -46,12 +48,14 @@ struct Observed {
     now: Duration,
     /// The leader's commit index.
     committed: u64,
+    /// Whether the member has responded in this term.
+    responded: bool,
     responded_recently: bool,
 }
 
 #[derive(Default)]
 struct Schedule {
-    next_turn: Duration,
+    turns: Turns,
     learners: BTreeMap<u64, Learner>,
 }
 
@@ -60,6 +64,8 @@ struct Learner {
     /// A reader at the learner is waiting for this index.
     wanted: u64,
     stream: Option<Waker>,
+    /// Alive while a stream has yet to send its first request.
+    opening: Weak<()>,
 }
 
 impl fmt::Debug for Pacer {
@@ -87,16 +93,22 @@ impl Pacer {
             Some(Observed {
                 now: start.elapsed(),
                 committed: metrics.local_committed.map_or(0, |id| id.index),
+                responded: acked.is_some(),
                 responded_recently: acked.as_ref().is_some_and(|at| at.elapsed() < recent),
             })
         }));
     }
 
     /// Whether a heartbeat to `node` can be omitted. openraft broadcasts one for every read
-    /// barrier, and a learner has no election timer to reset.
+    /// barrier, and a learner has no election timer to reset. A new leader contacts a learner only
+    /// on its turn, because connecting to all at once could cost it the lease.
     #[must_use]
     pub fn skips_heartbeat(&self, node: u64) -> bool {
-        self.observe(node).is_some_and(|it| it.responded_recently)
+        let opening = |it: &Learner| it.opening.strong_count() > 0;
+        self.observe(node).is_some_and(|it| {
+            it.responded_recently
+                || (!it.responded && self.schedule().learners.get(&node).is_some_and(opening))
+        })
     }
 
     /// Awaits a read barrier for `node`. If a reader is waiting there, the entries that it needs
@@ -137,36 +149,58 @@ impl Pacer {
         }
     }
 
-    /// Paces one stream of requests to `node`. The first request is not delayed, nor is any while
-    /// the member is catching up.
+    /// Paces one stream of requests to `node`.
     pub fn pace<R: AsyncRuntime>(
         &self,
         node: u64,
         mut requests: impl Stream<Item = AppendEntriesRequest<TypeConfig<R>>> + Send + Unpin + 'static,
     ) -> BoxStream<'static, AppendEntriesRequest<TypeConfig<R>>> {
         let pacer = self.clone();
-        // The commit index of the last request, if the member was sent the log up to there.
-        let mut delivered = None;
+        let mut opening = self.observe(node).filter(|it| !it.responded).map(|_| {
+            let opening = Arc::new(());
+            self.schedule().learners.entry(node).or_default().opening = Arc::downgrade(&opening);
+            opening
+        });
+        // The index up to which the member was sent both the entries and their commit.
+        let mut delivered = 0;
         // A flush leaves the reservation in place, so a stream never holds two.
-        let mut turn = None;
+        let mut reserved: Option<(Turn, _)> = None;
         Box::pin(stream::poll_fn(move |context| {
-            if let Some(delivered) = delivered
-                && let Some(observed) = pacer.observe(node)
-                && pacer.wanted(node, context.waker()) <= delivered
+            let Some(Observed { now, .. }) = pacer.observe(node) else {
+                reserved = None;
+                return requests.poll_next_unpin(context);
+            };
+            let timer = |turn: &Turn| {
+                let wait = turn.due.saturating_sub(now);
+                (!wait.is_zero()).then(|| Box::pin(R::sleep(wait)))
+            };
+            if pacer.wanted(node, context.waker()) <= delivered
+                || pacer.schedule().turns.is_congested(now)
             {
-                if turn.is_none() {
-                    let wait = pacer.reserve(observed.now);
-                    turn = (!wait.is_zero()).then(|| Box::pin(R::sleep(wait)));
-                }
-                if let Some(sleep) = &mut turn {
-                    ready!(sleep.as_mut().poll(context));
+                let (turn, sleep) = reserved.get_or_insert_with(|| {
+                    let turn = pacer.schedule().turns.reserve(now);
+                    let sleep = timer(&turn);
+                    (turn, sleep)
+                });
+                while let Some(running) = sleep {
+                    ready!(running.as_mut().poll(context));
+                    let taken = pacer.schedule().turns.take(turn, now);
+                    *sleep = if taken { None } else { timer(turn) };
                 }
                 // With nothing to send, the turn is lost. Otherwise the next write would release
                 // all idle streams at once.
-                turn = None;
+                reserved = None;
+            } else if let Some((turn, _)) = &mut reserved {
+                turn.awaited = false;
             }
             let request = ready!(requests.poll_next_unpin(context));
-            delivered = request.as_ref().and_then(delivers::<R>);
+            if let Some(request) = &request {
+                delivered = delivers::<R>(request);
+                let least = opening.take().map_or(0, |_| FIRST_CONTACT_BYTES);
+                if let bytes @ 1.. = payload_bytes::<R>(request).max(least) {
+                    pacer.schedule().turns.append_bytes = bytes;
+                }
+            }
             Poll::Ready(request)
         }))
     }
@@ -181,17 +215,9 @@ impl Pacer {
         let mut schedule = self.schedule();
         let learner = schedule.learners.entry(node).or_default();
         learner.stream = Some(stream.clone());
-        learner.wanted
-    }
-
-    /// Takes the next free turn and returns the time until it.
-    fn reserve(&self, now: Duration) -> Duration {
-        let mut schedule = self.schedule();
-        // The cap discards the turns of streams that ended while they waited.
-        let round = TURN * u32::try_from(schedule.learners.len()).unwrap_or(u32::MAX);
-        let wait = schedule.next_turn.saturating_sub(now).min(round);
-        schedule.next_turn = now + wait + TURN;
-        wait
+        let wanted = learner.wanted;
+        schedule.turns.provinces = u32::try_from(schedule.learners.len()).unwrap_or(u32::MAX);
+        wanted
     }
 
     fn schedule(&self) -> MutexGuard<'_, Schedule> {
@@ -200,11 +226,20 @@ impl Pacer {
     }
 }
 
-/// The request's commit index, unless its entries end before that.
-fn delivers<R: AsyncRuntime>(request: &AppendEntriesRequest<TypeConfig<R>>) -> Option<u64> {
+/// The request's commit index, or the end of its entries if that is lower.
+fn delivers<R: AsyncRuntime>(request: &AppendEntriesRequest<TypeConfig<R>>) -> u64 {
     let last = request.entries.last().map(|entry| entry.log_id);
-    let committed = request.leader_commit?.index;
-    (last.or(request.prev_log_id)?.index >= committed).then_some(committed)
+    let [last, committed] =
+        [last.or(request.prev_log_id), request.leader_commit].map(|id| id.map_or(0, |id| id.index));
+    last.min(committed)
+}
+
+fn payload_bytes<R: AsyncRuntime>(request: &AppendEntriesRequest<TypeConfig<R>>) -> usize {
+    let sizes = request.entries.iter().map(|entry| match &entry.payload {
+        EntryPayload::Normal(payload) => payload.bytes().len(),
+        EntryPayload::Blank | EntryPayload::Membership(_) => 0,
+    });
+    sizes.sum()
 }
 
 #[cfg(test)]
@@ -219,19 +254,20 @@ mod tests {
 
     const VOTER: u64 = 1;
     const LEARNER: u64 = 2;
+    const NEW: u64 = 9;
     const COMMITTED: u64 = 7;
 
-    /// A pacer whose next turn is taken. Timers fire only while a test awaits.
+    /// A pacer whose first turn is free. Timers fire only while a test awaits.
     fn pacer() -> Pacer {
         let pacer = Pacer::default();
-        let observed = Observed {
+        let observed = |node| Observed {
             now: Duration::ZERO,
             committed: COMMITTED,
-            responded_recently: true,
+            responded: node != NEW,
+            responded_recently: node != NEW,
         };
-        let observe = move |node| (node != VOTER).then_some(observed);
+        let observe = move |node| (node != VOTER).then(|| observed(node));
         assert!(pacer.0.observe.set(Box::new(observe)).is_ok());
-        assert_eq!(pacer.reserve(Duration::ZERO), Duration::ZERO);
         pacer
     }
 
@@ -261,16 +297,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn catching_up_is_not_paced() {
-        let mut learner = paced(&pacer(), LEARNER, &[(1, 9), (5, 9), (9, 9), (10, 9)]);
-        assert_eq!(sent_at_once(&mut learner), 3);
+    async fn catching_up_takes_turns_unless_a_reader_waits() {
+        let pacer = pacer();
+        let mut learner = paced(&pacer, LEARNER, &[(1, 9), (5, 9), (9, 9), (10, 9)]);
+        assert_eq!(sent_at_once(&mut learner), 1);
+        pacer.flush(LEARNER);
+        assert_eq!(sent_at_once(&mut learner), 2);
     }
 
     #[tokio::test]
     async fn a_flush_delivers_the_commit_index_to_one_learner() {
         let (pacer, indexes) = (pacer(), &[(1, 1), (7, 6), (7, COMMITTED), (8, 8)]);
         let mut learners = [LEARNER, LEARNER + 1].map(|node| paced(&pacer, node, indexes));
-        assert_eq!(learners.each_mut().map(sent_at_once), [1, 1]);
+        assert_eq!(learners.each_mut().map(sent_at_once), [1, 0]);
         pacer.flush(LEARNER);
         assert_eq!(learners.each_mut().map(sent_at_once), [2, 0]);
     }
@@ -290,11 +329,27 @@ mod tests {
         }
     }
 
-    #[test]
-    fn turns_are_evenly_spaced_and_at_most_one_round_away() {
+    #[tokio::test]
+    async fn a_new_leader_sends_no_heartbeat_before_the_first_append() {
         let pacer = pacer();
-        (LEARNER..LEARNER + 3).for_each(|node| pacer.flush(node));
-        let waits = [0, 0, 0, 0, 9].map(|now| pacer.reserve(TURN * now));
-        assert_eq!(waits, [1, 2, 3, 3, 0].map(|turns| TURN * turns));
+        assert!(!pacer.skips_heartbeat(NEW), "no append is waiting");
+        let mut learner = paced(&pacer, NEW, &[(1, 1)]);
+        assert!(pacer.skips_heartbeat(NEW));
+        assert_eq!(sent_at_once(&mut learner), 1);
+        assert!(!pacer.skips_heartbeat(NEW));
+    }
+
+    #[tokio::test]
+    async fn a_congested_leader_sends_nothing_out_of_turn() {
+        let pacer = pacer();
+        let mut turns = Turns::default();
+        (turns.provinces, turns.append_bytes) = (63, 1 << 20);
+        let mut turn = turns.reserve(Duration::ZERO);
+        turns.take(&mut turn, Duration::from_millis(10));
+        pacer.schedule().turns = turns;
+        let mut learner = paced(&pacer, LEARNER, &[(7, COMMITTED)]);
+        pacer.flush(LEARNER);
+        assert_eq!(sent_at_once(&mut learner), 0);
+        assert!(learner.next().await.is_some());
     }
 }
