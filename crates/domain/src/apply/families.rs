@@ -9,6 +9,8 @@ mod household;
 mod kinship;
 mod relatives;
 
+use std::collections::BTreeMap;
+
 use super::change::{Change, Staged};
 use super::kin;
 use super::reciprocal_links::differs;
@@ -31,6 +33,8 @@ struct Family<'a, V> {
     given: usize,
     /// Records to compare again with those that they name.
     pending: Vec<At>,
+    /// The heads under each term read so far. Linking changes no form's household or address.
+    heads: BTreeMap<Term, Vec<household::Head>>,
 }
 
 /// Adds the effects of a command on the families of the records that it changes.
@@ -44,6 +48,7 @@ pub(super) fn follow<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result
         change,
         given,
         pending: Vec::new(),
+        heads: BTreeMap::new(),
     };
     for at in 0..given {
         let Staged { before, after, .. } = &family.change.records[at];
@@ -77,6 +82,7 @@ pub(super) fn migrate<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<C
         change: &mut change,
         given: 0,
         pending: Vec::new(),
+        heads: BTreeMap::new(),
     };
     let at = family.stage(person)?;
     family.introduce(at)?;

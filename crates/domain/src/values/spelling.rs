@@ -69,6 +69,7 @@ pub fn fold(text: &str) -> String {
     for sign in text.chars().filter(|sign| *sign != ' ') {
         match FOLDED.get(sign as usize) {
             Some(Some(plain)) => folded.push(*plain),
+            _ if sign.is_ascii() => {}
             _ => return fold_by_decomposing(text),
         }
     }
@@ -92,8 +93,9 @@ fn fold_by_decomposing(text: &str) -> String {
 
 /// What all spellings of a name have in common.
 pub(crate) fn common(key: &str) -> String {
-    let is_older_habit = |(first, second)| {
-        matches!(second, 'a' | 'e' | 'y')
+    let is_older_habit = |(first, second): (char, char)| {
+        !first.is_ascii()
+            && matches!(second, 'a' | 'e' | 'y')
             && TONES.iter().any(|[older, _]| *older == [first, second])
     };
     if !key.contains(APOSTROPHES[1]) && !key.chars().zip(key.chars().skip(1)).any(is_older_habit) {

@@ -11,6 +11,7 @@ mod concerned;
 mod drafts;
 mod fixtures;
 mod grouping;
+mod hamlets;
 mod households;
 mod keys;
 mod links;

@@ -24,19 +24,16 @@ pub(super) fn claims_headship(person: &PersonVersion) -> bool {
         .any(|it| it.relation() == Relation::Head)
 }
 
-/// Whether two forms of one ward give the same household number. Lists often count households
-/// from 1 in each hamlet, so a short number does not identify one at another address.
-fn is_same_number(one: &PersonData, other: &PersonData) -> bool {
-    let number = one.household.as_ref().and_then(Household::number);
-    let is_short = number.is_some_and(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000));
-    let details = [one, other].map(|it| {
-        it.permanent_residence
-            .detail
-            .as_ref()
-            .map(|it| fold(it.as_str()))
-    });
-    let is_elsewhere = matches!(details, [Some(one), Some(other)] if one != other);
-    Term::of_heads(one) == Term::of_heads(other) && !(is_short && is_elsewhere)
+/// A record whose form claims to head the household with some ward and number.
+pub(super) struct Head {
+    at: At,
+    /// The folded address, if the number is short. Lists often count households from 1 in each
+    /// hamlet, so such a number does not identify one at another address.
+    only_at: Option<String>,
+}
+
+fn folded_address(data: &PersonData) -> Option<String> {
+    Some(fold(data.permanent_residence.detail.as_ref()?.as_str()))
 }
 
 impl<V: View> Family<'_, V> {
@@ -96,19 +93,36 @@ impl<V: View> Family<'_, V> {
         let Some(term) = Term::of_heads(&self.after(at).data) else {
             return Ok(Vec::new());
         };
+        if !self.heads.contains_key(&term) {
+            let heads = self.read_heads(term)?;
+            self.heads.insert(term, heads);
+        }
+        let address = folded_address(&self.after(at).data);
+        let heads = self.heads.get(&term).into_iter().flatten();
+        Ok(heads
+            .filter(|it| it.only_at.is_none() || address.is_none() || it.only_at == address)
+            .map(|it| it.at)
+            .filter(|other| *other != at && !self.after(*other).is_closed())
+            .collect())
+    }
+
+    fn read_heads(&mut self, term: Term) -> Result<Vec<Head>, ViewFault> {
         // The index does not have this command's records yet.
         let mut heads = Vec::from_iter(0..self.given);
         for person in self.work.by_term(&term, NAMED_BY_MAX)? {
             heads.push(self.stage(person)?);
         }
-        heads.retain(|other| {
-            let head = self.after(*other);
-            *other != at
-                && claims_headship(head)
-                && !head.is_closed()
-                && is_same_number(&head.data, &self.after(at).data)
+        heads.retain(|at| {
+            claims_headship(self.after(*at)) && Term::of_heads(&self.after(*at).data) == Some(term)
         });
-        Ok(heads)
+        let head = |at| {
+            let data = &self.after(at).data;
+            let number = data.household.as_ref().and_then(Household::number);
+            let short = number.filter(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000));
+            let only_at = short.and_then(|_| folded_address(data));
+            Head { at, only_at }
+        };
+        Ok(heads.into_iter().map(head).collect())
     }
 
     fn has_rival(&mut self, at: At) -> Result<bool, ViewFault> {
