@@ -8,10 +8,11 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use banyan_client::{Client, Options};
+use banyan_topology::{Node, Topology};
 use banyan_wire::v1;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::MissedTickBehavior;
+use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::cluster::access;
 use crate::cluster::{ClusterError, LocalCluster};
@@ -21,6 +22,9 @@ use crate::reports::timeline::Span;
 
 /// Between two reads of one level at one node.
 const EVERY: Duration = Duration::from_millis(50);
+/// More learners than this share the same total rate, so that probing does not overload a large
+/// cluster.
+const LEARNERS_AT_FULL_RATE: usize = 4;
 /// Between two looks at who leads.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Time for one read or look.
@@ -91,7 +95,7 @@ impl Probes {
             ..access::call_options()
         };
         let mut readers = JoinSet::new();
-        for node in cluster.topology().nodes() {
+        for (node, first, every) in schedule(cluster.topology()) {
             let client = cluster.client_with(&cluster.centre_name(), &[node], once.clone())?;
             for level in [Level::Local, Level::Linearizable] {
                 let asking = Asking {
@@ -101,7 +105,7 @@ impl Probes {
                     pin: someone.clone(),
                     history: history.clone(),
                 };
-                readers.spawn(asking.run(stopped.clone()));
+                readers.spawn(asking.run(first, every, stopped.clone()));
             }
         }
         let nodes = cluster.topology().nodes();
@@ -115,7 +119,15 @@ impl Probes {
             .map(|node| (node.id().get(), node.name().to_owned()))
             .collect();
         let mut watchers = JoinSet::new();
-        watchers.spawn(watch_leader(operator, names, history.clone(), stopped));
+        let voters = cluster.topology().voters();
+        let voters = voters.map(|node| node.name().to_owned()).collect();
+        watchers.spawn(watch_leader(
+            operator,
+            voters,
+            names,
+            history.clone(),
+            stopped,
+        ));
         Ok(Probes {
             stop,
             readers,
@@ -141,6 +153,14 @@ impl Probes {
     }
 }
 
+/// Each node with the delay of its first probe and the interval between its probes.
+fn schedule(topology: &Topology) -> impl Iterator<Item = (&Node, Duration, Duration)> {
+    let turns = topology.learners().count().div_ceil(LEARNERS_AT_FULL_RATE) as u32;
+    let voters = topology.voters().map(|node| (node, Duration::ZERO, EVERY));
+    let learners = topology.learners().zip((0..turns).cycle());
+    voters.chain(learners.map(move |(node, turn)| (node, EVERY * turn, EVERY * turns)))
+}
+
 struct Asking {
     client: Client,
     node: String,
@@ -150,8 +170,13 @@ struct Asking {
 }
 
 impl Asking {
-    async fn run(self, mut stopped: watch::Receiver<bool>) -> Vec<Probe> {
-        let mut ticks = tokio::time::interval(EVERY);
+    async fn run(
+        self,
+        first: Duration,
+        every: Duration,
+        mut stopped: watch::Receiver<bool>,
+    ) -> Vec<Probe> {
+        let mut ticks = tokio::time::interval_at(Instant::now() + first, every);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut under_way = JoinSet::new();
         let mut probes = Vec::new();
@@ -209,11 +234,11 @@ impl Asking {
 
 async fn watch_leader(
     operator: Client,
+    voters: Vec<String>,
     names: BTreeMap<u64, String>,
     history: History,
     mut stopped: watch::Receiver<bool>,
 ) -> Vec<Look> {
-    let all: Vec<String> = names.values().cloned().collect();
     let mut ticks = tokio::time::interval(LOOK_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut looks = Vec::new();
@@ -222,7 +247,7 @@ async fn watch_leader(
             _ = stopped.wait_for(|stopped| *stopped) => return looks,
             _ = ticks.tick() => {}
         }
-        let told = access::status_of_all(&operator, &all).await;
+        let told = access::status_of_all(&operator, &voters).await;
         let newest = told
             .values()
             .filter_map(|status| status.as_ref().ok())
@@ -333,6 +358,19 @@ mod tests {
                 found: true,
                 staleness: Some(ms(staleness)),
             }),
+        }
+    }
+
+    #[test]
+    fn every_node_is_probed_at_a_bounded_total_rate() {
+        for (text, nodes, per_second) in [
+            (include_str!("../../../../cluster/local.toml"), 7, 140.0),
+            (include_str!("../../../../cluster/national.toml"), 68, 179.0),
+        ] {
+            let topology = Topology::parse(text).unwrap().topology;
+            let rates = schedule(&topology).map(|(_, _, every)| every.as_secs_f64().recip());
+            assert_eq!(rates.sum::<f64>().round(), per_second);
+            assert_eq!(schedule(&topology).count(), nodes);
         }
     }
 
