@@ -16,8 +16,8 @@ use serde_json::{Map, Value};
 
 use crate::folder;
 use crate::load::{self, Failure, Target};
+use crate::peers::say;
 use crate::persons::Persons;
-use crate::process;
 use crate::results::write_json;
 use crate::scale::beginning;
 use crate::systems::banyan::{BATCH, VOTERS, submit_all};
@@ -103,10 +103,6 @@ fn allotment(person_id: u64) -> v1::Command {
 /// # Errors
 /// That the cluster cannot be started, or that somebody gets no number.
 pub(crate) async fn run(arguments: &Campaign) -> anyhow::Result<()> {
-    process::until_told_to_end(Box::pin(measure(arguments))).await
-}
-
-async fn measure(arguments: &Campaign) -> anyhow::Result<()> {
     let Campaign {
         persons: count,
         waiting,
@@ -142,7 +138,7 @@ async fn measure(arguments: &Campaign) -> anyhow::Result<()> {
     }
     let per_second = ((batches * BATCH as u64) as f64 / seconds).round();
     add(&arguments.report, "pin_campaign_per_s", per_second)?;
-    print(&format!(
+    say(&format!(
         "{per_second} numbers a second, where {count} were given out before"
     ));
     Ok(())
@@ -160,9 +156,4 @@ fn add(report: &Path, name: &str, figure: f64) -> anyhow::Result<()> {
         std::fs::create_dir_all(folder)?;
     }
     write_json(report, &figures)
-}
-
-#[expect(clippy::print_stdout, reason = "the result of the command")]
-fn print(text: &str) {
-    println!("{text}");
 }

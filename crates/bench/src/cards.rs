@@ -52,12 +52,8 @@ struct Run {
     worker_peak_bytes: u64,
 }
 
-pub(crate) async fn run(arguments: &Cards) -> Result<()> {
-    process::until_told_to_end(Box::pin(measure(arguments))).await
-}
-
 #[expect(clippy::print_stdout, reason = "the figures are the program's output")]
-async fn measure(arguments: &Cards) -> Result<()> {
+pub(crate) async fn run(arguments: &Cards) -> Result<()> {
     let (out, data) = folder::of_run(&arguments.out, false)?;
     let machine = Machine::look(data.path())?;
     let options = Options {
@@ -144,7 +140,7 @@ async fn enrol(
     Ok(())
 }
 
-/// Runs the worker to its end and returns its highest resident memory, sampled every 50 ms.
+/// Runs the worker to its end and returns its highest resident memory.
 async fn produce(cluster: &LocalCluster, signer: &Path, out: &Path) -> Result<u64> {
     let mut command = Command::new(std::env::current_exe()?.with_file_name("banyan"));
     command.args([
@@ -167,12 +163,9 @@ async fn produce(cluster: &LocalCluster, signer: &Path, out: &Path) -> Result<u6
     let mut worker = tokio::process::Command::from(command)
         .kill_on_drop(true)
         .spawn()?;
-    let (id, mut peak) = (worker.id().unwrap_or_default().try_into()?, 0);
-    loop {
-        peak = process::resident(id).unwrap_or_default().max(peak);
-        if let Ok(status) = tokio::time::timeout(Duration::from_millis(50), worker.wait()).await {
-            ensure!(status?.success(), "the worker failed");
-            return Ok(peak);
-        }
-    }
+    let id = worker.id().unwrap_or_default().try_into()?;
+    let memory = || process::resident_peak(id).unwrap_or_default();
+    let (status, peak) = process::peak(worker.wait(), memory).await;
+    ensure!(status?.success(), "the worker failed");
+    Ok(peak)
 }

@@ -24,6 +24,7 @@ use crate::figures::Figures;
 use crate::folder;
 use crate::load::{self, Window};
 use crate::machine::Machine;
+use crate::peers::say;
 use crate::systems::banyan::READY_WITHIN;
 
 /// Seven nodes at the sites of the demonstration.
@@ -132,7 +133,7 @@ async fn measure(arguments: &Endurance, out: &Path, data: &Path) -> anyhow::Resu
             cpu: cpu.since_last_look()?,
             nodes: nodes.look().await?,
         };
-        print(&line(&row));
+        say(&line(&row));
         windows.push(row);
     }
     let terms = nodes.term().await? - first_term;
@@ -142,7 +143,7 @@ async fn measure(arguments: &Endurance, out: &Path, data: &Path) -> anyhow::Resu
     let report = report(machine, begun, terms, digests.equal(), windows);
     write(&arguments.report, &report)?;
     if !digests.equal() {
-        print(&digests.explain());
+        say(&digests.explain());
     }
     judge(&report)
 }
@@ -219,9 +220,9 @@ impl Row {
 /// All that is wrong, at once.
 fn judge(report: &Report) -> anyhow::Result<()> {
     for drift in &report.drift {
-        print(&drift.to_string());
+        say(&drift.to_string());
     }
-    print(&format!(
+    say(&format!(
         "{:.0} min: {} errors, {} changes of term; on the node with the fewest {} snapshots, {} purges, {} windows with compactions; states equal: {}",
         report.minutes,
         report.errors,
@@ -302,11 +303,6 @@ fn line(row: &Row) -> String {
         100.0 * row.cpu.stolen,
     );
     text
-}
-
-#[expect(clippy::print_stdout, reason = "the result of the command")]
-fn print(text: &str) {
-    println!("{text}");
 }
 
 #[cfg(test)]

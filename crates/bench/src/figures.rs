@@ -27,7 +27,6 @@ pub(crate) struct Figures {
     pub(crate) p50_us: u64,
     pub(crate) p90_us: u64,
     pub(crate) p99_us: u64,
-    pub(crate) p999_us: u64,
     pub(crate) max_us: u64,
     /// Calls without the answer that was wanted.
     pub(crate) errors: u64,
@@ -167,7 +166,6 @@ impl Recorder {
         figures.p50_us = latencies.value_at_quantile(0.50);
         figures.p90_us = latencies.value_at_quantile(0.90);
         figures.p99_us = latencies.value_at_quantile(0.99);
-        figures.p999_us = latencies.value_at_quantile(0.999);
         figures.max_us = latencies.max();
         figures.refusals = (!refusals.is_empty()).then(|| Refusals {
             count: refusals.len(),

@@ -36,7 +36,7 @@ mod webhooks;
 
 use clap::{Parser, Subcommand};
 
-/// As the command line has it, whose imports are measured here.
+/// The same allocator as the command-line client.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
@@ -85,30 +85,20 @@ fn main() -> anyhow::Result<()> {
     }
     let runtime = tokio::runtime::Runtime::new()?;
     // On the main thread, as the processes that are started need it: they end with the thread that started them.
-    runtime.block_on(async {
+    runtime.block_on(process::until_told_to_end(async {
         match line.command {
-            Command::Search(arguments) => {
-                process::until_told_to_end(Box::pin(search::run(&arguments))).await
-            }
-            Command::Webhooks(arguments) => {
-                process::until_told_to_end(Box::pin(webhooks::run(&arguments))).await
-            }
-            Command::Access(arguments) => {
-                process::until_told_to_end(Box::pin(access::run(&arguments))).await
-            }
-            Command::Peers(arguments) => peers::run(&arguments).await,
-            Command::Endurance(arguments) => endurance::run(&arguments).await,
-            Command::Nation(arguments) => {
-                process::until_told_to_end(Box::pin(nation::run(&arguments))).await
-            }
-            Command::Scale(arguments) => {
-                process::until_told_to_end(Box::pin(scale::run(&arguments))).await
-            }
-            Command::Campaign(arguments) => campaign::run(&arguments).await,
-            Command::Cards(arguments) => cards::run(&arguments).await,
-            Command::Outbox(arguments) => outbox::run(&arguments).await,
+            Command::Search(arguments) => Box::pin(search::run(&arguments)).await,
+            Command::Webhooks(arguments) => Box::pin(webhooks::run(&arguments)).await,
+            Command::Access(arguments) => Box::pin(access::run(&arguments)).await,
+            Command::Peers(arguments) => Box::pin(peers::run(&arguments)).await,
+            Command::Endurance(arguments) => Box::pin(endurance::run(&arguments)).await,
+            Command::Nation(arguments) => Box::pin(nation::run(&arguments)).await,
+            Command::Scale(arguments) => Box::pin(scale::run(&arguments)).await,
+            Command::Campaign(arguments) => Box::pin(campaign::run(&arguments)).await,
+            Command::Cards(arguments) => Box::pin(cards::run(&arguments)).await,
+            Command::Outbox(arguments) => Box::pin(outbox::run(&arguments)).await,
             Command::Capacity(arguments) => capacity::run(&arguments),
             Command::Report(arguments) => report::run(&arguments),
         }
-    })
+    }))
 }

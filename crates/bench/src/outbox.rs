@@ -18,9 +18,9 @@ use clap::Args;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::{Value, json};
 
+use crate::folder;
 use crate::machine::Machine;
 use crate::results::write_json;
-use crate::{folder, process};
 
 const SITE: &str = "nghe-an";
 const PROVINCE: &str = "40";
@@ -42,12 +42,8 @@ pub(crate) struct Outbox {
     out: PathBuf,
 }
 
-pub(crate) async fn run(arguments: &Outbox) -> Result<()> {
-    process::until_told_to_end(Box::pin(measure(arguments))).await
-}
-
 #[expect(clippy::print_stdout, reason = "the figures are the program's output")]
-async fn measure(arguments: &Outbox) -> Result<()> {
+pub(crate) async fn run(arguments: &Outbox) -> Result<()> {
     let (out, data) = folder::of_run(&arguments.out, false)?;
     let machine = Machine::look(data.path())?;
     let births = (0..arguments.items).map(|index| {

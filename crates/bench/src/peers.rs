@@ -26,7 +26,6 @@ use crate::folder::{self, Data};
 use crate::machine::{self, Machine};
 use crate::persons::Persons;
 use crate::plan::{Phase, Plan, Selection};
-use crate::process;
 use crate::results::{Results, Run};
 use crate::rows::{Row, System};
 use crate::systems::banyan::NodeOverrides;
@@ -68,10 +67,6 @@ pub(crate) struct Bench {
 /// # Errors
 /// Fails if a phase fails. The other phases still run, and their results are written.
 pub(crate) async fn run(arguments: &Peers) -> anyhow::Result<()> {
-    process::until_told_to_end(Box::pin(measure(arguments))).await
-}
-
-async fn measure(arguments: &Peers) -> anyhow::Result<()> {
     let started = Instant::now();
     let plans = arguments.selection.plans();
     ensure!(

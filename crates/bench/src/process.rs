@@ -199,15 +199,12 @@ fn memory(process: i32, file: &str, field: &'static str) -> anyhow::Result<u64> 
     Ok(kib.context(field)?.parse::<u64>()? << 10)
 }
 
-/// Runs `work` and returns the largest sample taken meanwhile. Sampling takes at most about 1% of
-/// the time.
+/// Runs `work` and returns the largest sample taken meanwhile. Long work is sampled less often.
 pub(crate) async fn peak<T>(work: impl Future<Output = T>, sample: impl Fn() -> u64) -> (T, u64) {
-    let (mut work, mut most) = (std::pin::pin!(work), 0);
+    let (mut work, mut most, started) = (std::pin::pin!(work), 0, Instant::now());
     loop {
-        let started = Instant::now();
         most = most.max(sample());
-        let pause =
-            (started.elapsed() * 100).clamp(Duration::from_millis(50), Duration::from_secs(2));
+        let pause = Duration::from_millis(100) + started.elapsed() / 500;
         if let Ok(result) = tokio::time::timeout(pause, &mut work).await {
             return (result, most);
         }

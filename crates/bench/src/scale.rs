@@ -297,5 +297,6 @@ fn checked(figures: Figures) -> Result<Figures> {
         "{} calls failed: {reason}",
         figures.errors
     );
+    ensure!(figures.calls > 0, "no call was timed");
     Ok(figures)
 }

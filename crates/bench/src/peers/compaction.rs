@@ -53,12 +53,6 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
     import(bench.plan.persons.unwrap_or(default) / BATCH as u64).await?;
     let mut threads = Threads::named(&mut banyan, "rocksdb:low")?;
     let mut flushers = Threads::named(&mut banyan, "rocksdb:high")?;
-    bench.setting(
-        "compaction",
-        format!(
-            "{PER_SECOND} registrations a second while at least one voter compacts; 4 MiB memtables"
-        ),
-    );
     let mut alternation = 1;
     for _ in 0..bench.plan.alternations + SPARE_ATTEMPTS {
         threads.until_idle(POLL).await?;

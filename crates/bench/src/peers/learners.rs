@@ -26,11 +26,6 @@ const READ_INTERVAL: Duration = Duration::from_millis(20);
 /// Measures with and without learners in turn.
 pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
     say("starting Banyan without learners, and with 63 simulated ones");
-    bench.setting(
-        "learners",
-        "63 simulated learners in one thread of the bench: each acknowledges every append and asks for barriers as a real one does, over mutual \
-         TLS; it stores nothing. They share the machine's cores with the voters and the load",
-    );
     // One cluster runs at a time: even idle learners would slow the control.
     for (row, system, alternation) in bench.plan.runs() {
         let folder = bench.folder.join(format!("learners-{alternation}"));

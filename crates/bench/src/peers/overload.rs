@@ -41,14 +41,6 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
     for state in banyan.cluster.status().await? {
         cores::keep_on(state.pid.context("a node has no process")?, 0..count - 1)?;
     }
-    bench.setting(
-        "overload",
-        format!(
-            "{CONNECTIONS} connections to the leader; capacity with {OUTSTANDING} concurrent calls, \
-             then {OVERLOAD} times that rate in an open loop without retries; the generator has \
-             one core and the three voters share the rest"
-        ),
-    );
     let own = i32::try_from(std::process::id())?;
     cores::keep_on(own, count - 1..count)?;
     let result = alternate(bench, &mut banyan).await;

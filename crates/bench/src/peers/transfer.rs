@@ -33,13 +33,6 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
     let mut banyan = beginning::with(&folder, count, provinces, forms).await?;
     let source = Source::after(Arc::clone(&bench.persons), count);
     let target = banyan::registrations(banyan.streams(1)?, source);
-    bench.setting(
-        "transfer",
-        format!(
-            "{PER_SECOND} registrations a second, from the first byte of a snapshot of {count} \
-             persons until the province has caught up; it shares the voters' disk and cores"
-        ),
-    );
     for (alternation, number) in (1..).zip(0..provinces) {
         // Leftover writeback would inflate the control.
         nix::unistd::sync();
