@@ -82,7 +82,9 @@ pub(crate) struct Pacer {
 }
 
 impl Pacer {
-    fn should_pause(&mut self, now: Instant) -> bool {
+    /// None at full speed. Within a slice the pause is zero, which offers the core to a waiting
+    /// thread: a write wakes many threads in turn, and each would wait for the rest of a slice.
+    fn pause(&mut self, now: Instant) -> Option<Duration> {
         let (since, before) = self.window;
         if now - since >= WINDOW {
             let commands = self.load.commands.load(Relaxed);
@@ -90,16 +92,23 @@ impl Pacer {
             self.quiet = rate <= self.load.quiet_rate;
             self.window = (now, commands);
         }
-        self.quiet && now - self.resumed >= SLICE && self.load.allowed.load(Relaxed)
+        let pause = PAUSE * u32::from(now - self.resumed >= SLICE);
+        (self.quiet && self.load.allowed.load(Relaxed)).then_some(pause)
     }
 }
 
 impl CompactionFilter for Pacer {
     fn filter(&mut self, _level: u32, _key: &[u8], _value: &[u8]) -> Decision {
         self.keys += 1;
-        if self.keys.is_multiple_of(KEYS_PER_CLOCK_READ) && self.should_pause(Instant::now()) {
-            std::thread::sleep(PAUSE);
-            self.resumed = Instant::now();
+        if self.keys.is_multiple_of(KEYS_PER_CLOCK_READ) {
+            match self.pause(Instant::now()) {
+                None => {}
+                Some(Duration::ZERO) => std::thread::yield_now(),
+                Some(pause) => {
+                    std::thread::sleep(pause);
+                    self.resumed = Instant::now();
+                }
+            }
         }
         Decision::Keep
     }
@@ -117,10 +126,10 @@ mod tests {
     fn a_compaction_pauses_after_its_slice_if_allowed() {
         let (pacing, start) = (Pacing::new(1_000), Instant::now());
         let mut pacer = pacing.start(start);
-        assert!(!pacer.should_pause(start + SLICE));
+        assert_eq!(pacer.pause(start + SLICE), None);
         pacing.allow(true);
-        assert!(!pacer.should_pause(start + SLICE / 2));
-        assert!(pacer.should_pause(start + SLICE));
+        assert_eq!(pacer.pause(start + SLICE / 2), Some(Duration::ZERO));
+        assert_eq!(pacer.pause(start + SLICE), Some(PAUSE));
     }
 
     #[test]
@@ -130,7 +139,7 @@ mod tests {
         let mut pacer = pacing.start(start);
         for (window, (commands, pauses)) in (1..).zip([(99, true), (101, false), (0, true)]) {
             pacing.count(commands);
-            assert_eq!(pacer.should_pause(start + WINDOW * window), pauses);
+            assert_eq!(pacer.pause(start + WINDOW * window).is_some(), pauses);
         }
     }
 }
