@@ -123,6 +123,14 @@ impl DigestBoard {
 pub(super) fn run(core: &Core, jobs: &Receiver<DigestJob>) {
     let _ = rustix::process::nice(NICE);
     while let Ok(DigestJob { index, reader }) = jobs.recv() {
+        // A restore replays old marks, whose digests nobody asks for.
+        if core.options.loading {
+            core.digests.put(
+                index,
+                DigestState::Unknown("the node is offline".to_owned()),
+            );
+            continue;
+        }
         let proceed = |_| match core.closing.load(Ordering::Relaxed) {
             true => Err(stopped()),
             false => Ok(()),

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use banyan_domain::{Position, ViewFault};
 use banyan_storage::{
-    CheckpointFile, CheckpointManifest, EntryKind, InstallError, ManifestDigest, OpenError,
-    StateEntry, Stores, VerifyError,
+    CheckpointFile, CheckpointManifest, EntryKind, InstallError, ManifestDigest, OpenError, Pace,
+    ScrubError, StateEntry, Stores, VerifyError,
 };
 
 use crate::fixture::{open, run, try_open};
@@ -140,7 +140,7 @@ fn a_checkpoint_at_a_digests_mark_is_held_against_the_digest() {
         }),
         ..checkpoint.manifest().clone()
     };
-    let incoming = stores.state.begin_install(wrong).unwrap();
+    let incoming = stores.state.begin_install(wrong.clone()).unwrap();
     for (file, _) in incoming.needs().unwrap() {
         let size = usize::try_from(checkpoint.manifest().files[file].size).unwrap();
         let data = checkpoint.read(file, 0, size).unwrap();
@@ -160,4 +160,26 @@ fn a_checkpoint_at_a_digests_mark_is_held_against_the_digest() {
         stores.state.digest_now().unwrap(),
         donor.state.digest_now().unwrap()
     );
+
+    // A backup relies on the scrub to make the same comparison.
+    let scrub = |stores: &Stores| {
+        let checkpoint = stores.state.newest_checkpoint().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread().build();
+        runtime
+            .unwrap()
+            .block_on(Pace::run(u64::MAX, move |pace| checkpoint.scrub(pace)))
+    };
+    scrub(&donor).unwrap();
+    fs::write(
+        checkpoint.directory().join("banyan-manifest.json"),
+        wrong.encode(),
+    )
+    .unwrap();
+    let closed = donor.closed();
+    drop(donor);
+    assert!(closed.wait(Duration::from_secs(60)));
+    assert!(matches!(
+        scrub(&open(one.path())),
+        Err(ScrubError::Damaged(_))
+    ));
 }
