@@ -71,7 +71,7 @@ pub fn seal(kind: Kind, key: &[u8], plain: &[u8]) -> Vec<u8> {
 
 /// Seals `plain` to the end of a buffer.
 pub fn seal_into(kind: Kind, key: &[u8], plain: &[u8], buffer: &mut Vec<u8>) {
-    let checksum = crc32c::crc32c_append(checksum_of_key(kind, key), plain);
+    let checksum = checksum_of(kind, key, plain);
     buffer.push(VERSION);
     buffer.extend_from_slice(&checksum.to_le_bytes());
     buffer.extend_from_slice(plain);
@@ -95,17 +95,30 @@ pub fn open<'a>(kind: Kind, key: &[u8], sealed: &'a [u8]) -> Result<&'a [u8], Co
             found: version,
         });
     }
-    if crc32c::crc32c_append(checksum_of_key(kind, key), plain) != u32::from_le_bytes(checksum) {
+    if checksum_of(kind, key, plain) != u32::from_le_bytes(checksum) {
         return Err(CodecError::Checksum { kind });
     }
     Ok(plain)
 }
 
-fn checksum_of_key(kind: Kind, key: &[u8]) -> u32 {
-    let mut head = [0_u8; 5];
+/// Most records are short index entries, for which one call on an aligned copy is faster than three.
+fn checksum_of(kind: Kind, key: &[u8], plain: &[u8]) -> u32 {
+    #[repr(align(8))]
+    struct Aligned([u8; 128]);
+
+    let buffer = &mut Aligned([0; 128]).0;
+    let (head, rest) = buffer.split_at_mut(5);
     head[0] = kind as u8;
     head[1..].copy_from_slice(&u32::try_from(key.len()).unwrap_or(u32::MAX).to_le_bytes());
-    crc32c::crc32c_append(crc32c::crc32c(&head), key)
+    let Some(rest) = rest.get_mut(..key.len() + plain.len()) else {
+        return [&*head, key, plain]
+            .into_iter()
+            .fold(0, crc32c::crc32c_append);
+    };
+    rest[..key.len()].copy_from_slice(key);
+    rest[key.len()..].copy_from_slice(plain);
+    let length = head.len() + rest.len();
+    crc32c::crc32c(&buffer[..length])
 }
 
 /// The check that a state value opens.
@@ -135,6 +148,16 @@ mod tests {
         assert!(open(Kind::StateValue, b"kez", &sealed).is_err());
         assert!(open(Kind::LogEntry, b"key", &sealed).is_err());
         assert!(open(Kind::StateValue, b"", &sealed).is_err());
+    }
+
+    #[test]
+    fn short_and_long_records_have_the_same_checksum_rule() {
+        for length in 0..=255 {
+            let record = Vec::from_iter(0..length);
+            let (key, plain) = record.split_at(usize::from(length / 3));
+            let expected = crc32c::crc32c(&[&[3, length / 3, 0, 0, 0], &record[..]].concat());
+            assert_eq!(checksum_of(Kind::StateValue, key, plain), expected);
+        }
     }
 
     #[test]
