@@ -18,25 +18,6 @@ use tonic::{Request, Status, Streaming};
 use crate::channels::Channel;
 use crate::link::ANSWER_BYTES_MAX;
 
-/// The response to a look-up, in the box into which it was decoded.
-pub(crate) enum PersonAnswer {
-    Unary(Box<v1::GetPersonResponse>),
-    Streamed(Box<v1::CallAnswer>),
-}
-
-impl PersonAnswer {
-    #[inline]
-    pub(crate) fn into_response(self) -> v1::GetPersonResponse {
-        match self {
-            Self::Unary(response) => *response,
-            Self::Streamed(call) => match call.answer {
-                Some(v1::call_answer::Answer::GetPerson(response)) => response,
-                _ => unreachable!("the link has checked the method"),
-            },
-        }
-    }
-}
-
 pub(crate) async fn get_person(
     channel: Channel,
     request: Request<v1::GetPersonRequest>,

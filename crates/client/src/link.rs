@@ -70,17 +70,20 @@ impl Link {
         &self,
         request: v1::GetPersonRequest,
         time: Duration,
-    ) -> Result<boxed::PersonAnswer, Status> {
+    ) -> Result<Box<v1::GetPersonResponse>, Status> {
         let Some(stream) = &self.stream else {
-            let call = Box::pin(boxed::get_person(
+            return Box::pin(boxed::get_person(
                 self.channel.clone(),
                 timed(request, time),
-            ));
-            return call.await.map(boxed::PersonAnswer::Unary);
+            ))
+            .await;
         };
-        let answer = stream.call_boxed(Method::GetPerson(request), time).await?;
-        match answer.answer {
-            Some(Answer::GetPerson(_)) => Ok(boxed::PersonAnswer::Streamed(answer)),
+        match stream
+            .call_boxed(Method::GetPerson(request), time)
+            .await?
+            .answer
+        {
+            Some(Answer::GetPerson(answer)) => Ok(Box::new(answer)),
             _ => Err(other_method()),
         }
     }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use banyan_wire::v1;
 use tonic::Status;
 
-use crate::boxed::PersonAnswer;
 use crate::client::{Client, read_error};
 use crate::error::CallError;
 use crate::link::Link;
@@ -30,11 +29,8 @@ impl Client {
         &self,
         request: v1::GetPersonRequest,
     ) -> Result<Read<v1::GetPersonResponse>, CallError> {
-        let Read { answer, stats } = self.get_person_on(None, &request).await?;
-        Ok(Read {
-            answer: answer.into_response(),
-            stats,
-        })
+        let journey = self.read_journey(None)?;
+        self.get_person_on(journey, request).await
     }
 
     /// One person by number, from this endpoint only.
@@ -46,22 +42,24 @@ impl Client {
         endpoint: &str,
         request: v1::GetPersonRequest,
     ) -> Result<Read<v1::GetPersonResponse>, CallError> {
-        let Read { answer, stats } = self.get_person_on(Some(endpoint), &request).await?;
-        Ok(Read {
-            answer: answer.into_response(),
-            stats,
-        })
+        let journey = self.read_journey(Some(endpoint))?;
+        self.get_person_on(journey, request).await
     }
 
     async fn get_person_on(
         &self,
-        endpoint: Option<&str>,
-        request: &v1::GetPersonRequest,
-    ) -> Result<Read<PersonAnswer>, CallError> {
-        read(self.read_journey(endpoint)?, |link, time| async move {
-            link.get_person(request.clone(), time).await
+        journey: Journey<'_>,
+        request: v1::GetPersonRequest,
+    ) -> Result<Read<v1::GetPersonResponse>, CallError> {
+        read(journey, |link, time| {
+            let request = request.clone();
+            async move { link.get_person(request, time).await }
         })
         .await
+        .map(|Read { answer, stats }| Read {
+            answer: *answer,
+            stats,
+        })
     }
 
     /// Up to 1,000 persons by number, from the home endpoints first. One answer for each number, in their order.
