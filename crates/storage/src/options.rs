@@ -211,8 +211,8 @@ impl StoreOptions {
     /// only the least priority of all, at which a busy node would hardly compact.
     fn start_compaction_threads(&self, env: &mut Env) {
         let count = i32::try_from(self.background_threads.max(1)).unwrap_or(1);
-        // While a population is loaded there are no requests to give way to.
-        if !self.loading {
+        // A restore has nothing to give way to. An import has its apply thread.
+        if !self.loading || self.bulk {
             std::thread::scope(|scope| {
                 // Without the thread or the priority, compaction works all the same.
                 let _ = std::thread::Builder::new().spawn_scoped(scope, || {
