@@ -101,7 +101,8 @@ async fn read_at_a_province(bench: &mut Bench) -> anyhow::Result<()> {
             tokio::time::sleep(READ_INTERVAL).await;
         }
         request.consistency = None;
-        while begun.elapsed() < window.counted {
+        let begun = Instant::now();
+        while begun.elapsed() < window.counted / 2 {
             let read = client.get_person_from(&province, request.clone()).await?;
             let bound = read.answer.as_of.and_then(|as_of| as_of.staleness_ms);
             let bound = Duration::from_millis(bound.context("the staleness is unknown")?);
