@@ -53,7 +53,7 @@ fn term(nation: &Nation) -> Option<u64> {
 /// Makes a timer fire late on every node.
 async fn starve(nation: &Nation) {
     nation.living().iter().for_each(|node| node.pause());
-    sleep(200).await;
+    sleep(250).await;
     nation.living().iter().for_each(|node| node.resume());
     sleep(500).await;
 }

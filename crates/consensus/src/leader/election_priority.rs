@@ -118,9 +118,10 @@ pub(crate) async fn run<R, SM>(
                 wake = wake.min(turn);
             } else if let Some(leader) = leader.as_ref().filter(|_| held) {
                 drop(consensus);
-                match pings.ping(leader.node.get(), leader).await {
-                    Ok(_) => R::sleep_until(wake).await,
-                    Err(_) => lost = Some(heard),
+                let within = grace.ping_timeout(steward.clock.boot_time());
+                match R::timeout(within, pings.ping(leader.node.get(), leader)).await {
+                    Ok(Ok(_)) => R::sleep_until(wake).await,
+                    Ok(Err(_)) | Err(_) => lost = Some(heard),
                 }
                 continue;
             } else if !unfit(&steward, timing) && consensus.disk_space() == DiskSpace::Enough {

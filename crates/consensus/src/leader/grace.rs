@@ -4,28 +4,43 @@
 //! would add to the load. It pings the leader first, and campaigns only if that fails. This only
 //! delays elections, so safety does not depend on it.
 
-use std::time::Duration;
+use std::{collections::VecDeque, time::Duration};
 
-/// A timer that fires this late shows that the node is short of CPU.
+/// A timer may be this late on a healthy machine.
+const JITTER: Duration = Duration::from_millis(3);
+/// A node whose timers have lost this much beyond that within [`WINDOW`] is short of CPU.
 const LATE: Duration = Duration::from_millis(20);
-/// How long the node then counts as starved.
-const STARVED_FOR: Duration = Duration::from_secs(10);
+const WINDOW: Duration = Duration::from_secs(10);
+/// A leader has far more work than a follower, so the same shortage delays it more.
+const LEADER_FACTOR: u32 = 15;
 /// A leader that has not shown a quorum for this long gets no grace, even if it responds to pings.
 const UNCONFIRMED_MAX: Duration = Duration::from_secs(5);
 
 /// All times are boot times.
 #[derive(Debug, Default)]
 pub(super) struct Grace {
-    starved_until: Duration,
+    /// When timers were late, and by how much.
+    delays: VecDeque<(Duration, Duration)>,
     term: u64,
     term_since: Duration,
 }
 
 impl Grace {
     pub(super) fn woke(&mut self, late: Duration, now: Duration) {
-        if late >= LATE {
-            self.starved_until = now + STARVED_FOR;
+        self.delays.retain(|(at, _)| now < *at + WINDOW);
+        if late > JITTER {
+            self.delays.push_back((now, late.saturating_sub(JITTER)));
         }
+    }
+
+    fn lost(&self, now: Duration) -> Duration {
+        let recent = self.delays.iter().filter(|(at, _)| now < *at + WINDOW);
+        recent.map(|(_, late)| *late).sum()
+    }
+
+    /// How long to wait for the leader's response to a ping.
+    pub(super) fn ping_timeout(&self, now: Duration) -> Duration {
+        self.lost(now) * LEADER_FACTOR
     }
 
     /// `unconfirmed` is the time since any leader gave this node a read barrier.
@@ -34,7 +49,7 @@ impl Grace {
             (self.term, self.term_since) = (term, now);
         }
         let unconfirmed = unconfirmed.min(now.saturating_sub(self.term_since));
-        now < self.starved_until && unconfirmed < UNCONFIRMED_MAX
+        self.lost(now) >= LATE && unconfirmed < UNCONFIRMED_MAX
     }
 }
 
@@ -47,7 +62,8 @@ mod tests {
         let (mut grace, s) = (Grace::default(), Duration::from_secs);
         grace.woke(LATE / 2, s(1));
         assert!(!grace.applies(1, s(0), s(1)));
-        grace.woke(LATE, s(20));
+        (0..4).for_each(|_| grace.woke(JITTER + LATE / 4, s(20)));
+        assert_eq!(grace.ping_timeout(s(20)), Duration::from_millis(300));
         assert!(grace.applies(1, s(4), s(20)));
         assert!(!grace.applies(1, s(5), s(21)));
         assert!(grace.applies(2, s(6), s(22)));

@@ -345,7 +345,7 @@ mod tests {
         let mut turns = Turns::default();
         (turns.provinces, turns.append_bytes) = (63, 1 << 20);
         let mut turn = turns.reserve(Duration::ZERO);
-        turns.take(&mut turn, Duration::from_millis(10));
+        turns.take(&mut turn, Duration::from_millis(100));
         pacer.schedule().turns = turns;
         let mut learner = paced(&pacer, LEARNER, &[(7, COMMITTED)]);
         pacer.flush(LEARNER);

@@ -24,6 +24,7 @@ use openraft::{
 };
 use openraft_rt::AsyncRuntime;
 use prost::Message as _;
+use tokio::sync::Semaphore;
 use tonic::{Status, Streaming};
 
 use crate::{
@@ -39,6 +40,10 @@ use crate::{
 };
 
 type Answer<R> = Result<AppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
+
+/// Unanswered appends on one stream. Further entries wait in the log and then share an append. A
+/// receiver syncs a limited number of appends at a time, so a queue of small ones would only grow.
+const IN_FLIGHT_MAX: usize = 32;
 
 /// How long an append may stay unanswered. TCP loses nothing, so a new stream would only queue the
 /// same entries again behind those that a slow peer has yet to read.
@@ -87,6 +92,8 @@ struct Pipeline {
     asked: Asked,
     /// Whether the peer may vote.
     votes: bool,
+    /// Room for further requests.
+    window: Arc<Semaphore>,
     /// Answers received.
     answered: u64,
     /// `sent` as it was when the current wait began: an answer to the last of them is overdue when the wait ends.
@@ -175,6 +182,14 @@ where
     let response = within::<R, _>(silence, client.append_stream(first.chain(requests))).await?;
     let sent = Arc::new(AtomicU64::new(1));
     let (count, spans) = (Arc::clone(&sent), Arc::clone(&asked));
+    let window = Arc::new(Semaphore::new(IN_FLIGHT_MAX - 1));
+    let rest = futures::stream::unfold(
+        (rest, Arc::clone(&window)),
+        |(mut rest, window)| async move {
+            window.acquire().await.ok()?.forget();
+            Some((rest.next().await?, (rest, window)))
+        },
+    );
     // Commits wait for voters, so their entries are not delayed by compression.
     let compresses = !votes && compression::is_announced(response.metadata());
     let rest = rest.then(move |request| {
@@ -197,6 +212,7 @@ where
         sent,
         asked,
         votes,
+        window,
         answered: 0,
         sent_before: 0,
         silence,
@@ -209,6 +225,7 @@ impl Pipeline {
             match self.reply::<R>().await {
                 Some(Ok(Some(reply))) => {
                     self.answered += 1;
+                    self.window.add_permits(1);
                     self.sent_before = self.sent.load(Ordering::Relaxed);
                     let Some(asked) = self.oldest() else {
                         return Some(Err(unreachable(

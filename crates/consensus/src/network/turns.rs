@@ -9,7 +9,7 @@ use std::time::Duration;
 const TURN: Duration = Duration::from_millis(1);
 /// A timer may be this late on a healthy machine.
 const TOLERANCE: Duration = Duration::from_millis(5);
-/// A late turn is followed by a pause of its lateness for each of these in a round of appends.
+/// A late turn is followed by a pause of its lateness for each of these that wait to be sent.
 const ROUND_BYTES: f64 = (1 << 20) as f64;
 /// The longest pause, so that provinces always make progress.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
@@ -57,7 +57,8 @@ impl Turns {
         }
         let late = now.saturating_sub(turn.due);
         if turn.awaited && late > TOLERANCE {
-            let round = self.append_bytes as f64 * f64::from(self.provinces) / ROUND_BYTES;
+            let waiting = self.next.saturating_sub(turn.due).div_duration_f64(TURN);
+            let round = self.append_bytes as f64 * waiting.min(self.provinces.into()) / ROUND_BYTES;
             let pause = late.saturating_sub(TOLERANCE).mul_f64(round).min(PAUSE_MAX);
             self.postponed += late + pause;
             self.next += late + pause;
@@ -101,18 +102,21 @@ mod tests {
 
     #[test]
     fn a_late_turn_postpones_the_next_in_proportion_to_the_volume() {
-        for (provinces, bytes, late, pause, congested) in [
+        for (waiting, bytes, late, pause, congested) in [
             (64, 500, 25, 0, false),
             (2, 256 << 10, 25, 10, false),
             (64, 256 << 10, 25, 320, true),
             (64, 1 << 20, 60_000, 1_000, true),
         ] {
-            let (mut turns, now) = (turns(provinces, bytes), TURN * late);
+            let (mut turns, now) = (turns(64, bytes), TURN * late);
             let [mut first, mut second] = [Duration::ZERO; 2].map(|now| turns.reserve(now));
+            for _ in 2..waiting {
+                turns.reserve(Duration::ZERO);
+            }
             assert!(turns.take(&mut first, now) && !turns.take(&mut second, now));
             let due = second.due;
             assert_eq!(due.as_millis(), u128::from(late + pause + 1));
-            assert_eq!(turns.reserve(now).due, due + TURN);
+            assert_eq!(turns.reserve(now).due, due + TURN * (waiting - 1));
             assert!(turns.take(&mut second, due));
             assert_eq!(turns.is_congested(due), congested);
             assert!(!turns.is_congested(due + PAUSE_MAX));

@@ -57,6 +57,10 @@ const APPLY_PATIENCE: Duration = Duration::from_secs(2);
 /// Pause before a barrier is asked for again after a failure.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
+/// How much longer the pause may grow while the same leader keeps failing. All provinces retry at
+/// once, and that leader may be overloaded.
+const BACKOFF_MAX: Duration = Duration::from_millis(300);
+
 /// Why there is no barrier.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BarrierError {
@@ -326,7 +330,10 @@ where
     /// A barrier asked for after this call began; tried again until the time is over.
     pub(crate) async fn barrier(&self, within: Duration) -> Result<Barrier, BarrierError> {
         let deadline = R::Instant::now() + within;
+        let mut metrics = self.freshness.raft.server_metrics();
+        let mut backoff = Duration::ZERO;
         loop {
+            let asked = metrics.borrow_watched().vote;
             let error = match R::timeout_at(deadline, Box::pin(wait_in(&self.asking))).await {
                 Ok(Err(error @ BarrierError::Unconfirmed(_))) => error,
                 Ok(result) => return result,
@@ -340,6 +347,18 @@ where
                 return Err(error);
             }
             R::sleep(RETRY_PAUSE).await;
+            // The last attempt still has time to fail with its own cause.
+            let until = (R::Instant::now() + backoff).min(deadline - RETRY_PAUSE);
+            let replaced = async {
+                while metrics.borrow_watched().vote == asked {
+                    metrics.changed().await.ok()?;
+                }
+                Some(())
+            };
+            backoff = match R::timeout_at(until, Box::pin(replaced)).await {
+                Ok(_) => Duration::ZERO,
+                Err(_elapsed) => (backoff * 2 + RETRY_PAUSE).min(BACKOFF_MAX),
+            };
         }
     }
 

@@ -277,6 +277,16 @@ async fn a_peer_that_takes_bytes_again_takes_none_from_the_next_stream() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unanswered_appends_are_limited_and_answers_make_room() {
+    let mut story = Story::begins().await;
+    story.peer.take();
+    (1..=100).for_each(|index| story.send(append(index, SMALL)));
+    story.give_up().await;
+    assert_eq!(story.to_send.left().await, 68);
+    assert_eq!(story.next_stream_carries(68).await.last(), Some(&100));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_window_does_not_keep_the_lock_on_what_is_to_be_sent() {
     let mut story = Story::begins().await;
     // The large one fills the window. Behind the small one the transport looks for more to send with it, finds nothing, and sends nothing.
