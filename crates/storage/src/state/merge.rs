@@ -35,7 +35,10 @@ pub(super) fn run(core: &Core, stop: &Receiver<()>) {
         let applied = now.saturating_sub(commands) as f64;
         let quiet = applied <= quiet_rate * looked.elapsed().as_secs_f64();
         (looked, commands) = (Instant::now(), now);
-        if let Err(error) = level_zero.follow(&core.current(), quiet) {
+        // A bulk load has its own compaction trigger.
+        if !core.options.bulk
+            && let Err(error) = level_zero.follow(&core.current(), quiet)
+        {
             tracing::warn!(%error, "options of the state could not be changed or saved");
         }
         if quiet && let Err(error) = merge(&core.current(), core.options.tables_merged, &mut futile)

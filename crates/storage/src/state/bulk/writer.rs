@@ -124,6 +124,19 @@ pub(crate) fn tier(options: &mut Options) {
 /// Merges the indexes once, instead of on every node that copies them. They must have grown by a
 /// quarter, so that importing many files does not rewrite them each time.
 fn compact(generation: &Generation) -> Result<(), Fault> {
+    if needs_merge(generation)? {
+        let (indexes, all) = (generation.family(Family::Indexes)?, None::<&[u8]>);
+        generation.db.compact_range_cf(indexes, all, all);
+        // The call returns no status.
+        if needs_merge(generation)? {
+            let cause = "merging the indexes failed: check the free disk space and import again";
+            return Err(Fault::new("state", cause));
+        }
+    }
+    Ok(())
+}
+
+fn needs_merge(generation: &Generation) -> Result<bool, Fault> {
     let tables = generation.db.live_files();
     let (mut merged, mut added) = (0, 0);
     for table in tables.map_err(|error| Fault::of_rocksdb("state", "list of tables", &error))? {
@@ -133,9 +146,5 @@ fn compact(generation: &Generation) -> Result<(), Fault> {
             _ => added += table.size,
         }
     }
-    if added > merged / 4 {
-        let (indexes, all) = (generation.family(Family::Indexes)?, None::<&[u8]>);
-        generation.db.compact_range_cf(indexes, all, all);
-    }
-    Ok(())
+    Ok(added > merged / 4)
 }
