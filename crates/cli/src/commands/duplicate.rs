@@ -144,7 +144,13 @@ impl Two {
             reason: self.reason.clone(),
         }));
         let faults = Faults::default();
-        self.filing.send(global, paper, two, faults).await
+        let sent = self.filing.send(global, paper, two, faults).await;
+        sent.map_err(|failure| match failure.name.as_deref() {
+            Some("NOT_LINKED") => failure.with_advice(
+                "A merge or dismissal needs an open `banyan duplicate report`, and only merged records can be parted.",
+            ),
+            _ => failure,
+        })
     }
 
     fn records(&self, mut input: impl BufRead) -> Result<[String; 2], Failure> {
