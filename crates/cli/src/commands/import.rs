@@ -507,8 +507,12 @@ fn stopped(import: &Import, error: ImportError, ledger: &Ledger) -> Failure {
         }
         other => Failure::because(Exit::Fault, &other),
     };
+    let if_damaged = match import.offline {
+        Some(_) => " If the data directory is damaged, remove it and import all files again.",
+        None => "",
+    };
     let failure = failure.with_advice(format!(
-        "{settled} rows were processed as import {}. Run the same command to resume; rows that were in flight are not imported twice.", ledger.id
+        "{settled} rows were processed as import {}. Run the same command to resume; rows that were in flight are not imported twice.{if_damaged}", ledger.id
     ));
     if from_pipe(&import.file) {
         failure

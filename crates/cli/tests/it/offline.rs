@@ -50,6 +50,12 @@ async fn a_cluster_begins_with_a_population() {
     let message = failure["message"].as_str().unwrap();
     assert!(message.contains("takes a file"), "{message}");
 
+    // A first file without a valid row must leave the directory usable.
+    desk.types("head -3 forms.csv | sed -E 's/,(fe)?male,/,x,/' > wrong.csv")
+        .ends_with(0);
+    let wrong = desk.types(&import_all.replace("forms.csv", "wrong.csv"));
+    assert_eq!(wrong.ends_with(8).answer("import")["rejected"], 2);
+
     let row_by_row = format!("{import_all} --batch 5 --in-flight 1");
     let mut slow = desk.begins(&row_by_row).await;
     slow.kill().unwrap();

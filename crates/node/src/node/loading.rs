@@ -71,7 +71,9 @@ pub enum LoadingError {
     #[error(transparent)]
     Load(#[from] LoadError),
     /// Another file was begun.
-    #[error("another import into this data directory was interrupted: finish that one first")]
+    #[error(
+        "another import into this data directory was interrupted: finish that one first by importing its unchanged file again, or remove the data directory and import all files again"
+    )]
     OtherContent,
     /// The directory could not be marked.
     #[error("the data directory cannot be written to")]
@@ -242,6 +244,8 @@ impl Loading {
     pub fn finish(&mut self) -> Result<Position, LoadingError> {
         self.mark()?;
         let (log, state) = (&self.stores, &self.stores.state);
+        // The membership takes its position from the stored state, so queued entries must be in it.
+        state.apply(Vec::new()).wait().map_err(io::Error::other)?;
         let begun = runtime("loading", 1)?.block_on(loading::begin_with(
             log,
             state,
