@@ -246,6 +246,7 @@ impl Item {
         let envelope = self.queued.clone().wrap(self.envelope.clone());
         self.stored = StoredOutboxItem {
             sequence: self.stored.sequence,
+            discarded_pins: std::mem::take(&mut self.stored.discarded_pins),
             state: OutboxState::Waiting.into(),
             vouched: Some(VouchedItem {
                 envelope: Some(envelope_to_wire(&envelope)),
