@@ -13,11 +13,15 @@ const CLOCK_SKEW: i64 = 60;
 const LIFETIME_MAX: i64 = 24 * 3_600;
 
 /// Why a token was not accepted. Never holds any part of the token.
+///
+/// Callers may match this enum exhaustively, so it gains no variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    #[error("the token is not a signed JWT of at most 8 KiB")]
+    #[error(
+        "the token must be an access token, not an ID token, and a signed JWT of at most 8 KiB"
+    )]
     Malformed,
-    #[error("the token's issuer and audience match no configured identity provider")]
+    #[error("the token's issuer, audience and client match no configured identity provider")]
     OtherParty,
     #[error("the token's signing key is not published by the identity provider")]
     UnknownKey,
@@ -33,10 +37,6 @@ pub enum TokenError {
     Bound,
     #[error("the token's signing key is not cached and the identity provider is unavailable")]
     Unavailable,
-    #[error("the token is not an access token; ID tokens are not accepted")]
-    NotAccessToken,
-    #[error("the token was issued to a client that is not configured")]
-    OtherClient,
 }
 
 /// The claims of a valid token.

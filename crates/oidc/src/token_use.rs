@@ -40,7 +40,7 @@ pub(crate) fn check_access(
         }
     };
     if !is_access {
-        return Err(TokenError::NotAccessToken);
+        return Err(TokenError::Malformed);
     }
     let client = ["azp", "client_id", "appid"]
         .iter()
@@ -49,7 +49,7 @@ pub(crate) fn check_access(
     if rules.clients.is_empty() || allowed.any(|it| Some(it.as_str()) == client) {
         return Ok(());
     }
-    Err(TokenError::OtherClient)
+    Err(TokenError::OtherParty)
 }
 
 /// Checks the ID token of a sign-in against its access token (OpenID Connect Core, 3.1.3.7).

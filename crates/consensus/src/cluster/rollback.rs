@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::{NodeId, Position};
-use banyan_seeded_bugs::{SeededBug, planted};
+use banyan_seeded_bugs::AddedBug;
 use openraft::{
     Raft, async_runtime::watch::WatchReceiver as _, raft::AppendEntriesRequest,
     storage::RaftStateMachine,
@@ -126,7 +126,7 @@ where
         .chain(&request.leader_commit);
     named.any(|theirs| !in_one_log(position(&committed), position(theirs)))
         && !is_rival(raft, request)
-        && !planted(SeededBug::DivergenceIgnored)
+        && !AddedBug::DivergenceIgnored.planted()
 }
 
 /// Terms never decrease along a log.

@@ -13,14 +13,13 @@ impl<S: Records> StateView<S> {
         found: &mut IntegrityReport,
     ) -> Result<(), ViewFault> {
         let (data, whose) = (&person.data, Some(person.person));
-        if person.is_voided()
-            && (person.residence.is_some() || person.links.iter().any(|link| !link.is_void()))
-        {
-            found.breach(
-                Invariant::VoidRecordsAreDetached,
-                whose,
-                "it has a link or a household",
-            );
+        if person.is_voided() && person.residence.is_some() {
+            let what = "the record is voided but has a household";
+            found.breach(Invariant::HouseholdsAreWhole, whose, what);
+        }
+        if person.is_voided() && person.links.iter().any(|link| !link.is_void()) {
+            let what = "the record is voided but has a valid link";
+            found.breach(Invariant::LinksAreTwoSided, whose, what);
         }
         let links = person.links.iter();
         let spouses = links
@@ -52,7 +51,7 @@ impl<S: Records> StateView<S> {
             }
             if !is_named {
                 let what = format!("the record does not name its {}", link.tie.label());
-                found.breach(Invariant::FormLinksAreStated, whose, what);
+                found.breach(Invariant::LinksAreTwoSided, whose, what);
             }
         }
         Ok(())

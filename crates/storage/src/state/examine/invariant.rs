@@ -4,6 +4,8 @@ use banyan_domain::PersonId;
 use serde::{Deserialize, Serialize};
 
 /// What a state promises by itself, whatever was applied.
+///
+/// Callers may match this enum exhaustively, so it gains no variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Invariant {
     /// Persons, and the versions of each, are numbered without gaps.
@@ -44,10 +46,6 @@ pub enum Invariant {
     CardFilesAreIndexed,
     /// The histories and indexes of the directory match its entries.
     DirectoryIsIndexed,
-    /// A record names the spouse and the parents to whom forms link it.
-    FormLinksAreStated,
-    /// A voided record has no valid link and no household.
-    VoidRecordsAreDetached,
 }
 
 impl Invariant {
@@ -58,8 +56,6 @@ impl Invariant {
             Self::OneValidCard => "one valid card",
             Self::CardFilesAreIndexed => "card files are indexed",
             Self::DirectoryIsIndexed => "the directory is indexed",
-            Self::FormLinksAreStated => "links from forms are stated on them",
-            Self::VoidRecordsAreDetached => "voided records have no family",
             Self::HistoryIsGapless => "history is gapless",
             Self::NumbersLeadHome => "numbers lead to their holders",
             Self::NumbersChangeByDecision => "numbers change by decision",
