@@ -7,6 +7,7 @@
 //! area: then the unit is followed to what has become of it.
 
 mod first;
+mod latest;
 mod place;
 mod reform;
 mod reused;
@@ -19,6 +20,7 @@ use crate::values::places::{
     AreaCode, CountryCode, CountryNumber, DistrictCode, ProvinceCode, WardCode,
 };
 
+use latest::Latest;
 pub use reform::{
     CountryChange, Reform, ReformNumber, ReformRecord, UnitChange, UnitFault, UnitName, UnitProblem,
 };
@@ -36,6 +38,8 @@ pub struct Units {
     districts: Arc<Vec<u32>>,
     wards: Arc<Vec<u32>>,
     units: Vec<Arc<Unit>>,
+    /// In the order of `units`. Empty while a list is being built.
+    latest: Vec<Latest>,
     /// Short ASCII names of the provinces of January 2025.
     slugs: Arc<BTreeMap<ProvinceCode, String>>,
     /// By the province of today, those of which parts belong to it, as the first lists had them that knew the parts. Put together when it is first asked for.
@@ -180,9 +184,23 @@ impl Units {
         lives.find(|life| life.from <= at && at < life.until)
     }
 
+    /// Whether an edition has a code.
+    fn exists(&self, code: AreaCode, at: Edition) -> bool {
+        match self.latest(code, at) {
+            Some(latest) => at < latest.until,
+            None => self.life(code, at).is_some(),
+        }
+    }
+
     /// What has become of a unit between two editions, of which the first has it. One that was gone and came back out of what had become of it is itself again.
     fn followed(&self, mut code: AreaCode, mut at: Edition, to: Edition) -> Option<AreaCode> {
         loop {
+            if self
+                .latest(code, at)
+                .is_some_and(|it| at.max(to) < it.until)
+            {
+                return Some(code);
+            }
             let lives = &self.unit(code)?.lives;
             let place = lives
                 .iter()
@@ -209,7 +227,10 @@ impl Units {
     }
 
     fn above(&self, code: AreaCode, at: Edition) -> Option<AreaCode> {
-        let (above, since) = self.life(code, at)?.above?;
+        let (above, since) = match self.latest(code, at) {
+            Some(latest) => latest.above.filter(|_| at < latest.until)?,
+            None => self.life(code, at)?.above?,
+        };
         self.followed(above, since, at)
     }
 
@@ -238,6 +259,10 @@ impl Units {
 impl<'a> UnitsOn<'a> {
     /// The last edition until now by which a unit was there on some day; none if it is in no list yet.
     fn last(self, code: AreaCode) -> Option<Edition> {
+        let latest = self.units.latest(code, self.now);
+        if latest.is_some_and(|it| self.now < it.until) {
+            return Some(self.now);
+        }
         let lives = self.units.unit(code)?.lives.iter();
         let life = lives.take_while(|life| life.from <= self.now).last()?;
         if self.now < life.until {
@@ -250,7 +275,7 @@ impl<'a> UnitsOn<'a> {
             next == 0 || since.get(next) > since.get(next - 1)
         };
         let end = life.until - 1;
-        let there = |edition: &Edition| self.units.life(code, *edition).is_some();
+        let there = |edition: &Edition| self.units.exists(code, *edition);
         let mut editions = (0..=end).rev();
         let last = editions.find(|edition| lasted(edition) && there(edition));
         Some(last.unwrap_or(end))
@@ -258,6 +283,9 @@ impl<'a> UnitsOn<'a> {
 
     /// The newest edition until now that has a code, in force on a day or not; zero for one that no list has.
     fn newest(self, code: AreaCode) -> Edition {
+        if let Some(latest) = self.units.latest(code, self.now) {
+            return (latest.until - 1).min(self.now);
+        }
         let lives = self.units.unit(code).map_or(&[][..], |unit| &unit.lives);
         let begun = lives.iter().take_while(|life| life.from <= self.now);
         let last = begun.last().map_or(0, |life| life.until - 1);
@@ -281,7 +309,7 @@ impl<'a> UnitsOn<'a> {
     /// Whether there is such a unit.
     #[must_use]
     pub fn has(self, unit: AreaCode) -> bool {
-        self.units.life(unit, self.now).is_some()
+        self.units.exists(unit, self.now)
     }
 
     /// Whether there is, or was, such a unit.
@@ -316,7 +344,7 @@ impl<'a> UnitsOn<'a> {
     pub fn all(self) -> impl Iterator<Item = AreaCode> + 'a {
         let Self { units, now } = self;
         let codes = units.units.iter().map(|unit| unit.code);
-        codes.filter(move |code| units.life(*code, now).is_some())
+        codes.filter(move |code| units.exists(*code, now))
     }
 
     /// Whether a unit is this area or a part of it. Of an area that is gone: whether all of it was, at its end.
@@ -339,7 +367,7 @@ impl<'a> UnitsOn<'a> {
         let Some(known) = units.unit(unit) else {
             return false;
         };
-        let goes_on = units.life(unit, then).is_some()
+        let goes_on = units.exists(unit, then)
             && units.followed(unit, then, at) == Some(unit)
             && units.upwards(unit, then).any(|one| one == area);
         let since = known.lives.iter();

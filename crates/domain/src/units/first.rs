@@ -17,6 +17,7 @@ pub(super) fn load() -> Units {
         districts: Arc::new(vec![0; 1_000]),
         wards: Arc::new(vec![0; 100_000]),
         units: Vec::with_capacity(UNITS_CSV.lines().count()),
+        latest: Vec::new(),
         slugs: Arc::default(),
         origins: OnceLock::new(),
         countries: Vec::new(),
@@ -45,7 +46,7 @@ pub(super) fn load() -> Units {
             units.begin(code, life(name, Some(above)));
         }
     }
-    units
+    units.indexed()
 }
 
 fn life(name: &str, above: Option<AreaCode>) -> Life {

@@ -38,7 +38,7 @@ impl<'a> UnitsOn<'a> {
             // A code may have been given anew: one that was never there together with a larger unit beside it is not what was meant.
             let there = |edition: Edition| {
                 let mut all = codes.iter().flatten().chain([&code]);
-                all.all(|code| units.life(*code, edition).is_some())
+                all.all(|code| units.exists(*code, edition))
             };
             let newest = codes.iter().flatten().chain([&code]);
             let newest = newest.map(|code| self.newest(*code)).min();
@@ -52,7 +52,7 @@ impl<'a> UnitsOn<'a> {
         for largest in 0..codes.len() {
             let fits = |edition: &Edition| {
                 let has = |code: &AreaCode| units.upwards(unit, *edition).any(|one| one == *code);
-                units.life(unit, *edition).is_some() && codes[largest..].iter().flatten().all(has)
+                units.exists(unit, *edition) && codes[largest..].iter().flatten().all(has)
             };
             let newest = codes[largest..].iter().flatten();
             let newest = newest.map(|code| self.newest(*code)).min();
@@ -192,7 +192,7 @@ impl<'a> UnitsOn<'a> {
             return others;
         };
         let written = self.units.on(written).now.min(edition);
-        let known_then = self.units.life(unit, written).is_some()
+        let known_then = self.units.exists(unit, written)
             && self.units.followed(unit, written, edition) == Some(unit);
         let (mut code, mut at) = (unit, if known_then { written } else { edition });
         while let Some(life) = self.units.life(code, at)

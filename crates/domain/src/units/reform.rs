@@ -151,6 +151,7 @@ impl Units {
             return Err(faults);
         }
         let mut after = self.clone();
+        after.latest.clear();
         let from = before + 1;
         // Who has an heir, and who gives parts, whether it goes on or not.
         let mut heirs: BTreeMap<AreaCode, Option<AreaCode>> = BTreeMap::new();
@@ -205,7 +206,7 @@ impl Units {
         after.since.push(reform.since);
         after.digest = digest(&self.digest, reform);
         after.origins = OnceLock::new();
-        Ok(after)
+        Ok(after.indexed())
     }
 
     /// What a unit was, or the first of those that give area to a new one.
