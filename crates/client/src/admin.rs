@@ -30,7 +30,7 @@ impl Client {
     /// name of the context nor a URL; [`CallError::Refused`] and [`CallError::Untrusted`] as for any call.
     pub async fn status(&self, endpoint: &str) -> Result<Read<v1::StatusResponse>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
-            Ok(admin(link.channel)
+            Ok(admin(link.channel())
                 .status(timed(v1::StatusRequest {}, time))
                 .await?
                 .into_inner())
@@ -49,7 +49,10 @@ impl Client {
     ) -> Result<Read<v1::GetDigestResponse>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::GetDigestRequest { position }, time);
-            Ok(admin(link.channel).get_digest(request).await?.into_inner())
+            Ok(admin(link.channel())
+                .get_digest(request)
+                .await?
+                .into_inner())
         })
         .await
     }
@@ -64,7 +67,7 @@ impl Client {
     ) -> Result<Read<v1::VerificationStatus>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::StartVerificationRequest {}, time);
-            Ok(admin(link.channel)
+            Ok(admin(link.channel())
                 .start_verification(request)
                 .await?
                 .into_inner())
@@ -82,7 +85,7 @@ impl Client {
     ) -> Result<Read<v1::VerificationStatus>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::GetVerificationRequest {}, time);
-            Ok(admin(link.channel)
+            Ok(admin(link.channel())
                 .get_verification(request)
                 .await?
                 .into_inner())
@@ -101,7 +104,7 @@ impl Client {
     ) -> Result<Read<v1::RunBackupResponse>, CallError> {
         read(self.at(endpoint)?, |link, time| async move {
             let request = timed(request.clone(), time);
-            let mut client = ClusterBackupClient::new(link.channel);
+            let mut client = ClusterBackupClient::new(link.channel());
             Ok(client.run_backup(request).await?.into_inner())
         })
         .await
@@ -114,7 +117,7 @@ impl Client {
     pub async fn get_keys(&self, endpoint: &str) -> Result<Read<v1::KeyStatus>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::GetKeysRequest {}, time);
-            Ok(ClusterKeysClient::new(link.channel)
+            Ok(ClusterKeysClient::new(link.channel())
                 .get_keys(request)
                 .await?
                 .into_inner())
@@ -133,7 +136,7 @@ impl Client {
     ) -> Result<Read<v1::KeyStatus>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::RotateKeyRequest { master }, time);
-            Ok(ClusterKeysClient::new(link.channel)
+            Ok(ClusterKeysClient::new(link.channel())
                 .rotate_key(request)
                 .await?
                 .into_inner())
@@ -148,7 +151,7 @@ impl Client {
     pub async fn list_jobs(&self, endpoint: &str) -> Result<Read<v1::ListJobsResponse>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::ListJobsRequest {}, time);
-            Ok(ClusterJobsClient::new(link.channel)
+            Ok(ClusterJobsClient::new(link.channel())
                 .list_jobs(request)
                 .await?
                 .into_inner())
@@ -167,7 +170,7 @@ impl Client {
     ) -> Result<Read<v1::RunJobResponse>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
             let request = timed(v1::RunJobRequest { name: name.into() }, time);
-            Ok(ClusterJobsClient::new(link.channel)
+            Ok(ClusterJobsClient::new(link.channel())
                 .run_job(request)
                 .await?
                 .into_inner())
@@ -185,7 +188,7 @@ impl Client {
     ) -> Result<Read<v1::TakeSnapshotResponse>, CallError> {
         change(self.at(endpoint)?, |link, time| async move {
             let request = timed(v1::TakeSnapshotRequest {}, time);
-            Ok(admin(link.channel)
+            Ok(admin(link.channel())
                 .take_snapshot(request)
                 .await?
                 .into_inner())
@@ -259,7 +262,7 @@ impl Client {
         change(journey, |link, time| {
             let request = timed(request, time);
             async move {
-                Ok(admin(link.channel)
+                Ok(admin(link.channel())
                     .disturb_disk(request)
                     .await?
                     .into_inner())
@@ -285,7 +288,7 @@ impl Client {
         };
         change(self.at(endpoint)?, |link, time| {
             let request = timed(request.clone(), time);
-            async move { Ok(admin(link.channel).cut_links(request).await?.into_inner()) }
+            async move { Ok(admin(link.channel()).cut_links(request).await?.into_inner()) }
         })
         .await
     }
@@ -322,7 +325,7 @@ impl Client {
         request: &v1::SetTimeRequest,
     ) -> Result<Read<v1::SetTimeResponse>, CallError> {
         change(self.to_the_leader(endpoint)?, |link, time| async move {
-            let mut client = ClusterTimeClient::new(link.channel);
+            let mut client = ClusterTimeClient::new(link.channel());
             Ok(client
                 .set_time(timed(request.clone(), time))
                 .await?
@@ -387,7 +390,7 @@ impl Client {
         let attempt = |link: Link, time| {
             let request = timed(request.clone(), time);
             async move {
-                Ok(admin(link.channel)
+                Ok(admin(link.channel())
                     .change_members(request)
                     .await?
                     .into_inner())
@@ -412,7 +415,7 @@ impl Client {
     ) -> Result<Read<v1::StartDigestResponse>, CallError> {
         change(self.to_the_leader(endpoint)?, |link, time| async move {
             let request = timed(v1::StartDigestRequest {}, time);
-            Ok(admin(link.channel)
+            Ok(admin(link.channel())
                 .start_digest(request)
                 .await?
                 .into_inner())
@@ -430,7 +433,7 @@ impl Client {
     ) -> Result<Read<v1::UpgradeStatusResponse>, CallError> {
         read(self.to_the_leader(endpoint)?, |link, time| async move {
             let request = timed(v1::UpgradeStatusRequest {}, time);
-            let mut client = ClusterUpgradeClient::new(link.channel);
+            let mut client = ClusterUpgradeClient::new(link.channel());
             Ok(client.upgrade_status(request).await?.into_inner())
         })
         .await
@@ -448,7 +451,7 @@ impl Client {
     ) -> Result<Read<v1::UpgradeProgress>, CallError> {
         change(self.to_the_leader(endpoint)?, |link, time| async move {
             let request = timed(request.clone(), time);
-            let mut client = ClusterUpgradeClient::new(link.channel);
+            let mut client = ClusterUpgradeClient::new(link.channel());
             Ok(client.finalize_upgrade(request).await?.into_inner())
         })
         .await
@@ -480,7 +483,7 @@ impl Client {
 async fn bootstrap(journey: Journey<'_>) -> Result<Read<v1::BootstrapResponse>, CallError> {
     change(journey, |link, time| async move {
         let request = timed(v1::BootstrapRequest {}, time);
-        Ok(admin(link.channel).bootstrap(request).await?.into_inner())
+        Ok(admin(link.channel()).bootstrap(request).await?.into_inner())
     })
     .await
 }
@@ -491,7 +494,7 @@ async fn transfer(
 ) -> Result<Read<v1::TransferLeaderResponse>, CallError> {
     change(journey, |link, time| async move {
         let request = timed(request, time);
-        Ok(admin(link.channel)
+        Ok(admin(link.channel())
             .transfer_leader(request)
             .await?
             .into_inner())

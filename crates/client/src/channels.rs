@@ -36,7 +36,7 @@ pub(crate) struct Channels {
 }
 
 struct Open {
-    channel: Channel,
+    channel: Arc<Channel>,
     stream: Option<Arc<CallStream>>,
 }
 
@@ -82,7 +82,10 @@ impl Channels {
             return Ok(self.link(known));
         }
         let mut new = Open {
-            channel: Channel::new(self.endpoint(url)?.connect_lazy(), self.token.clone()),
+            channel: Arc::new(Channel::new(
+                self.endpoint(url)?.connect_lazy(),
+                self.token.clone(),
+            )),
             stream: None,
         };
         let link = self.link(&mut new);
@@ -94,7 +97,7 @@ impl Channels {
 
     fn link(&self, open: &mut Open) -> Link {
         let link = Link {
-            channel: open.channel.clone(),
+            channel: Arc::clone(&open.channel),
             stream: None,
             forwarding: false,
         };

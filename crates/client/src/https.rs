@@ -26,7 +26,7 @@ impl Client {
         let port = journey
             .run(|link, time| async move {
                 let request = timed(HealthCheckRequest::default(), time);
-                let response = HealthClient::new(link.channel).check(request).await?;
+                let response = HealthClient::new(link.channel()).check(request).await?;
                 if response.get_ref().status() != ServingStatus::Serving {
                     return Err(Status::unavailable("the node is not ready"));
                 }

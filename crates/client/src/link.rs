@@ -20,13 +20,18 @@ pub(crate) const ANSWER_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// A connection, and the stream of calls on it where the client uses one.
 pub(crate) struct Link {
-    pub(crate) channel: Channel,
+    /// Shared, because cloning a channel allocates and a call on the stream needs none.
+    pub(crate) channel: Arc<Channel>,
     pub(crate) stream: Option<Arc<CallStream>>,
     /// Whether a follower forwards a write. Otherwise it redirects the client to the leader.
     pub(crate) forwarding: bool,
 }
 
 impl Link {
+    pub(crate) fn channel(&self) -> Channel {
+        Channel::clone(&self.channel)
+    }
+
     /// Sends a request on the shared stream if there is one. `time` is only passed to the node;
     /// the caller enforces it.
     pub(crate) async fn call<R: Rpc>(
@@ -50,7 +55,7 @@ impl Link {
         // Boxed, so that calls on the stream do not carry tonic's 20 KiB future.
         Box::pin(async {
             let (path, codec) = (PathAndQuery::from_static(R::PATH), BoundedCodec::default());
-            let mut client = boxed::ready(self.channel.clone()).await?;
+            let mut client = boxed::ready(self.channel()).await?;
             let response = client.unary(timed(request, time), path, codec).await?;
             Ok(response.into_inner())
         })
@@ -67,19 +72,19 @@ impl Link {
     }
 
     pub(crate) async fn get_person(
-        &self,
-        request: v1::GetPersonRequest,
+        self,
+        request: &v1::GetPersonRequest,
         time: Duration,
     ) -> Result<Box<v1::GetPersonResponse>, Status> {
         let Some(stream) = &self.stream else {
             return Box::pin(boxed::get_person(
-                self.channel.clone(),
-                timed(request, time),
+                self.channel(),
+                timed(request.clone(), time),
             ))
             .await;
         };
         match stream
-            .call_boxed(Method::GetPerson(request), time)
+            .call_boxed(Method::GetPerson(request.clone()), time)
             .await?
             .answer
         {

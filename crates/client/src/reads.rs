@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use banyan_wire::v1;
+use futures::future::BoxFuture;
 use tonic::Status;
 
 use crate::client::{Client, read_error};
@@ -20,6 +21,15 @@ pub struct Read<T> {
     pub stats: Stats,
 }
 
+impl<T> Read<Box<T>> {
+    fn unboxed(self) -> Read<T> {
+        Read {
+            answer: *self.answer,
+            stats: self.stats,
+        }
+    }
+}
+
 impl Client {
     /// One person by number, from the home endpoints first.
     ///
@@ -29,8 +39,7 @@ impl Client {
         &self,
         request: v1::GetPersonRequest,
     ) -> Result<Read<v1::GetPersonResponse>, CallError> {
-        let journey = self.read_journey(None)?;
-        self.get_person_on(journey, request).await
+        self.look_up(None, &request).await.map(Read::unboxed)
     }
 
     /// One person by number, from this endpoint only.
@@ -42,23 +51,22 @@ impl Client {
         endpoint: &str,
         request: v1::GetPersonRequest,
     ) -> Result<Read<v1::GetPersonResponse>, CallError> {
-        let journey = self.read_journey(Some(endpoint))?;
-        self.get_person_on(journey, request).await
+        self.look_up(Some(endpoint), &request)
+            .await
+            .map(Read::unboxed)
     }
 
-    async fn get_person_on(
-        &self,
-        journey: Journey<'_>,
-        request: v1::GetPersonRequest,
-    ) -> Result<Read<v1::GetPersonResponse>, CallError> {
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move { link.get_person(request, time).await }
-        })
-        .await
-        .map(|Read { answer, stats }| Read {
-            answer: *answer,
-            stats,
+    /// Returns a boxed future so that the busiest call is compiled here, not in each caller.
+    #[inline(never)]
+    fn look_up<'a>(
+        &'a self,
+        endpoint: Option<&'a str>,
+        request: &'a v1::GetPersonRequest,
+    ) -> BoxFuture<'a, Result<Read<Box<v1::GetPersonResponse>>, CallError>> {
+        Box::pin(async move {
+            let attempt = move |link: Link, time| link.get_person(request, time);
+            let journey = self.read_journey(endpoint)?;
+            read(journey, attempt).await
         })
     }
 

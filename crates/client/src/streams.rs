@@ -65,7 +65,7 @@ impl CallStream {
             desk,
             unanswered: Semaphore::new(UNANSWERED_MAX),
             unopened: Mutex::new(Some(Unopened {
-                channel: link.channel.clone(),
+                channel: link.channel(),
                 outgoing,
             })),
         })
@@ -124,13 +124,14 @@ impl CallStream {
             desk: &self.desk,
             id,
         };
-        let call = Call {
-            id,
-            timeout_ms: u32::try_from(time.as_millis()).unwrap_or(u32::MAX).max(1),
-            method: Some(method),
-        };
         // If nobody takes it, the stream has ended, and the desk says why.
-        let _ = self.calls.send(call).await;
+        if let Ok(room) = self.calls.reserve().await {
+            room.send(Call {
+                id,
+                timeout_ms: u32::try_from(time.as_millis()).unwrap_or(u32::MAX).max(1),
+                method: Some(method),
+            });
+        }
         answer
             .await
             .unwrap_or_else(|_| Err(Status::unavailable("the stream of calls has ended")))

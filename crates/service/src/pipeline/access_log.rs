@@ -196,15 +196,21 @@ impl Logged<()> {
 
 impl Service {
     /// Ends a read of personal data: logs it, rechecks the staleness bound and builds the response.
-    pub(crate) async fn disclose<T>(
+    ///
+    /// The record is queued at once, so that a waiting read does not hold it.
+    pub(crate) fn disclose<T>(
         &self,
         context: &CallContext,
         reading: ReadSnapshot,
         access: Access,
         response: impl FnOnce(Option<AsOf>) -> T,
-    ) -> Result<Logged<T>, ErrorDetail> {
-        let logged = self.record_access(context, access, reading.as_of()).await?;
-        Ok(logged.with(response(Some(self.close_reading(reading)?))))
+    ) -> impl Future<Output = Result<Logged<T>, ErrorDetail>> {
+        let queued = self.queue_access(context, access, reading.as_of());
+        async move {
+            let synced = queued?;
+            let logged = synced.await?;
+            Ok(logged.with(response(Some(self.close_reading(reading)?))))
+        }
     }
 
     /// Writes and syncs one access record. A look-up that found nobody is recorded too.
@@ -214,6 +220,16 @@ impl Service {
         access: Access,
         as_of: &AsOf,
     ) -> Result<Logged<()>, ErrorDetail> {
+        self.queue_access(context, access, as_of)?.await
+    }
+
+    /// Hands a record to the journal. The future resolves once it is synced.
+    fn queue_access<'a>(
+        &'a self,
+        context: &CallContext,
+        access: Access,
+        as_of: &AsOf,
+    ) -> Result<impl Future<Output = Result<Logged<()>, ErrorDetail>> + use<'a>, ErrorDetail> {
         if self.consensus.disk_space() == DiskSpace::Full {
             let text = "this node has no disk space for access records";
             return Err(ErrorDetail::new(Code::DiskLow, text));
@@ -226,19 +242,20 @@ impl Service {
         let mut record =
             access.stored(context.actor(), context.organisation(), self.clock.now_ms());
         record.position = as_of.position;
-        let sequence = self
-            .stores
-            .journal
-            .append_access(record.encode_to_vec())
-            .await
-            .map_err(|error| errors::append_detail(&error))?;
-        if counts_as_query(&record) {
-            self.shipping
-                .last_query
-                .fetch_max(sequence, Ordering::Relaxed);
-        }
-        self.metrics
-            .access_recorded(self.clock.monotonic().saturating_duration_since(begun));
-        Ok(Logged(()))
+        let is_query = counts_as_query(&record);
+        let synced = self.stores.journal.append_access(record.encode_to_vec());
+        Ok(async move {
+            let sequence = synced
+                .await
+                .map_err(|error| errors::append_detail(&error))?;
+            if is_query {
+                self.shipping
+                    .last_query
+                    .fetch_max(sequence, Ordering::Relaxed);
+            }
+            self.metrics
+                .access_recorded(self.clock.monotonic().saturating_duration_since(begun));
+            Ok(Logged(()))
+        })
     }
 }

@@ -19,7 +19,8 @@ use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, ErrorDetail};
-use futures::Stream;
+use futures::future::Either;
+use futures::{FutureExt as _, Stream};
 use prost::encoding;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
@@ -178,13 +179,12 @@ impl<S: ServeCall> Calls<S> {
         match admitted {
             Ok(admitted) => {
                 let parts = Arc::clone(&self.parts);
+                let run = admitted.run(move |context| parts.serve_call(context, call));
                 // Boxed, because spawning would copy its kilobytes several times.
-                self.running.spawn(Box::pin(async move {
-                    let (served, permits) = admitted
-                        .run(|context| parts.serve_call(context, call))
-                        .await;
-                    (ResponsePermits { turn, ..permits }, S::answer(id, served))
-                }));
+                self.running
+                    .spawn(Box::pin(run).map(move |(served, permits)| {
+                        (ResponsePermits { turn, ..permits }, S::answer(id, served))
+                    }));
             }
             Err(detail) => {
                 let permits = ResponsePermits { place: None, turn };
@@ -211,19 +211,23 @@ impl ServeCall for Service {
         }
     }
 
-    async fn serve_call(
+    /// Not an `async fn`, whose future would have room for several copies of the largest request.
+    fn serve_call(
         self: Arc<Self>,
         context: CallContext,
         call: Call,
-    ) -> Result<Vec<u8>, ErrorDetail> {
-        match call.method.ok_or_else(unknown_method)? {
-            Method::GetPerson(request) => {
+    ) -> impl Future<Output = Result<Vec<u8>, ErrorDetail>> + Send + 'static {
+        match call.method {
+            Some(Method::GetPerson(request)) => Either::Left(async move {
                 let response = self.get_person_encoded(context, request).await?;
                 let mut answer = Vec::with_capacity(response.len() + FRAME_BYTES);
                 encoding::bytes::encode(GET_PERSON, &response, &mut answer);
                 Ok(answer)
-            }
-            method => Ok(encode(&method.execute(&self, context).await?)),
+            }),
+            method => Either::Right(async move {
+                let method = method.ok_or_else(unknown_method)?;
+                Ok(encode(&method.execute(&self, context).await?))
+            }),
         }
     }
 
