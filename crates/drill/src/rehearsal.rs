@@ -246,10 +246,11 @@ pub async fn run_with_outbox(
         ),
         other => other.and_then(Result::err),
     };
-    let (mut verdict, digest, settled) = post_run::compare(
+    let (mut verdict, digest, settled) = post_run::compare_with(
         cluster,
         &history,
         persons_before,
+        options.persons_before.is_none(),
         options.caught_up_within,
         observer,
     )

@@ -74,6 +74,18 @@ pub async fn compare(
     deadline: Duration,
     observer: &mut dyn Observer,
 ) -> Result<(Verdict, Comparison, Settled), DrillError> {
+    compare_with(cluster, history, persons_before, false, deadline, observer).await
+}
+
+/// Like [`compare`]. With `shared`, other clients may have registered persons meanwhile.
+pub(crate) async fn compare_with(
+    cluster: &mut LocalCluster,
+    history: &History,
+    persons_before: Headcount,
+    shared: bool,
+    deadline: Duration,
+    observer: &mut dyn Observer,
+) -> Result<(Verdict, Comparison, Settled), DrillError> {
     let all = cluster.node_names();
     let writes = history.writes();
     let writers = Writers::of(cluster)?;
@@ -108,7 +120,13 @@ pub async fn compare(
         Err(error) => return Err(error.into()),
     }
     let operator = cluster.operator()?;
-    let told = persons_told(&operator, &all).await;
+    let mut told = persons_told(&operator, &all).await;
+    if shared && promises.births.persons == 0 {
+        let others = checker::discount_others(&mut told, persons_before.persons);
+        if others > 0 {
+            observer.note(&format!("other clients added {others} persons meanwhile"));
+        }
+    }
     verdict
         .violations
         .extend(checker::check_counts(&told, settled.persons_expected));

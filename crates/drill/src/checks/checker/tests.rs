@@ -150,3 +150,26 @@ fn counts_tell_loss_from_duplication_and_silence_from_both() {
         ]
     ));
 }
+
+#[test]
+fn other_clients_registrations_neither_are_nor_hide_a_violation() {
+    let count = |persons, test_persons| Headcount {
+        persons,
+        test_persons,
+    };
+    let found = |held| {
+        let mut told = BTreeMap::from([("a".to_owned(), Ok(held))]);
+        discount_others(&mut told, 10);
+        check_counts(&told, count(10, 5))
+    };
+    assert!(found(count(17, 5)).is_empty());
+    assert!(matches!(
+        found(count(17, 6))[..],
+        [Violation::Duplicated { .. }]
+    ));
+    assert!(matches!(found(count(17, 4))[..], [Violation::Lost { .. }]));
+    assert!(matches!(
+        found(count(9, 5))[..],
+        [Violation::NotChecked { .. }]
+    ));
+}
