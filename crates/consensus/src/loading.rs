@@ -35,7 +35,7 @@ const TERM: u64 = 1;
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The node has a log or has voted.
-    #[error("this node has run before: offline import is only possible before the first start")]
+    #[error("this node has run before or was restored: offline import needs a new data directory")]
     Ran,
     /// Nobody could elect it.
     #[error("this node is not a voter: run the offline import on a voter")]

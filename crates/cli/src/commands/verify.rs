@@ -53,7 +53,7 @@ pub(crate) async fn run(global: &Global, _: &Verify) -> Result<Exit, Failure> {
         return Err(Failure::new(Exit::Fault, status.failure));
     }
     if status.position == 0 {
-        let text = "the node restarted and is no longer running the verification";
+        let text = "the node has no state yet, or it restarted during the verification";
         return Err(Failure::new(Exit::Unavailable, text).with_next("banyan verify"));
     }
     let shape = Shape::of(node, &status);

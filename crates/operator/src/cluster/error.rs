@@ -73,7 +73,7 @@ pub enum ClusterError {
     #[error(transparent)]
     Elapsed(#[from] Elapsed),
     #[error(
-        "the cluster is running, but some nodes have not caught up yet: see `banyan cluster status`"
+        "the nodes were started, but not all are ready: see `banyan cluster status` and their logs"
     )]
     CatchingUp(#[source] Elapsed),
     #[error("no access to the cluster")]
