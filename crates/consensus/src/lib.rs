@@ -20,6 +20,7 @@ mod leader;
 pub mod loading;
 mod log;
 pub mod network;
+mod offload;
 mod parts;
 pub mod production;
 mod reads;
