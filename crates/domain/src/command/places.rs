@@ -18,6 +18,12 @@ impl Envelope {
         let dated = |place: &Place| units.disambiguated(place, written);
         let is_new =
             |at: usize, place: &Place| current.is_none_or(|it| it.places()[at] != Some(place));
+        // Most forms need no copy.
+        if let Command::RegisterPerson(it) | Command::ImportPerson(it, _) = self.command.plain()
+            && it.death.is_none()
+        {
+            it.data.places().into_iter().flatten().find_map(dated)?;
+        }
         let mut command = self.command.plain().clone();
         let (data, places) = match &mut command {
             Command::RegisterPerson(it) | Command::ImportPerson(it, _) => (

@@ -9,7 +9,7 @@ use crate::state::features::FeatureLevel;
 use crate::values::date::BirthDate;
 use crate::values::faults::{FieldFault, ValueFault};
 use crate::values::letters::{is_letter, lower};
-use crate::values::spelling::{common, fold, spellings};
+use crate::values::spelling::{common, fold_parts, spellings};
 use crate::values::text::normalise;
 
 const ETH: [char; 2] = ['\u{d0}', '\u{f0}'];
@@ -138,7 +138,7 @@ impl PersonName {
     /// The full name, [folded](crate::fold).
     #[must_use]
     pub fn folded(&self) -> String {
-        fold(&self.full())
+        fold_parts(&[&self.family, &self.middle, &self.given])
     }
 
     /// What the equivalent spellings of a name, or of a part of one, have in common.
