@@ -1,18 +1,20 @@
-//! A bounded, direct-mapped cache of sealed values.
+//! A bounded, set-associative cache of sealed values.
 //!
-//! A key has exactly one slot, so overwriting or emptying that slot makes its old value
+//! A hash has at most one slot, so overwriting or emptying that slot makes its old value
 //! unreachable. Rows are appended to one buffer, and all are dropped when it is full.
 
 /// Room for about two million counts. More would only slow the look-ups.
 const BYTES_MAX: usize = 128 << 20;
 const BYTES_PER_SLOT: usize = 64;
+/// Slots in a set: one cache line.
+const WAYS: usize = 8;
 const ROW_BYTES_MAX: usize = 4 << 10;
 /// The lengths of the key and the value, two bytes each.
 const HEADER: usize = 4;
 
-pub(super) struct Rows {
-    /// A row's [`check`] and offset. Zeros if the slot is empty.
-    slots: Vec<[u32; 2]>,
+pub(in crate::state) struct Rows {
+    /// Each slot holds a row's [`check`] and offset, or zeros.
+    sets: Vec<[[u32; 2]; WAYS]>,
     /// For each row its header, key and value. An empty value means that the key is absent.
     buffer: Vec<u8>,
 }
@@ -28,32 +30,30 @@ pub(super) fn place(hash: u64, length: usize) -> usize {
 }
 
 impl Rows {
-    pub(super) fn new(bytes: usize) -> Self {
+    pub(in crate::state) fn new(bytes: usize) -> Self {
         let bytes = bytes.clamp(ROW_BYTES_MAX, BYTES_MAX);
         Self {
-            slots: vec![[0; 2]; bytes / BYTES_PER_SLOT],
+            sets: vec![[[0; 2]; WAYS]; bytes / BYTES_PER_SLOT / WAYS],
             buffer: Vec::with_capacity(bytes),
         }
     }
 
     /// None if the key is not cached, `Some(None)` if it is known to be absent.
-    pub(super) fn get(&self, hash: u64, key: &[u8]) -> Option<Option<&[u8]>> {
+    pub(in crate::state) fn get(&self, hash: u64, key: &[u8]) -> Option<Option<&[u8]>> {
         let value = &self.buffer[self.find(hash, key)?];
         Some((!value.is_empty()).then_some(value))
     }
 
     fn find(&self, hash: u64, key: &[u8]) -> Option<std::ops::Range<usize>> {
-        let [stored, offset] = self.slots[place(hash, self.slots.len())];
-        if stored != check(hash) {
-            return None;
-        }
+        let set = &self.sets[place(hash, self.sets.len())];
+        let [_, offset] = *set.iter().find(|slot| slot[0] == check(hash))?;
         let row = &self.buffer[offset as usize..];
         let length = |at: usize| usize::from(u16::from_le_bytes([row[at], row[at + 1]]));
         let start = offset as usize + HEADER + key.len();
         (row[HEADER..][..length(0)] == *key).then(|| start..start + length(2))
     }
 
-    pub(super) fn put(&mut self, hash: u64, key: &[u8], value: Option<&[u8]>) {
+    pub(in crate::state) fn put(&mut self, hash: u64, key: &[u8], value: Option<&[u8]>) {
         // An empty stored value is damaged, and must not come back as an absent one.
         let is_damaged = value.is_some_and(<[u8]>::is_empty);
         let value = value.unwrap_or_default();
@@ -66,20 +66,46 @@ impl Rows {
         }
         if self.buffer.len() + size > self.buffer.capacity() {
             self.buffer.clear();
-            self.slots.fill([0; 2]);
+            self.sets.fill([[0; 2]; WAYS]);
         }
-        let at = place(hash, self.slots.len());
-        self.slots[at] = [check(hash), self.buffer.len() as u32];
+        let at = place(hash, self.sets.len());
+        // The hash's own slot, or else an empty one, or else the oldest.
+        let rank = |[stored, offset]: [u32; 2]| (stored != check(hash), stored != 0, offset);
+        if let Some(slot) = self.sets[at].iter_mut().min_by_key(|slot| rank(**slot)) {
+            *slot = [check(hash), self.buffer.len() as u32];
+        }
         let header = [key.len(), value.len()].map(|length| (length as u16).to_le_bytes());
         for part in [header.as_flattened(), key, value] {
             self.buffer.extend_from_slice(part);
         }
     }
 
-    pub(super) fn forget(&mut self, hash: u64) {
-        let at = place(hash, self.slots.len());
-        if self.slots[at][0] == check(hash) {
-            self.slots[at] = [0; 2];
+    pub(in crate::state) fn forget(&mut self, hash: u64) {
+        let at = place(hash, self.sets.len());
+        if let Some(slot) = self.sets[at].iter_mut().find(|slot| slot[0] == check(hash)) {
+            *slot = [0; 2];
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_set_keeps_its_newest_rows_and_no_old_value_returns() {
+        // Small hashes all fall into the first set.
+        let (mut rows, hash) = (Rows::new(0), |key: u8| u64::from(key) << 1);
+        for key in 0..=WAYS as u8 {
+            rows.put(hash(key), &[key], Some(b"old"));
+        }
+        for key in 0..=WAYS as u8 {
+            assert_eq!(rows.get(hash(key), &[key]).is_some(), key > 0);
+        }
+        rows.forget(hash(1));
+        rows.put(hash(5), &[5], Some(b"longer"));
+        assert_eq!(rows.get(hash(5), &[5]), Some(Some(&b"longer"[..])));
+        rows.forget(hash(5));
+        assert_eq!(rows.get(hash(5), &[5]), None);
     }
 }
