@@ -102,6 +102,7 @@ fn store_readings(stores: &Stores, policy: &LogPolicy) -> Vec<StoreReading> {
         reading("state", "decide_sum_us", state.decide.sum_micros),
         reading("state", "log_wait_sum_us", state.log_wait.sum_micros),
         reading("state", "write_sum_us", state.write.sum_micros),
+        reading("state", "key_filter_ppm", stores.state.key_filter_ppm()),
         reading("state", "flushes", state.flush.count),
         reading("state", "queued", state.queued),
         reading("state", "memtable_bytes", state.memtable_bytes),

@@ -30,6 +30,7 @@ const ROWS: &[[&str; 4]] = &[
     ["state", "decide_sum_us", "decide_seconds_total", "Time spent in rules"],
     ["state", "log_wait_sum_us", "log_wait_seconds_total", "Time spent waiting for the log"],
     ["state", "write_sum_us", "write_seconds_total", "Time spent in writes"],
+    ["state", "key_filter_ppm", "key_filter_ratio", "Share of absent keys that apply rules out in memory"],
     ["state", "flushes", "flushes_total", "Flushes"],
     ["state", "queued", "queued_jobs", "Jobs waiting for the apply thread"],
     ["state", "memtable_bytes", "memtable_bytes", "Size of the memtables"],
@@ -74,7 +75,7 @@ impl StoreMetrics {
     }
 
     pub(super) fn set(&self, reading: &StoreReading) {
-        let per_unit = if reading.property.ends_with("_us") {
+        let per_unit = if reading.property.ends_with("_us") || reading.property.ends_with("_ppm") {
             1e6
         } else {
             1.0

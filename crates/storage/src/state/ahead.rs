@@ -1,7 +1,7 @@
 //! Look-ups that are made together, before the first command of a group is applied.
 //!
-//! While the [cache](super::cache) has no filter, index keys are sorted and fetched in one call, so
-//! that neighbours share the way to each table's filter.
+//! While the [cache](super::cache) has no effective filter, index keys are sorted and fetched in
+//! one call, so that neighbours share the way to each table's filter.
 //! A campaign for numbers names records by their keys, mostly neighbours: one iterator reads them all.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -122,7 +122,7 @@ fn records(reader: &Reader<'_>, envelopes: &[&Envelope]) -> BTreeMap<PersonId, P
     named.into_iter().filter_map(read).collect()
 }
 
-fn key(look_up: &LookUp) -> Vec<u8> {
+pub(super) fn key(look_up: &LookUp) -> Vec<u8> {
     match look_up {
         LookUp::Outcome(principal, key) => schema::outcome_key(key, principal),
         LookUp::Term(term) => schema::search::first_term_key(term),

@@ -216,6 +216,8 @@ fn apply_group(
     let decided = decide(&view, core.applied(), entries, &bounds)?;
     let batch = view.records.into_batch(decided.changes);
     core.counters.decide.add(started.elapsed());
+    let ppm = (cache.filter_effectiveness() * 1e6) as u64;
+    core.counters.key_filter_ppm.store(ppm, Ordering::Relaxed);
 
     let taken = decided.results.len();
     results.extend(decided.results);

@@ -96,7 +96,8 @@ impl Changes {
             let mut slots = slots.iter().peekable();
             while let Some(slot) = slots.next() {
                 let key = slot.key(buffer);
-                if slots.peek().is_some_and(|next| next.key(buffer) == key) {
+                let is_same = |next: &&Slot| next.head == slot.head && next.key(buffer) == key;
+                if slots.peek().is_some_and(is_same) {
                     continue;
                 }
                 let value = &buffer[slot.value..slot.end];

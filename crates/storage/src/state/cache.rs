@@ -4,7 +4,7 @@
 //! never stale. Any other write shows in RocksDB's sequence number and empties it.
 
 mod filter;
-mod rows;
+pub(super) mod rows;
 #[cfg(test)]
 mod tests;
 
@@ -105,6 +105,11 @@ impl Cache {
         *self = Self::new(self.block_cache_bytes);
     }
 
+    /// The share of absent keys that the filter ruled out when the last group began.
+    pub(super) fn filter_effectiveness(&self) -> f64 {
+        self.filter.effectiveness()
+    }
+
     /// The current state, for deciding the first group of `entries`.
     pub(super) fn records(
         &mut self,
@@ -124,11 +129,11 @@ impl Cache {
         self.filter
             .maintain(generation, &self.hasher, envelopes.len());
         let mut ahead = Ahead::of(snapshot.reader(), &envelopes);
-        if !self.filter.is_ready() {
+        if !self.filter.is_effective() {
             let rows = self.rows.get_mut();
             ahead.fetch_keys(snapshot.reader(), &envelopes, |key| {
                 let hash = self.hasher.hash(Family::Indexes, key);
-                hash.and_then(|hash| rows.get(hash, key)).is_none()
+                hash.is_none_or(|it| !self.filter.excludes(it) && rows.get(it, key).is_none())
             });
         }
         Ok(Cached {
@@ -150,19 +155,25 @@ impl Cached<'_> {
     /// Updates the cache, and returns the batch that must be written next.
     pub(super) fn into_batch(self, changes: Changes) -> WriteBatch {
         let cache = self.cache;
+        // Handled afterwards in tight loops, in which their cache misses overlap.
+        let (mut added, mut outdated) = (Vec::new(), Vec::new());
         let batch = changes.into_batch(self.snapshot.reader(), |family, key, value| {
             let Some(hash) = cache.hasher.hash(family, key) else {
                 return;
             };
             if value.is_some() {
-                cache.filter.insert(hash);
+                added.push(hash);
             }
             if COUNTS.contains(&key[0]) {
                 cache.rows.get_mut().put(hash, key, value);
             } else {
-                cache.rows.get_mut().forget(hash);
+                outdated.push(hash);
             }
         });
+        cache.filter.insert(&added);
+        for hash in outdated {
+            cache.rows.get_mut().forget(hash);
+        }
         cache.revision.1 += batch.len() as u64;
         batch
     }

@@ -59,6 +59,7 @@ pub(super) struct Counters {
     pub(super) groups: AtomicU64,
     pub(super) commands: AtomicU64,
     pub(super) queued: AtomicU64,
+    pub(super) key_filter_ppm: AtomicU64,
     pub(super) decide: LatencyCounter,
     pub(super) log_wait: LatencyCounter,
     pub(super) write: LatencyCounter,

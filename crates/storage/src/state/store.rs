@@ -327,6 +327,12 @@ impl StateStore {
             .map_err(|error| self.0.core.fault.set(error.into()))
     }
 
+    /// Of a million absent index keys, how many apply rules out without reading the database.
+    #[must_use]
+    pub fn key_filter_ppm(&self) -> u64 {
+        self.0.core.counters.key_filter_ppm.load(Ordering::Relaxed)
+    }
+
     /// The state's figures.
     #[must_use]
     pub fn metrics(&self) -> StateMetrics {

@@ -3,6 +3,7 @@
 //! RocksDB has a filter in every memtable and table, and must ask one per level to rule a key out.
 //! This one takes a single memory access. A background scan adds the stored keys while the apply
 //! thread adds those that it writes, and the filter is used only after the scan has succeeded.
+//! At its size limit it stays correct, and rules out fewer keys as it fills.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -19,29 +20,55 @@ use crate::state::generation::Generation;
 use crate::state::schema::Family;
 
 /// Keys per word in a new filter, in one that should grow (about 2% false positives), and in one
-/// that is of no use any more (about 17%).
+/// that is not worth a scan (about 98%).
 const LOAD_NEW: usize = 2;
 const LOAD_FULL: usize = 6;
-const LOAD_MAX: usize = 16;
+const LOAD_MAX: usize = 256;
+/// A filter that rules out a smaller share of the absent keys is too small.
+const EFFECTIVE_MIN: f64 = 0.8;
+const WORDS_SAMPLED: usize = 256;
+const TOO_SMALL: &str = "the key filter is too small, which slows writes: raise \
+    storage.memory_budget or storage.block_cache";
 const WORDS_MIN: usize = 128 << 10;
 /// A state that needs more than the smallest filter is scanned only after a group of this size.
 const BUSY_COMMANDS: usize = 64;
 /// An iterator pins memtables and tables, so the scan takes a new one after this many keys.
 const KEYS_PER_ITERATOR: usize = if cfg!(test) { 7 } else { 100_000 };
 
-/// Each key sets four bits of one word.
+/// Each key sets up to four bits of one word.
 #[derive(Clone)]
 struct Bloom {
     words: Arc<[AtomicU64]>,
+    bits_per_key: i32,
     /// The keys that set a new bit through this handle.
     keys: usize,
 }
 
 impl Bloom {
+    /// A crowded filter does better with fewer bits per key.
+    fn new(words: usize, expected_keys: usize) -> Self {
+        Self {
+            words: (0..words).map(|_| AtomicU64::new(0)).collect(),
+            bits_per_key: match expected_keys / words {
+                ..12 => 4,
+                12..28 => 2,
+                _ => 1,
+            },
+            keys: 0,
+        }
+    }
+
+    fn effectiveness(&self) -> f64 {
+        let sample = &self.words[..self.words.len().min(WORDS_SAMPLED)];
+        let fill = |word: &AtomicU64| f64::from(word.load(Relaxed).count_ones()) / 64.0;
+        let passed = sample.iter().map(|it| fill(it).powi(self.bits_per_key));
+        1.0 - passed.sum::<f64>() / sample.len() as f64
+    }
+
     fn locate(&self, hash: u64) -> (&AtomicU64, u64) {
-        let bit = |shift: u32| 1 << (hash >> shift & 63);
+        let bit = |nth: i32| u64::from(nth < self.bits_per_key) << (hash >> (6 * nth) & 63);
         let word = &self.words[place(hash, self.words.len())];
-        (word, bit(0) | bit(6) | bit(12) | bit(18))
+        (word, bit(0) | bit(1) | bit(2) | bit(3))
     }
 
     fn excludes(&self, hash: u64) -> bool {
@@ -56,6 +83,16 @@ impl Bloom {
             self.keys += 1;
         }
     }
+
+    /// Only for the last handle. Without branches or locked writes, the cache misses overlap.
+    fn insert_unshared(&mut self, hashes: &[u64]) {
+        for &hash in hashes {
+            let (word, bits) = self.locate(hash);
+            let old = word.load(Relaxed);
+            word.store(old | bits, Relaxed);
+            self.keys += usize::from(old & bits != bits);
+        }
+    }
 }
 
 /// The filter in use, and its successor while that is being built.
@@ -67,6 +104,8 @@ pub(super) struct KeyFilter {
     stopped: Arc<AtomicBool>,
     /// The state was found too large to scan while the load is light.
     awaits_load: bool,
+    effectiveness: f64,
+    warned: bool,
 }
 
 impl KeyFilter {
@@ -77,11 +116,18 @@ impl KeyFilter {
             building: None,
             stopped: Arc::default(),
             awaits_load: false,
+            effectiveness: 0.0,
+            warned: false,
         }
     }
 
-    pub(super) fn is_ready(&self) -> bool {
-        self.ready.is_some()
+    /// The estimated share of absent keys that it rules out.
+    pub(super) fn effectiveness(&self) -> f64 {
+        self.effectiveness
+    }
+
+    pub(super) fn is_effective(&self) -> bool {
+        self.effectiveness >= EFFECTIVE_MIN
     }
 
     /// Whether the state certainly has no index key with this hash.
@@ -89,12 +135,13 @@ impl KeyFilter {
         self.ready.as_ref().is_some_and(|it| it.excludes(hash))
     }
 
-    pub(super) fn insert(&mut self, hash: u64) {
+    pub(super) fn insert(&mut self, hashes: &[u64]) {
         if let Some(bloom) = &mut self.ready {
-            bloom.insert(hash);
+            // Its scan has been joined.
+            bloom.insert_unshared(hashes);
         }
         if let Some((bloom, _)) = &mut self.building {
-            bloom.insert(hash);
+            hashes.iter().for_each(|hash| bloom.insert(*hash));
         }
     }
 
@@ -110,6 +157,12 @@ impl KeyFilter {
             tracing::warn!(%error, "writes continue more slowly, without the key filter");
             self.ready = None;
             self.stopped.store(true, Relaxed);
+        }
+        self.effectiveness = self.ready.as_ref().map_or(0.0, Bloom::effectiveness);
+        let words = self.ready.as_ref().map(|bloom| bloom.words.len());
+        if words == Some(self.words_max) && !self.is_effective() && !self.warned {
+            self.warned = true;
+            tracing::warn!("{TOO_SMALL}");
         }
     }
 
@@ -142,8 +195,7 @@ impl KeyFilter {
             }
         };
         if keys > self.words_max * LOAD_MAX {
-            let cause = "too many keys: raise storage.memory_budget or storage.block_cache";
-            return Err(Fault::new("state", cause));
+            return Err(Fault::new("state", TOO_SMALL));
         }
         if keys < present * LOAD_FULL || present == self.words_max {
             return Ok(());
@@ -157,10 +209,7 @@ impl KeyFilter {
         if self.awaits_load {
             return Ok(());
         }
-        let bloom = Bloom {
-            words: (0..words).map(|_| AtomicU64::new(0)).collect(),
-            keys: 0,
-        };
+        let bloom = Bloom::new(words, keys);
         let (generation, stopped) = (Arc::clone(generation), Arc::clone(&self.stopped));
         let (hasher, shared) = (hasher.clone(), bloom.clone());
         let scan = thread::Builder::new()
@@ -216,4 +265,27 @@ fn scan(
         next = keys.key().map(<[u8]>::to_vec);
     }
     Ok(bloom.keys)
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{Rng, SeedableRng};
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+
+    #[test]
+    fn a_crowded_filter_degrades_gradually_and_knows_by_how_much() {
+        let rng = &mut ChaCha8Rng::seed_from_u64(1);
+        for (load, expected) in [(6, 0.98), (16, 0.84), (32, 0.61), (64, 0.37), (128, 0.14)] {
+            let hashes: Vec<u64> = (0..1_000 * load).map(|_| rng.random()).collect();
+            let mut bloom = Bloom::new(1_000, hashes.len());
+            bloom.insert_unshared(&hashes);
+            assert!(!hashes.iter().any(|hash| bloom.excludes(*hash)));
+            let excluded = (0..10_000).filter(|_| bloom.excludes(rng.random())).count();
+            for share in [excluded as f64 / 1e4, bloom.effectiveness()] {
+                assert!((share - expected).abs() < 0.03, "{load}: {share}");
+            }
+        }
+    }
 }

@@ -58,7 +58,7 @@ fn wait_for_filter(cache: &mut Cache, generation: &Arc<Generation>) {
     let deadline = Instant::now() + Duration::from_secs(120);
     loop {
         cache.records(generation, &[], 0).unwrap();
-        if cache.filter.is_ready() {
+        if cache.filter.is_effective() {
             return;
         }
         assert!(Instant::now() < deadline, "no filter was built");
@@ -110,4 +110,27 @@ fn absent_keys_and_written_counts_need_no_read_even_after_a_flush() {
     assert!(cache.filter.excludes(hash(schema::PIN)));
     let rows = cache.rows.borrow();
     assert!(rows.get(hash(schema::PAGE), &[schema::PAGE]).is_some());
+}
+
+#[test]
+fn a_filter_that_outgrows_its_memory_stays_in_use() {
+    let root = tempfile::tempdir().unwrap();
+    let (generation, mut cache) = (generation(root.path()), Cache::new(4 << 10));
+    let mut changes = Changes::default();
+    // Two bits for each key.
+    for number in 0..8_192_u16 {
+        let [high, low] = number.to_be_bytes();
+        changes.put(Family::Indexes, &[schema::PIN, high, low], b"1");
+    }
+    let cached = cache.records(&generation, &[], 0).unwrap();
+    generation.db.write(cached.into_batch(changes)).unwrap();
+    cache.clear();
+
+    let deadline = Instant::now() + Duration::from_secs(120);
+    while cache.filter_effectiveness() < 0.4 {
+        assert!(Instant::now() < deadline, "no filter was built");
+        std::thread::sleep(Duration::from_millis(1));
+        cache.records(&generation, &[], 0).unwrap();
+    }
+    assert!(!cache.filter.is_effective());
 }
