@@ -81,7 +81,7 @@ fn find(
     pin: &Pin,
     purpose: Purpose,
 ) -> Result<(Access, Vec<u8>), ErrorDetail> {
-    let Some(found) = reading.read(|view| view.encoded_by_pin(pin))? else {
+    let Some(found) = reading.read(|view| view.cached_by_pin(pin))? else {
         return Ok((Access::new("GetPerson", purpose, Vec::new()), Vec::new()));
     };
     let (units, day) = (reading.units()?, reading.day());

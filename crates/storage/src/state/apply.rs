@@ -237,7 +237,8 @@ fn apply_group(
     let mut unlogged = WriteOptions::default();
     unlogged.disable_wal(true);
     core.counters.write.add(timed(|| {
-        generation.db.write_opt(batch, &unlogged).map_err(|error| {
+        let written = generation.recent.write(&generation.db, batch, &unlogged);
+        written.map_err(|error| {
             let what = format!("write of index {}", applied.position.index);
             Fault::of_rocksdb("state", &what, &error)
         })

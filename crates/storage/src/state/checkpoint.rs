@@ -427,6 +427,7 @@ pub(super) fn read_apart<T>(
         .map_err(|error| unread(&error))?;
     let unreadable = |error: String| ViewFault::Unreadable(error);
     let view = ReadView::of(Arc::new(Generation {
+        recent: super::recent::Recent::new(&db, 0),
         db,
         number: 0,
         directory: directory.to_owned(),

@@ -9,6 +9,7 @@ use banyan_io::durable;
 use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, ReadOptions, Snapshot};
 use self_cell::self_cell;
 
+use super::recent::Recent;
 use super::schema::{Family, GROWING};
 use crate::fault::Fault;
 use crate::files;
@@ -24,6 +25,7 @@ const REWRITE_DELAY: &str = "bottommost_file_compaction_delay";
 /// One opened state database.
 pub(crate) struct Generation {
     pub(super) db: DB,
+    pub(super) recent: Recent,
     pub(super) number: u64,
     pub(super) directory: PathBuf,
     /// Last: the database closes before.
@@ -52,6 +54,7 @@ impl Generation {
             }
         }
         Ok(Self {
+            recent: Recent::new(&db, options.block_cache_bytes / 4),
             db,
             number,
             directory,
@@ -128,6 +131,7 @@ pub(super) struct Reader<'a> {
     pub(super) options: ReadOptions,
     pub(super) snapshot: Snapshot<'a>,
     pub(super) db: &'a DB,
+    pub(super) recent: &'a Recent,
     markers: &'a ColumnFamily,
     pub(super) versions: &'a ColumnFamily,
     events: &'a ColumnFamily,
@@ -147,6 +151,7 @@ impl<'a> Reader<'a> {
             options,
             snapshot,
             db,
+            recent: &generation.recent,
             markers: generation.family(Family::Markers)?,
             versions: generation.family(Family::Versions)?,
             events: generation.family(Family::Events)?,

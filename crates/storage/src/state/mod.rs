@@ -29,6 +29,7 @@ mod maintenance;
 mod markers;
 mod merge;
 mod readers;
+mod recent;
 mod records;
 mod reservations;
 pub mod schema;

@@ -85,6 +85,28 @@ fn a_shared_view_has_every_applied_entry_and_never_changes() {
     assert!((0..10).any(|_| std::sync::Arc::ptr_eq(&view(), &view())));
 }
 
+#[test]
+fn cached_look_ups_match_their_snapshot_while_records_change() {
+    let directory = tempfile::tempdir().unwrap();
+    let (stores, mut workload) = (open(directory.path()), Workload::new(1));
+    for _ in 0..40 {
+        let before = stores.state.shared_view().unwrap();
+        let entries = vec![workload.entry(5).0];
+        append(&stores, &entries);
+        stores.state.apply(entries).wait().unwrap();
+        let after = stores.state.shared_view().unwrap();
+        let compare = |pin, _| {
+            for view in [&after, &before, &after] {
+                let [cached, stored] = [view.cached_by_pin(&pin)?, view.encoded_by_pin(&pin)?]
+                    .map(|found| found.map(|it| it.decode().unwrap()));
+                assert_eq!(cached, stored);
+            }
+            Ok(())
+        };
+        after.visit_pins(compare).unwrap();
+    }
+}
+
 pub(crate) fn compare_encoded(view: &ReadView) {
     let compare = |pin, _| {
         let whole = view.get_by_pin(&pin)?.unwrap();

@@ -4,7 +4,7 @@ use banyan_domain::{PersonId, PersonVersion, Pin, VersionNumber, View as _, View
 use banyan_wire::record;
 use bytes::Bytes;
 
-use super::{StateView, fault};
+use super::{ReadView, StateView, decode_person, fault};
 use crate::state::records::Records;
 use crate::state::schema::{self, Family};
 
@@ -41,6 +41,38 @@ impl<S: Records> StateView<S> {
         found
             .map(Some)
             .ok_or_else(|| fault(format!("an index points to missing person {person}")))
+    }
+}
+
+impl ReadView {
+    /// [`StateView::encoded_by_pin`], from memory if the record was looked up recently.
+    ///
+    /// # Errors
+    /// [`ViewFault`]; an index entry without a person is one.
+    pub fn cached_by_pin(&self, pin: &Pin) -> Result<Option<EncodedVersion>, ViewFault> {
+        let reader = self.reader();
+        let (recent, sequence) = (reader.recent, reader.snapshot.sequence_number());
+        let pin_key = schema::pin_key(pin);
+        let person_key = |person| schema::version_key(person, VersionNumber(0));
+        let person = recent.get(sequence, &pin_key, |row| decode_person(row).ok());
+        let cached = person.and_then(|person| {
+            recent.get(sequence, &person_key(person), |row| {
+                let (version, stored) = row.split_first_chunk()?;
+                Some(EncodedVersion {
+                    person,
+                    version: VersionNumber(u32::from_be_bytes(*version)),
+                    stored: Bytes::copy_from_slice(stored),
+                })
+            })
+        });
+        if cached.is_some() {
+            return Ok(cached);
+        }
+        Ok(self.encoded_by_pin(pin)?.inspect(|found| {
+            let row = [&found.version.get().to_be_bytes()[..], &found.stored[..]].concat();
+            recent.put(sequence, &pin_key, &found.person.get().to_be_bytes());
+            recent.put(sequence, &person_key(found.person), &row);
+        }))
     }
 }
 
