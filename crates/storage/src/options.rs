@@ -91,6 +91,8 @@ pub struct StoreOptions {
     /// For an offline import, with `loading`: entries are written in sorted runs of
     /// `state_flush_commands`, and are answered only once durable. Default false.
     pub bulk: bool,
+    /// With `bulk`, the limit of the filters, counts and family links in memory. Default 5 GiB.
+    pub bulk_memory_bytes: usize,
     /// The highest feature level that this node accepts. Default: the latest.
     pub feature_level_max: FeatureLevel,
     /// Encrypts the directory, or starts to convert a plain one. Default none.
@@ -127,6 +129,7 @@ impl Default for StoreOptions {
             conformance: false,
             loading: false,
             bulk: false,
+            bulk_memory_bytes: 5 << 30,
             feature_level_max: FeatureLevel::LATEST,
             master_key: None,
             compression: true,

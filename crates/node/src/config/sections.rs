@@ -173,6 +173,7 @@ impl Endpoints {
 /// Memory and disk budgets of the stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StorageSettings {
+    pub(crate) memory_budget: Option<ByteCount>,
     disk_reserve: Option<ByteCount>,
     block_cache: ByteCount,
     background_threads: u32,
@@ -390,6 +391,7 @@ pub(super) fn storage(raw: &RawStorage, reader: &mut Reader<'_>) -> StorageSetti
     };
     let (cache_max, memtable_max, tail_max) = (1 << 20, 1024, 4096);
     StorageSettings {
+        memory_budget: value.map(|_| budget),
         disk_reserve: raw.disk_reserve.as_ref().map(|value| {
             reader.bytes(
                 "storage.disk_reserve",

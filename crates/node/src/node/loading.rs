@@ -35,8 +35,11 @@ use crate::config::NodeConfig;
 /// the run that is being written and the one that is being decided.
 const RUN_COMMANDS: u64 = 48_000;
 /// Parsed batches that wait to be decided.
-const QUEUED_BATCHES: usize = 8;
+const QUEUED_BATCHES: usize = 6;
+/// Unless a memory budget is set.
 const BLOCK_CACHE_BYTES_MIN: usize = 256 << 20;
+/// Bytes of the memory budget for each command of a run, which takes about a quarter of that.
+const BUDGET_PER_COMMAND: usize = 40 << 10;
 
 /// The data directory of a node that never ran, opened to be filled.
 pub struct Loading {
@@ -112,17 +115,8 @@ impl Loading {
             role: Role::Centre,
             admitted_by: id,
         };
-        let usual = store_options(config);
-        let cores = std::thread::available_parallelism().map_or(1, |it| it.get() as u32);
-        let options = StoreOptions {
-            loading: true,
-            bulk: true,
-            state_flush_commands: RUN_COMMANDS,
-            apply_queue: QUEUED_BATCHES,
-            background_threads: cores,
-            block_cache_bytes: usual.block_cache_bytes.max(BLOCK_CACHE_BYTES_MIN),
-            ..usual
-        };
+        let budget = config.storage().memory_budget.map(|it| it.as_usize());
+        let options = load_options(store_options(config), budget);
         let stores = open_stores_with(config, FirstStart::Permitted, &options)?;
         loading::never_ran(&stores, id)?;
         let now = Timestamp(SystemClock.now_ms());
@@ -284,10 +278,53 @@ impl Added {
     }
 }
 
+/// Adapts a node's options. The block cache and the import's look-up structures share the budget.
+fn load_options(usual: StoreOptions, budget: Option<usize>) -> StoreOptions {
+    let mut options = StoreOptions {
+        loading: true,
+        bulk: true,
+        state_flush_commands: RUN_COMMANDS,
+        apply_queue: QUEUED_BATCHES,
+        background_threads: std::thread::available_parallelism().map_or(1, |it| it.get() as u32),
+        ..usual
+    };
+    if let Some(budget) = budget {
+        options.block_cache_bytes = options.block_cache_bytes.min(budget / 4);
+        options.bulk_memory_bytes = budget - options.block_cache_bytes;
+        options.state_flush_commands = RUN_COMMANDS.min((budget / BUDGET_PER_COMMAND) as u64);
+    } else {
+        options.block_cache_bytes = options.block_cache_bytes.max(BLOCK_CACHE_BYTES_MIN);
+    }
+    options
+}
+
 /// What stands in a log entry of a registration.
 fn record(envelope: &Envelope) -> Option<EncodedData> {
     envelope
         .command
         .registration()
         .map(|register| encode_data(&register.data))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_memory_budget_bounds_the_load() {
+        for (budget, cache, expected) in [
+            (None, 64, (256, 5_120, 48_000)),
+            (Some(2_048), 512, (512, 1_536, 48_000)),
+            (Some(512), 8, (8, 504, 13_107)),
+            (Some(512), 4_096, (128, 384, 13_107)),
+        ] {
+            let usual = StoreOptions {
+                block_cache_bytes: cache << 20,
+                ..StoreOptions::default()
+            };
+            let it = load_options(usual, budget.map(|mib: usize| mib << 20));
+            let (cache, rest) = (it.block_cache_bytes >> 20, it.bulk_memory_bytes >> 20);
+            assert_eq!((cache, rest, it.state_flush_commands), expected);
+        }
+    }
 }

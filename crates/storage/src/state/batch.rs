@@ -106,6 +106,17 @@ impl Changes {
         }
     }
 
+    /// The buffer, and each family's changes in the order in which they were made. `slot` gets the
+    /// [`head`], and the offsets of the key, the value and the end.
+    pub(super) fn into_parts<T>(
+        self,
+        slot: impl Fn(u128, [usize; 3]) -> T,
+    ) -> (Vec<u8>, [Vec<T>; Family::ALL.len()]) {
+        let convert = |it: &Slot| slot(it.head, [it.key, it.value, it.end]);
+        let slots = self.slots.map(|it| it.iter().map(convert).collect());
+        (self.buffer, slots)
+    }
+
     /// Everything as one atomic batch. `observe` sees each change in it.
     pub(super) fn into_batch(
         self,

@@ -20,7 +20,11 @@ fn bulk() -> StoreOptions {
 
 #[test]
 fn commands_of_every_kind_give_the_same_outcomes_and_digest_across_restarts() {
-    for (seed, target) in [(1, FeatureLevel::RELEASE_0_2), (2, FeatureLevel::LATEST)] {
+    for (seed, target, memory) in [
+        (1, FeatureLevel::RELEASE_0_2, 1 << 30),
+        (2, FeatureLevel::LATEST, 1 << 30),
+        (3, FeatureLevel::LATEST, 40_000),
+    ] {
         let mut workload = Workload::new(seed);
         let mut kinds = vec![EntryKind::Upgrade(UpgradeStep { target, records: 0 })];
         kinds.extend((1..300).map(|_| workload.entry(12).0.kind));
@@ -30,6 +34,7 @@ fn commands_of_every_kind_give_the_same_outcomes_and_digest_across_restarts() {
         }));
         let [directory, other] = [(); 2].map(|()| tempfile::tempdir().unwrap());
         let (online, mut options) = (open(other.path()), bulk());
+        options.bulk_memory_bytes = memory;
         for (part, entries) in entries.chunks(75).enumerate() {
             // A node continues on the tables of the import.
             options.bulk = part < 3;

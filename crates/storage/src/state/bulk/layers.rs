@@ -9,10 +9,11 @@ use std::sync::Arc;
 use banyan_domain::ViewFault;
 use rocksdb::DBRawIterator;
 
+use super::forecast::Forecast;
 use super::segment::{Change, Segment};
-use super::summary::Summary;
+use super::summary::{Probe, Summary};
 use crate::state::records::{Records, Snapshot, open, unread};
-use crate::state::schema::Family;
+use crate::state::schema::{self, Family};
 
 /// A sealed value, or none if the key is absent.
 type Found = Option<Rc<[u8]>>;
@@ -20,6 +21,7 @@ type Found = Option<Rc<[u8]>>;
 /// The snapshot may already hold the oldest segments, which then hide only their own copies.
 pub(super) struct Layers<'a> {
     summary: &'a Summary,
+    forecast: &'a Forecast,
     /// Newest first.
     segments: Vec<&'a Segment>,
     snapshot: &'a Snapshot,
@@ -32,11 +34,13 @@ pub(super) struct Layers<'a> {
 impl<'a> Layers<'a> {
     pub(super) fn new(
         summary: &'a Summary,
+        forecast: &'a Forecast,
         oldest_first: impl DoubleEndedIterator<Item = &'a Arc<Segment>>,
         snapshot: &'a Snapshot,
     ) -> Self {
         Self {
             summary,
+            forecast,
             segments: oldest_first.rev().map(AsRef::as_ref).collect(),
             snapshot,
             iterators: Default::default(),
@@ -92,6 +96,11 @@ impl Records for Layers<'_> {
         key: &[u8],
         decode: impl FnOnce(&[u8]) -> Result<T, ViewFault>,
     ) -> Result<Option<T>, ViewFault> {
+        if key.first() == Some(&schema::KEY)
+            && let Some(first) = Probe::of(&self.summary.hasher, key)
+        {
+            self.summary.prefetch(self.forecast.begin(&first));
+        }
         let searched;
         let found = if let Some(found) = self.summary.get(family, key) {
             found
@@ -115,7 +124,7 @@ impl Records for Layers<'_> {
             return Ok(());
         }
         if let Some(keys) = self.summary.links.range(from, until) {
-            for key in keys {
+            for key in &keys {
                 if !visit(key, &[])? {
                     break;
                 }

@@ -1,6 +1,8 @@
-//! The changes of one group, sorted and immutable.
+//! The changes of one group, immutable. Whichever thread first needs a family sorts it.
 
 use std::cmp::Ordering;
+use std::mem;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use crate::state::batch::{Changes, head};
 use crate::state::schema::Family;
@@ -14,21 +16,23 @@ pub(super) struct Change<'a> {
     pub(super) value: Option<&'a [u8]>,
 }
 
-/// Holds each key once, in the order of families and keys.
 pub(super) struct Segment {
     buffer: Vec<u8>,
-    slots: [Vec<Slot>; Family::ALL.len()],
+    bytes: usize,
+    /// Emptied by sorting.
+    unsorted: [Mutex<Vec<Slot>>; Family::ALL.len()],
+    sorted: [OnceLock<Vec<Slot>>; Family::ALL.len()],
     /// The [`record_bit`] of each key, so that most reads of a record need no search.
     records: Box<[u64; 2_048]>,
 }
 
 /// The versions of one person or household share so many bytes of their keys.
 const RECORD_BYTES: usize = 9;
+const RECORDS: [Family; 2] = [Family::Versions, Family::Households];
 
 fn record_bit(family: Family, key: &[u8]) -> Option<usize> {
     let &[.., high, low] = key.first_chunk::<RECORD_BYTES>()?;
-    let kinds = [Family::Versions, Family::Households];
-    let kind = kinds.iter().position(|it| *it == family)?;
+    let kind = RECORDS.iter().position(|it| *it == family)?;
     Some(kind << 16 | usize::from(u16::from_be_bytes([high, low])))
 }
 
@@ -40,36 +44,63 @@ pub(super) struct Slot {
     value_bytes: u32,
 }
 
+impl Slot {
+    fn change<'a>(&self, family: Family, buffer: &'a [u8]) -> Change<'a> {
+        let (key, rest) = buffer[self.start..].split_at(self.key_bytes as usize);
+        let value = (self.value_bytes > 0).then(|| &rest[..self.value_bytes as usize]);
+        Change { family, key, value }
+    }
+}
+
 impl Segment {
-    pub(super) fn of(changes: Changes) -> Self {
-        let mut segment = Self {
-            buffer: Vec::with_capacity(changes.bytes()),
-            slots: Default::default(),
-            records: Box::new([0; _]),
-        };
-        changes.visit(|family, key, value| {
-            if let Some(bit) = record_bit(family, key) {
-                segment.records[bit / 64] |= 1 << (bit % 64);
-            }
-            let value = value.unwrap_or_default();
-            segment.slots[family.place()].push(Slot {
-                head: head(key),
-                start: segment.buffer.len(),
-                key_bytes: key.len() as u32,
-                value_bytes: value.len() as u32,
-            });
-            segment.buffer.extend_from_slice(key);
-            segment.buffer.extend_from_slice(value);
+    /// `observe` gets the changes of the indexes, in the order in which they were made.
+    pub(super) fn of(
+        changes: Changes,
+        observe: impl FnOnce(&mut dyn Iterator<Item = Change<'_>>),
+    ) -> Self {
+        let (mut buffer, slots) = changes.into_parts(|head, [start, value, end]| Slot {
+            head,
+            start,
+            key_bytes: (value - start) as u32,
+            value_bytes: (end - value) as u32,
         });
-        segment
+        buffer.shrink_to_fit();
+        let changes = |family: Family| {
+            let (slots, buffer) = (slots[family.place()].iter(), &buffer);
+            slots.map(move |it| it.change(family, buffer))
+        };
+        observe(&mut changes(Family::Indexes));
+        let mut records = Box::new([0; 2_048]);
+        let versions = RECORDS.into_iter().flat_map(changes);
+        for bit in versions.filter_map(|it| record_bit(it.family, it.key)) {
+            records[bit / 64] |= 1 << (bit % 64);
+        }
+        Self {
+            bytes: buffer.len() + slots.iter().map(Vec::len).sum::<usize>() * size_of::<Slot>(),
+            buffer,
+            unsorted: slots.map(Mutex::new),
+            sorted: Default::default(),
+            records,
+        }
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.buffer.len() + self.slots.iter().map(Vec::len).sum::<usize>() * size_of::<Slot>()
+        self.bytes
     }
 
+    /// The last change of each key, in order.
     pub(super) fn slots(&self, family: Family) -> &[Slot] {
-        &self.slots[family.place()]
+        self.sorted[family.place()].get_or_init(|| {
+            let unsorted = self.unsorted[family.place()].lock();
+            let mut slots = mem::take(&mut *unsorted.unwrap_or_else(PoisonError::into_inner));
+            let order = |a: &Slot, b: &Slot| {
+                let heads = a.head.cmp(&b.head);
+                heads.then_with(|| self.key(a).cmp(self.key(b)))
+            };
+            slots.sort_unstable_by(|a, b| order(a, b).then_with(|| b.start.cmp(&a.start)));
+            slots.dedup_by(|a, b| order(a, b).is_eq());
+            slots
+        })
     }
 
     pub(super) fn key(&self, slot: &Slot) -> &[u8] {
@@ -77,15 +108,7 @@ impl Segment {
     }
 
     pub(super) fn change(&self, family: Family, slot: &Slot) -> Change<'_> {
-        let (key, rest) = self.buffer[slot.start..].split_at(slot.key_bytes as usize);
-        let value = (slot.value_bytes > 0).then(|| &rest[..slot.value_bytes as usize]);
-        Change { family, key, value }
-    }
-
-    pub(super) fn changes(&self) -> impl Iterator<Item = Change<'_>> {
-        Family::ALL
-            .into_iter()
-            .flat_map(|family| self.seek(family, &[]))
+        slot.change(family, &self.buffer)
     }
 
     /// Leaves out segments that certainly have no key from `from` to `until`.

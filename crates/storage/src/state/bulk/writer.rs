@@ -23,7 +23,7 @@ use crate::state::schema::Family;
 use crate::state::view::Applied;
 
 /// Sorted runs of the indexes at which some are merged. A search visits each.
-const TIERS_MAX: i32 = 24;
+const TIERS_MAX: i32 = 48;
 const LAST_LEVEL: i32 = 6;
 
 /// Consecutive entries that are decided but not written.
@@ -57,7 +57,8 @@ impl Run {
     fn batch(&self, generation: &Generation) -> Result<WriteBatch, Fault> {
         let mut batch = WriteBatch::with_capacity_bytes(self.bytes());
         for family in Family::ALL {
-            let mut slots = Vec::new();
+            let count = self.segments.iter().map(|it| it.slots(family).len()).sum();
+            let mut slots = Vec::with_capacity(count);
             for segment in self.segments.iter().rev() {
                 slots.extend(segment.slots(family).iter().map(|it| (&**segment, it)));
             }
@@ -118,6 +119,8 @@ pub(crate) fn tier(options: &mut Options) {
     options.set_compaction_style(DBCompactionStyle::Universal);
     options.set_universal_compaction_options(&tiers);
     options.set_level_zero_file_num_compaction_trigger(TIERS_MAX);
+    options.set_level_zero_slowdown_writes_trigger(2 * TIERS_MAX);
+    options.set_level_zero_stop_writes_trigger(3 * TIERS_MAX);
     options.set_memtable_prefix_bloom_ratio(0.0);
 }
 
