@@ -12,13 +12,53 @@ use crate::output::note;
 /// Lines take the place of a bar in a log, this often.
 const LINE_EVERY: Duration = Duration::from_secs(5);
 
+/// A longer wait for an answer separates two bursts.
+const PAUSE: Duration = Duration::from_millis(250);
+/// Answers that keep coming for this long are no burst.
+const STEADY: Duration = Duration::from_secs(3);
+
+/// Rows per second since the first answer, which leaves out skipped rows and the start-up.
+///
+/// An offline import is answered in bursts, so only the starts of bursts can be compared.
+#[derive(Debug)]
+struct Rate {
+    first: (Instant, u64),
+    burst: Instant,
+    last: Instant,
+    per_second: Option<f64>,
+}
+
+impl Rate {
+    fn new(now: Instant, rows: u64) -> Self {
+        Self {
+            first: (now, rows),
+            burst: now,
+            last: now,
+            per_second: None,
+        }
+    }
+
+    fn update(&mut self, now: Instant, rows: u64) -> Option<f64> {
+        if now - self.last > PAUSE {
+            self.burst = now;
+        }
+        self.last = now;
+        let (since, before) = self.first;
+        if now > since && (now == self.burst || now - self.burst > STEADY) {
+            let rows = rows.saturating_sub(before);
+            self.per_second = Some(rows as f64 / (now - since).as_secs_f64());
+        }
+        self.per_second
+    }
+}
+
 /// Shows how far an import is.
 #[derive(Debug)]
 pub(crate) struct ImportBar {
     bar: Option<ProgressBar>,
     quiet: bool,
     told: Instant,
-    started: Instant,
+    rate: Option<Rate>,
 }
 
 impl ImportBar {
@@ -33,17 +73,18 @@ impl ImportBar {
             bar,
             quiet,
             told: Instant::now(),
-            started: Instant::now(),
+            rate: None,
         }
     }
 
     /// Moves to `place` in the file.
     pub(crate) fn update(&mut self, place: u64, progress: &Progress) {
-        let rate = progress.settled as f64 / self.started.elapsed().as_secs_f64().max(0.001);
-        let text = format!(
-            "{} rows, {} refused, {rate:.0}/s",
-            progress.settled, progress.rejected
-        );
+        let (now, rows) = (Instant::now(), progress.settled);
+        let mut text = format!("{rows} rows, {} refused", progress.rejected);
+        let rate = self.rate.get_or_insert_with(|| Rate::new(now, rows));
+        if let Some(rate) = rate.update(now, rows) {
+            text.push_str(&format!(", {rate:.0}/s"));
+        }
         if let Some(bar) = &self.bar {
             bar.set_position(place);
             bar.set_message(text);
@@ -153,5 +194,26 @@ impl Observer for Narrator {
         self.bar
             .get_or_insert_with(|| ImportBar::new(Some(total), quiet))
             .update(progress.settled, progress);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rate_is_right_from_the_first_time_it_is_shown() {
+        // 20,000 rows a second, steadily and in bursts of 48 batches.
+        for burst in [1, 48] {
+            let start = Instant::now();
+            let mut rate = Rate::new(start, 1_000);
+            for batch in 0..200 {
+                let ms = batch / burst * burst * 50 + batch % burst * 15;
+                match rate.update(start + Duration::from_millis(ms), 1_000 * (batch + 1)) {
+                    Some(shown) => assert!((shown - 20_000.0).abs() < 1.0, "{shown}"),
+                    None => assert!(ms <= 3_000),
+                }
+            }
+        }
     }
 }
