@@ -50,6 +50,20 @@ async fn a_cluster_begins_with_a_population() {
     let message = failure["message"].as_str().unwrap();
     assert!(message.contains("takes a file"), "{message}");
 
+    // The loader is killed before it has opened the directory.
+    std::fs::write(desk.folder.join("script"), "#!/bin/sh\nkill -9 $$\n").unwrap();
+    desk.types("install script killed").ends_with(0);
+    let killed = desk.types(&format!("BANYAND_BIN=killed {import_all}"));
+    let failure = killed.ends_with(1).failure();
+    assert!(
+        failure["advice"].to_string().contains("resume"),
+        "{failure}"
+    );
+    assert!(
+        failure["next"].to_string().contains("--offline"),
+        "{failure}"
+    );
+
     // A first file without a valid row must leave the directory usable.
     desk.types("head -3 forms.csv | sed -E 's/,(fe)?male,/,x,/' > wrong.csv")
         .ends_with(0);

@@ -10,6 +10,7 @@ use super::{Import, PATIENCE};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::next::same_command;
 use crate::session::{Session, Usual};
 
 pub(super) struct Destination {
@@ -49,7 +50,10 @@ impl Destination {
         let banyand = find_banyand(None).map_err(|error| Failure::because(Exit::Usage, &error))?;
         let loading = Loading::start(&banyand, config, cluster, content)
             .await
-            .map_err(|error| Failure::of_banyand(exit_of(&error), &error))?;
+            .map_err(|error| match error {
+                LoaderError::Ended { code: None, .. } => interrupted(&error),
+                _ => Failure::of_banyand(exit_of(&error), &error),
+            })?;
         Ok(Self {
             taker: loading.loader().into(),
             registry: format!("{cluster}, load {}", loading.id),
@@ -64,7 +68,7 @@ impl Destination {
             return Ok(());
         };
         let finished = loading.finish().await;
-        finished.map_err(|error| Failure::of_banyand(exit_of(&error), &error))
+        finished.map_err(|error| interrupted(&error))
     }
 
     /// Why an import stopped. Whoever waited for a batch knows only that the program has ended.
@@ -77,6 +81,14 @@ impl Destination {
             (error, _) => error,
         }
     }
+}
+
+/// The loader stopped before the first row or after the last.
+fn interrupted(error: &LoaderError) -> Failure {
+    let mut failure = Failure::of_banyand(exit_of(error), error);
+    let advice = "Run the same command to resume; rows are not imported twice.";
+    failure.advice.get_or_insert_with(|| advice.to_owned());
+    failure.with_next(same_command())
 }
 
 /// By the exit codes of `banyand`: a name that does not fit, a configuration that is wrong, a node that is not to be loaded.
