@@ -86,7 +86,11 @@ impl Ledger {
             } else {
                 progress.settled
             },
-            progress,
+            &Progress {
+                settled: self.state.rows,
+                rejected: self.state.rejected,
+                ..*progress
+            },
         );
         self.save(false)
     }
