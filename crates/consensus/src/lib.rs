@@ -20,7 +20,6 @@ mod leader;
 pub mod loading;
 mod log;
 pub mod network;
-mod offload;
 mod parts;
 pub mod production;
 mod reads;

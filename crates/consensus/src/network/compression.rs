@@ -19,7 +19,6 @@ use openraft_rt::AsyncRuntime;
 use tonic::metadata::{MetadataMap, MetadataValue};
 
 use crate::network::{FRAME_BYTES_MAX, messages::MessageFault};
-use crate::offload::compute;
 
 const HEADER: &str = "banyan-entry-encoding";
 const ENCODING: &str = "zlib";
@@ -96,7 +95,7 @@ async fn deflate<R: AsyncRuntime>(payload: Bytes) -> Option<Bytes> {
     let compressed = if size <= INLINE_BYTES_MAX {
         work()
     } else {
-        compute::<R, _>(work).await.ok()?
+        R::spawn_blocking(work).await.ok()?
     };
     (compressed.len() < size).then(|| compressed.into())
 }

@@ -23,7 +23,6 @@ use super::snapshot::{
 use super::{Incarnation, Retired, StateDisk, Voters};
 use crate::{
     log::payload::{self, Content},
-    offload::compute,
     parts::RawValues,
     reads::barrier::FreshAsOf,
     types::{
@@ -268,7 +267,7 @@ async fn decode<R: AsyncRuntime>(
     let decoded = if payload.bytes().len() <= DECODE_INLINE_BYTES {
         payload::decode(at.index, &payload, raw_values)
     } else {
-        compute::<R, _>(move || payload::decode(at.index, &payload, raw_values)).await?
+        R::spawn_blocking(move || payload::decode(at.index, &payload, raw_values)).await?
     };
     decoded.map_err(|fault| {
         tracing::error!(%fault, "a committed entry cannot be applied: this node must stop");
