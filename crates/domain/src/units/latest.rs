@@ -69,10 +69,10 @@ mod tests {
         let indexed = plain.clone().indexed();
         assert_eq!(indexed.latest.len(), plain.units.len());
         for code in Units::first_list().all() {
-            for now in 0..=3 {
+            for at in 0..=3 {
                 let [found, expected] = [&indexed, &plain].map(|units| {
-                    let list = UnitsOn { units, now };
-                    let heirs = [0, 1, 2, 3].map(|to| units.followed(code, now, to));
+                    let list = UnitsOn { units, now: at };
+                    let heirs = [0, 1, 2, 3].map(|to| units.followed(code, at, to));
                     let editions = (list.last(code), list.newest(code));
                     (list.has(code), list.above(code), editions, heirs)
                 });
