@@ -41,9 +41,9 @@ pub async fn stage(
     let mut copies = Vec::new();
     for node in missing.iter().chain(forgetting) {
         node.kill();
+        copies.push(node.machine.copy());
     }
     for node in forgetting {
-        copies.push(node.machine.copy());
         node.start();
     }
     let ends = followers[..majority]
@@ -62,7 +62,11 @@ pub async fn stage(
         true,
     );
     nation.observer().forks();
-    for (node, copy) in forgetting.iter().zip(copies) {
+    for (at, (node, copy)) in missing.iter().chain(forgetting).zip(copies).enumerate() {
+        // A node that should miss the write may have been restarted. It must then forget it too.
+        if at < missing.len() && !node.is_up() {
+            continue;
+        }
         node.kill();
         node.machine.roll_back(copy);
         nation.observer().fault("voter rolled back", &[node.id()]);
