@@ -84,7 +84,7 @@ pub(crate) async fn problems(
         for (path, whose) in &parties {
             // Errors carry no personal data, so the name comes from an ordinary, logged read.
             if is_named(path)
-                && let Ok(Some(found)) = page.look_up(&whose.text()).await
+                && let Ok(Some(found)) = page.relative(&whose.text()).await
             {
                 names.push(format!("{} ({})", person::name(&found), whose.text()));
             }

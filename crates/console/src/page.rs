@@ -14,6 +14,7 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
 };
+use banyan_service::internal::AsRelatives;
 use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::{Authenticated, Service};
@@ -219,16 +220,27 @@ impl Page {
         &self,
         number: &str,
     ) -> Result<Option<v1::PersonVersion>, ErrorDetail> {
-        let number = Some(v1::get_person_request::Number::Pin(number.to_owned()));
-        let response = self
-            .call(v1::GetPersonRequest {
-                number,
-                purpose: self.purpose(),
-                ..Default::default()
-            })
-            .await?;
+        let response = self.call(self.person_request(number)).await?;
         self.saw(response.as_of.as_ref());
         Ok(response.person)
+    }
+
+    /// Reads somebody whom another person's page or form names. They do not learn who read.
+    pub(crate) async fn relative(
+        &self,
+        number: &str,
+    ) -> Result<Option<v1::PersonVersion>, ErrorDetail> {
+        let response = self.call(AsRelatives(self.person_request(number))).await?;
+        self.saw(response.as_of.as_ref());
+        Ok(response.person)
+    }
+
+    fn person_request(&self, number: &str) -> v1::GetPersonRequest {
+        v1::GetPersonRequest {
+            number: Some(v1::get_person_request::Number::Pin(number.to_owned())),
+            purpose: self.purpose(),
+            ..Default::default()
+        }
     }
 
     /// Reads a record only to name its person. An incomplete number is not looked up.

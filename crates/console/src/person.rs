@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::limits::GET_PERSONS_MAX;
 use banyan_domain::{FieldInfo, Section};
+use banyan_service::internal::AsRelatives;
 use banyan_wire::person::{Entry, Slot, slot};
 use banyan_wire::text::CodeList;
 use banyan_wire::v1;
@@ -17,7 +18,7 @@ pub(crate) type Row = (&'static str, String);
 /// Persons by the PIN or record number under which they were requested.
 pub(crate) type ByNumber = BTreeMap<String, v1::PersonVersion>;
 
-/// Reads persons, as far as the caller may see them.
+/// Reads the relatives on another person's page, as far as the caller may see them.
 pub(crate) async fn read_all(
     page: &Page,
     numbers: BTreeSet<String>,
@@ -30,11 +31,16 @@ pub(crate) async fn read_all(
             purpose: page.purpose(),
             consistency: None,
         };
-        let answers = page.call(request).await?.answers.into_iter().zip(pins);
+        let answers = page
+            .call(AsRelatives(request))
+            .await?
+            .answers
+            .into_iter()
+            .zip(pins);
         found.extend(answers.filter_map(|(it, pin)| Some((pin.clone(), it.person?))));
     }
     for number in records {
-        found.extend(page.look_up(&number).await?.map(|it| (number, it)));
+        found.extend(page.relative(&number).await?.map(|it| (number, it)));
     }
     Ok(found)
 }

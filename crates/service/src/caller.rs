@@ -54,6 +54,8 @@ pub struct CallContext {
     /// Set by the account check.
     pub(crate) organisation: Option<Arc<str>>,
     pub(crate) office: Option<Arc<str>>,
+    /// See [`AsRelatives`](crate::internal::AsRelatives).
+    pub(crate) reads_relatives: bool,
 }
 
 impl CallContext {

@@ -46,3 +46,10 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// The limit of a message with a phone photo or a scan. It fits a frame between nodes.
 pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
+
+/// For this workspace only, and outside the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::access::citizen::NAMED_AS_RELATIVE;
+    pub use crate::access::relatives::AsRelatives;
+}

@@ -1,5 +1,6 @@
 //! `banyan access` and `banyan audit`: who read and who wrote.
 
+use banyan_domain::{CalendarDate, Timestamp};
 use banyan_wire::json::access::{AccessPage, AccessVerification, AuditPage};
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
@@ -183,8 +184,14 @@ fn render_access(list: v1::ListAccessResponse) -> String {
         if it.hidden_until_ms > 0 {
             it.outcome += &format!(", hidden until {}", moment::local(it.hidden_until_ms));
         }
+        // A relative's entry has no caller, and stands for a whole day.
+        let time = if it.principal.is_empty() {
+            CalendarDate::in_viet_nam(Timestamp(it.time_ms)).to_string()
+        } else {
+            moment::local(it.time_ms)
+        };
         rows.add_row([
-            moment::local(it.time_ms),
+            time,
             it.principal,
             it.organisation,
             it.site,

@@ -42,7 +42,7 @@ pub(super) async fn look_up(
         if number.is_empty() || !is_birth && !typed.is_empty() {
             continue;
         }
-        let holder = match page.look_up(&number).await {
+        let holder = match page.relative(&number).await {
             Err(detail) if is_temporary(&detail) => return Err(detail),
             found => found.ok().flatten().filter(|it| !person::is_closed(it)),
         };

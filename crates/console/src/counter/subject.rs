@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use banyan_domain::{CommandName as Name, FindingCode, PersonRef};
+use banyan_domain::{CommandName as Name, FindingCode, PersonId, PersonRef};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, Tie};
 use maud::{Markup, html};
@@ -90,10 +90,13 @@ impl Subject {
             return Err(page.render(page.t(&job.title(page)), body).into());
         }
         for link in links_ended_by(job.command, &it.person) {
-            let other = match page.person(link.person_id).await {
-                Err(Failure::NotFound) if link.pin.is_empty() => None,
-                Err(Failure::NotFound) => page.look_up(&link.pin).await?,
-                read => Some(read?),
+            let readable = page
+                .service()
+                .person_reference(page.actor(), PersonId(link.person_id))?;
+            let other = match readable {
+                Some(whose) => page.relative(&whose.text()).await?,
+                None if link.pin.is_empty() => None,
+                None => page.relative(&link.pin).await?,
             };
             it.linked.extend(other.map(|other| (link.tie(), other)));
         }

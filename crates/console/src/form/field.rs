@@ -1,6 +1,8 @@
 //! Form fields: their controls, their notation checks and their answers on the review page.
 
+use banyan_domain::PersonRef;
 use banyan_import::values;
+use banyan_wire::v1;
 use maud::{Markup, html};
 
 use super::finder::is_number;
@@ -280,14 +282,22 @@ impl Field {
                 .find(|(known, _)| known == value)
                 .map_or(value, |(_, label)| label)
                 .to_owned(),
-            Control::Person if !value.is_empty() => {
-                match page.look_up(&input.digits(&self.name)).await {
-                    Ok(Some(holder)) => person::identity(&holder),
-                    _ => value.to_owned(),
-                }
-            }
+            Control::Person if !value.is_empty() => match self.read_holder(page, input).await {
+                Some(holder) => person::identity(&holder),
+                _ => value.to_owned(),
+            },
             _ => value.to_owned(),
         }
+    }
+
+    /// The holder of the number in this field. Only `pin` names the subject of a form.
+    async fn read_holder(&self, page: &Page, input: &Input) -> Option<v1::PersonVersion> {
+        let number = input.digits(&self.name);
+        if self.name == "pin" {
+            return page.holder(&number).await;
+        }
+        PersonRef::parse(&number).ok()?;
+        page.relative(&number).await.ok()?
     }
 
     /// The name and birth date of the person whose number is in this field.
@@ -295,7 +305,7 @@ impl Field {
         if self.control != Control::Person {
             return None;
         }
-        let found = page.holder(&input.digits(&self.name)).await?;
+        let found = self.read_holder(page, input).await?;
         Some(ui::join(
             " · ",
             [person::name(&found), person::birth_date(&found)],

@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::directory::EntryKind;
+use banyan_domain::{CalendarDate, Timestamp};
+use banyan_service::internal::NAMED_AS_RELATIVE;
+use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, AccessEntry};
 use maud::{Markup, html};
 
@@ -51,6 +54,16 @@ fn is_same_visit(a: &AccessEntry, b: &AccessEntry) -> bool {
 
 fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
     let last = &reads[0];
+    if last.operation == NAMED_AS_RELATIVE {
+        let day = date_to_wire(CalendarDate::in_viet_nam(Timestamp(last.time_ms)));
+        return html! {
+            li {
+                h2 { (page.t("portal.named")) }
+                p.hint { (ui::date(Some(&day))) }
+                p { (page.t("portal.named_detail")) }
+            }
+        };
+    }
     let title = |kind, id: &str| page.service().directory_title(kind, id);
     let role = || {
         ui::join(
@@ -68,14 +81,8 @@ fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
     let seen: BTreeSet<_> = reads
         .iter()
         .map(|it| {
-            let is_named = it.released == ["as_relative"];
-            let what = if is_named {
-                "as_relative"
-            } else {
-                &it.operation
-            };
             page.language
-                .find(&format!("read_of.{what}"))
+                .find(&format!("read_of.{}", it.operation))
                 .unwrap_or(page.t("read_of.GetPerson"))
         })
         .collect();
@@ -86,11 +93,9 @@ fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
             p { (page.tf("portal.saw", &[&ui::join("; ", seen)])) }
             @if last.operation.ends_with("Document") {
                 @let kind = last.released.iter().chain(&last.checked).find_map(|it| crate::documents::title(page.language, it));
-                p { (kind.unwrap_or(page.t("documents.of_relative"))) " " (last.case_number) }
+                p { (kind.unwrap_or_default()) " " (last.case_number) }
             } @else if !last.case_number.is_empty() { p { (page.tf("audit.case", &[&last.case_number])) } }
-            @if last.role == "citizen" && reads.iter().all(|it| matches!(it.operation.as_str(), "GetResidence" | "IssueConfirmation")) {
-                p { (page.t("portal.by_member")) }
-            } @else if last.role != "citizen" && !purpose.is_empty() {
+            @if last.role != "citizen" && !purpose.is_empty() {
                 p { (page.t("audit.purpose")) ": " (purpose) }
             }
         }

@@ -49,5 +49,6 @@ mod truth;
 mod units;
 mod waiting;
 mod webhooks;
+mod who_looked;
 mod work;
 mod writes;

@@ -363,13 +363,7 @@ fn released_relatives_and_fields_are_logged() {
                 .map(|it| json!([it["operation"], it["released"], it["checked"]])),
         )
     };
-    assert_eq!(
-        seen(2),
-        json!([
-            ["QueryPerson", ["as_relative"], []],
-            ["ReadEvents", ["as_relative"], []]
-        ])
-    );
+    assert_eq!(seen(2), json!([["NamedAsRelative", ["as_relative"], []]]));
     assert_eq!(
         seen(4),
         json!([
@@ -504,6 +498,8 @@ fn a_dry_run_is_logged_for_strangers_whom_it_does_not_name() {
         json!({"dry_run": true}),
     );
     api.ok("province/registrar/40", "/commands", &dry_run);
-    let seen = api.accesses("citizen-2/citizen/-", json!({"principal": "province"}));
+    let seen = api.accesses(AUDITOR, json!({"pin": ADULT, "principal": "province"}));
     assert_eq!(seen[0]["operation"], "CheckRules");
+    let seen = api.accesses("citizen-2/citizen/-", json!({}));
+    assert_eq!(seen[0]["operation"], "NamedAsRelative");
 }

@@ -5,14 +5,16 @@ use std::ops::RangeInclusive;
 
 use banyan_domain::policy::Denial;
 use banyan_domain::{PersonId, Role, View as _, ViewFault};
-use banyan_storage::{AccessTerm, ChainError, ReadView};
+use banyan_storage::{AccessTerm, ReadView};
 use banyan_wire::internal_v1::{AccessSegment, StoredAccess};
 use banyan_wire::record::access::ChainId;
 use banyan_wire::v1::{AccessEntry, ErrorDetail, ListAccessRequest, ListAccessResponse};
 use tokio::time::Instant;
 
 use super::chains::Chains;
+use super::citizen::{Citizen, NAMED_AS_RELATIVE};
 use super::query::{self, LIMIT_DEFAULT, LIMIT_MAX, unreadable};
+use super::relatives::is_subject;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::errors;
 use crate::pipeline::redaction::denied;
@@ -21,17 +23,24 @@ use crate::{CallContext, Service};
 
 const METHOD: &str = "ListAccess";
 const PINS_MAX: usize = 10;
+/// The methods that release and check as much of a relative as of their subject.
+const SAME_FOR_RELATIVES: [&str; 5] = [
+    "CheckRules",
+    "DryRun",
+    "GetAttachment",
+    "GetPerson",
+    "GetPersons",
+];
 
 /// The order of records, and the cursor: time, node, chain and sequence.
-type Key = [u64; 4];
+pub(super) type Key = [u64; 4];
 
 struct Filter<'a> {
     request: &'a ListAccessRequest,
     /// A person's record and those merged into it; empty for everybody.
     persons: Vec<u64>,
     times: RangeInclusive<i64>,
-    /// For a citizen, the current time.
-    disclosed_by: Option<i64>,
+    citizen: Option<Citizen<'a>>,
 }
 
 pub(crate) async fn list_access(
@@ -82,19 +91,22 @@ pub(crate) async fn list_access(
         request,
         persons,
         times,
-        disclosed_by: is_citizen.then(|| service.clock.now_ms()),
+        citizen: is_citizen.then(|| Citizen {
+            principal: actor.principal.as_str(),
+            now_ms: service.clock.now_ms(),
+            reading: &reading,
+        }),
     };
     let unreported = chains.unreported().await.map_err(unreadable)?;
     let deadline = query::page_deadline(context);
-    let (found, cursor) = filter
-        .search(chains, before, limit, deadline)
-        .await
-        .map_err(unreadable)?;
+    let (found, cursor) = filter.search(chains, before, limit, deadline).await?;
     let mut records = Vec::new();
     for (key, record) in found.into_iter().rev() {
-        let site = chains.site_of(key[1]).unwrap_or_default().to_owned();
+        let site = chains
+            .site_of(key[1])
+            .filter(|_| record.method != NAMED_AS_RELATIVE);
         records.push(AccessEntry {
-            site,
+            site: site.unwrap_or_default().to_owned(),
             ..reading.read(|view| filter.entry(view, key, record, &mut shown))?
         });
         tokio::task::coop::consume_budget().await;
@@ -124,51 +136,56 @@ impl Filter<'_> {
         before: Key,
         limit: usize,
         deadline: Instant,
-    ) -> Result<(BTreeMap<Key, StoredAccess>, Option<Key>), ChainError> {
+    ) -> Result<(BTreeMap<Key, StoredAccess>, Option<Key>), ErrorDetail> {
         let (mut found, mut loaded) = (BTreeMap::new(), BTreeMap::<ChainId, AccessSegment>::new());
         let oldest = *self.times.start() as u64 / 1_000;
-        let mut newest = before[0].min(*self.times.end() as u64) / 1_000;
+        let last = before[0].min(*self.times.end() as u64);
+        let mut newest = self.citizen.as_ref().map_or(last, |it| it.horizon(last)) / 1_000;
         loop {
             let terms = self.terms();
             let Some(hits) = chains
                 .blocking(move |stores| stores.access.latest(&terms, oldest..=newest))
-                .await?
+                .await
+                .map_err(unreadable)?
             else {
-                return Ok((found, None));
+                break;
             };
             for (id, first) in hits.parts {
                 let segment = loaded.entry(id).or_default();
                 if !(segment.first..segment.next).contains(&first) {
-                    *segment = chains.load(id, first).await?;
+                    *segment = chains.load(id, first).await.map_err(unreadable)?;
                 }
                 for (sequence, record) in segment.part(first) {
                     let key = [record.time_ms.max(0) as u64, id.node, id.chain, sequence];
-                    if key[0] / 1_000 == hits.second && key < before && self.matches(&record) {
-                        found.insert(key, record);
+                    if key[0] / 1_000 == hits.second {
+                        found.extend(self.select(key, record)?.filter(|it| it.0 < before));
                     }
                     if found.len() > limit + 1 {
                         found.pop_first();
                     }
                 }
             }
-            if found.len() > limit {
-                found.pop_first();
-                let cursor = found.keys().next().copied();
-                return Ok((found, cursor));
-            }
-            if hits.second == oldest {
-                return Ok((found, None));
+            // A relative's entry is dated before its record, so others may still precede it.
+            let searched: Key = [hits.second * 1_000, 0, 0, 0];
+            if hits.second == oldest || found.range(searched..).count() > limit {
+                break;
             }
             newest = hits.second - 1;
-            let cursor = match self.disclosed_by {
+            let cursor = match self.citizen {
                 // The position of the search could reveal a hidden record.
-                Some(_) => found.keys().next().copied(),
+                Some(_) => found.range(searched..).next().map(|it| *it.0),
                 None => Some([newest * 1_000 + 999, u64::MAX, 0, 0]),
             };
             if cursor.is_some() && Instant::now() > deadline {
-                return Ok((found, cursor));
+                return Ok((found.split_off(&searched), cursor));
             }
         }
+        let mut cursor = None;
+        if found.len() > limit {
+            found.pop_first();
+            cursor = found.keys().next().copied();
+        }
+        Ok((found, cursor))
     }
 
     /// The most selective index terms.
@@ -181,7 +198,7 @@ impl Filter<'_> {
             ([], "", "") => vec![AccessTerm::ALL],
             ([], "", organisation) => vec![AccessTerm::organisation(organisation)],
             ([], principal, _) => vec![AccessTerm::principal(principal)],
-            (persons, ..) if self.disclosed_by.is_some() => {
+            (persons, ..) if self.citizen.is_some() => {
                 persons.iter().copied().map(AccessTerm::person).collect()
             }
             (persons, ..) => persons
@@ -191,9 +208,23 @@ impl Filter<'_> {
         }
     }
 
+    /// What the caller may see of a record, if that matches.
+    fn select(
+        &self,
+        key: Key,
+        record: StoredAccess,
+    ) -> Result<Option<(Key, StoredAccess)>, ErrorDetail> {
+        let is_named = self.persons.iter().any(|it| record.person_ids.contains(it));
+        let visible = match &self.citizen {
+            _ if !is_named && !self.persons.is_empty() => None,
+            Some(citizen) => citizen.view(&self.persons, key, record)?,
+            None => Some((key, record)),
+        };
+        Ok(visible.filter(|it| self.matches(&it.1)))
+    }
+
     fn matches(&self, record: &StoredAccess) -> bool {
         let equals = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
-        let is_disclosed = |now| record.is_read() && record.hidden_until_ms <= now;
         let outcome = if record.outcome.is_empty() {
             "answered"
         } else {
@@ -204,9 +235,6 @@ impl Filter<'_> {
             && equals(&self.request.operation, &record.method)
             && equals(&self.request.principal, &record.principal)
             && equals(&self.request.organisation, &record.organisation)
-            && (self.persons.is_empty()
-                || self.persons.iter().any(|it| record.person_ids.contains(it)))
-            && self.disclosed_by.is_none_or(is_disclosed)
     }
 
     /// Adds the persons that the entry names to `shown`.
@@ -219,7 +247,10 @@ impl Filter<'_> {
     ) -> Result<AccessEntry, ViewFault> {
         // What the record says about the person in the filter.
         let is_among = |ids: &[u64]| self.persons.iter().any(|it| ids.contains(it));
-        let (released, checked) = if is_among(&record.relative_ids) {
+        let is_only_named = is_among(&record.relative_ids)
+            && !self.persons.iter().any(|it| is_subject(&record, *it))
+            && !SAME_FOR_RELATIVES.contains(&record.method.as_str());
+        let (released, checked) = if is_only_named {
             (vec!["as_relative".into()], Vec::new())
         } else if is_among(&record.identity_ids)
             || !record.person_ids.is_empty() && record.identity_ids == record.person_ids
@@ -246,7 +277,7 @@ impl Filter<'_> {
             },
             ..AccessEntry::default()
         };
-        if self.disclosed_by.is_none() {
+        if self.citizen.is_none() {
             entry.id = format!("{}/{sequence}", ChainId { node, chain });
             (entry.other_officer, entry.mismatch) = (record.other_officer, record.mismatch);
             entry.persons = record.person_ids.len() as u32;

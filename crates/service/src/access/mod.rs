@@ -9,10 +9,12 @@
 pub(crate) mod anchors;
 pub(crate) mod audit;
 mod chains;
+pub(crate) mod citizen;
 pub(crate) mod list;
 mod query;
 pub(crate) mod receiver;
 pub(crate) mod refusals;
+pub(crate) mod relatives;
 mod retention;
 mod shipper;
 pub(crate) mod verify;

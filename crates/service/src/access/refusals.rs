@@ -122,15 +122,13 @@ impl Refusals {
             Text::optional(purpose).unwrap_or_default(),
             person.iter().map(|it| it.person).collect(),
         );
+        let (organisation, now) = (organisation.unwrap_or_default(), self.parts.clock.now_ms());
+        let (record, _) = access.stored(&view, actor, organisation, now).ok()?;
         let record = StoredAccess {
             outcome: code.label().to_owned(),
             released: Vec::new(),
             case_number: case.as_ref().map_or("", CaseNumber::as_str).to_owned(),
-            ..access.stored(
-                actor,
-                organisation.unwrap_or_default(),
-                self.parts.clock.now_ms(),
-            )
+            ..record
         };
 
         let callers = &mut self.window.lock().unwrap_or_else(PoisonError::into_inner).1;
@@ -226,6 +224,7 @@ fn subject(method: &Method) -> (&str, &str) {
             _ => ("", &it.purpose),
         },
         Method::VerifyCardHolder(it) => (&it.pin, ""),
+        Method::VerifyDocument(it) => ("", &it.purpose),
         Method::ReadEvents(it) => ("", &it.purpose),
         Method::ChangeCustomers(it) => ("", &it.purpose),
         Method::ListCustomers(it) => ("", &it.purpose),

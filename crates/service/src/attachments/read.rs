@@ -76,7 +76,7 @@ pub(crate) async fn get_attachment(
     let content = store(service)?.get(&object_name(id)).await;
     let content = content.map_err(|error| store_error("cannot read the scan", &error))?;
     let persons = scan.events.iter().map(|it| it.0).collect();
-    let access = Access::new("GetAttachment", purpose, persons);
+    let access = Access::new("GetAttachment", purpose, persons).only_about(person.all_records());
     let response = |as_of| v1::GetAttachmentResponse {
         attachment: Some(shown),
         content: content.into(),

@@ -6,7 +6,7 @@
 use banyan_domain::law::Rule;
 use banyan_domain::{
     ApplyContext, CalendarDate, Command, Envelope, Mutation, Outcome, PersonData, PersonId,
-    PersonRef, Recording, Rejection, RelatedPerson, View as _, ViewFault, apply,
+    PersonRef, Recording, Rejection, RelatedPerson, RelationshipKind, View as _, ViewFault, apply,
 };
 use banyan_storage::ReadView;
 
@@ -61,6 +61,46 @@ pub(crate) fn of(
     Ok(strangers)
 }
 
+/// The persons whose own matter a command is. Anybody else whom it names or affects, such as a
+/// newborn's father or the household that a mover leaves, is logged as a relative.
+pub(crate) fn subjects(
+    view: &ReadView,
+    envelope: &Envelope,
+    strangers: &[PersonId],
+) -> Result<Vec<PersonId>, ViewFault> {
+    let command = envelope.command.plain();
+    let mut whose = Vec::from_iter(command.subject());
+    let issued = command.registration().and_then(|it| it.number.issued());
+    whose.extend(issued.copied().map(PersonRef::Pin));
+    match command {
+        Command::LinkPersons(it) if it.bond == RelationshipKind::Marriage => {
+            whose.push(PersonRef::Pin(it.other))
+        }
+        Command::Duplicate(it) => whose.push(it.other),
+        Command::RegisterHousehold(_) | Command::RequestMove(_) => {
+            whose.extend(command.others().copied().map(PersonRef::Pin));
+        }
+        _ => {}
+    }
+    let mut persons = holders(view, whose)?;
+    // One party can register a divorce alone, and the command may name either first.
+    if matches!(command, Command::EndLink(_)) {
+        persons.retain(|it| !strangers.contains(it));
+    }
+    Ok(persons)
+}
+
+fn holders(view: &ReadView, whose: Vec<PersonRef>) -> Result<Vec<PersonId>, ViewFault> {
+    let mut persons = Vec::new();
+    for it in whose {
+        persons.extend(match it {
+            PersonRef::Pin(pin) => view.person_by_pin(&pin)?,
+            PersonRef::Record(person) => Some(person),
+        });
+    }
+    Ok(persons)
+}
+
 /// The holders of every number in a command.
 fn named(view: &ReadView, command: &Command) -> Result<Vec<PersonId>, ViewFault> {
     let mut whose = Vec::from_iter(command.subject().into_iter().chain(command.judged_with()));
@@ -87,13 +127,7 @@ fn named(view: &ReadView, command: &Command) -> Result<Vec<PersonId>, ViewFault>
     }
     whose.extend(relatives.iter().filter_map(|it| it.pin).map(PersonRef::Pin));
 
-    let mut persons = Vec::new();
-    for it in whose {
-        persons.extend(match it {
-            PersonRef::Pin(pin) => view.person_by_pin(&pin)?,
-            PersonRef::Record(person) => Some(person),
-        });
-    }
+    let mut persons = holders(view, whose)?;
     let own = data.and_then(|it| it.cmnd);
     for cmnd in relatives.iter().filter_map(|it| it.cmnd).chain(own) {
         persons.extend(view.person_by_cmnd(&cmnd)?);

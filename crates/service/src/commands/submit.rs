@@ -52,7 +52,15 @@ pub(crate) async fn submit(
         let view = service.view()?;
         let judged = judge(service, &view, prepared.envelope.get(), true)?;
         let as_of = service.as_of(&view)?;
-        record_dry_run(service, context, judged.persons, judged.strangers, &as_of).await?;
+        record_dry_run(
+            service,
+            context,
+            judged.persons,
+            judged.strangers,
+            judged.subjects,
+            &as_of,
+        )
+        .await?;
         return Ok(SubmitResponse {
             outcome: Some(judged.outcome),
             as_of: Some(as_of),
@@ -90,7 +98,7 @@ pub(crate) async fn submit_batch(
     let submissions = &request.submissions;
     check_size(request)?;
     let mut batch = Batch::default();
-    let mut dry = None;
+    let (mut dry, mut subjects) = (None, Vec::new());
     // Persons whose records dry runs have looked at.
     let (mut seen, mut strangers, mut sent) = (Vec::new(), Vec::new(), Vec::new());
     let actor = service.recorded_actor(context)?;
@@ -116,6 +124,7 @@ pub(crate) async fn submit_batch(
                 let judged = judge(service, view, prepared.envelope.get(), false)?;
                 seen.extend(judged.persons);
                 strangers.extend(judged.strangers);
+                subjects.extend(judged.subjects);
                 batch.answer(Answer::Outcome(judged.outcome));
             }
             Ok(prepared) => match require_images(service, prepared.envelope.get()).await {
@@ -131,7 +140,7 @@ pub(crate) async fn submit_batch(
     // Before anything is proposed: what fails here must not hide what became of the commands.
     let as_of = dry.as_ref().map(|view| service.as_of(view)).transpose()?;
     if let Some(as_of) = &as_of {
-        record_dry_run(service, context, seen, strangers, as_of).await?;
+        record_dry_run(service, context, seen, strangers, subjects, as_of).await?;
     }
     let outcomes = propose(service, context, std::mem::take(&mut batch.proposed)).await?;
     // The commands have taken effect, so a failure here must not hide their outcomes.
@@ -182,7 +191,7 @@ pub(crate) async fn record_duplicates(
             Ok(())
         })?;
     }
-    record_check(service, context, strangers).await
+    record_check(service, context, strangers.clone(), strangers).await
 }
 
 /// Logs that commands are judged against records which the caller may not read.
@@ -190,13 +199,14 @@ pub(crate) async fn record_check(
     service: &Service,
     context: &CallContext,
     mut strangers: Vec<PersonId>,
+    subjects: Vec<PersonId>,
 ) -> Result<(), ErrorDetail> {
     if strangers.is_empty() {
         return Ok(());
     }
     strangers.sort_unstable();
     strangers.dedup();
-    let mut access = Access::new("CheckRules", None, strangers);
+    let mut access = Access::new("CheckRules", None, strangers).only_about(subjects);
     access.checked = vec!["rules"];
     let as_of = service.as_of(&*service.view()?)?;
     service
@@ -225,14 +235,17 @@ pub(crate) async fn record_dry_run(
     context: &CallContext,
     mut persons: Vec<PersonId>,
     strangers: Vec<PersonId>,
+    subjects: Vec<PersonId>,
     as_of: &AsOf,
 ) -> Result<(), ErrorDetail> {
     let mut known = std::collections::BTreeSet::new();
     persons.retain(|it| known.insert(*it));
     // The response shows nothing of the others, not even who they are.
     let (strangers, others): (Vec<_>, _) = strangers.into_iter().partition(|it| known.contains(it));
-    record_check(service, context, others).await?;
-    let mut access = Access::new("DryRun", None, persons).identity_of(strangers);
+    record_check(service, context, others, subjects.clone()).await?;
+    let mut access = Access::new("DryRun", None, persons)
+        .identity_of(strangers)
+        .only_about(subjects);
     access.checked = vec!["rules"];
     service
         .record_access(context, access, as_of)
@@ -320,14 +333,18 @@ async fn propose(
     let area = area.transpose()?;
     let mut strangers = vec![Vec::new(); envelopes.len()];
     if context.actor().role.area().is_some() {
+        let mut subjects = Vec::new();
         service.read_local(|view| {
             let place = next_place(service, view)?;
             for (found, envelope) in strangers.iter_mut().zip(&envelopes) {
                 *found = strangers::of(view, &place, envelope)?;
+                if !found.is_empty() {
+                    subjects.extend(strangers::subjects(view, envelope, found)?);
+                }
             }
             Ok(())
         })?;
-        record_check(service, context, strangers.concat()).await?;
+        record_check(service, context, strangers.concat(), subjects).await?;
     }
     let taken = match area {
         Some(area) => take_numbers(service, area, &envelopes, context.remaining())?,
@@ -443,6 +460,8 @@ pub(crate) fn judge(
     let (effects, affected) = shown.unzip();
     let redacted = candidates.iter().filter(|it| !it.withheld.is_empty());
     let redacted = Vec::from_iter(redacted.map(|it| PersonId(it.person_id)));
+    let mut subjects = strangers::subjects(view, envelope, &strangers).map_err(unread)?;
+    subjects.extend(duplicates.iter().chain(&redacted));
     strangers.extend(&redacted);
     let (mut outcome, result) = (outcome_to_wire(&outcome), outcome.result);
     if in_full
@@ -502,6 +521,7 @@ pub(crate) fn judge(
         outcome,
         persons,
         strangers,
+        subjects,
         duplicates,
     })
 }
@@ -513,6 +533,8 @@ pub(crate) struct Judged {
     pub(crate) persons: Vec<PersonId>,
     /// Those among them, or beside them, whose records the caller may not read.
     pub(crate) strangers: Vec<PersonId>,
+    /// Those who are not logged as relatives.
+    pub(crate) subjects: Vec<PersonId>,
     /// The probable duplicates that the outcome reports.
     pub(crate) duplicates: Vec<PersonId>,
 }

@@ -47,7 +47,7 @@ pub(crate) async fn issue_confirmation(
         statement = reading.read(|view| Statement::of(view, person, today, today))?;
     }
     let person = person.map(|person| person.person);
-    let access = |persons| Access::new("IssueConfirmation", purpose, persons);
+    let access = |persons| Access::new("IssueConfirmation", purpose, persons).only_about(person);
     let Some(statement) = statement else {
         // The refusal reveals something about the record, so it is logged too.
         service

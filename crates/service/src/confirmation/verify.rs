@@ -32,7 +32,7 @@ pub(crate) async fn verify_confirmation(
     };
     let (statement, persons) = statement.map(|it| (it.content, it.persons)).unzip();
     let persons = persons.unwrap_or_else(|| Vec::from_iter(person));
-    let access = Access::new("VerifyConfirmation", purpose, persons);
+    let access = Access::new("VerifyConfirmation", purpose, persons).only_about(person);
     let response = |as_of| v1::VerifyConfirmationResponse {
         validity: validity.into(),
         statement,

@@ -1,8 +1,6 @@
 //! Checks each caller against the replicated directory.
 
-use banyan_domain::directory::{
-    Details, DirectoryView as _, EntryId, EntryKind, Purpose, Subject, Terms,
-};
+use banyan_domain::directory::{Details, DirectoryView as _, EntryId, EntryKind, Subject};
 use banyan_domain::policy::Denial;
 use banyan_domain::{
     Actor, FeatureLevel, PersonId, PersonRef, Pin, Principal, Role, View as _, ViewFault,
@@ -200,52 +198,4 @@ fn holder(view: &ReadView, number: &str) -> Result<Option<PersonId>, ViewFault> 
         Ok(PersonRef::Record(person)) => Ok(Some(person)),
         Err(_) => Ok(None),
     }
-}
-
-/// The ids of the purposes of the caller's organisation.
-pub(super) fn grants(view: &ReadView, context: &CallContext) -> Result<Vec<EntryId>, ViewFault> {
-    let Ok(id) = EntryId::new(context.organisation()) else {
-        return Ok(Vec::new());
-    };
-    let found = view.entry(EntryKind::Organisation, &id)?;
-    Ok(match found.map(|it| it.entry.details) {
-        Some(Details::Organisation(it)) => it.purposes.into_iter().collect(),
-        _ => Vec::new(),
-    })
-}
-
-/// A purpose with its terms.
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Grant {
-    pub(crate) id: EntryId,
-    pub(crate) terms: Terms,
-    purpose: Purpose,
-}
-
-impl std::ops::Deref for Grant {
-    type Target = Purpose;
-
-    fn deref(&self) -> &Purpose {
-        &self.purpose
-    }
-}
-
-/// A purpose, if the caller may use it.
-pub(crate) fn granted(
-    view: &ReadView,
-    context: &CallContext,
-    id: &str,
-) -> Result<Option<Grant>, ViewFault> {
-    let id = grants(view, context)?
-        .into_iter()
-        .find(|it| it.as_str() == id);
-    let found = id.map_or(Ok(None), |id| view.entry(EntryKind::Purpose, &id))?;
-    Ok(found.and_then(|it| match it.entry.details {
-        Details::Purpose(purpose) if !it.entry.suspended => Some(Grant {
-            id: it.entry.id,
-            terms: it.terms,
-            purpose,
-        }),
-        _ => None,
-    }))
 }

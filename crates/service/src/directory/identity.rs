@@ -10,8 +10,8 @@ use banyan_wire::errors::Code;
 use banyan_wire::person::{birth_date_from_wire, name_from_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::accounts::Grant;
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::purposes::Grant;
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 

@@ -7,7 +7,7 @@ use banyan_wire::directory::{entry_id, version_to_wire};
 use banyan_wire::person::{pin_to_wire, role_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::accounts::grants;
+use crate::pipeline::purposes::grants;
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -22,7 +22,7 @@ pub(crate) async fn who_am_i(
     let (role, area) = role_to_wire(&actor.role);
     service.open_reading(context, None).await?.read(|view| {
         let mut purposes = Vec::new();
-        for id in grants(view, context)? {
+        for id in grants(view, context.organisation())? {
             purposes.extend(
                 view.entry(EntryKind::Purpose, &id)?
                     .and_then(|it| version_to_wire(&it).entry),

@@ -18,11 +18,11 @@ use banyan_wire::person::{
 };
 use banyan_wire::v1::{ErrorDetail, QueryPersonRequest, QueryPersonResponse};
 
-use super::accounts::granted;
 use super::claims::{Claims, Rules};
 use super::identity::{Identity, forbid, names_match, not_released};
 use super::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::purposes::granted;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
@@ -65,7 +65,7 @@ pub(crate) async fn query_person(
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
     };
     let (holder, found) = identity.find(&reading, &purpose)?;
-    let mut access = Access::new(METHOD, stated, holder).hidden_for(purpose.disclosure_delay_days);
+    let mut access = Access::new(METHOD, stated, holder);
     access.checked = identity.checked();
     service
         .charge(context, &reading, &purpose, Used::query(found.is_some()))

@@ -10,10 +10,10 @@ use banyan_wire::internal_v1::{Charge, Charged, QueryUsage, ShipRequest};
 use banyan_wire::v1::ErrorDetail;
 use tokio::sync::OnceCell;
 
-use super::accounts::Grant;
 use super::limits::{DAY_MS, Windowed};
 use crate::access::anchors::{DailyUsage, unanchored, used_today};
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::purposes::Grant;
 use crate::{CallContext, Service};
 
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);

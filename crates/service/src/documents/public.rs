@@ -101,6 +101,7 @@ impl Service {
             forwarded: false,
             organisation: None,
             office: None,
+            reads_relatives: false,
         };
         let mut access = Access::new(METHOD, None, Vec::new());
         access.is_public = true;

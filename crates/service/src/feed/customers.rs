@@ -9,11 +9,11 @@ use banyan_wire::v1::{self, ErrorDetail};
 use futures::future::try_join_all;
 
 use super::update::{commit, open_at_leader};
-use crate::directory::accounts::{Grant, granted};
 use crate::directory::identity::Identity;
 use crate::directory::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::purposes::{Grant, granted};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
@@ -84,8 +84,7 @@ pub(crate) async fn change_customers(
             limit = Some(error);
             break;
         }
-        let access = Access::new("AddCustomer", Text::new(&request.purpose).ok(), holder);
-        let mut access = access.hidden_for(purpose.disclosure_delay_days);
+        let mut access = Access::new("AddCustomer", Text::new(&request.purpose).ok(), holder);
         access.checked = identity.checked();
         match person {
             Some(_) if wanted == Used::default() => continue,
@@ -164,7 +163,7 @@ pub(crate) async fn list_customers(
     context: &CallContext,
     request: &v1::ListCustomersRequest,
 ) -> Result<Logged<v1::ListCustomersResponse>, ErrorDetail> {
-    let (reading, purpose, list) = open(service, context, &request.purpose).await?;
+    let (reading, _, list) = open(service, context, &request.purpose).await?;
     let counters = reading.read(|view| view.counters())?;
     let from = match request.cursor.as_str() {
         "" => PersonId(0),
@@ -197,6 +196,5 @@ pub(crate) async fn list_customers(
     };
     let (page, persons, reading) = service.read_apart(context, read).await?;
     let access = Access::new("ListCustomers", Text::new(&request.purpose).ok(), persons);
-    let access = access.hidden_for(purpose.disclosure_delay_days);
     service.disclose(context, reading, access, |_| page).await
 }

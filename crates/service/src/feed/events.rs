@@ -171,8 +171,7 @@ impl Page {
         persons.sort_unstable();
         persons.dedup();
         let mut access = Access::new(method, Text::new(key.1).ok(), persons)
-            .naming(self.sources.iter().flat_map(|it| it.1.clone()))
-            .hidden_for(scope.purpose.disclosure_delay_days);
+            .naming(self.sources.iter().flat_map(|it| it.1.clone()));
         access.asked = count as u32;
         access.released = [vec!["pin"], labels(&scope.purpose.released)].concat();
         let logged = service

@@ -11,8 +11,8 @@ use banyan_wire::internal_v1::FeedName;
 use banyan_wire::v1::ErrorDetail;
 
 use crate::CallContext;
-use crate::directory::accounts::{Grant, granted};
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::purposes::{Grant, granted};
 use crate::pipeline::validation::Faults;
 
 /// The fields that decide where a person's home is.

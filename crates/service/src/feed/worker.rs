@@ -394,6 +394,7 @@ impl Worker {
             deadline: Deadline(Instant::now() + READ_TIMEOUT),
             forwarded: false,
             office: None,
+            reads_relatives: false,
             organisation: Some(self.subscription.name().organisation.as_str().into()),
         })
     }

@@ -14,11 +14,11 @@ use banyan_wire::v1::{self, ErrorDetail, IdentifyRequest};
 
 use super::approval;
 use crate::commands::derived_keys::stored_outcome;
-use crate::directory::accounts::{Grant, granted};
 use crate::directory::query::{keep_current_stay, labels, relatives, release};
 use crate::directory::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::purposes::{Grant, granted};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service, biometrics};
 
@@ -93,7 +93,7 @@ impl<'a> Search<'a> {
         let mut access = Access::new(method, Text::new(&self.request.purpose).ok(), persons);
         access.case_number = self.case.as_str().into();
         access.other_officer = other_officer.as_str().into();
-        access.hidden_for(self.purpose.disclosure_delay_days)
+        access
     }
 }
 

@@ -4,10 +4,10 @@ use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, VerifyBiometricsRequest, VerifyBiometricsResponse};
 
-use crate::directory::accounts::granted;
 use crate::directory::identity::{Identity, forbid, not_released};
 use crate::directory::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::purposes::granted;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service, biometrics};
 
@@ -38,7 +38,7 @@ pub(crate) async fn verify_biometrics(
     admit(Used::default()).await?;
     let probe = biometrics::probe(&request.images).await?;
     let (holder, found) = identity.find(&reading, &purpose)?;
-    let mut access = Access::new(METHOD, stated, holder).hidden_for(purpose.disclosure_delay_days);
+    let mut access = Access::new(METHOD, stated, holder);
     let Some(person) = found else {
         admit(Used::query(false)).await?;
         service

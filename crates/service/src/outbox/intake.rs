@@ -134,7 +134,15 @@ async fn check_and_store(
         judge(service, &view, checked.get(), true)?,
         service.as_of(&view)?,
     );
-    record_dry_run(service, context, judged.persons, judged.strangers, &as_of).await?;
+    record_dry_run(
+        service,
+        context,
+        judged.persons,
+        judged.strangers,
+        judged.subjects,
+        &as_of,
+    )
+    .await?;
     let mut outcome = judged.outcome;
     let is_valid = matches!(outcome.result, Some(v1::outcome::Result::Accepted(_)));
     if outcome.replayed {

@@ -144,6 +144,7 @@ struct Officer {
     standing: Standing,
     /// The unreadable records that their commands are judged against.
     strangers: Vec<PersonId>,
+    subjects: Vec<PersonId>,
     outcomes: Vec<Outcome>,
 }
 
@@ -218,9 +219,12 @@ impl Batch<'_> {
             }
             let read = service
                 .read_local(|view| strangers::of(view, &next_place(service, view)?, &envelope))?;
-            self.officers
-                .entry(key.clone())
-                .and_modify(|it| it.strangers.extend(read));
+            let subjects =
+                service.read_local(|view| strangers::subjects(view, &envelope, &read))?;
+            self.officers.entry(key.clone()).and_modify(|it| {
+                it.strangers.extend(read);
+                it.subjects.extend(subjects);
+            });
         }
         self.envelopes.push(envelope);
         self.proposals.push(Proposal {
@@ -274,6 +278,7 @@ impl Batch<'_> {
             forwarded: true,
             organisation: None,
             office: None,
+            reads_relatives: false,
         };
         let is_active = self.service.look_up_account(&mut context)?;
         let standing = match self.credential(actor, item)? {
@@ -284,6 +289,7 @@ impl Batch<'_> {
             context,
             standing,
             strangers: Vec::new(),
+            subjects: Vec::new(),
             outcomes: Vec::new(),
         })
     }
@@ -359,10 +365,14 @@ impl Batch<'_> {
             return Ok(Vec::new());
         }
         require_confirmed(service, &self.envelopes)?;
-        let checks = self
-            .officers
-            .values()
-            .map(|it| record_check(service, &it.context, it.strangers.clone()));
+        let checks = self.officers.values().map(|it| {
+            record_check(
+                service,
+                &it.context,
+                it.strangers.clone(),
+                it.subjects.clone(),
+            )
+        });
         try_join_all(Vec::from_iter(checks)).await?;
         let within = self.deadline.0.saturating_duration_since(Instant::now());
         let outcomes = service.consensus.propose(self.envelopes, within).await;

@@ -3,18 +3,20 @@
 //! The operation table requires a [`Logged`] response from each handler of personal data, and only
 //! this module can create one.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use banyan_consensus::DiskSpace;
 use banyan_domain::limits::PURPOSE_CHARS_MAX;
-use banyan_domain::{Actor, PersonId, Text};
+use banyan_domain::{Actor, PersonId, Text, ViewFault};
+use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::{AsOf, ErrorDetail, PersonVersion};
 use prost::Message as _;
 
 use super::consistency::ReadSnapshot;
-use super::errors;
+use super::{errors, purposes};
 use crate::access::anchors::counts_as_query;
 use crate::{CallContext, Service};
 
@@ -31,7 +33,6 @@ pub(crate) struct Access {
     /// The count of numbers requested, for methods that take several.
     pub(crate) asked: u32,
     refusal: Option<Code>,
-    hidden_days: u32,
     pub(crate) case_number: String,
     /// Who approved a search, or for whom it was approved.
     pub(crate) other_officer: String,
@@ -82,7 +83,6 @@ impl Access {
             persons,
             asked: 0,
             refusal: None,
-            hidden_days: 0,
             case_number: String::new(),
             other_officer: String::new(),
             mismatch: false,
@@ -128,17 +128,24 @@ impl Access {
         self
     }
 
-    /// Delays the day on which the citizen sees the record.
-    pub(crate) fn hidden_for(self, hidden_days: u32) -> Self {
-        Self {
-            hidden_days,
-            ..self
-        }
+    /// Marks everybody but `subjects` as only named in another person's matter.
+    pub(crate) fn only_about(mut self, subjects: impl IntoIterator<Item = PersonId>) -> Self {
+        let subjects = BTreeSet::from_iter(subjects);
+        self.relatives.clone_from(&self.persons);
+        self.relatives.retain(|it| !subjects.contains(it));
+        self
     }
 
-    pub(crate) fn stored(self, actor: &Actor, organisation: &str, time_ms: i64) -> StoredAccess {
+    /// The record with its purpose's delay, and whether the caller is forbidden that purpose.
+    pub(crate) fn stored(
+        self,
+        view: &ReadView,
+        actor: &Actor,
+        organisation: &str,
+        time_ms: i64,
+    ) -> Result<(StoredAccess, bool), ViewFault> {
         let ids = |persons: &[PersonId]| persons.iter().map(|it| it.get()).collect();
-        StoredAccess {
+        let mut record = StoredAccess {
             time_ms,
             principal: actor.principal.as_str().to_owned(),
             role: if self.is_public {
@@ -165,13 +172,13 @@ impl Access {
             case_number: self.case_number,
             other_officer: self.other_officer,
             mismatch: self.mismatch,
-            hidden_until_ms: match self.hidden_days {
-                0 => 0,
-                days => time_ms + i64::from(days) * 86_400_000,
-            },
             outcome: self.refusal.map_or("", Code::label).to_owned(),
+            disclosure_resolved: true,
             ..StoredAccess::default()
-        }
+        };
+        let purpose = purposes::resolve(view, &record)?;
+        record.hidden_until_ms = purpose.hidden_until_ms;
+        Ok((record, purpose.is_forbidden))
     }
 }
 
@@ -227,7 +234,7 @@ impl Service {
     fn queue_access<'a>(
         &'a self,
         context: &CallContext,
-        access: Access,
+        mut access: Access,
         as_of: &AsOf,
     ) -> Result<impl Future<Output = Result<Logged<()>, ErrorDetail>> + use<'a>, ErrorDetail> {
         if self.consensus.disk_space() == DiskSpace::Full {
@@ -239,8 +246,23 @@ impl Service {
             return Err(ErrorDetail::new(Code::ShuttingDown, text));
         }
         let begun = self.clock.monotonic();
-        let mut record =
-            access.stored(context.actor(), context.organisation(), self.clock.now_ms());
+        if context.reads_relatives {
+            access = access.only_about([]);
+        }
+        // This view is at least as new as the handler's snapshot.
+        let (mut record, is_forbidden) = self.read_local(|view| {
+            access.stored(
+                view,
+                context.actor(),
+                context.organisation(),
+                self.clock.now_ms(),
+            )
+        })?;
+        // In a record about nobody, the text can be something else, such as the name of a topic.
+        if is_forbidden && !record.person_ids.is_empty() {
+            let text = "the purpose is suspended or not granted to the organisation";
+            return Err(ErrorDetail::new(Code::NotAuthorised, text));
+        }
         record.position = as_of.position;
         let is_query = counts_as_query(&record);
         let synced = self.stores.journal.append_access(record.encode_to_vec());

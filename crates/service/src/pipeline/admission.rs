@@ -130,6 +130,7 @@ impl Gate {
                 forwarded: matches!(arrival, Arrival::Forwarded(_)),
                 organisation: None,
                 office: None,
+                reads_relatives: false,
             },
             pass,
         })

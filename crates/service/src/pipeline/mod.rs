@@ -8,6 +8,7 @@ pub(crate) mod consistency;
 pub mod errors;
 pub mod limiter;
 pub mod panics;
+pub(crate) mod purposes;
 pub(crate) mod redaction;
 pub mod routing;
 pub mod trust;

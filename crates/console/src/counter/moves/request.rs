@@ -110,7 +110,7 @@ async fn details(page: &Page, request: &v1::Move) -> Markup {
     let host = match asked.other_pin.as_str() {
         "" => String::new(),
         pin => page
-            .look_up(pin)
+            .relative(pin)
             .await
             .ok()
             .flatten()
