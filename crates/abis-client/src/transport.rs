@@ -3,6 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use banyan_io::internal::expansion;
 use reqwest::{Method, StatusCode, Url};
 use ring::rand::{SecureRandom as _, SystemRandom};
 use serde::de::DeserializeOwned;
@@ -11,6 +12,8 @@ use serde_json::Value;
 use crate::{Error, Options, SetupError, check_id, parse_url};
 
 const RESPONSE_BYTES_MAX: usize = 4 << 20;
+/// A gallery page of 10,000 encounters is charged 10 MiB.
+const PARSED_BYTES_MAX: usize = 32 << 20;
 const MESSAGE_CHARS_MAX: usize = 200;
 const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -141,6 +144,8 @@ async fn exchange(request: reqwest::RequestBuilder) -> Result<Reply, Error> {
         }
         body.extend_from_slice(&chunk);
     }
+    expansion::check_json(&body, PARSED_BYTES_MAX)
+        .map_err(|cause| Error::Unavailable(format!("its response has {cause}")))?;
     Ok(Reply {
         status: response.status(),
         body,

@@ -8,3 +8,9 @@ pub mod https;
 pub mod pkcs11;
 #[cfg(feature = "revocation")]
 pub mod revocation;
+
+/// For this workspace only, and outside the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub mod expansion;
+}

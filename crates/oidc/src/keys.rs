@@ -1,5 +1,7 @@
 //! A provider's signing keys, and the validation of a token against them.
 
+use banyan_io::internal::expansion;
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation};
@@ -75,6 +77,11 @@ impl KeySet {
         audience: &str,
         now: i64,
     ) -> Result<Claims, TokenError> {
+        for part in token.split('.').take(2) {
+            let json = BASE64_URL_SAFE_NO_PAD.decode(part).unwrap_or_default();
+            expansion::check_json(&json, expansion::JSON_BYTES_MAX)
+                .map_err(|_| TokenError::Malformed)?;
+        }
         let header = jsonwebtoken::decode_header(token).map_err(|_| TokenError::Malformed)?;
         let mut validation = Validation::new(header.alg);
         validation.set_required_spec_claims(&["iss", "aud"]);

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banyan_io::https;
+use banyan_io::internal::expansion;
 use reqwest::{Client, RequestBuilder, StatusCode};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -75,7 +76,7 @@ pub(crate) async fn json<T: DeserializeOwned>(request: RequestBuilder) -> Result
     if !status.is_success() {
         // Only the code of RFC 6749, section 5.2: a description can name the user.
         let body = response.chunk().await.ok().flatten().unwrap_or_default();
-        let body: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
+        let body: serde_json::Value = parse(&body).unwrap_or_default();
         if let Some(error) = body["error"]
             .as_str()
             .and_then(banyan_wire::text::member_name)
@@ -95,7 +96,13 @@ pub(crate) async fn json<T: DeserializeOwned>(request: RequestBuilder) -> Result
             return Err(ProviderError::Invalid("it exceeds 256 KiB"));
         }
     }
+    parse(&body)
+}
+
+fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProviderError> {
+    expansion::check_json(body, expansion::JSON_BYTES_MAX)
+        .map_err(|_| ProviderError::Invalid("it has too many values"))?;
     // The parser's message could quote a token.
-    serde_json::from_slice(&body)
+    serde_json::from_slice(body)
         .map_err(|_| ProviderError::Invalid("it is not JSON with the required fields"))
 }

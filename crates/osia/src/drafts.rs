@@ -1,5 +1,7 @@
 //! Typed JSON content in the registry's drafts.
 
+use banyan_domain::drafts::CONTENT_BYTES_MAX;
+use banyan_domain::reasons;
 use banyan_wire::directory::entry_id;
 use banyan_wire::v1::{self, DraftKind, LegalBasis, command::Kind};
 use serde::Serialize;
@@ -29,7 +31,7 @@ impl<T: DeserializeOwned> Draft<T> {
         }
     }
 
-    fn parse(draft: v1::Draft) -> Result<Self> {
+    pub(crate) fn parse(draft: v1::Draft) -> Result<Self> {
         let content = serde_json::from_str(&draft.content);
         let content = content.map_err(|_| {
             Error::invalid("draft", "was saved by another client in an unknown format")
@@ -52,25 +54,11 @@ impl Request {
         id: &str,
     ) -> Result<Option<Draft<T>>> {
         entry_id(id).map_err(|rule| Error::invalid("id", rule))?;
-        self.list_drafts(kind, id, "")
-            .await?
-            .drafts
-            .pop()
-            .map(Draft::parse)
-            .transpose()
-    }
-
-    /// A page of drafts and the next cursor, which is empty at the end. Foreign formats are skipped.
-    pub(crate) async fn drafts<T: DeserializeOwned>(
-        &self,
-        kind: DraftKind,
-        cursor: &str,
-    ) -> Result<(Vec<Draft<T>>, String)> {
-        let page = self.list_drafts(kind, "", cursor).await?;
-        Ok((
-            page.drafts.into_iter().flat_map(Draft::parse).collect(),
-            page.cursor,
-        ))
+        let mut page = self.list_drafts(kind, id, "").await?;
+        for draft in &page.drafts {
+            self.reserve("draft", draft.content.as_bytes())?;
+        }
+        page.drafts.pop().map(Draft::parse).transpose()
     }
 
     /// Fails if the draft has changed since it was read.
@@ -86,16 +74,14 @@ impl Request {
             version: draft.version,
             pin: draft.pin.clone(),
             hidden: draft.hidden,
-            content: json!(draft.content).to_string(),
+            content: encode(&draft.content)?,
         };
-        // Content that is nested too deeply could be written but never read.
-        serde_json::from_str::<Value>(&draft.content)
-            .map_err(|_| Error::invalid("body", "is nested too deeply"))?;
         let command = self.command(LegalBasis::Collection, Kind::SaveDraft(Box::new(draft)))?;
         self.submit(step, command).await.map(drop)
     }
 
-    async fn list_drafts(
+    /// One draft by id, or a page. Parse them one at a time: each can take megabytes.
+    pub(crate) async fn list_drafts(
         &self,
         kind: DraftKind,
         id: &str,
@@ -112,6 +98,19 @@ impl Request {
         })
         .await
     }
+}
+
+/// The stored text, with sorted members. Sorting copies the tree, so the size is checked first.
+fn encode(content: &impl Serialize) -> Result<String> {
+    if serde_json::to_vec(content).is_ok_and(|it| it.len() > CONTENT_BYTES_MAX) {
+        let rule = reasons::fill(reasons::CONTENT_TOO_LONG, &[&CONTENT_BYTES_MAX]);
+        return Err(Error::invalid("content", rule));
+    }
+    let text = json!(content).to_string();
+    // Content that is nested too deeply could be written but never read.
+    serde_json::from_str::<Value>(&text)
+        .map_err(|_| Error::invalid("body", "is nested too deeply"))?;
+    Ok(text)
 }
 
 /// Applies a JSON merge patch (RFC 7396).

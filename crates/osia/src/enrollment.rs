@@ -10,7 +10,7 @@ use crate::attributes::Attributes;
 use crate::drafts::{Draft, merge_patch};
 use crate::error::{Error, Result};
 use crate::members::{equal, only, select};
-use crate::reply::{Reply, json, no_content};
+use crate::reply::{Reply, json, json_text, no_content};
 use crate::request::Request;
 use crate::routes::{Route, routes};
 
@@ -274,23 +274,22 @@ async fn find(request: &Request) -> Reply {
     };
     let (mut found, mut seen, mut cursor) = (Vec::new(), 0, String::new());
     for _ in 0..SEARCH_PAGES_MAX {
-        let (page, next) = match equal(&expressions, "enrollmentId") {
-            Some(id) => (
-                Vec::from_iter(request.draft(KIND, id).await?.filter(|it| !it.hidden)),
-                String::new(),
-            ),
-            None => request.drafts(KIND, &cursor).await?,
+        let (named, page) = match equal(&expressions, "enrollmentId") {
+            Some(id) => (request.draft(KIND, id).await?, Default::default()),
+            None => (None, request.list_drafts(KIND, "", &cursor).await?),
         };
-        for draft in page {
+        // Foreign formats are skipped.
+        let listed = page.drafts.into_iter().flat_map(Draft::parse);
+        for draft in listed.chain(named.filter(|it| !it.hidden)) {
             if let Some(shown) = show(request, draft)?.filter(matches) {
                 seen += 1;
-                found.extend((seen > offset && found.len() < limit).then_some(shown));
+                found.extend((seen > offset && found.len() < limit).then(|| shown.to_string()));
             }
         }
-        if next.is_empty() || found.len() == limit {
-            return json(&found);
+        if page.cursor.is_empty() || found.len() == limit {
+            return json_text(format!("[{}]", found.join(",")));
         }
-        cursor = next;
+        cursor = page.cursor;
     }
     Err(Error::invalid(
         "body",

@@ -7,7 +7,10 @@ use serde::Serialize;
 pub(crate) type Reply = crate::error::Result<Response>;
 
 pub(crate) fn json(value: &impl Serialize) -> Reply {
-    let body = serde_json::json!(value).to_string();
+    json_text(serde_json::json!(value).to_string())
+}
+
+pub(crate) fn json_text(body: String) -> Reply {
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 

@@ -1,11 +1,13 @@
 //! An admitted request: its parameters, and calls to the service on its behalf.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use axum::http::HeaderMap;
 use banyan_domain::Actor;
+use banyan_io::internal::expansion;
 use banyan_service::operation::Operation;
 use banyan_service::pipeline::admission::Gate;
+use banyan_service::pipeline::bodies::Reservation;
 use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::v1::{self, consistency::Level};
 use bytes::Bytes;
@@ -15,8 +17,6 @@ use crate::error::{Error, Result};
 use crate::routes::{Parameters, Route};
 
 pub(crate) const JSON_BYTES_MAX: usize = 256 << 10;
-/// Bounds what a body with images takes once it is parsed.
-const VALUES_MAX: usize = 5_000;
 const LIMIT_MAX: usize = 1_000;
 const OFFSET_MAX: usize = 10_000;
 const STALENESS: &str = "banyan-max-staleness-ms";
@@ -30,9 +30,13 @@ pub(crate) struct Request {
     pub(crate) path: Parameters,
     pub(crate) query: Parameters,
     pub(crate) headers: HeaderMap,
+    /// Has passed [`Self::reserve`].
     pub(crate) body: Bytes,
     /// Set if the UIN in the request has been replaced.
-    pub(crate) current_uin: std::sync::OnceLock<String>,
+    pub(crate) current_uin: OnceLock<String>,
+    pub(crate) digest: OnceLock<String>,
+    /// The share of request memory for parsed JSON.
+    pub(crate) memory: Mutex<Reservation>,
 }
 
 impl Request {
@@ -109,6 +113,15 @@ impl Request {
         Ok(())
     }
 
+    /// Bounds what a document takes once it is parsed, and counts that as request memory.
+    pub(crate) fn reserve(&self, field: &str, json: &[u8]) -> Result<()> {
+        let bytes = expansion::check_json(json, expansion::JSON_BYTES_MAX);
+        let bytes = bytes.map_err(|cause| Error::invalid(field, cause))?;
+        let mut memory = self.memory.lock().unwrap_or_else(PoisonError::into_inner);
+        // A handler holds a body and a draft, or a draft and its copy.
+        Ok(memory.grow_to(2 * bytes)?)
+    }
+
     pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T> {
         if self.body.len() > JSON_BYTES_MAX {
             let text = format!("body: has more than {JSON_BYTES_MAX} bytes");
@@ -116,18 +129,11 @@ impl Request {
                 v1::ErrorDetail::new(banyan_wire::errors::Code::MessageTooLarge, text).into(),
             );
         }
-        self.parse()
+        self.large_json()
     }
 
     /// For bodies with images.
     pub(crate) fn large_json<T: DeserializeOwned>(&self) -> Result<T> {
-        if self.body.iter().filter(|it| b",[{".contains(it)).count() > VALUES_MAX {
-            return Err(Error::invalid("body", "has too many values"));
-        }
-        self.parse()
-    }
-
-    fn parse<T: DeserializeOwned>(&self) -> Result<T> {
         serde_json::from_slice(&self.body).map_err(|error| {
             // Most of serde's messages begin by quoting the input, which may be personal.
             let text = error.to_string();

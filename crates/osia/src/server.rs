@@ -101,6 +101,7 @@ impl Osia {
         let serving = admitted.run(|context| async move {
             let (service, gate) = (self.service.clone(), Arc::clone(&self.gate));
             let request = Request {
+                memory: service.bodies().open(&caller.actor.principal).into(),
                 service,
                 gate,
                 caller,
@@ -111,6 +112,7 @@ impl Osia {
                 headers: head.headers,
                 body: Bytes::new(),
                 current_uin: Default::default(),
+                digest: Default::default(),
             };
             serve(request, body).await.map_err(|error| {
                 *failed = Some(error.status);
@@ -174,6 +176,7 @@ async fn serve(mut request: Request, body: Body) -> Reply {
         request.required("transactionId")?;
     }
     request.check_headers()?;
+    request.reserve("body", &request.body)?;
     let mut response = (request.route.handler)(&request).await?;
     if let Some(Ok(uin)) = request.current_uin.get().map(HeaderValue::try_from) {
         response.headers_mut().insert("banyan-replaced-by", uin);

@@ -22,6 +22,10 @@ impl Request {
     /// Identifies the request. Clients reuse a `transactionId` for the calls of one procedure, so
     /// the operation and its input count too.
     pub(crate) fn digest(&self) -> String {
+        self.digest.get_or_init(|| self.compute_digest()).clone()
+    }
+
+    fn compute_digest(&self) -> String {
         let mut query = self.query.clone();
         query.sort();
         let body = self.json::<Value>().map(|mut body| {
@@ -30,14 +34,16 @@ impl Request {
         });
         let body = body.unwrap_or_else(|_| blake3::hash(&self.body).to_string().into());
         let headers = ["banyan-document", "banyan-death-date"].map(|name| self.header(name));
-        let parts = json!([
+        let mut parts = json!([
             self.actor().principal.as_str(),
             self.route.row.name,
             self.path,
             query,
             headers,
-            body
+            null
         ]);
+        // `json!` would copy the tree.
+        parts[5] = body;
         hex::encode(&blake3::hash(parts.to_string().as_bytes()).as_bytes()[..16])
     }
 

@@ -4,6 +4,7 @@
 
 use std::io::{self, BufRead, Read};
 
+use banyan_io::internal::expansion::Allowance;
 use quick_xml::NsReader;
 use quick_xml::escape::{escape, resolve_xml_entity, unescape};
 use quick_xml::events::{BytesRef, BytesStart, Event};
@@ -11,6 +12,8 @@ use quick_xml::name::ResolveResult;
 
 /// The size of one child of the root, including what precedes it.
 pub const BYTES_MAX: usize = 64 << 10;
+/// The memory for the structure of that child, or of a document that is read whole.
+const PARSED_BYTES_MAX: usize = 3 << 20;
 const DEPTH_MAX: usize = 16;
 const ATTRIBUTES_MAX: usize = 32;
 const NAME_BYTES_MAX: usize = 64;
@@ -108,6 +111,7 @@ enum Tag {
 /// Reads a UTF-8 document in constant memory, one child of the root at a time.
 pub struct Reader<R> {
     inner: NsReader<Metered<R>>,
+    allowance: Allowance,
 }
 
 impl<R: BufRead> Reader<R> {
@@ -122,7 +126,10 @@ impl<R: BufRead> Reader<R> {
             budget: BYTES_MAX,
         });
         inner.config_mut().expand_empty_elements = true;
-        let mut reader = Self { inner };
+        let mut reader = Self {
+            inner,
+            allowance: Allowance::new(PARSED_BYTES_MAX),
+        };
         match reader.tag_after_space()? {
             Tag::Start(root) => Ok((reader, root)),
             _ => Err(reader.invalid("there is no XML element")),
@@ -134,6 +141,11 @@ impl<R: BufRead> Reader<R> {
     /// # Errors
     /// As [`Self::open`].
     pub fn next_child(&mut self) -> io::Result<Option<Element>> {
+        self.allowance = Allowance::new(PARSED_BYTES_MAX);
+        self.child()
+    }
+
+    fn child(&mut self) -> io::Result<Option<Element>> {
         self.inner.get_mut().budget = BYTES_MAX;
         match self.tag_after_space()? {
             Tag::Start(child) => self.complete(child, 2).map(Some),
@@ -166,6 +178,14 @@ impl<R: BufRead> Reader<R> {
         if depth > DEPTH_MAX {
             return Err(self.invalid(&format!("elements are nested more than {DEPTH_MAX} deep")));
         }
+        // Vectors have up to four slots per entry. Each element copies its namespace, and
+        // `Element::values` the names of its ancestors.
+        let bytes = 4 * size_of::<Element>()
+            + element.attributes.capacity() * size_of::<(String, String)>()
+            + element.namespace.len()
+            + depth * NAME_BYTES_MAX;
+        let charged = self.allowance.charge(bytes, self.inner.buffer_position());
+        charged.map_err(|cause| self.invalid(&cause.to_string()))?;
         loop {
             match self.tag(&mut element.text)? {
                 Tag::Start(child) => element.children.push(self.complete(child, depth + 1)?),
@@ -279,7 +299,7 @@ fn character(reference: &BytesRef<'_>) -> Option<char> {
 /// As [`Reader::open`].
 pub fn parse(document: &[u8]) -> io::Result<Element> {
     let (mut reader, mut root) = Reader::open(document)?;
-    while let Some(child) = reader.next_child()? {
+    while let Some(child) = reader.child()? {
         root.children.push(child);
     }
     Ok(root)
@@ -316,6 +336,25 @@ mod tests {
             parse(DOCUMENT.as_bytes()).unwrap().values(),
             [("b/c".to_owned(), "Secret &A<")]
         );
+    }
+
+    #[test]
+    fn a_small_document_cannot_become_a_large_tree() {
+        let long_names = format!("<{}>", "n".repeat(64)).repeat(15);
+        for (start, element, count) in [
+            ("<a>".to_owned(), "<c/>", 16_000),
+            (format!("<a xmlns='{}'><b>", "u".repeat(256)), "<c/>", 4_000),
+            ("<a><b>".to_owned(), "<c d='' e=''/>", 4_000),
+            (long_names, "<c>x</c>", 3_000),
+        ] {
+            let document = start + &element.repeat(count);
+            let error = parse(document.as_bytes()).err().unwrap().to_string();
+            assert!(error.contains("too many values"), "{error}");
+        }
+        // A file is read one child at a time, so it may have any number.
+        let file = format!("<a>{}</a>", "<c/>".repeat(16_000));
+        let mut reader = Reader::open(file.as_bytes()).unwrap().0;
+        while reader.next_child().unwrap().is_some() {}
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::str::FromStr;
 use axum::body::Bytes;
 use banyan_abis_client::{Ids, Kind, Sample, check_id};
 use banyan_card::image::BYTES_MAX;
+use banyan_io::internal::expansion;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -56,6 +57,8 @@ impl Request {
                 "callback is not supported: every operation is synchronous",
             ));
         }
+        expansion::check_json(&body, expansion::JSON_BYTES_MAX)
+            .map_err(|cause| Failure::invalid(format!("invalid JSON body: {cause}")))?;
         Ok(Self { path, query, body })
     }
 

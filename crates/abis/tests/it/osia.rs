@@ -168,6 +168,11 @@ async fn bad_requests_get_a_reason_that_does_not_quote_them() {
         ("FINGER", "IRIS", "biometricData[0]"),
         ("AAAA", "Lan!", "Base64"),
         ("AAAA", &"A".repeat(3 << 20), "image exceeds"),
+        (
+            r#""g""#,
+            &["{\"a\":0}"; 31_000].join(","),
+            "too many values",
+        ),
         ("image", "template", "image is required"),
     ] {
         refused("POST /v1/persons", good.replace(old, new), reason).await;

@@ -5,6 +5,7 @@ use axum::response::Response;
 use banyan_domain::{CommandName, IdempotencyKey};
 use banyan_import::reforms::{self, JULY_2025, ReadError};
 use banyan_import::table::Options;
+use banyan_io::internal::expansion;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::command::fingerprint;
 use banyan_wire::errors::Code;
@@ -133,6 +134,7 @@ pub(super) async fn enter(page: Page, mut input: Input) -> Reply {
     page.require(CENTRE)?;
     let plan = match input.get("plan") {
         BUILT_IN => reforms::read(JULY_2025, &Options::default()).ok(),
+        text if expansion::check_json(text.as_bytes(), expansion::JSON_BYTES_MAX).is_err() => None,
         text => serde_json::from_str::<Vec<Outline>>(text)
             .ok()
             .map(|it| it.into_iter().map(restore).collect()),

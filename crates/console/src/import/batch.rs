@@ -9,6 +9,7 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{FindingCode, IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
 use banyan_import::pipeline::{import_id, still_good};
+use banyan_io::internal::expansion;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
@@ -75,6 +76,8 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     };
     if let Some(reasons) = files.remove("reasons") {
         let write = move |stop: Stop<'_>| {
+            expansion::check_json(&reasons, expansion::JSON_BYTES_MAX)
+                .map_err(|it| source.explain(it))?;
             let reasons = serde_json::from_slice(&reasons).map_err(|it| source.explain(it))?;
             workbooks::rejects(&source, reasons, stop)
         };

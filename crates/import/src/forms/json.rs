@@ -1,6 +1,7 @@
 //! One line of JSON Lines as a form.
 
 use crate::reasons;
+use banyan_io::internal::expansion;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;
 
@@ -52,6 +53,8 @@ pub(super) fn cells_of(
 }
 
 fn members(line: &str) -> Result<Vec<(String, Member)>, Vec<FormFault>> {
+    expansion::check_json(line.as_bytes(), expansion::JSON_BYTES_MAX)
+        .map_err(|cause| vec![FormFault::of_row(cause.to_string())])?;
     match serde_json::from_str::<Parsed>(line) {
         Ok(parsed) => Ok(parsed.0),
         Err(error) => {

@@ -20,8 +20,10 @@ use nix::unistd::Pid;
 use super::calls::{assert_serves, open};
 use super::certificates::EXPIRED;
 use super::cluster::{PATIENCE, TestCluster};
+use super::http_edge::{connect, send};
 use super::lifecycle::born;
 use super::people::{self, HA_NOI};
+use super::roles::leaf;
 
 /// A node of a test cluster that runs as a process of its own.
 struct Process {
@@ -514,6 +516,59 @@ fn small_messages_that_would_decode_to_gigabytes_are_refused_in_little_memory() 
         process.memory_peak() - before
     });
     // Two million members of a household would take some 300 MB.
+    assert!(growth < 64 << 20, "{growth} bytes");
+}
+
+#[test]
+fn json_that_would_expand_is_refused_and_dense_drafts_are_listed_in_little_memory() {
+    let process = Process::start("");
+    let cluster = &process.cluster;
+    cluster.run(async {
+        let mut admin = cluster.admin(0).await;
+        admin.bootstrap(BootstrapRequest {}).await.unwrap();
+        load(cluster, 1, 1).await.unwrap();
+    });
+    let post = |path: &str, body: &str| {
+        let request = format!(
+            "POST /osia/enrollment/v1/enrollments{path}?transactionId=1 HTTP/1.1\r\nHost: node\r\n\
+             Connection: close\r\nContent-Length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        let who = Some(leaf("client/centre/centre/-"));
+        cluster.run(async { send(connect(cluster, who).await, &request).await })
+    };
+    let enroll = |id: usize, element: &str, bytes: usize| {
+        let list = vec![element; bytes / (element.len() + 1)].join(",");
+        post(
+            &format!("/e{id}"),
+            &format!(r#"{{"contextualData":{{"x":[{list}]}}}}"#),
+        )
+    };
+    let nested = |open: &str, close: &str| open.repeat(100) + "0" + &close.repeat(100);
+    let shapes = [
+        r#"{"a":0}"#.into(),
+        "0".into(),
+        nested("[", "]"),
+        nested(r#"{"":"#, "}"),
+    ];
+    assert!(enroll(99, "0", 10).starts_with("HTTP/1.1 204"));
+    let before = process.memory_peak();
+    for shape in &shapes {
+        let response = enroll(0, shape, 248_000);
+        assert!(response.contains("body: too many values"), "{response}");
+    }
+    // One tree of the first shape takes 20 MiB.
+    let growth = process.memory_peak().saturating_sub(before);
+    assert!(growth < 16 << 20, "{growth} bytes");
+
+    for (id, shape) in (0..60).zip(shapes.iter().cycle()) {
+        let response = enroll(id, shape, 32_700);
+        assert!(response.starts_with("HTTP/1.1 204"), "{response}");
+    }
+    let before = process.memory_peak();
+    assert_eq!(post("", "[]").matches("enrollmentId").count(), 61);
+    // Their trees together take 130 MiB.
+    let growth = process.memory_peak().saturating_sub(before);
     assert!(growth < 64 << 20, "{growth} bytes");
 }
 
