@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use axum::http::StatusCode;
+use banyan_card::internal::DecoderUnavailable;
 
 /// Why the service cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -63,5 +64,12 @@ impl Failure {
 impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
         Self::internal(format!("cannot use the data directory: {error}"))
+    }
+}
+
+impl From<DecoderUnavailable> for Failure {
+    fn from(error: DecoderUnavailable) -> Self {
+        tracing::error!(%error, "cannot decode an image");
+        Self::unavailable(error)
     }
 }

@@ -42,6 +42,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    banyan_card::internal::isolate_images();
     let Err(error) = run(Arguments::parse()) else {
         return ExitCode::SUCCESS;
     };

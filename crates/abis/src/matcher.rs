@@ -3,7 +3,7 @@
 use banyan_abis_client::{Kind, Sample};
 use banyan_biometrics::face::{Embedding, FaceError, ModelError, Models};
 use banyan_biometrics::{ALGORITHM, Fingers, Template, VERIFY_THRESHOLD, identify_threshold};
-use banyan_card::image;
+use banyan_card::internal as decoder;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 use crate::Config;
@@ -53,7 +53,7 @@ impl Matcher {
     pub(crate) fn extract(&self, samples: &[Sample]) -> Result<Vec<Item>, Failure> {
         let item = |sample: &Sample| {
             let template = match sample.kind {
-                Kind::Finger(0..=10) => finger_template(&sample.image),
+                Kind::Finger(0..=10) => finger_template(&sample.image)?,
                 Kind::Finger(_) => Err("slaps are not matched: send single fingers".into()),
                 Kind::Face => self.face_template(&sample.image)?,
             };
@@ -137,7 +137,7 @@ impl Matcher {
             return Ok(Err(FACES_OFF.into()));
         };
         Ok(
-            match image::portrait_rgb(file).map(|image| models.embed(&image)) {
+            match decoder::portrait_rgb(file)?.map(|image| models.embed(&image)) {
                 Ok(Ok(embedding)) => Ok(embedding.to_bytes()),
                 Ok(Err(error @ FaceError::Model(_))) => return Err(Failure::internal(error)),
                 Ok(Err(reason)) => Err(reason.to_string()),
@@ -147,9 +147,8 @@ impl Matcher {
     }
 }
 
-fn finger_template(file: &[u8]) -> Result<Vec<u8>, String> {
-    let image = image::fingerprint(file).map_err(|it| it.to_string())?;
-    Ok(Template::extract(&image)
-        .map_err(|it| it.to_string())?
-        .to_bytes())
+fn finger_template(file: &[u8]) -> Result<Result<Vec<u8>, String>, Failure> {
+    let image = decoder::fingerprint(file)?.map_err(|it| it.to_string());
+    let template = image.and_then(|it| Template::extract(&it).map_err(|it| it.to_string()));
+    Ok(template.map(|it| it.to_bytes()))
 }

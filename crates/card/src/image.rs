@@ -1,21 +1,25 @@
 //! Validation of portraits and fingerprints, and their conversion for cards and matchers.
+//!
+//! Banyan's programs decode in child processes with limits. In any other program these functions
+//! decode in the calling thread, where a crafted file can exhaust the memory.
 
-mod finger;
+pub(crate) mod decoder;
+pub(crate) mod finger;
+mod formats;
 mod jpeg;
 mod jpeg2000;
+pub(crate) mod operations;
 pub mod paper;
 mod portrait;
 mod resample;
 mod resolution;
 pub mod synthetic;
 
-use std::io::Cursor;
-
 use banyan_fingerprint::{Grey, PPI, capture, wsq};
+use serde::{Deserialize, Serialize};
 
-pub use self::finger::finger_for_chip;
+use self::decoder::Verdict;
 pub(crate) use self::portrait::Portrait;
-pub use self::portrait::{portrait_rgb, prepare_portrait};
 
 /// The size limit of a fingerprint file, and of any stored image.
 pub const BYTES_MAX: usize = 2 << 20;
@@ -34,7 +38,7 @@ const PHOTO_PIXELS_MAX: u32 = 13_000_000;
 const BASELINE_PIXELS_MAX: u32 = 110_000_000;
 
 /// The file format, detected from the content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Format {
     Jpeg,
     Png,
@@ -50,7 +54,7 @@ pub enum Kind {
 }
 
 /// The format and dimensions of an accepted image.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Info {
     pub format: Format,
     pub width: u16,
@@ -119,18 +123,27 @@ pub enum ImageError {
 
 /// Checks the limits, decodes the image, and refuses one that is unfit for a card.
 pub fn check(kind: Kind, bytes: &[u8]) -> Result<Info, ImageError> {
-    let image = decode(kind, bytes)?;
-    let info = image.info;
-    match kind {
-        Kind::Fingerprint => drop(image.into_fingerprint()?),
-        Kind::Portrait => drop(portrait::accept(image, bytes)?),
-    }
-    Ok(info)
+    flatten(operations::check(kind, bytes))
 }
 
 /// Returns the pixels of a fingerprint at 500 ppi, if it passes [`check`].
 pub fn fingerprint(bytes: &[u8]) -> Result<Grey, ImageError> {
-    decode(Kind::Fingerprint, bytes)?.into_fingerprint()
+    flatten(operations::fingerprint(bytes))
+}
+
+/// Returns the width, the height and the WSQ file of a print at 500 ppi.
+pub fn finger_for_chip(file: &[u8], bytes_max: usize) -> Result<([u16; 2], Vec<u8>), ImageError> {
+    finger::for_chip(flatten(finger::decode(file))?, file, bytes_max)
+}
+
+/// Checks a photo and returns the JPEG to store. A file that is already a portrait is unchanged.
+pub fn prepare_portrait(bytes: &[u8]) -> Result<Vec<u8>, ImageError> {
+    flatten(operations::prepare_portrait(bytes))
+}
+
+/// Returns the pixels of a portrait, upright and scaled to at most 640 per side.
+pub fn portrait_rgb(bytes: &[u8]) -> Result<Rgb, ImageError> {
+    flatten(operations::portrait_rgb(bytes))
 }
 
 /// A colour image with three bytes per pixel, stored row by row from the top.
@@ -143,52 +156,13 @@ pub struct Rgb {
 
 /// Returns a stored image and its media type for a browser. WSQ is converted to PNG.
 pub fn displayable(bytes: &[u8]) -> Result<(&'static str, Vec<u8>), ImageError> {
-    match bytes {
-        [0xff, 0xd8, ..] => Ok(("image/jpeg", bytes.to_vec())),
-        [0x89, b'P', b'N', b'G', ..] => Ok(("image/png", bytes.to_vec())),
-        _ => {
-            let Decoded { info, samples, .. } = decode(Kind::Fingerprint, bytes)?;
-            let size = (info.width.into(), info.height.into());
-            Ok((
-                "image/png",
-                grey_png(&samples, size, png::BitDepth::Eight).map_err(corrupt)?,
-            ))
-        }
-    }
+    flatten(operations::displayable(bytes))
 }
 
-struct Decoded {
-    info: Info,
-    /// The width and height of `samples`. A large photo is decoded at a reduced size.
-    size: [usize; 2],
-    /// 1 for grey or 3 for RGB, plus 1 for alpha.
-    channels: usize,
-    /// The horizontal and vertical resolution that the file declares.
-    density: Option<[u32; 2]>,
-    samples: Vec<u8>,
-}
-
-impl Decoded {
-    /// Returns the pixels at 500 ppi.
-    fn into_grey(self) -> Result<Grey, ImageError> {
-        let pixels = if self.channels == 1 {
-            self.samples
-        } else {
-            self.samples
-                .chunks_exact(self.channels)
-                .map(over_white)
-                .map(luma)
-                .collect()
-        };
-        let image = Grey::new(self.size[0], self.size[1], pixels).ok_or(ImageError::Corrupt)?;
-        Ok(image.scaled_from(self.info.ppi))
-    }
-
-    fn into_fingerprint(self) -> Result<Grey, ImageError> {
-        let image = self.into_grey()?;
-        capture::check(&image)?;
-        Ok(image)
-    }
+/// [`ImageError`] has no variant for an unavailable decoder. Without child processes, that happens
+/// only if no thread can be started for a large JPEG.
+fn flatten<T>(verdict: Verdict<T>) -> Result<T, ImageError> {
+    verdict.map_err(corrupt)?
 }
 
 /// Converts a pixel of one to four channels to RGB.
@@ -205,69 +179,6 @@ fn over_white(pixel: &[u8]) -> [u8; 3] {
 
 fn luma([red, green, blue]: [u8; 3]) -> u8 {
     ((77 * u16::from(red) + 150 * u16::from(green) + 29 * u16::from(blue)) >> 8) as u8
-}
-
-fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
-    let size = bytes.len();
-    let mut image = match (kind, bytes) {
-        (Kind::Portrait, _) if size > PHOTO_BYTES_MAX => Err(ImageError::PhotoTooLarge(size)),
-        (Kind::Fingerprint, _) if size > BYTES_MAX => Err(ImageError::TooLarge(size)),
-        (_, [0xff, 0xd8, ..]) => jpeg::decode(kind, bytes),
-        (_, [0x89, b'P', b'N', b'G', ..]) => decode_png(kind, bytes),
-        (Kind::Fingerprint, [0xff, 0xa0, ..]) => decode_wsq(bytes),
-        (Kind::Fingerprint, _) => Err(ImageError::Unsupported("JPEG, PNG or WSQ")),
-        (Kind::Portrait, [0, 0, 0, 12, b'j', b'P', ..] | [0xff, 0x4f, ..]) => {
-            jpeg2000::decode(bytes)
-        }
-        (Kind::Portrait, _) => Err(ImageError::Unsupported("JPEG, PNG or JPEG 2000")),
-    }?;
-    if let (Kind::Fingerprint, Some(density)) = (kind, image.density) {
-        image.info.ppi = resolution::accept(density)?;
-    }
-    Ok(image)
-}
-
-fn decode_wsq(bytes: &[u8]) -> Result<Decoded, ImageError> {
-    let wsq::Decoded { image, ppi } = wsq::decode(bytes)?;
-    Ok(Decoded {
-        info: Info::within_limits(
-            Kind::Fingerprint,
-            Format::Wsq,
-            image.width() as u32,
-            image.height() as u32,
-        )?,
-        size: [image.width(), image.height()],
-        channels: 1,
-        density: ppi.map(|ppi| [ppi; 2]),
-        samples: image.pixels().to_vec(),
-    })
-}
-
-fn decode_png(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
-    let mut decoder = png::Decoder::new(Cursor::new(bytes));
-    decoder.set_transformations(png::Transformations::normalize_to_color8());
-    decoder.set_ignore_text_chunk(true);
-    decoder.set_ignore_iccp_chunk(true);
-    let (width, height) = decoder.read_header_info().map_err(corrupt)?.size();
-    let info = Info::within_limits(kind, Format::Png, width, height)?;
-    let mut reader = decoder.read_info().map_err(corrupt)?;
-    // The decoder panics on a palette that does not hold 256 or fewer whole colours.
-    let palette_bytes = reader.info().palette.as_ref().map_or(0, |it| it.len());
-    if reader.info().color_type == png::ColorType::Indexed
-        && (!palette_bytes.is_multiple_of(3) || palette_bytes > 3 * 256)
-    {
-        return Err(ImageError::Corrupt);
-    }
-    let mut samples = vec![0; reader.output_buffer_size().ok_or(ImageError::Corrupt)?];
-    let frame = reader.next_frame(&mut samples).map_err(corrupt)?;
-    reader.finish().map_err(corrupt)?;
-    Ok(Decoded {
-        info,
-        size: [width as usize, height as usize],
-        channels: frame.color_type.samples(),
-        density: resolution::of_png(reader.info()),
-        samples,
-    })
 }
 
 pub(crate) fn grey_png(

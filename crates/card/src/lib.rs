@@ -39,3 +39,15 @@ pub use signer::{Signer, SignerError};
 pub use token::Pkcs11;
 pub use trust::{Trust, TrustError};
 pub use verify::{Verified, VerifyError, verify, verify_with};
+
+/// For Banyan's own crates. Not covered by the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::image::decoder::{
+        DECODERS_MAX, DecoderUnavailable, Verdict, check_decoder, check_paper, isolate_images,
+    };
+    pub use crate::image::operations::{
+        check, displayable, fingerprint, portrait_rgb, prepare_portrait,
+    };
+    pub use crate::produce::decode_and_produce;
+}

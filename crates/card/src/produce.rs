@@ -6,7 +6,8 @@ use ring::rand::{SystemRandom, generate};
 use time::OffsetDateTime;
 
 use crate::data::normalize;
-use crate::image::{self, ImageError, Portrait};
+use crate::image::decoder::{Picture, Verdict};
+use crate::image::{ImageError, Portrait, finger};
 use crate::layout::Layout;
 use crate::{CardData, Images, Package, PrinterKey, Signer, SignerError, chip, lds, mrz, qr, sod};
 
@@ -118,12 +119,43 @@ pub fn produce_with(
     signer: &Signer,
     options: &ProduceOptions,
 ) -> Result<Package, ProduceError> {
+    decode_and_produce(data, images, signer, options)
+        .unwrap_or(Err(ProduceError::Encode("the images")))
+}
+
+/// Like [`produce_with`], but tells an unavailable decoder from a fault of the card.
+pub fn decode_and_produce(
+    data: &CardData,
+    images: &Images,
+    signer: &Signer,
+    options: &ProduceOptions,
+) -> Verdict<Package, ProduceError> {
+    let (mut portrait, mut fingers) = (None, Vec::new());
+    // A child under six has no biometrics on the card, even if some were captured.
+    if data.has_portrait() {
+        portrait = Some(Portrait::decode(&images.portrait)?);
+        for (position, file) in &images.fingers {
+            fingers.push((*position, &file[..], finger::decode(file)?));
+        }
+    }
+    Ok(assemble(data, portrait, fingers, signer, options))
+}
+
+/// A print's position, file and pixels.
+type Finger<'a> = (u8, &'a [u8], Result<Picture, ImageError>);
+
+fn assemble(
+    data: &CardData,
+    portrait: Option<Result<Portrait, ImageError>>,
+    fingers: Vec<Finger<'_>>,
+    signer: &Signer,
+    options: &ProduceOptions,
+) -> Result<Package, ProduceError> {
     let data = data.normalized()?;
     let birth_place = normalize(BIRTH_PLACE, &options.birth_registration_place)?;
     signer
         .check_card_expiry(data.expires)
         .map_err(ProduceError::Signer)?;
-    let portrait = data.has_portrait().then(|| Portrait::new(&images.portrait));
     let portrait = portrait.transpose().map_err(ProduceError::Portrait)?;
     let keys = options.printer.as_ref().map(chip::generate).transpose()?;
     let access_number = keys.as_ref().map(|keys| keys.access_number.clone());
@@ -146,8 +178,6 @@ pub fn produce_with(
     }
     let indexed = hashed.iter().map(|((_, index), file)| (*index, &file[..]));
     groups.push((13, lds::dg13(&data, &birth_place, indexed)));
-    // A child under six has no biometrics on the card, even if some were captured.
-    let fingers = portrait.as_ref().map_or(&[][..], |_| &images.fingers);
     add_images(&mut groups, portrait, fingers, options.chip_bytes)?;
     groups.sort();
 
@@ -170,7 +200,7 @@ pub fn produce_with(
 fn add_images(
     groups: &mut Vec<(u8, Vec<u8>)>,
     portrait: Option<Portrait>,
-    fingers: &[(u8, Vec<u8>)],
+    fingers: Vec<Finger<'_>>,
     chip_bytes: usize,
 ) -> Result<(), ProduceError> {
     let used: usize = groups.iter().map(|group| group.1.len()).sum();
@@ -185,10 +215,10 @@ fn add_images(
     Ok(())
 }
 
-fn fingerprints(fingers: &[(u8, Vec<u8>)], bytes_each: usize) -> Result<Vec<u8>, ProduceError> {
-    match fingers {
-        [] | [(1..=10, _)] => {}
-        [(first @ 1..=10, _), (second @ 1..=10, _)] if first != second => {}
+fn fingerprints(fingers: Vec<Finger<'_>>, bytes_each: usize) -> Result<Vec<u8>, ProduceError> {
+    match &fingers[..] {
+        [] | [(1..=10, ..)] => {}
+        [(first @ 1..=10, ..), (second @ 1..=10, ..)] if first != second => {}
         _ => {
             return Err(ProduceError::Data(
                 "expected at most two fingerprints, at different positions from 1 to 10",
@@ -196,10 +226,11 @@ fn fingerprints(fingers: &[(u8, Vec<u8>)], bytes_each: usize) -> Result<Vec<u8>,
         }
     }
     let mut templates = Vec::new();
-    for (position, bytes) in fingers {
-        let (size, file) = image::finger_for_chip(bytes, bytes_each)
-            .map_err(|error| ProduceError::Fingerprint(*position, error))?;
-        templates.push(lds::finger(*position, size, &file));
+    for (position, file, decoded) in fingers {
+        let (size, file) = decoded
+            .and_then(|it| finger::for_chip(it, file, bytes_each))
+            .map_err(|error| ProduceError::Fingerprint(position, error))?;
+        templates.push(lds::finger(position, size, &file));
     }
     let salt: [u8; 16] = generate(&SystemRandom::new())
         .map_err(|_| ProduceError::Encode("EF.DG3"))?

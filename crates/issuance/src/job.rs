@@ -1,5 +1,6 @@
 //! Everything needed to produce one card, fetched before its lease is taken.
 
+use banyan_card::internal::{Verdict, decode_and_produce};
 use banyan_card::{
     CardData, Images, Package, PartialDate, ProduceError, ProduceOptions, Sex, Signer,
 };
@@ -79,16 +80,16 @@ impl Job {
         serial: u64,
         signer: &Signer,
         options: &ProduceOptions,
-    ) -> Result<Package, ProduceError> {
-        let data = self
-            .data(serial)
-            .ok_or(ProduceError::Data("the approved data is incomplete"))?;
+    ) -> Verdict<Package, ProduceError> {
+        let Some(data) = self.data(serial) else {
+            return Ok(Err(ProduceError::Data("the approved data is incomplete")));
+        };
         let mut options = options.clone();
         if let Some(printed) = &self.card.printed {
             options.chip_bytes = given(printed.chip_bytes as usize).unwrap_or(options.chip_bytes);
             options.birth_registration_place = printed.birth_registration_place.clone();
         }
-        banyan_card::produce_with(&data, &self.images, signer, &options)
+        decode_and_produce(&data, &self.images, signer, &options)
     }
 
     fn data(&self, serial: u64) -> Option<CardData> {

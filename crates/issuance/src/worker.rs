@@ -8,7 +8,8 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use banyan_card::{ProduceError, ProduceOptions, Signer};
+use banyan_card::internal::check_decoder;
+use banyan_card::{Package, ProduceError, ProduceOptions, Signer};
 use banyan_client::{CallError, Client, Submission, new_key};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardState, CardStep};
@@ -151,9 +152,17 @@ impl Worker {
                 let jobs = self.fetch(page.cards, &mut report).await?;
                 if !jobs.is_empty() {
                     self.check_signer().await?;
+                    // Without a decoder, every lease would spoil a serial.
+                    let checked = tokio::task::spawn_blocking(check_decoder).await;
+                    if let Err(error) = checked.map_err(io::Error::other)? {
+                        for job in jobs {
+                            report.fail(job.card.card, error.to_string());
+                        }
+                        return Ok(report);
+                    }
                 }
                 let leased = self.lease(jobs, &mut report).await?;
-                let results = self.render(leased).await?;
+                let results = self.render(leased, &mut report).await?;
                 self.record(results, &mut report).await?;
                 self.recover(&mut report).await?;
                 if page.cursor.is_empty() {
@@ -235,6 +244,7 @@ impl Worker {
     async fn render(
         &self,
         mut leased: Vec<(Job, u64)>,
+        report: &mut Report,
     ) -> Result<Vec<v1::CardCommand>, WorkerError> {
         let mut threads = JoinSet::new();
         let share = leased.len().div_ceil(THREADS);
@@ -243,13 +253,26 @@ impl Worker {
             let (signer, spool) = (Arc::clone(&self.signer), Arc::clone(&self.spool));
             let options = self.card_options.clone();
             threads.spawn_blocking(move || {
-                jobs.iter()
-                    .map(|(job, serial)| write_package(job, *serial, &signer, &options, &spool))
-                    .collect::<Result<Vec<_>, _>>()
+                let (mut steps, mut undecoded) = (Vec::new(), Vec::new());
+                for (job, serial) in jobs {
+                    match job.produce(serial, &signer, &options) {
+                        Ok(result) => steps.push(write_package(&job, serial, result, &spool)?),
+                        // The file is not at fault. It is taken again when its lease expires.
+                        Err(error) => undecoded.push((job.card.card, error)),
+                    }
+                }
+                Ok::<_, WorkerError>((steps, undecoded))
             });
         }
-        let steps: Result<Vec<_>, _> = threads.join_all().await.into_iter().collect();
-        Ok(steps?.concat())
+        let mut all = Vec::new();
+        for result in threads.join_all().await {
+            let (steps, undecoded) = result?;
+            all.extend(steps);
+            for (card, error) in undecoded {
+                report.fail(card, error.to_string());
+            }
+        }
+        Ok(all)
     }
 
     /// Reports results and publishes the accepted packages. Rejected ones stay pending.
@@ -341,11 +364,10 @@ fn step(card: &v1::Card, step: CardStep, serial: u64) -> v1::CardCommand {
 fn write_package(
     job: &Job,
     serial: u64,
-    signer: &Signer,
-    options: &ProduceOptions,
+    produced: Result<Package, ProduceError>,
     spool: &Spool,
 ) -> Result<v1::CardCommand, WorkerError> {
-    match job.produce(serial, signer, options) {
+    match produced {
         Ok(package) => {
             package
                 .write(spool.path(serial))

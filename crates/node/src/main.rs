@@ -105,10 +105,11 @@ enum ConfigCommand {
 }
 
 fn main() -> ExitCode {
+    banyan_console::isolate_workbooks();
+    banyan_service::internal::isolate_images();
     if let Err(error) = banyan_node::hardening::forbid_core_dumps() {
         return program::exit_code("banyand", Err(error.into()));
     }
-    banyan_console::isolate_workbooks();
     program::hide_files();
     let arguments = Arguments::parse();
     let ended = match (arguments.command, arguments.config) {

@@ -50,6 +50,9 @@ pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
 /// For this workspace only, and outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
+    pub use banyan_card::internal::isolate_images;
+
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
+    pub use crate::cards::images::decoder_error;
 }

@@ -1,11 +1,12 @@
 //! Verification and identification. Only fingerprints decide; a face score is reported beside them.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use banyan_abis_client::{Kind, Sample};
 use banyan_biometrics::{Comparison, Consistency, Decision, Fingers, compare};
-use banyan_card::image;
+use banyan_card::internal as decoder;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -121,13 +122,19 @@ fn check_capture(rolled: &Fingers, prints: &[Sample], slaps: &[Sample]) -> Reply
             "slaps are compared only with single fingers of known position",
         ));
     }
+    let unavailable = Cell::new(None);
     let found = Consistency::of(rolled, |position| {
         let samples = if position <= 10 { prints } else { slaps };
         let sample = samples
             .iter()
             .find(|it| it.kind == Kind::Finger(position))?;
-        image::fingerprint(&sample.image).ok()
+        let verdict = decoder::fingerprint(&sample.image);
+        verdict.map_err(|it| unavailable.set(Some(it))).ok()?.ok()
     });
+    // A slap that was never decoded must not count as a mismatch.
+    if let Some(error) = unavailable.take() {
+        return Err(error.into());
+    }
     let decision = found.repeated.is_empty() && found.mismatched.is_empty();
     let score = Score {
         modality: "FINGER",

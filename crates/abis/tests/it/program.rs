@@ -1,6 +1,7 @@
 //! The `banyan-abis` process.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::process::Stdio;
 
 use nix::sys::signal::{Signal, kill};
@@ -9,8 +10,9 @@ use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-use crate::fixture::Abis;
+use crate::fixture::{Abis, assert_unavailable};
 
+const PROGRAM: &str = env!("CARGO_BIN_EXE_banyan-abis");
 const CONFIG: &str = r#"
 cluster = "banyan-local"
 listen = "127.0.0.1:0"
@@ -20,9 +22,9 @@ key_file = "data/abis.key"
 tls_dir = "pki/nodes/abis"
 "#;
 
-fn command(abis: &Abis, verb: &str, config: &str) -> Command {
+fn command(program: &str, abis: &Abis, verb: &str, config: &str) -> Command {
     fs::write(abis.path("abis.toml"), config).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_banyan-abis"));
+    let mut command = Command::new(program);
     command
         .arg(verb)
         .arg(abis.path("abis.toml"))
@@ -32,8 +34,8 @@ fn command(abis: &Abis, verb: &str, config: &str) -> Command {
 }
 
 /// Returns the process and the URL of its monitoring port.
-async fn spawn(abis: &mut Abis) -> (Child, String) {
-    let mut child = command(abis, "--config", CONFIG).spawn().unwrap();
+async fn spawn(program: &str, abis: &mut Abis) -> (Child, String) {
+    let mut child = command(program, abis, "--config", CONFIG).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.as_mut().unwrap()).lines();
     let mut url = async |scheme: &str| {
         let line = lines.next_line().await.unwrap().unwrap();
@@ -52,14 +54,17 @@ async fn spawn(abis: &mut Abis) -> (Child, String) {
 #[tokio::test]
 async fn acknowledged_changes_survive_a_kill() {
     let mut abis = Abis::prepare();
-    let (mut first, _) = spawn(&mut abis).await;
-    let rival = command(&abis, "--config", CONFIG).output().await.unwrap();
+    let (mut first, _) = spawn(PROGRAM, &mut abis).await;
+    let rival = command(PROGRAM, &abis, "--config", CONFIG)
+        .output()
+        .await
+        .unwrap();
     assert_eq!(rival.status.code(), Some(4));
     tokio::try_join!(abis.enrol(1), abis.enrol(2)).unwrap();
     abis.client().delete("p2", "e").await.unwrap();
     first.kill().await.unwrap();
 
-    let (mut second, monitor) = spawn(&mut abis).await;
+    let (mut second, monitor) = spawn(PROGRAM, &mut abis).await;
     assert_eq!(abis.find(1).await.unwrap(), ["p1"]);
     abis.url = monitor;
     assert_eq!(abis.send("GET /v1/galleries", String::new()).await.0, 404);
@@ -102,11 +107,29 @@ async fn the_check_names_what_is_wrong() {
         (CONFIG.replace("abis.key", "missing.key"), 6, "missing.key"),
         (CONFIG.replace("nodes/abis", "nodes"), 6, "server.pem"),
     ] {
-        let output = command(&abis, "check", &config).output().await.unwrap();
+        let output = command(PROGRAM, &abis, "check", &config)
+            .output()
+            .await
+            .unwrap();
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert!(
             output.status.code() == Some(code) && printed.contains(text),
             "{printed}"
         );
     }
+}
+
+#[tokio::test]
+async fn without_a_decoder_no_print_is_enrolled_as_unusable() {
+    let mut abis = Abis::prepare();
+    let copy = abis.path("banyan-abis");
+    let copied = Command::new("cp").arg(PROGRAM).arg(&copy).status().await;
+    assert!(copied.unwrap().success());
+    let _running = spawn(copy.to_str().unwrap(), &mut abis).await;
+    // No child can start while the program is not executable.
+    fs::set_permissions(&copy, fs::Permissions::from_mode(0o600)).unwrap();
+    assert_unavailable(abis.enrol(1).await, "the image decoder is unavailable");
+    fs::set_permissions(&copy, fs::Permissions::from_mode(0o700)).unwrap();
+    abis.enrol(1).await.unwrap();
+    assert_eq!(abis.find(1).await.unwrap(), ["p1"]);
 }

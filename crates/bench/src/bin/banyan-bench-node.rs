@@ -24,6 +24,7 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
+    banyan_card::internal::isolate_images();
     program::hide_files();
     let arguments = Arguments::parse();
     let first_start = program::first_start(arguments.first_start);

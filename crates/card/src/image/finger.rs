@@ -1,8 +1,10 @@
-//! Fits a stored fingerprint into its share of a chip.
+//! Converts a fingerprint to grey pixels at 500 ppi, and fits it into its share of a chip.
 
-use banyan_fingerprint::{Grey, PPI, wsq};
+use banyan_fingerprint::{Grey, PPI, capture, wsq};
 
-use super::{Format, ImageError, Kind, decode};
+use super::decoder::{Picture, Task, Verdict, picture};
+use super::formats::Decoded;
+use super::{Format, ImageError, luma, over_white};
 
 /// Stronger compression blurs the ridges, so a larger print is cropped instead.
 const RATIO_MAX: usize = 20;
@@ -10,9 +12,44 @@ const RATIO_MAX: usize = 20;
 const RATIO_MIN: usize = 5;
 const HEADER_BYTES: usize = 1_000;
 
-/// Returns the width, the height and the WSQ file of a print at 500 ppi.
-pub fn finger_for_chip(file: &[u8], bytes_max: usize) -> Result<([u16; 2], Vec<u8>), ImageError> {
-    let decoded = decode(Kind::Fingerprint, file)?;
+pub(crate) fn decode(file: &[u8]) -> Verdict<Picture> {
+    picture(Task::Fingerprint, file)
+}
+
+/// Performs [`Task::Fingerprint`].
+pub(super) fn to_grey(print: Decoded) -> Picture {
+    let pixels = if print.channels == 1 {
+        print.samples
+    } else {
+        let colours = print.samples.chunks_exact(print.channels).map(over_white);
+        colours.map(luma).collect()
+    };
+    Picture {
+        info: print.info,
+        uncropped: print.size,
+        size: print.size,
+        pixels,
+        jpeg: Vec::new(),
+    }
+}
+
+pub(super) fn accept(print: Picture) -> Result<Grey, ImageError> {
+    let image = at_500_ppi(print)?;
+    capture::check(&image)?;
+    Ok(image)
+}
+
+fn at_500_ppi(print: Picture) -> Result<Grey, ImageError> {
+    let image = Grey::new(print.size[0], print.size[1], print.pixels).ok_or(ImageError::Corrupt)?;
+    Ok(image.scaled_from(print.info.ppi))
+}
+
+/// [`super::finger_for_chip`] for a file that is already decoded.
+pub(crate) fn for_chip(
+    decoded: Picture,
+    file: &[u8],
+    bytes_max: usize,
+) -> Result<([u16; 2], Vec<u8>), ImageError> {
     let info = decoded.info;
     if (info.format, info.ppi) == (Format::Wsq, PPI)
         && file.len() <= bytes_max
@@ -21,7 +58,7 @@ pub fn finger_for_chip(file: &[u8], bytes_max: usize) -> Result<([u16; 2], Vec<u
         return Ok(([info.width, info.height], file.to_vec()));
     }
     let no_room = || ImageError::ChipShare(bytes_max);
-    let print = crop(decoded.into_grey()?, RATIO_MAX * bytes_max).ok_or_else(no_room)?;
+    let print = crop(at_500_ppi(decoded)?, RATIO_MAX * bytes_max).ok_or_else(no_room)?;
     let bytes = bytes_max.min(HEADER_BYTES + print.pixels().len() / RATIO_MIN);
     let file = wsq::encode(&print, bytes).ok_or_else(no_room)?;
     Ok(([print.width() as u16, print.height() as u16], file))

@@ -3,10 +3,10 @@
 use zune_jpeg::JpegDecoder;
 use zune_jpeg::zune_core::{bytestream::ZCursor, colorspace::ColorSpace, options::DecoderOptions};
 
+use super::decoder::Failure;
+use super::formats::Decoded;
 use super::portrait::HEIGHT;
-use super::{
-    Decoded, Format, ImageError, Info, Kind, PHOTO_PIXELS_MAX, PIXELS_MAX, corrupt, resolution,
-};
+use super::{Format, ImageError, Info, Kind, PHOTO_PIXELS_MAX, PIXELS_MAX, corrupt, resolution};
 
 const BASELINE: u8 = 0xc0;
 pub(super) const END: u8 = 0xd9;
@@ -14,7 +14,7 @@ pub(super) const SCAN: u8 = 0xda;
 /// Huffman tables, quantisation tables and the restart interval.
 const TABLES: [u8; 3] = [0xc4, 0xdb, 0xdd];
 
-pub(super) fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
+pub(super) fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, Failure> {
     // The decoder's size limits are lifted so that ours, which have a clearer error, apply.
     let options = DecoderOptions::default()
         .set_strict_mode(true)
@@ -28,11 +28,10 @@ pub(super) fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
     let space = match header.components {
         1 => ColorSpace::Luma,
         3 => ColorSpace::RGB,
-        _ => return Err(ImageError::Unsupported("greyscale or RGB, not CMYK")),
+        _ => return Err(ImageError::Unsupported("greyscale or RGB, not CMYK").into()),
     };
     let (size, samples) = if width * height > PIXELS_MAX {
-        // A panic in the decoder is the file's fault, and must not end the program.
-        std::panic::catch_unwind(|| decode_reduced(bytes, width, height)).map_err(corrupt)??
+        decode_reduced(bytes, width, height)?
     } else {
         decoder.set_options(options.jpeg_set_out_colorspace(space));
         (
@@ -41,9 +40,8 @@ pub(super) fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
         )
     };
     let (size, channels) = (size.map(usize::from), space.num_components());
-    let has_end = bytes.windows(2).rev().any(|pair| pair == [0xff, END]);
-    if !has_end || samples.len() != size[0] * size[1] * channels {
-        return Err(ImageError::Corrupt);
+    if !has_end(bytes) || samples.len() != size[0] * size[1] * channels {
+        return Err(ImageError::Corrupt.into());
     }
     Ok(Decoded {
         info,
@@ -55,11 +53,7 @@ pub(super) fn decode(kind: Kind, bytes: &[u8]) -> Result<Decoded, ImageError> {
 }
 
 /// Decodes at a half, a quarter or an eighth of the size.
-fn decode_reduced(
-    bytes: &[u8],
-    width: u32,
-    height: u32,
-) -> Result<([u16; 2], Vec<u8>), ImageError> {
+fn decode_reduced(bytes: &[u8], width: u32, height: u32) -> Result<([u16; 2], Vec<u8>), Failure> {
     let mut decoder = jpeg_decoder::Decoder::new(bytes);
     decoder.read_info().map_err(corrupt)?;
     let header = decoder.info().ok_or(ImageError::Corrupt)?;
@@ -67,18 +61,29 @@ fn decode_reduced(
     let scans_max = match header.coding_process {
         jpeg_decoder::CodingProcess::DctSequential => 3,
         _ if width * height <= PHOTO_PIXELS_MAX => 32,
-        _ => return Err(ImageError::Dimensions { width, height }),
+        _ => return Err(ImageError::Dimensions { width, height }.into()),
     };
     let scans = markers(bytes).filter(|(marker, _)| *marker == SCAN);
     if [header.width, header.height].map(u32::from) != [width, height] || scans.count() > scans_max
     {
-        return Err(ImageError::Corrupt);
+        return Err(ImageError::Corrupt.into());
     }
     let factor = (header.width.min(header.height) / HEIGHT as u16).max(2);
     let size = decoder
         .scale(header.width / factor, header.height / factor)
         .map_err(corrupt)?;
-    Ok((size.into(), decoder.decode().map_err(corrupt)?))
+    match decoder.decode() {
+        // The decoder could not start its threads.
+        Err(jpeg_decoder::Error::Io(error)) if error.raw_os_error().is_some() => {
+            Err(Failure::System(error))
+        }
+        samples => Ok((size.into(), samples.map_err(corrupt)?)),
+    }
+}
+
+/// Whether a file has an end marker, which is the same in JPEG 2000. Decoders do not require it.
+pub(super) fn has_end(bytes: &[u8]) -> bool {
+    bytes.windows(2).rev().any(|pair| pair == [0xff, END])
 }
 
 /// Whether a file is baseline JFIF, as ISO/IEC 19794-5 requires, and holds only the image.

@@ -5,12 +5,14 @@ mod pdf;
 
 use std::io::Cursor;
 
-use super::{SIDE_MIN, jpeg};
+use serde::{Deserialize, Serialize};
+
+use super::{SIDE_MIN, decoder, jpeg};
 
 const PIXELS_MAX: u64 = 110_000_000;
 
 /// The file format, detected from the content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Format {
     Jpeg,
     Png,
@@ -18,7 +20,7 @@ pub enum Format {
 }
 
 /// Why a scan was refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
     #[error("the file is empty")]
     Empty,
@@ -36,6 +38,11 @@ pub enum Refusal {
 
 /// Returns the format of a usable scan.
 pub fn check(bytes: &[u8]) -> Result<Format, Refusal> {
+    decoder::check_paper(bytes).map_err(damaged)?
+}
+
+/// Performs [`decoder::Task::Paper`].
+pub(super) fn parse(bytes: &[u8]) -> Result<Format, Refusal> {
     match bytes {
         [] => Err(Refusal::Empty),
         [0xff, 0xd8, ..] => check_jpeg(bytes).map(|()| Format::Jpeg),

@@ -4,8 +4,10 @@ use std::io::Cursor;
 
 use jpeg_encoder::{ColorType, Encoder};
 
+use super::decoder::{Picture, Task, Verdict, picture};
+use super::formats::Decoded;
 use super::resample::{reduce, turned, upright};
-use super::{BYTES_MAX, Decoded, ImageError, Kind, Rgb, corrupt, decode, jpeg, luma};
+use super::{BYTES_MAX, ImageError, Rgb, corrupt, jpeg, luma};
 
 pub(super) const HEIGHT: usize = 640;
 /// About 290 pixels per inch on the card.
@@ -23,31 +25,53 @@ const REDUCTIONS: [(usize, u8); 7] = [
     (240, 20),
 ];
 
-/// Checks a photo and returns the JPEG to store. A file that is already a portrait is unchanged.
-pub fn prepare_portrait(bytes: &[u8]) -> Result<Vec<u8>, ImageError> {
-    Ok(accept(decode(Kind::Portrait, bytes)?, bytes)?.jpeg)
-}
-
-/// Returns the pixels of a portrait, upright and scaled to at most 640 per side.
-pub fn portrait_rgb(bytes: &[u8]) -> Result<Rgb, ImageError> {
-    let Decoded { size, samples, .. } = decode(Kind::Portrait, bytes)?;
+/// Performs [`Task::Photo`].
+pub(super) fn shrink(photo: Decoded, file: &[u8]) -> Picture {
+    let (size, orientation) = (photo.size, orientation(file));
     let longest = size[0].max(size[1]).max(HEIGHT);
     let target = size.map(|side| (side * HEIGHT).div_ceil(longest));
-    Ok(upright(
-        reduce(&samples, size, size, target),
-        orientation(bytes),
-    ))
+    let image = upright(reduce(&photo.samples, size, size, target), orientation);
+    Picture {
+        info: photo.info,
+        uncropped: turned(size, orientation),
+        size: [image.width, image.height],
+        pixels: image.pixels,
+        jpeg: Vec::new(),
+    }
 }
 
-pub(super) fn accept(photo: Decoded, file: &[u8]) -> Result<Portrait, ImageError> {
-    let size = photo.size;
-    let portrait = Portrait::crop(photo, file)?;
-    if portrait.image.height < HEIGHT_MIN {
-        let [width, height] = turned(size, orientation(file));
-        Err(ImageError::TinyPortrait(width, height))
+/// Performs [`Task::Portrait`].
+pub(super) fn crop(photo: Decoded, file: &[u8]) -> Result<Picture, ImageError> {
+    let orientation = orientation(file);
+    let uncropped @ [width, height] = turned(photo.size, orientation);
+    let height = height.min(width / 3 * 4);
+    let [crop, target] = [height, height.min(HEIGHT)].map(|it| turned(frame(it), orientation));
+    let image = upright(
+        reduce(&photo.samples, photo.size, crop, target),
+        orientation,
+    );
+    let has_format = target == [photo.info.width, photo.info.height].map(usize::from);
+    let is_portrait = has_format && photo.channels == 3 && file.len() <= BYTES_MAX;
+    let jpeg = if is_portrait && jpeg::is_plain(file) {
+        file.to_vec()
     } else {
-        portrait.unless_blank()
+        encode(&image, QUALITY)?
+    };
+    Ok(Picture {
+        info: photo.info,
+        uncropped,
+        size: [image.width, image.height],
+        pixels: image.pixels,
+        jpeg,
+    })
+}
+
+pub(super) fn accept(cropped: Picture) -> Result<Portrait, ImageError> {
+    if cropped.size[1] < HEIGHT_MIN {
+        let [width, height] = cropped.uncropped;
+        return Err(ImageError::TinyPortrait(width, height));
     }
+    Portrait::from(cropped).unless_blank()
 }
 
 /// A baseline colour JPEG and its pixels.
@@ -58,8 +82,8 @@ pub(crate) struct Portrait {
 
 impl Portrait {
     /// Converts a stored image of any size. Release 0.2.0 also stored small and blank ones.
-    pub(crate) fn new(file: &[u8]) -> Result<Self, ImageError> {
-        Self::crop(decode(Kind::Portrait, file)?, file)?.unless_blank()
+    pub(crate) fn decode(file: &[u8]) -> Verdict<Self> {
+        Ok(picture(Task::Portrait, file)?.and_then(|it| Self::from(it).unless_blank()))
     }
 
     fn unless_blank(self) -> Result<Self, ImageError> {
@@ -77,38 +101,33 @@ impl Portrait {
         let size = [self.image.width, self.image.height];
         for (height, quality) in REDUCTIONS {
             let image = reduce(&self.image.pixels, size, size, frame(height.min(size[1])));
-            let smaller = Self::encode(image, quality)?;
-            if smaller.jpeg.len() <= bytes_max {
-                return Ok(smaller);
+            let jpeg = encode(&image, quality)?;
+            if jpeg.len() <= bytes_max {
+                return Ok(Self { jpeg, image });
             }
         }
         Err(ImageError::ChipShare(bytes_max))
     }
+}
 
-    fn crop(photo: Decoded, file: &[u8]) -> Result<Self, ImageError> {
-        let orientation = orientation(file);
-        let [width, height] = turned(photo.size, orientation);
-        let height = height.min(width / 3 * 4);
-        let [crop, target] = [height, height.min(HEIGHT)].map(|it| turned(frame(it), orientation));
-        let image = upright(
-            reduce(&photo.samples, photo.size, crop, target),
-            orientation,
-        );
-        let has_format = target == [photo.info.width, photo.info.height].map(usize::from);
-        if has_format && photo.channels == 3 && file.len() <= BYTES_MAX && jpeg::is_plain(file) {
-            let jpeg = file.to_vec();
-            return Ok(Self { jpeg, image });
-        }
-        Self::encode(image, QUALITY)
+impl From<Picture> for Portrait {
+    fn from(picture: Picture) -> Self {
+        let ([width, height], pixels, jpeg) = (picture.size, picture.pixels, picture.jpeg);
+        let image = Rgb {
+            width,
+            height,
+            pixels,
+        };
+        Self { jpeg, image }
     }
+}
 
-    fn encode(image: Rgb, quality: u8) -> Result<Self, ImageError> {
-        let (mut jpeg, width, height) = (Vec::new(), image.width as u16, image.height as u16);
-        Encoder::new(&mut jpeg, quality)
-            .encode(&image.pixels, width, height, ColorType::Rgb)
-            .map_err(corrupt)?;
-        Ok(Self { jpeg, image })
-    }
+fn encode(image: &Rgb, quality: u8) -> Result<Vec<u8>, ImageError> {
+    let (mut jpeg, width, height) = (Vec::new(), image.width as u16, image.height as u16);
+    Encoder::new(&mut jpeg, quality)
+        .encode(&image.pixels, width, height, ColorType::Rgb)
+        .map_err(corrupt)?;
+    Ok(jpeg)
 }
 
 /// The largest 3:4 size within a height.

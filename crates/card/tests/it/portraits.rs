@@ -140,7 +140,7 @@ fn only_baseline_jpeg_without_metadata_is_stored_printed_and_signed() {
 }
 
 #[test]
-fn jpeg_2000_is_bounded_and_survives_damage() {
+fn jpeg_2000_survives_damage() {
     let find = |marker| {
         JP2.windows(2)
             .position(|pair| pair == [0xff, marker])
@@ -151,16 +151,6 @@ fn jpeg_2000_is_bounded_and_survives_damage() {
         prepare_portrait(&JP2[start..]).unwrap(),
         prepare_portrait(JP2).unwrap()
     );
-    let (mut tiles, mut blocks) = (JP2.to_vec(), JP2.to_vec());
-    tiles[start + 24..][..8].copy_from_slice(&[0, 0, 0, 2].repeat(2));
-    blocks[start + 8..][..8].copy_from_slice(&[0, 0, 8, 0].repeat(2));
-    blocks[find(0x52) + 10..][..2].fill(0);
-    for file in [tiles, blocks] {
-        assert!(matches!(
-            prepare_portrait(&file),
-            Err(ImageError::Unsupported(_))
-        ));
-    }
     let mut rng = StdRng::seed_from_u64(1);
     for _ in 0..200 {
         assert!(portrait_rgb(&JP2[start..rng.random_range(start..JP2.len())]).is_err());

@@ -3,18 +3,15 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 
 use banyan_drill::cluster::wait_for;
-use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use zip::write::{SimpleFileOptions, ZipWriter};
 
+use crate::children::{WITHIN, assert_ends_after, children_of};
 use crate::desk::{Desk, cluster};
 use crate::http::{client, send};
 
-/// Shorter than the console's time limit, which would end a child too.
-const WITHIN: Duration = Duration::from_secs(45);
 const HEADER: &str =
     "form_number,office,family_name,given_name,birth_date,sex,birth_registration_province,Ghi chú";
 const PERSON: &str = "P-1,C06,Lê,An,1987-04-05,female,40";
@@ -103,43 +100,18 @@ fn desk_with_samples(folder: &Path) -> Desk {
     }
 }
 
-/// The state and the parent of a process.
-fn stat(pid: i32) -> Option<(String, i32)> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let mut fields = stat.rsplit_once(") ")?.1.split(' ');
-    Some((fields.next()?.to_owned(), fields.next()?.parse().ok()?))
-}
-
 /// Waits until a child of `parent` has set its limits.
 async fn reader_of(parent: i32) -> Pid {
-    let is_reader = |pid: &i32| {
+    let is_reader = |pid: &Pid| {
         let has_limit = |line: &str| line.starts_with("Max cpu") && line.contains(char::is_numeric);
-        stat(*pid).is_some_and(|stat| stat.1 == parent)
-            && fs::read_to_string(format!("/proc/{pid}/limits"))
-                .is_ok_and(|limits| limits.lines().any(has_limit))
+        fs::read_to_string(format!("/proc/{pid}/limits"))
+            .is_ok_and(|limits| limits.lines().any(has_limit))
     };
     let found = wait_for::condition("the reader", WITHIN, async || {
-        let entries = fs::read_dir("/proc").unwrap().flatten();
-        let mut pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        let mut pids = children_of(parent).into_iter();
         pids.find(is_reader).ok_or_else(|| "no child".to_owned())
     });
-    Pid::from_raw(found.await.unwrap())
-}
-
-/// Suspends the reader, so that its CPU limit cannot end it, and then calls `cause`.
-async fn assert_ends_after(reader: Pid, cause: impl FnOnce()) {
-    kill(reader, Signal::SIGSTOP).unwrap();
-    cause();
-    let ended = wait_for::condition("the reader's end", WITHIN, async || {
-        match stat(reader.as_raw()) {
-            Some((state, _)) if state != "Z" => Err(state),
-            _ => Ok(()),
-        }
-    });
-    if let Err(error) = ended.await {
-        kill(reader, Signal::SIGKILL).unwrap();
-        panic!("{error}");
-    }
+    found.await.unwrap()
 }
 
 #[test]

@@ -90,6 +90,10 @@ async fn upload(
         if *position == ImagePosition::Portrait {
             match banyan_service::prepare_portrait(content).await {
                 Ok(portrait) => content = portrait,
+                Err(detail) if detail.known_code() != Some(Code::InvalidFields) => {
+                    failure = Some(detail);
+                    continue;
+                }
                 Err(detail) => {
                     let named = |fault| v1::FieldFault {
                         field: name.clone(),

@@ -93,11 +93,13 @@ pub(super) async fn content(
     let permit = DECODERS.acquire().await;
     let converted = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        banyan_service::pipeline::panics::contain(|| banyan_card::image::displayable(&content))
+        banyan_service::pipeline::panics::contain(|| banyan_card::internal::displayable(&content))
     });
-    // Every stored image was decoded when it was uploaded.
-    let Ok(Ok(Ok((media_type, body)))) = converted.await else {
+    let Ok(Ok(verdict)) = converted.await else {
         return Err(Failure::NotFound);
     };
+    let verdict = verdict.map_err(banyan_service::internal::decoder_error)?;
+    // Every stored image was decoded when it was uploaded.
+    let (media_type, body) = verdict.map_err(|_| Failure::NotFound)?;
     Ok(([(CONTENT_TYPE, media_type)], body).into_response())
 }

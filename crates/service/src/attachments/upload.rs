@@ -1,6 +1,7 @@
 //! Stores a scan for the command that will attach it.
 
-use banyan_card::image::paper::{self, Format, Refusal};
+use banyan_card::image::paper::{Format, Refusal};
+use banyan_card::internal::check_paper;
 use banyan_domain::attachments::{
     AttachmentRule, AttachmentView as _, BYTES_MAX, Hour, ScanFile, ScanFormat, Upload, obstacle,
     resource,
@@ -15,7 +16,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::{record, refused};
-use crate::cards::images::{run_decoder, store, store_error};
+use crate::cards::images::{decoder_error, run_decoder, store, store_error};
 use crate::cluster::upgrade::require_level;
 use crate::pipeline::redaction::denied;
 use crate::{CallContext, Service};
@@ -56,7 +57,7 @@ pub(crate) async fn put_attachment(
 
     let store = store(service)?;
     let file = run_decoder(move || describe(&content)).await;
-    let file = file.unwrap_or(Err(Refusal::Damaged)).map_err(unusable)?;
+    let file = file.ok_or_else(|| unusable(Refusal::Damaged))??;
     let mut of_event = scans.iter().filter(|it| it.supports(person, version));
     // A retry must build the same command. Storing the file again also replaces a lost one.
     let upload = if let Some(same) = of_event.find(|it| it.upload.file == file) {
@@ -81,8 +82,9 @@ pub(crate) async fn put_attachment(
     })
 }
 
-fn describe(content: &[u8]) -> Result<ScanFile, Refusal> {
-    let format = match paper::check(content)? {
+fn describe(content: &[u8]) -> Result<ScanFile, ErrorDetail> {
+    let checked = check_paper(content).map_err(decoder_error)?;
+    let format = match checked.map_err(unusable)? {
         Format::Jpeg => ScanFormat::Jpeg,
         Format::Png => ScanFormat::Png,
         Format::Pdf => ScanFormat::Pdf,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_abis_client::{Kind, Sample};
-use banyan_card::image;
+use banyan_card::{image, internal as decoder};
 use banyan_domain::cards::{CardView as _, ImagePosition};
 use banyan_domain::reasons;
 use banyan_domain::{FieldFault, PersonId};
@@ -13,7 +13,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 use super::gallery::{Gallery, Result, incomplete, kept_record};
 use crate::Service;
 use crate::cards::image_faults::ImageFaults;
-use crate::cards::images::decode_apart;
+use crate::cards::images::{decode_apart, decoder_error};
 
 /// More than a caller gets, because a person has several captures and not all were delivered.
 const CANDIDATES_MAX: usize = 100;
@@ -45,7 +45,8 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
             {
                 Some(reasons::PRINT_TWICE.to_owned())
             } else {
-                if let Err(error) = image::check(image::Kind::Fingerprint, &image.content) {
+                let checked = decoder::check(image::Kind::Fingerprint, &image.content);
+                if let Err(error) = checked.map_err(decoder_error)? {
                     faults.add(format!("images[{at}]"), &error);
                 }
                 None

@@ -1,6 +1,9 @@
 //! Portraits and fingerprints in object storage. Only their hashes enter the log.
 
+use std::time::Duration;
+
 use banyan_card::image::{self, Kind};
+use banyan_card::internal::{self as decoder, DecoderUnavailable};
 use banyan_domain::attachments::AttachmentStep;
 use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
 use banyan_domain::reasons;
@@ -20,8 +23,16 @@ use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
-/// Bounds the CPU and memory that decoding takes from the rest of the process.
-static DECODERS: Semaphore = Semaphore::const_new(4);
+/// Keeps requests that wait for a decoder off the blocking threads.
+static DECODERS: Semaphore = Semaphore::const_new(decoder::DECODERS_MAX);
+
+/// Logs the cause, usually a lack of memory or processes, and asks the caller to retry.
+pub fn decoder_error(error: DecoderUnavailable) -> ErrorDetail {
+    tracing::error!(%error, "cannot decode an image");
+    ErrorDetail::new(Code::Overloaded, error.to_string())
+        .because("images.decoder", &[])
+        .with_retry_after(Duration::from_secs(1))
+}
 
 pub(crate) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
     if !service.consensus.leads() {
@@ -155,9 +166,13 @@ fn validate(images: &[v1::CardImage]) -> Result<Vec<(ImagePosition, Hash, Bytes)
             continue;
         };
         let stored = if position == ImagePosition::Portrait {
-            image::prepare_portrait(&image.content).map(Bytes::from)
+            decoder::prepare_portrait(&image.content)
+                .map_err(decoder_error)?
+                .map(Bytes::from)
         } else {
-            image::check(Kind::Fingerprint, &image.content).map(|_| image.content.clone())
+            decoder::check(Kind::Fingerprint, &image.content)
+                .map_err(decoder_error)?
+                .map(|_| image.content.clone())
         };
         match stored {
             Ok(content) => valid.push((position, image_hash(&image.content), content)),

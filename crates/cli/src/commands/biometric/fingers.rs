@@ -16,12 +16,12 @@ pub(crate) fn read_fingers(path: &Path) -> Result<Vec<v1::CardImage>, Failure> {
     let unreadable = |error| Failure::usage(format!("cannot read --fingers: {error}"));
     let mut faults = Faults::default();
     let mut images = if path.is_dir() {
-        read_images(path, &mut faults).map_err(unreadable)?
+        read_images(path, "--fingers", &mut faults)?
     } else {
         let stem = path.file_stem().unwrap_or_default().to_string_lossy();
         let position = find(ImagePosition::ALL, ImagePosition::label, &stem).ok();
         let content =
-            read_image(path, position.unwrap_or(ImagePosition::RightThumb)).map_err(unreadable)?;
+            read_image(path, position.unwrap_or(ImagePosition::RightThumb))?.map_err(unreadable)?;
         vec![v1::CardImage {
             position: position.map_or(0, ImagePosition::code),
             content: content.into(),

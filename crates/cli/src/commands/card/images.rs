@@ -6,6 +6,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use banyan_card::image::{self, Kind};
+use banyan_card::internal as decoder;
 use banyan_domain::Text;
 use banyan_domain::cards::{ImagePosition, MissingReason};
 use banyan_issuance::{images, requests};
@@ -89,9 +90,9 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let pin = input::pin(&entry.pin)?;
     let mut faults = Faults::default();
     let directory = arguments.images.as_deref();
-    let files = directory
-        .map_or(Ok(Vec::new()), |it| read_images(it, &mut faults))
-        .map_err(|error| Failure::usage(format!("cannot read --images: {error}")))?;
+    let files = directory.map_or(Ok(Vec::new()), |it| {
+        read_images(it, "--images", &mut faults)
+    })?;
     let mut capture = images::capture(1, &files);
     capture.features = arguments.features.clone().unwrap_or_default();
     for text in &arguments.missing {
@@ -144,10 +145,15 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
 
 /// Reads and validates the images in a directory. Errors name the position and not the path, which
 /// may contain a person's name.
-pub(crate) fn read_images(directory: &Path, faults: &mut Faults) -> io::Result<Vec<v1::CardImage>> {
+pub(crate) fn read_images(
+    directory: &Path,
+    flag: &str,
+    faults: &mut Faults,
+) -> Result<Vec<v1::CardImage>, Failure> {
+    let unreadable = |error| Failure::usage(format!("cannot read {flag}: {error}"));
     let mut images = Vec::new();
-    for (position, path) in image_files(directory)? {
-        match read_image(&path, position) {
+    for (position, path) in image_files(directory).map_err(unreadable)? {
+        match read_image(&path, position)? {
             Ok(content) => images.push(v1::CardImage {
                 position: position.code(),
                 content: content.into(),
@@ -194,9 +200,23 @@ fn unconverted_portrait(directory: &Path) -> Option<v1::CapturedImage> {
         .pop()
 }
 
-pub(crate) fn read_image(path: &Path, position: ImagePosition) -> io::Result<Vec<u8>> {
-    let metadata = fs::metadata(path)?;
+/// Returns what to upload. The inner error is a fault of the file.
+pub(crate) fn read_image(
+    path: &Path,
+    position: ImagePosition,
+) -> Result<io::Result<Vec<u8>>, Failure> {
     let is_portrait = position == ImagePosition::Portrait;
+    let verdict = match read_file(path, is_portrait) {
+        Ok(file) if is_portrait => decoder::prepare_portrait(&file),
+        Ok(file) => decoder::check(Kind::Fingerprint, &file).map(|it| it.map(|_| file)),
+        Err(error) => return Ok(Err(error)),
+    };
+    let verdict = verdict.map_err(|error| Failure::because(Exit::Unavailable, &error))?;
+    Ok(verdict.map_err(io::Error::other))
+}
+
+fn read_file(path: &Path, is_portrait: bool) -> io::Result<Vec<u8>> {
+    let metadata = fs::metadata(path)?;
     let limit = if is_portrait {
         image::PHOTO_BYTES_MAX
     } else {
@@ -211,10 +231,6 @@ pub(crate) fn read_image(path: &Path, position: ImagePosition) -> io::Result<Vec
     File::open(path)?
         .take(limit + 1)
         .read_to_end(&mut content)?;
-    if is_portrait {
-        return image::prepare_portrait(&content).map_err(io::Error::other);
-    }
-    image::check(Kind::Fingerprint, &content).map_err(io::Error::other)?;
     Ok(content)
 }
 
