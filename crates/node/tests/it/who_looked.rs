@@ -146,6 +146,17 @@ fn a_relative_learns_only_the_day() {
     for secret in ["errand", "Bank", "Trúc Bạch"] {
         assert!(hers.contains(secret) && !his.contains(secret), "{secret}");
     }
+    for (path, part) in [
+        ("/persons/get", "/person"),
+        ("/residence/get", "/residence/household"),
+    ] {
+        let has_office = |who| {
+            let answer = api.ok(who, path, &json!({"pin": him}));
+            let office = &answer.pointer(part).expect(part)["provenance"]["office"];
+            office.as_str().is_some_and(|it| !it.is_empty())
+        };
+        assert!(has_office(CENTRE) && !has_office(HUSBAND), "{path}");
+    }
 }
 
 #[test]

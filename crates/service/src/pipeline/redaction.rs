@@ -72,9 +72,10 @@ pub(crate) fn show(
 }
 
 /// Removes what may concern a stranger from a citizen's own data: officers' notes and documents,
-/// and suspected duplicates.
+/// and suspected duplicates. A relative's move or divorce also changes the citizen's record and
+/// household, so those two do not name the office: it would show where the relative lives.
 pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
-    let mut sources = Vec::new();
+    let (mut sources, mut shared) = (Vec::new(), None);
     match &mut answer {
         Answer::GetPerson(v1::GetPersonResponse {
             person: Some(person),
@@ -82,7 +83,7 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
         }) => {
             person.links.retain(|link| link.tie() != v1::Tie::MayBeSame);
             person.findings.clear();
-            sources.push(&mut person.provenance);
+            shared = Some(&mut person.provenance);
         }
         Answer::GetResidence(v1::GetResidenceResponse {
             residence: Some(it),
@@ -90,7 +91,7 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
         }) => {
             let stays = [&mut it.permanent, &mut it.temporary, &mut it.absence];
             sources.extend(stays.into_iter().flatten().map(|it| &mut it.provenance));
-            sources.extend(it.household.iter_mut().map(|it| &mut it.provenance));
+            shared = it.household.as_mut().map(|it| &mut it.provenance);
         }
         Answer::GetCards(it) => {
             let events = it.cards.iter_mut().flat_map(|card| &mut card.history);
@@ -98,7 +99,10 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
         }
         _ => {}
     }
-    for source in sources.into_iter().flatten() {
+    if let Some(Some(source)) = &mut shared {
+        source.office.clear();
+    }
+    for source in sources.into_iter().chain(shared).flatten() {
         *source = v1::Provenance {
             time_ms: source.time_ms,
             office: std::mem::take(&mut source.office),
