@@ -19,11 +19,9 @@ const LIFETIME_MAX: i64 = 24 * 3_600;
 /// Callers may match this enum exhaustively, so it gains no variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    #[error(
-        "the token must be an access token, not an ID token, and a signed JWT of at most 8 KiB"
-    )]
+    #[error("the token is not a signed JWT access token of at most 8 KiB")]
     Malformed,
-    #[error("the token's issuer, audience and client match no configured identity provider")]
+    #[error("the token is from an issuer or for a party that is not configured")]
     OtherParty,
     #[error("the token's signing key is not published by the identity provider")]
     UnknownKey,

@@ -8,6 +8,28 @@ use crate::{Settings, TokenError, TokenRules};
 /// How long before the end of a sign-in the user must have authenticated, in seconds.
 const AUTHENTICATION_AGE_MAX: i64 = 300;
 
+/// Every reason to refuse a token. New ones go here, because [`TokenError`] cannot grow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum TokenRefusal {
+    #[error(transparent)]
+    Released(#[from] TokenError),
+    #[error("the token is not an access token; ID tokens are not accepted")]
+    NotAccessToken,
+    #[error("the token was issued to a client that is not configured")]
+    OtherClient,
+}
+
+impl TokenRefusal {
+    /// The nearest cause that the released API has.
+    pub(crate) fn released(self) -> TokenError {
+        match self {
+            Self::Released(error) => error,
+            Self::NotAccessToken => TokenError::Malformed,
+            Self::OtherClient => TokenError::OtherParty,
+        }
+    }
+}
+
 pub(crate) fn audiences(claims: &Value) -> &[Value] {
     let audience = &claims["aud"];
     audience
@@ -21,7 +43,7 @@ pub(crate) fn check_access(
     rules: &TokenRules,
     typ: &str,
     claims: &Value,
-) -> Result<(), TokenError> {
+) -> Result<(), TokenRefusal> {
     let has = |names: &[&str]| names.iter().any(|it| claims.get(it).is_some());
     let is_typed = typ.to_ascii_lowercase().trim_start_matches("application/") == "at+jwt";
     // Keycloak writes `typ` among the claims, and Cognito `token_use`.
@@ -40,7 +62,7 @@ pub(crate) fn check_access(
         }
     };
     if !is_access {
-        return Err(TokenError::Malformed);
+        return Err(TokenRefusal::NotAccessToken);
     }
     let client = ["azp", "client_id", "appid"]
         .iter()
@@ -49,7 +71,7 @@ pub(crate) fn check_access(
     if rules.clients.is_empty() || allowed.any(|it| Some(it.as_str()) == client) {
         return Ok(());
     }
-    Err(TokenError::OtherParty)
+    Err(TokenRefusal::OtherClient)
 }
 
 /// Checks the ID token of a sign-in against its access token (OpenID Connect Core, 3.1.3.7).
@@ -142,9 +164,13 @@ mod tests {
             (&listed, "JWT", json!({"azp": "other"}), false),
             (&listed, "JWT", json!({}), false),
         ] {
+            let cause = match rules.clients.is_empty() {
+                true => TokenRefusal::NotAccessToken,
+                false => TokenRefusal::OtherClient,
+            };
             assert_eq!(
-                check_access(&settings(), rules, typ, &claims).is_ok(),
-                accepted,
+                check_access(&settings(), rules, typ, &claims).err(),
+                (!accepted).then_some(cause),
                 "{typ} {claims}"
             );
         }
