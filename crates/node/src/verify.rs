@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use banyan_node::config::NodeConfig;
-use banyan_node::node::examine;
-use banyan_storage::IntegrityReport;
+use banyan_node::internal::verify;
+use banyan_storage::internal::IntegrityReport;
 use clap::Args;
 use serde::Serialize;
 
@@ -54,7 +54,7 @@ pub(crate) fn run(arguments: &Verify) -> anyhow::Result<ExitCode> {
     let started = Instant::now();
     let mut told = Instant::now();
     let shown = !arguments.json && io::stderr().is_terminal();
-    let found = examine(&config, arguments.restart, |found| {
+    let found = verify(&config, arguments.restart, |found| {
         if shown && told.elapsed() >= TOLD_EVERY {
             told = Instant::now();
             let persons = found.persons;

@@ -93,3 +93,9 @@ pub use state::{
     VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};
+
+/// Items for Banyan's own crates. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
+}

@@ -6,7 +6,7 @@ use std::num::NonZeroUsize;
 use std::thread;
 
 use banyan_domain::ViewFault;
-use banyan_storage::{Fault, IntegrityReport};
+use banyan_storage::{Fault, IntegrityReport, internal};
 
 use super::error::StartError;
 use super::opening::open_stopped;
@@ -53,15 +53,27 @@ pub fn examine(
     anew: bool,
     mut told: impl FnMut(&IntegrityReport),
 ) -> Result<IntegrityReport, ExamineError> {
+    verify(config, anew, |it| told(&it.released())).map(|it| it.released())
+}
+
+/// Like [`examine`], but reports each violation under its own check.
+///
+/// # Errors
+/// [`ExamineError`].
+pub fn verify(
+    config: &NodeConfig,
+    restart: bool,
+    mut told: impl FnMut(&internal::IntegrityReport),
+) -> Result<internal::IntegrityReport, ExamineError> {
     let stores = open_stopped(config)?;
     let notes = config.data_dir().join(NOTES);
-    if anew {
+    if restart {
         forget(config)?;
     }
     let found = stores.state.view().map(|view| {
         let threads = thread::available_parallelism().map_or(1, NonZeroUsize::get);
         let view = view.for_one_pass();
-        view.examine_noting(threads, Some(&notes), |found| {
+        internal::examine(&view, threads, Some(&notes), |found| {
             told(found);
             true
         })

@@ -3,7 +3,7 @@
 mod assembly;
 mod backups;
 mod error;
-mod examining;
+pub(crate) mod examining;
 mod listeners;
 mod loading;
 mod monitor;

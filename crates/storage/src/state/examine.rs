@@ -17,6 +17,7 @@ mod invariant;
 mod notes;
 mod parts;
 mod receipts;
+pub(super) mod released;
 mod stays;
 
 use std::cell::RefCell;
@@ -40,7 +41,7 @@ use super::reservations::Series;
 use super::schema::{self, Family};
 use super::view::{StateView, fault};
 use expected::{Entry, Sum};
-pub use invariant::{Invariant, Violation};
+pub use invariant::{Check, Invariant, Violation};
 use notes::Notes;
 
 /// Breaches that are told one by one; the others are counted.
@@ -88,11 +89,16 @@ impl IntegrityReport {
         self.breach(Invariant::HistoryIsGapless, Some(PersonId(person)), what);
     }
 
-    fn breach(&mut self, promise: Invariant, person: Option<PersonId>, what: impl Into<String>) {
+    fn breach(
+        &mut self,
+        promise: impl Into<Check>,
+        person: Option<PersonId>,
+        what: impl Into<String>,
+    ) {
         self.breaches_total += 1;
         if self.breaches.len() < BREACHES_TOLD_MAX {
             self.breaches.push(Violation {
-                promise,
+                promise: promise.into(),
                 person,
                 what: what.into(),
             });
@@ -165,28 +171,25 @@ struct Part {
     found: IntegrityReport,
 }
 
-impl<S: Records + Sync> StateView<S> {
-    /// Holds everything in this state against itself, on so many threads. `goes_on` is told every so often how far it has come, and ends it by `false`. Reads everything; blocks.
-    ///
-    /// # Errors
-    /// [`ViewFault`]: a record cannot be read, which is worse than a breach.
-    pub fn examine(
-        &self,
-        threads: usize,
-        goes_on: impl FnMut(&IntegrityReport) -> bool,
-    ) -> Result<IntegrityReport, ViewFault> {
-        self.examine_noting(threads, None, goes_on)
-    }
+/// Like [`StateView::examine_noting`], but reports each violation under its own [`Check`].
+///
+/// # Errors
+/// A record cannot be read.
+pub fn examine<S: Records + Sync>(
+    view: &StateView<S>,
+    threads: usize,
+    notes: Option<&Path>,
+    mut goes_on: impl FnMut(&IntegrityReport) -> bool,
+) -> Result<IntegrityReport, ViewFault> {
+    view.examine_all(threads, notes, &mut goes_on)
+}
 
-    /// The same, with notes in a file, which is there as long as it is not finished: where one was interrupted, the next one of the same state goes on.
-    ///
-    /// # Errors
-    /// As [`examine`](Self::examine). Notes that cannot be read or written are none.
-    pub fn examine_noting(
+impl<S: Records + Sync> StateView<S> {
+    fn examine_all(
         &self,
         threads: usize,
         notes: Option<&Path>,
-        mut goes_on: impl FnMut(&IntegrityReport) -> bool,
+        goes_on: &mut dyn FnMut(&IntegrityReport) -> bool,
     ) -> Result<IntegrityReport, ViewFault> {
         let applied = self.applied()?;
         let mut notes = notes
@@ -196,7 +199,7 @@ impl<S: Records + Sync> StateView<S> {
         let (mut tally, found) = (begun.tally, begun.found);
         let mut run = Run {
             found,
-            goes_on: &mut goes_on,
+            goes_on,
             steps: 0,
             stopped: false,
         };

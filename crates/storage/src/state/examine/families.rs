@@ -2,7 +2,7 @@
 
 use banyan_domain::{PersonVersion, RelationshipRole, View as _, ViewFault};
 
-use super::{IntegrityReport, Invariant};
+use super::{Check, IntegrityReport};
 use crate::state::records::Records;
 use crate::state::view::StateView;
 
@@ -15,11 +15,11 @@ impl<S: Records> StateView<S> {
         let (data, whose) = (&person.data, Some(person.person));
         if person.is_voided() && person.residence.is_some() {
             let what = "the record is voided but has a household";
-            found.breach(Invariant::HouseholdsAreWhole, whose, what);
+            found.breach(Check::VoidRecordsHaveNoHousehold, whose, what);
         }
         if person.is_voided() && person.links.iter().any(|link| !link.is_void()) {
             let what = "the record is voided but has a valid link";
-            found.breach(Invariant::LinksAreTwoSided, whose, what);
+            found.breach(Check::VoidRecordsHaveNoLinks, whose, what);
         }
         let links = person.links.iter();
         let spouses = links
@@ -51,7 +51,7 @@ impl<S: Records> StateView<S> {
             }
             if !is_named {
                 let what = format!("the record does not name its {}", link.tie.label());
-                found.breach(Invariant::LinksAreTwoSided, whose, what);
+                found.breach(Check::FormLinksAreStated, whose, what);
             }
         }
         Ok(())

@@ -76,13 +76,54 @@ impl Invariant {
     }
 }
 
-/// A promise that is not kept.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// Every invariant that is checked. New ones go here, because [`Invariant`] cannot grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Check {
+    /// An invariant of the released API.
+    Released(Invariant),
+    /// A record names the spouse and the parents to whom forms link it.
+    FormLinksAreStated,
+    /// A voided record has no valid link.
+    VoidRecordsHaveNoLinks,
+    /// A voided record is in no household.
+    VoidRecordsHaveNoHousehold,
+}
+
+impl Check {
+    /// The name that users see.
+    #[must_use]
+    pub const fn words(self) -> &'static str {
+        match self {
+            Self::Released(invariant) => invariant.words(),
+            Self::FormLinksAreStated => "links from forms are stated on them",
+            Self::VoidRecordsHaveNoLinks => "voided records have no relatives",
+            Self::VoidRecordsHaveNoHousehold => "voided records have no household",
+        }
+    }
+
+    /// The invariant under which the released API reports this one.
+    pub(super) const fn released(self) -> Invariant {
+        match self {
+            Self::Released(invariant) => invariant,
+            Self::FormLinksAreStated | Self::VoidRecordsHaveNoLinks => Invariant::LinksAreTwoSided,
+            Self::VoidRecordsHaveNoHousehold => Invariant::HouseholdsAreWhole,
+        }
+    }
+}
+
+impl From<Invariant> for Check {
+    fn from(invariant: Invariant) -> Self {
+        Self::Released(invariant)
+    }
+}
+
+/// A failed check.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Which.
-    pub promise: Invariant,
-    /// Whose record it is about, where it is about one.
+    /// The check.
+    pub promise: Check,
+    /// The record concerned, if there is one.
     pub person: Option<PersonId>,
-    /// What was found; no personal data.
+    /// What was found, without personal data.
     pub what: String,
 }
