@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::{
-    ApplyContext, Domicile, Envelope, FindingCode, LifeStatus, MemoryView, Mutation, NameKey,
-    OverlayView, PersonId, PersonVersion, Position, Sex, Timestamp, Transition, Verdict,
+    ApplyContext, Domicile, Envelope, FeatureLevel, FindingCode, LifeStatus, MemoryView, Mutation,
+    NameKey, OverlayView, PersonId, PersonVersion, Position, Sex, Timestamp, Transition, Verdict,
     VersionNumber, View as _, apply, expire,
 };
 use proptest::prelude::*;
@@ -16,8 +16,11 @@ use crate::plans::{Plan, plan};
 use crate::watched::Watched;
 
 /// One by one, against the state itself.
-fn one_by_one(plans: &[Plan]) -> (MemoryView, Vec<(ApplyContext, Envelope)>, Vec<Transition>) {
-    let mut view = MemoryView::new();
+fn one_by_one(
+    level: FeatureLevel,
+    plans: &[Plan],
+) -> (MemoryView, Vec<(ApplyContext, Envelope)>, Vec<Transition>) {
+    let mut view = MemoryView::at_level(level);
     let (mut log, mut transitions) = (Vec::new(), Vec::new());
     for (index, plan) in (1..).zip(plans) {
         let envelope = plan.envelope(&view);
@@ -37,8 +40,12 @@ fn one_by_one(plans: &[Plan]) -> (MemoryView, Vec<(ApplyContext, Envelope)>, Vec
 }
 
 /// In batches of the sizes given, over and over: each against the state before the batch with the batch's changes on top.
-fn in_batches(log: &[(ApplyContext, Envelope)], sizes: &[usize]) -> (MemoryView, Vec<Transition>) {
-    let mut view = MemoryView::new();
+fn in_batches(
+    level: FeatureLevel,
+    log: &[(ApplyContext, Envelope)],
+    sizes: &[usize],
+) -> (MemoryView, Vec<Transition>) {
+    let mut view = MemoryView::at_level(level);
     let mut transitions = Vec::new();
     let (mut rest, mut sizes) = (log, sizes.iter().cycle());
     while !rest.is_empty() {
@@ -178,6 +185,7 @@ fn domiciles_agree_with_records(view: &MemoryView) {
     let domiciles: BTreeSet<_> = newest
         .values()
         .filter(|newest| newest.life_status() != LifeStatus::Deceased && !newest.is_closed())
+        .filter(|newest| !newest.is_emigrant())
         .map(|newest| (Domicile::of(&newest.data), newest.person))
         .collect();
     assert!(view.domiciles().eq(&domiciles));
@@ -193,22 +201,27 @@ fn domiciles_agree_with_records(view: &MemoryView) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(384))]
+    #![proptest_config(ProptestConfig {
+        rng_seed: prop::test_runner::RngSeed::Fixed(1),
+        ..ProptestConfig::with_cases(384)
+    })]
 
     #[test]
     fn any_grouping_gives_the_same_state_and_transitions(
         plans in prop::collection::vec(plan(), 1..100),
         sizes in prop::collection::vec(1..40_usize, 1..6),
     ) {
-        let (view, log, transitions) = one_by_one(&plans);
-        let (grouped, again) = in_batches(&log, &sizes);
-        prop_assert_eq!(&transitions, &again);
-        prop_assert!(view == grouped, "the states differ");
-        numbers_are_given_once(&transitions);
-        counters_are_gapless(&view, plans.len());
-        indexes_agree_with_records(&view);
-        links_are_two_sided(&view);
-        households_agree_with_records(&view);
+        for level in (1..=FeatureLevel::LATEST.0).map(FeatureLevel) {
+            let (view, log, transitions) = one_by_one(level, &plans);
+            let (grouped, again) = in_batches(level, &log, &sizes);
+            prop_assert_eq!(&transitions, &again);
+            prop_assert!(view == grouped, "the states differ at level {}", level);
+            numbers_are_given_once(&transitions);
+            counters_are_gapless(&view, plans.len());
+            indexes_agree_with_records(&view);
+            links_are_two_sided(&view);
+            households_agree_with_records(&view);
+        }
     }
 }
 
@@ -226,7 +239,7 @@ fn random_plans_reach_every_answer_but_an_exhausted_bucket() {
             .new_tree(&mut runner)
             .unwrap()
             .current();
-        for transition in one_by_one(&plans).2 {
+        for transition in one_by_one(FeatureLevel::FIRST, &plans).2 {
             for mutation in &transition.mutations {
                 if let Mutation::AppendEvent(event) = mutation {
                     *events.entry(event.kind.label()).or_insert(0) += 1;

@@ -42,6 +42,7 @@
 //! given: keys at the bound | keys below the bound         as if so many outcomes were stored
 //! ```
 
+#[path = "story/residence.rs"]
 mod residence;
 
 use banyan_domain::{
@@ -149,9 +150,19 @@ impl Registry {
         if let Some(words) = given.get("given") {
             return self.fill(words);
         }
+        let (time, envelope) = self.next(&given);
+        self.run(time, &envelope)
+    }
+
+    /// The time and the command of the next block.
+    pub(crate) fn next(&mut self, given: &Given<'_>) -> (Timestamp, Envelope) {
         self.blocks += 1;
         let time = noon(given.get("today").unwrap_or(TODAY));
-        let envelope = self.envelope(&given, time);
+        (time, self.envelope(given, time))
+    }
+
+    /// Applies a command and describes its effects.
+    pub(crate) fn run(&mut self, time: Timestamp, envelope: &Envelope) -> String {
         let position = Position {
             term: 1,
             index: self.blocks,
@@ -163,7 +174,7 @@ impl Registry {
         };
         let dropped = expire(&self.view, time, 1).unwrap();
         self.view.absorb(dropped.clone());
-        let transition = apply(&self.view, &context, &envelope).unwrap();
+        let transition = apply(&self.view, &context, envelope).unwrap();
         let mut lines = vec![outcome(&transition.outcome)];
         lines.extend(told(&[dropped, transition.mutations.clone()].concat()));
         self.view.absorb(transition.mutations);

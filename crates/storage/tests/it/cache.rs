@@ -3,8 +3,8 @@
 use banyan_domain::{FeatureLevel, View as _};
 use banyan_storage::{EntryKind, StateEntry, UpgradeStep};
 
-use crate::examine::Memory;
 use crate::fixture::{open, run};
+use crate::memory::Memory;
 use crate::workload::Workload;
 
 #[test]

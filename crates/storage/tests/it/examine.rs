@@ -1,52 +1,17 @@
 //! A state agrees with itself, and each way in which it may not is found.
 
-use std::collections::BTreeMap;
-
 use banyan_domain::{
-    CalendarDate, CommandName, Death, DeathKind, HouseholdId, HouseholdVersion, LifeStatus, Link,
-    PersonId, PersonVersion, Place, RelationToHead, RelationshipRole, Residence, VersionNumber,
-    View, ViewFault,
+    CalendarDate, CommandName, Death, DeathKind, Finding, FindingCode, HouseholdId,
+    HouseholdVersion, LifeStatus, Link, PersonId, PersonVersion, Place, RelationToHead,
+    RelationshipRole, Residence, VersionNumber, View,
 };
-use banyan_storage::codec::{self, Kind};
-use banyan_storage::schema::{self, Family};
-use banyan_storage::{
-    Applied, GroupBounds, IntegrityReport, Invariant, Records, StateEntry, StateView, Violation,
-    decide, open,
-};
+use banyan_storage::internal::{Check, examine};
+use banyan_storage::schema;
+use banyan_storage::{IntegrityReport, Invariant, StateView, Violation};
 use banyan_wire::record;
 
 use crate::histories::{history, somebody};
-
-/// A state in memory, with the bytes that RocksDB would hold.
-#[derive(Clone, Default)]
-pub(crate) struct Memory(BTreeMap<Vec<u8>, Vec<u8>>);
-
-impl Records for Memory {
-    fn get<T>(
-        &self,
-        _: Family,
-        key: &[u8],
-        decode: impl FnOnce(&[u8]) -> Result<T, ViewFault>,
-    ) -> Result<Option<T>, ViewFault> {
-        let found = self.0.get(key);
-        found.map(|value| decode(open(key, value)?)).transpose()
-    }
-
-    fn scan(
-        &self,
-        _: Family,
-        from: &[u8],
-        until: &[u8],
-        mut visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
-    ) -> Result<(), ViewFault> {
-        for (key, value) in self.0.range(from.to_vec()..until.to_vec()) {
-            if !visit(key, open(key, value)?)? {
-                break;
-            }
-        }
-        Ok(())
-    }
-}
+use crate::memory::Memory;
 
 impl Memory {
     /// After some hundred commands of every kind.
@@ -57,54 +22,12 @@ impl Memory {
         Self::after(entries)
     }
 
-    pub(crate) fn after(entries: Vec<StateEntry>) -> Self {
-        let mut memory = Self::default();
-        let mut applied = None;
-        for entry in entries {
-            memory.apply(&mut applied, entry);
-        }
-        memory
-    }
-
-    pub(crate) fn apply(&mut self, applied: &mut Option<Applied>, entry: StateEntry) {
-        let bounds = GroupBounds {
-            bytes: usize::MAX,
-            commands: usize::MAX,
-            conformance: false,
-        };
-        let decided = decide(&StateView::over(self.clone()), *applied, &[entry], &bounds).unwrap();
-        *applied = decided.applied;
-        decided.changes.visit(|_, key, value| {
-            match value {
-                Some(value) => self.0.insert(key.to_vec(), value.to_vec()),
-                None => self.0.remove(key),
-            };
-        });
-    }
-
-    pub(crate) fn digest(&self) -> [u8; 32] {
-        let mut hasher = blake3::Hasher::new();
-        for (key, value) in &self.0 {
-            for part in [key, open(key, value).unwrap()] {
-                hasher.update(&(part.len() as u32).to_le_bytes());
-                hasher.update(part);
-            }
-        }
-        hasher.finalize().into()
-    }
-
     fn examine(&self) -> IntegrityReport {
         let view = StateView::over(self.clone());
         let examined = view.examine(1, |_| true).unwrap();
         assert!(examined.finished);
         assert_eq!(view.examine(3, |_| true).unwrap(), examined);
         examined
-    }
-
-    pub(crate) fn put(&mut self, key: &[u8], plain: &[u8]) {
-        let mut sealed = Vec::new();
-        codec::seal_into(Kind::StateValue, key, plain, &mut sealed);
-        self.0.insert(key.to_vec(), sealed);
     }
 
     /// Some key with a tag.
@@ -375,4 +298,42 @@ fn each_breach_is_found_and_told_with_its_promise() {
         assert_eq!(person.life_status(), LifeStatus::Deceased);
         memory.put_version(&person);
     });
+}
+
+#[test]
+fn newer_checks_have_their_own_names_and_keep_the_released_ones() {
+    let whole = Memory::filled();
+    let voided = |mut person: PersonVersion| {
+        person.findings.push(Finding {
+            code: FindingCode::RecordVoided,
+            field: "life_status".into(),
+        });
+        person
+    };
+    let mut unnamed = whole.married();
+    unnamed.links.iter_mut().for_each(|it| it.from_forms = true);
+    std::sync::Arc::make_mut(&mut unnamed.data).spouse = None;
+    for (person, check, released) in [
+        (
+            unnamed,
+            Check::FormLinksAreStated,
+            Invariant::LinksAreTwoSided,
+        ),
+        (
+            voided(whole.married()),
+            Check::VoidRecordsHaveNoLinks,
+            Invariant::LinksAreTwoSided,
+        ),
+        (
+            voided(whole.at_home()),
+            Check::VoidRecordsHaveNoHousehold,
+            Invariant::HouseholdsAreWhole,
+        ),
+    ] {
+        let mut memory = whole.clone();
+        memory.put_version(&person);
+        let found = examine(&StateView::over(memory.clone()), 1, None, |_| true).unwrap();
+        let at = found.breaches.iter().position(|it| it.promise == check);
+        assert_eq!(memory.examine().breaches[at.unwrap()].promise, released);
+    }
 }

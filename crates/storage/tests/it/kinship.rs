@@ -18,7 +18,7 @@ use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use crate::examine::Memory;
+use crate::memory::Memory;
 
 /// Each family is a father, a mother, a son and a daughter.
 const FAMILIES: [&str; 2] = ["Cao", "Mai"];

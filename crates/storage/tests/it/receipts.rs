@@ -9,8 +9,8 @@ use banyan_domain::{
 use banyan_storage::{Invariant, StateView, schema};
 use banyan_wire::record::encode_directory_value;
 
-use crate::examine::Memory;
 use crate::histories::somebody;
+use crate::memory::Memory;
 use crate::workload::Workload;
 
 #[test]

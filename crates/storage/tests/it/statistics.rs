@@ -11,8 +11,8 @@ use banyan_domain::{
 use banyan_storage::schema::statistics::{COHORT, EVENTS};
 use banyan_storage::{EntryKind, Invariant, StateEntry, StateView, UpgradeStep};
 
-use crate::examine::Memory;
 use crate::fixture::{open, run};
+use crate::memory::Memory;
 use crate::workload::Workload;
 
 fn code(text: &str) -> AreaCode {
