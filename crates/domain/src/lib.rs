@@ -101,3 +101,10 @@ pub use values::places::{
 };
 pub use values::spelling::fold;
 pub use values::text::{AsciiCode, Text};
+
+/// Items for Banyan's own crates. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::apply::migrate_to;
+    pub use crate::state::gates::Feature;
+}

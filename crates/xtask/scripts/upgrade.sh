@@ -4,8 +4,8 @@
 set -euo pipefail
 target=${1:?usage: upgrade.sh TARGET}
 
-# Release 0.2.0.
-commit=ce3bf29b6051f7f4e261b1bcef4c0acc4d4321d2
+# Release 0.3.0.
+commit=187f93ab3cc5df138b253405b21e92990f08128e
 test=upgrade::released::a_cluster_of_the_previous_release_upgrades_under_load
 
 fail() { echo "test-upgrade: $*" >&2; exit 1; }
@@ -26,9 +26,8 @@ build() {
     cd "$source"
     # The release has its own Makefile and toolchain.
     unset MAKEFLAGS RUSTUP_TOOLCHAIN
-    export CARGO_TARGET_DIR=$source/target
+    export CARGO_TARGET_DIR=$source/target CARGO_INCREMENTAL=0
     if [ $same_rocksdb = yes ] && [ -n "${ROCKSDB_LIB_DIR:-}" ]; then
-      make openraft
       cargo build --locked --workspace --bin banyan --bin banyand
     else
       make programs

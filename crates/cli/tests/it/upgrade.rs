@@ -69,7 +69,7 @@ async fn a_rolling_upgrade_loses_nothing_and_an_excluded_province_catches_up() {
 
     for _ in 0..2 {
         let finalized = desk.types(finalize).ends_with(0).answer("upgrade finalize");
-        assert_eq!(finalized["level"], 3);
+        assert_eq!(finalized["level"], finalized["latest_level"]);
     }
     desk.types(FIND).ends_with(0);
     desk.types(TARGET).ends_with(0);

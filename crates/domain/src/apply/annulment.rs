@@ -8,6 +8,7 @@ use crate::cards::{CardCause, CardView as _};
 use crate::command::AnnulDeath;
 use crate::command::provenance::{DocumentKind, LegalBasis, Provenance};
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::persons::record::Finding;
 use crate::persons::version::PersonVersion;
 use crate::policy::Resource;
@@ -52,7 +53,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
         version.death = before.death;
         version.death_recorded = before.death_recorded;
     }
-    if work.has_families()
+    if work.has(Feature::CardAfterAnnulledDeath)
         && version.death.is_none()
         && let Some(card) = work.view.delivered_card(current.person)?
         && card.cause == Some(CardCause::Death)

@@ -16,10 +16,11 @@ use crate::cards::{
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
     is_small_child,
 };
+use crate::internal::Feature;
 use crate::policy::Resource;
 use crate::{
-    Accepted, AreaCode, CalendarDate, Domicile, FeatureLevel, PersonVersion, Pin, ProvinceCode,
-    Rejection, Timestamp, VersionNumber, View, ViewFault,
+    Accepted, AreaCode, CalendarDate, Domicile, PersonVersion, Pin, ProvinceCode, Rejection,
+    Timestamp, VersionNumber, View, ViewFault,
 };
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Decided {
@@ -201,7 +202,7 @@ fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround)
     }
     if !ground.fits(last.as_ref(), today) {
         if ground == CardGround::RenewalAge
-            && work.features.level >= FeatureLevel::RELEASE_0_3
+            && work.has(Feature::EarlyRenewalRule)
             && last.as_ref().and_then(Card::renewable_from).is_some()
         {
             return refuse(CardRule::RenewalTooEarly, None);

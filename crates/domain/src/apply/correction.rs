@@ -9,6 +9,7 @@ use super::{findings, kin};
 use crate::command::CorrectPerson;
 use crate::command::provenance::DocumentKind;
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::persons::fields::differing;
 use crate::persons::link::RelationshipRole;
 use crate::persons::pin::Contradiction;
@@ -44,7 +45,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         let field = field.to_owned();
         return Ok(Err(Rejection::HeldByLink { field }));
     }
-    if work.has_families()
+    if work.has(Feature::FamiliesFromForms)
         && let Some(field) = revived(work, &current, &command.data)?
     {
         let field = field.to_owned();

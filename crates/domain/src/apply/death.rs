@@ -6,11 +6,11 @@ use super::work::{Decided, Work};
 use super::{death_links, residence};
 use crate::command::RecordDeath;
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::persons::record::Finding;
 use crate::persons::version::PersonVersion;
 use crate::policy::{self, Resource};
 use crate::state::event::EventKind;
-use crate::state::features::FeatureLevel;
 use crate::state::view::View;
 use crate::values::codes::{DeathKind, FindingCode, LifeStatus};
 
@@ -31,7 +31,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Deci
             code: FindingCode::DeathRecordedElsewhere,
             field: String::from("death.place"),
         });
-        if work.features.level >= FeatureLevel::RELEASE_0_2 {
+        if work.has(Feature::DeathReview) {
             version
                 .findings
                 .push(Finding::new(FindingCode::DeathNotReviewed, "life_status"));

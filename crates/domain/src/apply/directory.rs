@@ -7,8 +7,9 @@ use crate::directory::{
     ApprovalCommand, Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue,
     DirectoryView as _, Entry, EntryKind, EntryVersion, Terms,
 };
+use crate::internal::Feature;
 use crate::policy::Resource;
-use crate::{Accepted, Command, FeatureLevel, Mutation, Rejection, VersionNumber, View, ViewFault};
+use crate::{Accepted, Command, Mutation, Rejection, VersionNumber, View, ViewFault};
 
 pub(super) fn decide<V: View>(
     work: &Work<'_, V>,
@@ -38,7 +39,7 @@ pub(super) fn decide<V: View>(
     if let Some(rule) = broken_rule(work, entry, before.as_ref().is_some_and(approves))? {
         return Ok(Err(Rejection::DirectoryRefused { rule }));
     }
-    if work.features.level >= FeatureLevel::RELEASE_0_3 {
+    if work.has(Feature::AccountApproval) {
         two_officers::await_approval(before.as_ref(), &mut version);
     }
     let entry = &version.entry.clone();
@@ -87,7 +88,7 @@ pub(super) fn at_own_office<V: View>(
     let envelope = work.envelope;
     // The service writes the office code of a search approval. A retried queued command keeps the
     // office that took it in, wherever its reviewer sits.
-    if work.features.level < FeatureLevel::RELEASE_0_3
+    if !work.has(Feature::OfficeCodes)
         || matches!(envelope.command, Command::Approval(_))
         || work.queued().is_some_and(|it| it.attempt > 1)
     {

@@ -6,10 +6,10 @@ use super::directory::enabled;
 use super::work::{Decided, Work};
 use crate::directory::{DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _};
 use crate::drafts::{Draft, DraftKind, DraftVersion, DraftView as _, ReservePin, record_of_alias};
+use crate::internal::Feature;
 use crate::policy::Resource;
 use crate::{
-    Accepted, AreaCode, FeatureLevel, Mutation, PersonId, PersonRef, Rejection, VersionNumber,
-    View, ViewFault,
+    Accepted, AreaCode, Mutation, PersonId, PersonRef, Rejection, VersionNumber, View, ViewFault,
 };
 
 /// What a version takes beside its content.
@@ -87,7 +87,7 @@ fn charge<V: View>(
     work: &Work<'_, V>,
     draft: &Draft,
 ) -> Result<Result<Option<Mutation>, Rejection>, ViewFault> {
-    if work.features.level < FeatureLevel::RELEASE_0_3 {
+    if !work.has(Feature::DraftQuota) {
         return Ok(Ok(None));
     }
     let actor = &work.envelope.actor;

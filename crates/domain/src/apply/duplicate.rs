@@ -16,6 +16,7 @@ use super::merged_fields;
 use super::reciprocal_links::{Others, half_of, holding};
 use super::work::{Decided, Work};
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::law::Rule;
 use crate::limits::LINKS_MAX;
 use crate::persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
@@ -118,7 +119,7 @@ fn report<V: View>(
     }
     let (mut ours, mut theirs) = (work.successor(kept), work.successor(other));
     tie(work, &mut ours, &mut theirs, RelationshipRole::MayBeSame);
-    if work.has_families() && work.may_see_all(kept) && work.may_see_all(other) {
+    if work.has(Feature::MergeKeepsData) && work.may_see_all(kept) && work.may_see_all(other) {
         ours.findings
             .extend(merged_fields::conflicts(command, kept, other));
     }
@@ -165,7 +166,7 @@ fn merge<V: View>(
     untie(work, at, &mut ours, &mut theirs, LinkEnding::Moved);
     let (mut others, mut households) = (Others::default(), Households::default());
     let mut conflicts = Vec::new();
-    if work.has_families() {
+    if work.has(Feature::MergeKeepsData) {
         if let Err(rejection) =
             merged_fields::fill(work, command, closed, &mut ours, &mut households)?
         {
@@ -231,7 +232,7 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
     put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
     name_as_before(work, merged, &mut ours)?;
     let mut households = Households::default();
-    if work.has_families() {
+    if work.has(Feature::MergeKeepsData) {
         merged_fields::restore(work, merged, (kept, closed), &mut ours, &mut households)?;
     }
     let person = theirs.person;

@@ -3,6 +3,7 @@
 use super::form_key;
 use super::work::Work;
 use crate::indexes::Term;
+use crate::internal::Feature;
 use crate::policy::is_at_home;
 use crate::{
     AreaCode, FormKey, PersonData, PersonId, PersonName, PersonVersion, RelatedPerson,
@@ -83,7 +84,7 @@ pub(super) fn matching<V: View>(
     except: &[PersonId],
 ) -> Result<Vec<PersonId>, ViewFault> {
     let mut found = Vec::new();
-    let max = if work.has_families() {
+    let max = if work.has(Feature::SeveralEarlierRecords) {
         CANDIDATES_MAX
     } else {
         1

@@ -16,6 +16,7 @@ use super::kin;
 use super::reciprocal_links::differs;
 use super::work::{Work, history};
 use crate::indexes::Term;
+use crate::internal::Feature;
 use crate::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
@@ -39,7 +40,9 @@ struct Family<'a, V> {
 
 /// Adds the effects of a command on the families of the records that it changes.
 pub(super) fn follow<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result<(), ViewFault> {
-    if !work.has_families() || change.records.first().is_none_or(|it| it.after.is_test()) {
+    if !work.has(Feature::FamiliesFromForms)
+        || change.records.first().is_none_or(|it| it.after.is_test())
+    {
         return Ok(());
     }
     let given = change.records.len();

@@ -6,6 +6,7 @@ use super::{allotment, plausibility};
 use crate::command::Command;
 use crate::command::metadata::CommandName;
 use crate::command::rejection::PlaceProblem;
+use crate::internal::Feature;
 use crate::limits::FINDINGS_MAX;
 use crate::persons::link::{Link, RelationshipRole};
 use crate::persons::pin::Pin;
@@ -13,7 +14,6 @@ use crate::persons::record::{Finding, PersonData};
 use crate::persons::version::PersonVersion;
 use crate::policy::is_at_home;
 use crate::state::event::EventKind;
-use crate::state::features::FeatureLevel;
 use crate::state::view::View;
 use crate::units::UnitsOn;
 use crate::values::codes::FindingCode;
@@ -37,7 +37,7 @@ pub(super) fn of<V: View>(
     }
     let units = work.units;
     let mut findings = version.findings.clone();
-    if work.features.level >= FeatureLevel::RELEASE_0_2 {
+    if work.has(Feature::Plausibility) {
         findings.extend(plausibility::of(before, version));
     }
     let at_home = |area| {
@@ -89,7 +89,7 @@ pub(super) fn of<V: View>(
         units.findings(&link.place, "links.place", &mut findings);
     }
     findings.extend(version.data.findings(units));
-    if work.has_families() && version.data.religion.is_some_and(|it| !it.is_listed()) {
+    if work.has(Feature::ReligionCodes) && version.data.religion.is_some_and(|it| !it.is_listed()) {
         findings.push(Finding::new(FindingCode::ReligionCodeUnknown, "religion"));
     }
     if place_contradicts(units, version.pin, &version.data) {

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::work::Work;
+use crate::internal::Feature;
 use crate::persons::link::{Link, RelationshipRole};
 use crate::persons::record::{PersonData, RelatedPerson};
 use crate::persons::version::PersonVersion;
-use crate::state::features::FeatureLevel;
 use crate::state::view::{View, ViewFault};
 use crate::values::codes::{MaritalStatus, Sex};
 use crate::values::date::CalendarDate;
@@ -199,7 +199,7 @@ pub(super) fn means<V: View>(
 
 /// Whether two forms give the same name. A name typed without diacritics agrees with any spelling.
 pub(super) fn names_agree(one: &PersonName, other: &PersonName) -> bool {
-    one.matches(other, FeatureLevel::RELEASE_0_3)
+    one.matches(other, Feature::FamiliesFromForms.level())
         || (one.full().is_ascii() || other.full().is_ascii()) && one.folded() == other.folded()
 }
 

@@ -8,6 +8,7 @@ use super::reciprocal_links::{at_once, holding};
 use super::work::Work;
 use crate::command::LinkPersons;
 use crate::command::provenance::{DocumentKind, SourceDocument};
+use crate::internal::Feature;
 use crate::law::{Rule, years_at_most};
 use crate::persons::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
 use crate::persons::version::PersonVersion;
@@ -189,7 +190,7 @@ impl<V: View> Case<'_, V> {
                 .is_disjoint(&self.above(other, GENERATIONS)?);
         self.check(
             Rule::CloseKin,
-            kin || self.work.has_families() && self.name_same_ancestor()?,
+            kin || self.work.has(Feature::FamiliesFromForms) && self.name_same_ancestor()?,
         );
         let in_laws = is_in_law(one, other) || is_in_law(other, one);
         self.check(Rule::NoInLaws, in_laws);

@@ -22,6 +22,24 @@ use crate::{
 pub(super) const PRINCIPAL: &str = "upgrade";
 const LINKED: &str = "linked the relatives and household that forms name";
 
+/// Migrates a range of records to `target` from the level before it.
+///
+/// # Errors
+/// The state could not be read; the node must stop.
+pub fn migrate_to(
+    target: FeatureLevel,
+    view: &impl View,
+    position: Position,
+    persons: Range<u64>,
+) -> Result<Vec<Mutation>, ViewFault> {
+    match target {
+        FeatureLevel::RELEASE_0_2 => migrate(view, position, persons),
+        FeatureLevel::RELEASE_0_3 => migrate_families(view, position, persons),
+        // Level 4 stores records as level 3 does.
+        _ => Ok(Vec::new()),
+    }
+}
+
 /// Builds the new index entries of a range of records, and corrects their misread wards.
 ///
 /// # Errors

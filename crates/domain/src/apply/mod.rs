@@ -56,7 +56,7 @@ mod writes;
 
 pub use concerned::persons_concerned;
 pub use expiry::expire;
-pub use migration::{migrate, migrate_families};
+pub use migration::{migrate, migrate_families, migrate_to};
 pub use prefetch::{LookUp, prefetch_keys};
 pub use undated_keys::dated_key;
 
@@ -69,11 +69,11 @@ use crate::command::outcome::{Accepted, AuthorisedScope, Outcome, StoredOutcome,
 use crate::command::provenance::{DocumentKind, FormKey};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
+use crate::internal::Feature;
 use crate::outbox::Hold;
 use crate::persons::link::LinkEnding;
 use crate::persons::person_ref::PersonRef;
 use crate::state::audit::{AuditRecord, Decision};
-use crate::state::features::FeatureLevel;
 use crate::state::transition::{Mutation, Transition};
 use crate::state::view::{Opening, View, ViewFault};
 use crate::units::Units;
@@ -121,7 +121,7 @@ fn apply_dated(
 ) -> Result<Transition, ViewFault> {
     let envelope = &*unwrapped(sent, key);
     let (mut counters, features) = (view.counters()?, view.features()?);
-    if counters.opening.is_none() && features.level >= FeatureLevel::RELEASE_0_3 {
+    if counters.opening.is_none() && Feature::OpeningCounters.is_on(features) {
         counters.opening = Some(Opening::at(context.position, &counters, envelope));
     }
     let time = if planted(SeededBug::TimeGoesBack) {
@@ -196,7 +196,7 @@ fn conclude<V: View>(
 
 /// This rule starts with the migration, so that no migrated record gains a misread place.
 fn with_dated_places<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, ViewFault> {
-    if work.features.required() < FeatureLevel::RELEASE_0_2 {
+    if !work.has(Feature::DatedPlaces) {
         return Ok(None);
     }
     let written = work

@@ -7,14 +7,15 @@ use super::directory::enabled;
 use super::residence::is_newborn_of;
 use super::work::{Decided, Work};
 use crate::directory::{DirectoryKey, DirectoryValue};
+use crate::internal::Feature;
 use crate::moves::{
     AnswerMove, Destination, Move, MoveAnswer, MoveRule, MoveState, MoveView as _, Mover,
     MoverState, RequestMove, Stamp,
 };
 use crate::policy::{Action, Denial, Resource, decide};
 use crate::{
-    Accepted, Command, CommandName, FeatureLevel, Locality, Mutation, PersonVersion, Place,
-    Rejection, UnitsOn, View, ViewFault,
+    Accepted, Command, CommandName, Locality, Mutation, PersonVersion, Place, Rejection, UnitsOn,
+    View, ViewFault,
 };
 
 pub(super) fn request<V: View>(work: &Work<'_, V>, command: &RequestMove) -> Decided {
@@ -222,7 +223,7 @@ pub(super) fn follow_records<'a, V: View>(
     versions: impl Iterator<Item = (Option<&'a PersonVersion>, &'a PersonVersion)>,
 ) -> Result<Vec<Mutation>, ViewFault> {
     // A registration moves nobody, and an answer only the persons of the request that it closes.
-    if work.features.level < FeatureLevel::RELEASE_0_3
+    if !work.has(Feature::MoveRequests)
         || work.envelope.command.registration().is_some()
         || matches!(work.envelope.command, Command::AnswerMove(_))
     {

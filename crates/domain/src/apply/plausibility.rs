@@ -1,10 +1,11 @@
 //! Findings for facts that are accepted but unlikely to be true (feature level 2).
 
 use super::work::Work;
+use crate::internal::Feature;
 use crate::values::legacy_font::is_legacy_font;
 use crate::{
-    BirthDate, CalendarDate, FeatureLevel, Finding, FindingCode, PersonVersion, RelationshipRole,
-    Sex, View, ViewFault,
+    BirthDate, CalendarDate, Finding, FindingCode, PersonVersion, RelationshipRole, Sex, View,
+    ViewFault,
 };
 
 /// The smallest plausible difference between the birth years of a parent and a child.
@@ -128,7 +129,7 @@ pub(super) fn of_siblings<V: View>(
     mother: &PersonVersion,
     born: CalendarDate,
 ) -> Result<Option<Finding>, ViewFault> {
-    if work.features.level < FeatureLevel::RELEASE_0_2 {
+    if !work.has(Feature::Plausibility) {
         return Ok(None);
     }
     for link in &mother.links {

@@ -9,12 +9,13 @@ use super::replay::Known;
 use super::work::{Work, history};
 use super::{birth, dated_key, earlier_record, findings, verdict};
 use crate::directory::{DirectoryKey, DirectoryValue, DirectoryView as _};
+use crate::internal::Feature;
 use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
 use crate::policy::Denial;
 use crate::{
-    Accepted, CalendarDate, Command, CommandName, FeatureLevel, IdempotencyKey, KeyValidity,
-    MadeVersion, Mutation, NotifyStay, Outcome, PersonId, PersonVersion, Principal, Provenance,
-    Rejection, Role, StayId, StoredOutcome, Timestamp, Transition, Verdict, View, ViewFault,
+    Accepted, CalendarDate, Command, CommandName, IdempotencyKey, KeyValidity, MadeVersion,
+    Mutation, NotifyStay, Outcome, PersonId, PersonVersion, Principal, Provenance, Rejection, Role,
+    StayId, StoredOutcome, Timestamp, Transition, Verdict, View, ViewFault,
 };
 
 const WITHDRAWN: Rejection = Rejection::Held {
@@ -35,8 +36,7 @@ pub(super) struct Tracked {
 impl Tracked {
     pub(super) fn of<V: View>(work: &Work<'_, V>) -> Result<Option<Self>, ViewFault> {
         let sent = work.sent;
-        let is_queueable =
-            work.features.level >= FeatureLevel::RELEASE_0_3 && sent.command.name().is_queueable();
+        let is_queueable = work.has(Feature::Receipts) && sent.command.name().is_queueable();
         let tracking = match work.queued() {
             Some(queued) => queued.tracking(),
             None if is_queueable => Tracking::of(&sent.actor.principal, sent.key),

@@ -2,12 +2,13 @@
 
 use super::change::Change;
 use super::work::{Decided, Work};
+use crate::AreaCode;
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::limits::{REFORM_AHEAD_DAYS_MAX, UNIT_FAULTS_MAX};
 use crate::policy::Resource;
 use crate::state::view::View;
 use crate::units::{Reform, ReformNumber, ReformRecord, UnitFault, UnitProblem, Units};
-use crate::{AreaCode, FeatureLevel};
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::Units) {
@@ -36,7 +37,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
             return Ok(Err(Rejection::ReformRefused { faults }));
         }
     };
-    if work.features.level >= FeatureLevel::RELEASE_0_2 {
+    if work.has(Feature::ReusedWardCodes) {
         for locality in units.misread_by(&reform, &after) {
             if let Some(ward) = locality.ward
                 && work.view.residents(&locality)? > 0

@@ -15,6 +15,7 @@ use crate::command::outcome::{
     Accepted, AuthorisedScope, MadeVersion, Outcome, StoredOutcome, Verdict,
 };
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::limits::KEYS_STORED_MAX;
 use crate::persons::version::PersonVersion;
 use crate::policy::Resource;
@@ -164,7 +165,10 @@ fn first_outcome<V: View>(
             };
             let mut findings = findings::told_to(&envelope.command, &made);
             // Otherwise the rerun of an undone import would report its rows as present.
-            if work.has_families() && version.get() == 1 && work.record(person)?.is_voided() {
+            if work.has(Feature::UndoableImports)
+                && version.get() == 1
+                && work.record(person)?.is_voided()
+            {
                 findings.push(findings::voided());
             }
             let outcome = Outcome {

@@ -7,6 +7,7 @@ use super::households::Households;
 use super::work::{Decided, Work};
 use crate::command::rejection::Rejection;
 use crate::command::{EndResidence, JoinHousehold, RegisterHousehold};
+use crate::internal::Feature;
 use crate::law::{Held, Rule, years_at_most};
 use crate::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::persons::link::{Link, RelationshipRole};
@@ -277,7 +278,9 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decide
     households.leave(work, &version)?;
     let (how, since) = (command.how, command.date);
     version.residence = Some(match how {
-        ResidenceEnding::SettledAbroad if work.has_families() => Residence::Emigrated { since },
+        ResidenceEnding::SettledAbroad if work.has(Feature::Emigration) => {
+            Residence::Emigrated { since }
+        }
         _ => Residence::Ended { how, since },
     });
     let data = Arc::make_mut(&mut version.data);

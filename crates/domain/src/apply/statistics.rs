@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::work::{Work, history};
 use crate::cards::{Card, CardId, CardValue, CardView as _};
+use crate::internal::Feature;
 use crate::statistics::{Cell, Fact, Home, RowKey};
-use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
+use crate::{Mutation, PersonVersion, View, ViewFault};
 
 /// Changes to counts that the view does not show yet.
 #[derive(Default)]
@@ -41,7 +42,7 @@ impl Deltas {
                     );
                 }
             }
-            if work.features.index_level(after.person) >= FeatureLevel::RELEASE_0_3 {
+            if Feature::MonthlyCounts.indexes(work.features, after.person) {
                 deltas.follow_months(work.view, before, after)?;
             }
         }

@@ -9,6 +9,7 @@ use crate::command::provenance::{Provenance, Role};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
 use crate::indexes::Term;
+use crate::internal::Feature;
 use crate::law::ItemList;
 use crate::outbox::Queued;
 use crate::persons::person_ref::PersonRef;
@@ -17,7 +18,7 @@ use crate::persons::record::PersonData;
 use crate::persons::version::PersonVersion;
 use crate::policy::{Action, Denial, Fields, Resource, decide};
 use crate::residence::household::HouseholdVersion;
-use crate::state::features::{FeatureLevel, Features};
+use crate::state::features::Features;
 use crate::state::view::{Counters, View, ViewFault};
 use crate::units::UnitsOn;
 use crate::values::date::CalendarDate;
@@ -121,16 +122,15 @@ impl<'a, V: View> Work<'a, V> {
         )
     }
 
-    /// Whether the rules of feature level 3 apply. They start with its migration, so that no
-    /// migrated record falls behind.
-    pub(super) fn has_families(&self) -> bool {
-        self.features.required() >= FeatureLevel::RELEASE_0_3
+    /// Whether a versioned rule applies to this command.
+    pub(super) fn has(&self, feature: Feature) -> bool {
+        feature.is_on(self.features)
     }
 
     /// Up to `max` persons under a term of the index.
     pub(super) fn by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
         let mut persons = Vec::new();
-        if self.features.level >= FeatureLevel::RELEASE_0_2
+        if self.has(Feature::TermIndex)
             && let Some(first) = self.view.first_by_term(term)?
         {
             persons.push(first);
@@ -229,7 +229,9 @@ impl<'a, V: View> Work<'a, V> {
             document: head.document.clone(),
             command: self.envelope.command.name(),
             reason: match &self.envelope.command {
-                Command::ImportPerson(_, import) if self.has_families() => import.reason(),
+                Command::ImportPerson(_, import) if self.has(Feature::UndoableImports) => {
+                    import.reason()
+                }
                 command => command.reason().cloned(),
             },
             position: self.position,

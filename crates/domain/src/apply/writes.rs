@@ -7,9 +7,10 @@ use super::households::Households;
 use super::indexer::Indexer;
 use super::statistics::Deltas;
 use super::work::Work;
+use crate::internal::Feature;
 use crate::{
-    Counters, Event, EventKind, EventSequence, FeatureLevel, Features, Locality, Mutation, NameKey,
-    PersonId, PersonVersion, Task, VersionNumber, View, ViewFault,
+    Counters, Event, EventKind, EventSequence, Features, Locality, Mutation, NameKey, PersonId,
+    PersonVersion, Task, VersionNumber, View, ViewFault,
 };
 
 /// The mutations of one command while they are collected.
@@ -87,7 +88,7 @@ impl Writes {
             version: version.version,
             is_listed,
         });
-        if features.index_level(version.person) >= FeatureLevel::RELEASE_0_2 {
+        if Feature::TermIndex.indexes(features, version.person) {
             self.indexed.push((previous, self.mutations.len()));
         }
         self.mutations.push(Mutation::PutVersion(Box::new(version)));
@@ -214,7 +215,7 @@ impl Writes {
                 None => indexer.add(after, &[])?,
                 Some(before) => indexer.update(before, after)?,
             }
-            if work.features.index_level(after.person) >= FeatureLevel::RELEASE_0_3 {
+            if Feature::FamiliesFromForms.indexes(work.features, after.person) {
                 indexer.add_family(before.as_ref(), after)?;
             }
         }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::{CardKey, CardValue};
-use crate::{CalendarDate, FeatureLevel, View, ViewFault};
+use crate::internal::Feature;
+use crate::{CalendarDate, View, ViewFault};
 
 /// Part of feature level 3. Further years need a new level.
 const SHIPPED: &str = include_str!("../../data/holidays.csv");
@@ -31,7 +32,7 @@ impl Calendar {
                 if let Some(CardValue::Days(days)) = view.card_entry(&CardKey::WorkingDays(year))? {
                     calendar.working_days.extend(days);
                 }
-            } else if view.features()?.level >= FeatureLevel::RELEASE_0_3 {
+            } else if Feature::ShippedHolidays.is_on(view.features()?) {
                 calendar.add_shipped(year);
             }
         }

@@ -6,9 +6,10 @@ use super::{
     Backlog, CHIP_BYTES_DEFAULT, Calendar, Capture, Card, CardEvent, CardId, CardState,
     CardValidity, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, Serial, SubjectId,
 };
+use crate::internal::Feature;
 use crate::{
-    CalendarDate, CommandName, FeatureLevel, Office, PersonId, PersonVersion, ProvinceCode,
-    VersionNumber, View, ViewFault,
+    CalendarDate, CommandName, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View,
+    ViewFault,
 };
 
 /// A work queue. Each file is in its province's and in its office's.
@@ -274,7 +275,7 @@ pub trait CardView: View {
             CardState::Held => return Ok(true),
             CardState::Replaced | CardState::Lost | CardState::Revoked if card.imported => true,
             CardState::Revoked => {
-                self.features()?.level >= FeatureLevel::RELEASE_0_3
+                Feature::HoldOutlastsRevocation.is_on(self.features()?)
                     && self
                         .own_delivered_card(card.person)?
                         .is_some_and(|it| it.id == card.id)

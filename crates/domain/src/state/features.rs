@@ -17,10 +17,12 @@ impl FeatureLevel {
     pub const FIRST: Self = Self(1);
     /// Release 0.2: cards, name search, duplicate and plausibility checks, and dated places.
     pub const RELEASE_0_2: Self = Self(2);
-    /// Release 0.3. This level is open: new commands, indexes and rules belong to it.
+    /// Release 0.3: families from forms, move requests, voiding, scans and the outbox.
     pub const RELEASE_0_3: Self = Self(3);
+    /// Release 0.4. This level is open: new commands, indexes and rules belong to it.
+    pub const RELEASE_0_4: Self = Self(4);
     /// The highest level that this program supports.
-    pub const LATEST: Self = Self::RELEASE_0_3;
+    pub const LATEST: Self = Self::RELEASE_0_4;
 
     /// The format of data directories and checkpoints that hold data of this level.
     #[must_use]

@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 pub(crate) mod event;
 pub(crate) mod features;
+pub(crate) mod gates;
 pub(crate) mod memory;
 pub(crate) mod overlay;
 pub(crate) mod recording;

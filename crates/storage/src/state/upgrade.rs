@@ -5,9 +5,8 @@
 //! The step that migrates the last record enables the level. Levels are enabled one at a time, so
 //! each migration starts from a complete state of the level before it.
 
-use banyan_domain::{
-    FeatureLevel, Features, Migration, Position, View as _, ViewFault, migrate, migrate_families,
-};
+use banyan_domain::internal::migrate_to;
+use banyan_domain::{FeatureLevel, Features, Migration, Position, View as _, ViewFault};
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::batch::Changes;
@@ -52,10 +51,7 @@ impl UpgradeStep {
         let migrated = total.min(done + u64::from(self.records));
         let first =
             done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
-        let mutations = match target {
-            FeatureLevel::RELEASE_0_2 => migrate(view, position, first..migrated + 1)?,
-            _ => migrate_families(view, position, first..migrated + 1)?,
-        };
+        let mutations = migrate_to(target, view, position, first..migrated + 1)?;
         if target == FeatureLevel::RELEASE_0_3 {
             view.migrate_guests(first..migrated + 1, &mutations, changes)?;
         }

@@ -3,6 +3,7 @@
 mod arrows;
 mod documents;
 mod fault;
+mod gates;
 mod length;
 mod manifests;
 mod names;
@@ -22,6 +23,7 @@ const CHECKS: &[Check] = &[
     arrows::check,
     manifests::check,
     names::check,
+    gates::check,
     text::check,
     documents::check,
     unrun::check,

@@ -16,7 +16,7 @@ use crate::desk::{self, Desk};
 
 /// Keeps the log short, so that a stopped node soon needs a snapshot.
 const SHORT_LOG: &str = "\n[snapshots]\nafter_entries = 100\nkeep_entries = 100\n";
-const OLD_LEVEL: u64 = 2;
+const OLD_LEVEL: u64 = 3;
 
 /// The programs of one version.
 struct Build {
@@ -63,6 +63,9 @@ async fn a_cluster_of_the_previous_release_upgrades_under_load() {
     mixed.transfer("da-nang-1", old).await;
     mixed.replace("da-nang-1", new).await;
     mixed.replace("central-1", new).await;
+    // So can an encrypted node.
+    mixed.replace("central-1", old).await;
+    mixed.replace("central-1", new).await;
 
     let keys = mixed
         .desk
@@ -95,7 +98,7 @@ impl Build {
         let directory = std::env::var_os("BANYAN_OLD_BIN");
         let directory = PathBuf::from(directory.expect("make test-upgrade sets BANYAN_OLD_BIN"));
         Self {
-            version: "0.2.0",
+            version: "0.3.0",
             banyan: directory.join("banyan"),
             banyand: directory.join("banyand"),
         }
@@ -122,7 +125,7 @@ impl Mixed {
         let (prepared, mut options, desk) = desk::prepared();
         for node in prepared.node_names() {
             let config = prepared.layout().node_config(&node);
-            // The old build ignores the section, so the other nodes are converted when upgraded.
+            // One node is not encrypted.
             let mut text = fs::read_to_string(&config).unwrap() + SHORT_LOG;
             if node == "da-nang-1" {
                 text = text.replace("[encryption]\nkey_file = \"master.key\"", "");

@@ -8,7 +8,8 @@ use crate::cards::{
     CardStep, CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
     MatchingField, MatchingMode, MissingReason, ReviewDecision, SubjectId, is_small_child,
 };
-use crate::{FeatureLevel, PersonVersion, Principal, Timestamp, View, ViewFault};
+use crate::internal::Feature;
+use crate::{PersonVersion, Principal, Timestamp, View, ViewFault};
 
 /// A file with this many findings takes no further capture or holder check.
 const FINDINGS_MAX: usize = 100;
@@ -41,7 +42,7 @@ pub(super) fn gate<V: View>(
         > 0
         && work.view.files_of(person)?.iter().any(Card::awaits_review);
     let needs_images = *step == CardStep::Approve
-        && work.features.level >= FeatureLevel::RELEASE_0_3
+        && work.has(Feature::ApprovalNeedsImages)
         && !is_small_child(person.data.birth_date, work.today());
     let rules = [
         (CardRule::ReviewOpen, in_review),

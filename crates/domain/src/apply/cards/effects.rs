@@ -6,9 +6,9 @@
 use super::writer::Writer;
 use crate::apply::work::Work;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
+use crate::internal::Feature;
 use crate::{
-    CountryCode, FeatureLevel, Mutation, PersonData, PersonId, PersonVersion, VersionNumber, View,
-    ViewFault,
+    CountryCode, Mutation, PersonData, PersonId, PersonVersion, VersionNumber, View, ViewFault,
 };
 
 /// Returns the card mutations that follow from the new record versions among `mutations`.
@@ -16,7 +16,7 @@ pub(in crate::apply) fn follow_records<V: View>(
     work: &Work<'_, V>,
     mutations: &[Mutation],
 ) -> Result<Vec<Mutation>, ViewFault> {
-    if work.features.level < FeatureLevel::RELEASE_0_2 {
+    if !work.has(Feature::CardsFollowRecords) {
         return Ok(Vec::new());
     }
     let mut writer = Writer::new(work);
@@ -43,7 +43,7 @@ pub(in crate::apply) fn follow_records<V: View>(
         let before = work.record(after.person)?;
         if let Some(kept) = before
             .merged_into()
-            .filter(|_| work.has_families() && !after.is_closed())
+            .filter(|_| work.has(Feature::MergeKeepsData) && !after.is_closed())
         {
             reopen(work, &mut writer, &before, kept)?;
         } else if let Some(cause) = cause(&before, after) {
@@ -60,7 +60,9 @@ fn displaced_card<V: View>(
 ) -> Result<Option<Card>, ViewFault> {
     for mutation in mutations {
         if let Mutation::PutVersion(closed) = mutation
-            && let Some(kept) = closed.merged_into().filter(|_| work.has_families())
+            && let Some(kept) = closed
+                .merged_into()
+                .filter(|_| work.has(Feature::MergeKeepsData))
             && let Some(other) = work.view.delivered_card(closed.person)?
             && closed.all_records().any(|record| record == other.person)
             && let Some(own) = work.view.delivered_card(kept)?
@@ -106,7 +108,9 @@ fn follow<V: View>(
     let Some(last) = delivered.filter(is_own) else {
         return Ok(());
     };
-    if let Some(kept) = after.merged_into().filter(|_| work.has_families())
+    if let Some(kept) = after
+        .merged_into()
+        .filter(|_| work.has(Feature::MergeKeepsData))
         && inherits(work, kept, &last, &is_current)?
     {
         // The card keeps its state: its PIN leads to the kept record.

@@ -1,0 +1,106 @@
+//! Named gates: the level at which each versioned rule of apply starts (ADR 0059).
+//!
+//! A new rule gets a row at the open level. Rows of released levels never change.
+
+use super::features::{FeatureLevel, Features};
+use crate::values::ids::PersonId;
+
+/// When a rule starts during the upgrade to its level.
+enum Start {
+    /// With the first step, so that no migrated record falls behind.
+    Migration,
+    /// With the last step.
+    Enabled,
+}
+
+macro_rules! features {
+    ($($(#[$doc:meta])* $name:ident: $level:ident, $start:ident;)*) => {
+        /// A rule or index that depends on the feature level.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum Feature {
+            $($(#[$doc])* $name,)*
+        }
+
+        impl Feature {
+            const fn row(self) -> (FeatureLevel, Start) {
+                match self {
+                    $(Self::$name => (FeatureLevel::$level, Start::$start),)*
+                }
+            }
+        }
+    };
+}
+
+features! {
+    /// A change to a record ends or outdates its cards.
+    CardsFollowRecords: RELEASE_0_2, Enabled;
+    /// A recorded death is marked as not reviewed.
+    DeathReview: RELEASE_0_2, Enabled;
+    /// Implausible data gives findings.
+    Plausibility: RELEASE_0_2, Enabled;
+    /// A reform must not change the meaning of residents' ward codes.
+    ReusedWardCodes: RELEASE_0_2, Enabled;
+    /// Records are indexed for search and duplicate checks.
+    TermIndex: RELEASE_0_2, Enabled;
+    /// Places are read by the date of their document.
+    DatedPlaces: RELEASE_0_2, Migration;
+    /// Forms link the relatives and households that they name.
+    FamiliesFromForms: RELEASE_0_3, Migration;
+    /// A merge fills the kept record from the closed one, and keeps its card.
+    MergeKeepsData: RELEASE_0_3, Migration;
+    /// Annulling a death reports that the card stays revoked.
+    CardAfterAnnulledDeath: RELEASE_0_3, Migration;
+    /// A registration is compared with more than one earlier record.
+    SeveralEarlierRecords: RELEASE_0_3, Migration;
+    /// An unlisted religion code gives a finding.
+    ReligionCodes: RELEASE_0_3, Migration;
+    /// A person who settles abroad leaves the population.
+    Emigration: RELEASE_0_3, Migration;
+    /// Records name their import, and a retry reports a voided record.
+    UndoableImports: RELEASE_0_3, Migration;
+    /// Statistics count the changes of each month.
+    MonthlyCounts: RELEASE_0_3, Enabled;
+    /// The counters record the first command of the level.
+    OpeningCounters: RELEASE_0_3, Enabled;
+    /// A card renewal before its window is refused under its own rule.
+    EarlyRenewalRule: RELEASE_0_3, Enabled;
+    /// Approving a card needs images, except for a small child's.
+    ApprovalNeedsImages: RELEASE_0_3, Enabled;
+    /// A year without configured holidays uses the shipped ones.
+    ShippedHolidays: RELEASE_0_3, Enabled;
+    /// A hold on a card still applies after the card is revoked.
+    HoldOutlastsRevocation: RELEASE_0_3, Enabled;
+    /// A privileged account needs a second officer.
+    AccountApproval: RELEASE_0_3, Enabled;
+    /// A command's office is checked against the officer's entry.
+    OfficeCodes: RELEASE_0_3, Enabled;
+    /// Drafts count towards their author's daily quota.
+    DraftQuota: RELEASE_0_3, Enabled;
+    /// Open move requests follow changes to their persons.
+    MoveRequests: RELEASE_0_3, Enabled;
+    /// Commands that can be queued keep a permanent receipt.
+    Receipts: RELEASE_0_3, Enabled;
+}
+
+impl Feature {
+    /// The level that introduces the feature.
+    #[must_use]
+    pub const fn level(self) -> FeatureLevel {
+        self.row().0
+    }
+
+    /// Whether the rule applies.
+    #[must_use]
+    pub fn is_on(self, features: Features) -> bool {
+        match self.row() {
+            (level, Start::Migration) => features.required() >= level,
+            (level, Start::Enabled) => features.level >= level,
+        }
+    }
+
+    /// Whether a record has the feature's index entries, so that writes must maintain them.
+    #[must_use]
+    pub fn indexes(self, features: Features, person: PersonId) -> bool {
+        features.index_level(person) >= self.level()
+    }
+}
