@@ -20,6 +20,8 @@ writes() {
   cards "$1"
   agencies "$1"
   drafts "$1"
+  families "$1"
+  additions "$1"
 }
 
 # Civil status, residence and units.
@@ -232,7 +234,7 @@ agencies() {
     centre "org officer add agency@central --org finance --role agency"
     centre "org officer add chief --org finance --role agency"
   else
-    centre "org update finance --purposes $(seq -s, -f 'tax%g' "$n"),police$n"
+    centre "org update finance --purposes $(seq -s, -f 'tax%g' "$n"),$(seq -s, -f 'police%g' "$n")"
   fi
   agency "person query $holder --purpose tax$n --name 'Lữ Thị Nguyệt' --birth-date 1950-05-0$n" \
     "--verify-residence 40"
@@ -279,6 +281,90 @@ drafts() {
   osia centre POST "enrollment/v1/enrollments/e$n" "{\"biographicData\": $data}"
 }
 
+# An imported family with cards, and each step of moves and voiding. One request of each stays open.
+families() {
+  local n=$1
+  local father=0400559${n}0021 mother=0401569${n}0022 son=0400829${n}0023
+  local mover=0010909${n}0024 wrong=0400919${n}0025 undone=0400929${n}0026
+  local columns=form_number,pin,full_name,birth_date,sex,permanent_province,permanent_ward
+  columns+=,household_number,household_relation,head_full_name,head_pin,marital_status
+  columns+=,spouse_full_name,spouse_pin,mother_full_name,mother_pin
+  columns+=,permanent_detail,office,issued,birth_registration_province
+  local home=40,16663,HK$n him="Sầm Văn Bảo,$father" her="Kha Thị Cúc,$mother"
+  local rows="printf '$n-%s,Số 2$n,CA.40,2021-03-04,40\n'"
+  record "echo $columns | tee undone$n.csv >family$n.csv"
+  record "$rows >>family$n.csv" \
+    "'31,$father,Sầm Văn Bảo,1955-02-0$n,male,$home,head,$him,married,$her,,'" \
+    "'32,$mother,Kha Thị Cúc,1956-03-0$n,female,$home,spouse,$him,married,$him,,'" \
+    "'33,$son,Sầm Văn Dần,1982-04-0$n,male,$home,child,$him,single,,,$her'" \
+    "'34,$mover,Mạc Văn Én,1990-05-0$n,male,01,00004,,,,,,,,,'" \
+    "'35,$wrong,Ốc Văn Giáp,1991-06-0$n,male,40,16663,,,,,,,,,'"
+  record "$rows >>undone$n.csv '36,$undone,Xồng Bá Hợi,1992-07-0$n,male,40,16663,,,,,,,,,'"
+  record "banyan --as centre@central import family$n.csv --json"
+  record "banyan --as centre@central import undone$n.csv --json >import$n.json"
+  local undo="import --undo \$(grep -oE '\b[0-9a-f]{16}\b' import$n.json) --reason misfiled"
+  centre "$undo"
+  reviewer "$undo --approve"
+
+  record "printf '%s\n' pin,issued,expires,state >cards$n.csv" \
+    "$father,2021-04-15,never,active $mother,2021-04-16,never,held $son,2021-04-17,,lost"
+  centre "card import cards$n.csv"
+  registrar "marriage register $son 'Kim Min Su' --nationality KR --date 2022-01-04" \
+    "--issued 2022-01-04"
+  record "banyan --as registrar@central death unidentified --sex male --birth-year 196$n" \
+    "--date 2024-02-0$n --place 16663 --description scar --office CA.40 --document KT-$n --json"
+
+  registrar "person void $wrong --reason invented"
+  registrar "person void $wrong --reason checked --withdraw"
+  registrar "person void $wrong --reason invented"
+
+  local request="move request $mover --consented --date 2026-01-05 --place" last=$((4 * n))
+  registrar "$request '16663:Số 3$n'"
+  centre "move refuse $mover --number $((last - 3)) --reason unknown"
+  registrar "$request '16663:Số 3$n'"
+  registrar "move withdraw $mover --number $((last - 2)) --reason mistake"
+  registrar "$request '16663:Số 3$n'"
+  centre "move confirm $mover --number $((last - 1))"
+  centre "household register $mover --place '00004:Số 4$n' --date 2026-01-05"
+  registrar "$request '16663:Số 3$n'"
+}
+
+# Scans, customers, pending accounts and keys without a date.
+additions() {
+  local n=$1
+  local father=0400559${n}0021
+  registrar "attachment add $father face$n/portrait.jpg --event 1"
+  local withdrawn="banyan --as centre@central attachment add $father probes/$n/left-thumb.png"
+  withdrawn+=" --event 1 $paper --json | grep -oE '\b[0-9a-f]{32}\b'"
+  centre "attachment withdraw $father \$($withdrawn) --reason misfiled"
+  centre "purpose update police$n --events DeathRecorded --event-area all --customers-only true"
+  agency "customer add $father --purpose police$n --name 'Sầm Văn Bảo' --birth-date 1955-02-0$n"
+  centre "org officer add auditor$n --org other$n --role auditor --subject auditor-$n"
+  registrar "stay notify $father --place 16681 --arrived '2026-07-01 21:30' --until 2026-07-03" \
+    "--reason visit --key 5f0c2a71-d04b-48e6-9d42-6e8b0f1a7c5$n"
+}
+
+# What `families` stored in round $1.
+family_reads() {
+  local pin number
+  for pin in "0400559${1}0021" "0401569${1}0022" "0400829${1}0023"; do
+    lookup "card get $pin --history"
+  done
+  lookup "person history 0400929${1}0026"
+  for number in 3 2 1 0; do lookup "move show $((4 * $1 - number))"; done
+  role=registrar lookup "move list waiting"
+  record "banyan --as centre@central import --list --json"
+}
+
+addition_reads() {
+  local father=0400559${1}0021 scan
+  lookup "attachment list $father"
+  scan=$(jq -r '.attachments[] | select(.media_type == "image/jpeg").id' <<<"$answer")
+  record "rm -rf copy && mkdir copy && banyan --as centre@central attachment get $father $scan" \
+    "--out copy/portrait.jpg --json && cd copy && sha256sum --check --quiet ../face$1.sha256"
+  agency "customer list --purpose police$1"
+}
+
 # Every record, and every index that leads to one.
 reads() {
   local persons person n
@@ -298,6 +384,8 @@ reads() {
   for n in 1 2; do
     lookup "person find --name 'Ðinh Văn Ðức' --birth-date 1985-06-0$n"
     lookup "person find --name 'Lô Văn Tâm' --birth-date 1975-03-0$n"
+    family_reads "$n"
+    addition_reads "$n"
     lookup "person get --cmnd 18000000$n"
     lookup "person get 0400719${n}0008"
     lookup "person get 0401609${n}0007"
@@ -313,6 +401,7 @@ reads() {
   lookup "person find --name 'Nguyệt'"
   query "quality report"
   query "stats 40 --year 2024"
+  query "stats 40 --month 2026-01"
   card_reads
   agency_reads
 }
@@ -415,16 +504,30 @@ other_commands() {
 
   # A configuration with every key. The check fails on a key that it does not know.
   record "cat >$node/all.toml <<END
-node = { name = 'central-1', topology = 'topology.toml', data_dir = 'data', feature_level_max = 2 }
-tls = { dir = '../../pki/nodes/central-1' }
+node = { name = 'central-1', topology = 'topology.toml', data_dir = 'data', feature_level_max = 3 }
+tls = { dir = '../../pki/nodes/central-1', min_version = '1.3' }
 log = { format = 'human', level = 'info' }
 runtime = { raft_threads = 1, edge_threads = 1 }
 registrars = { numbers_per_day = 1000 }
-drills = { cut_links = false, disturb_disk = false }
+drills = { cut_links = false, disturb_disk = false, reports_dir = '.' }
+checks = { digest_every = '1d', scrub_every = '1d', scrub_rate = '8MiB' }
+console = { idle_timeout = '15m' }
+encryption = { key_file = 'images.key', rewrite_rate = '8MiB' }
 access_log = { archive_after = '90 days' }
 abis = { url = 'https://127.0.11.1:9801' }
-backup = { key_file = '../../backup.key', url = '../../../repo', interval = '5s' }
 webhooks = { allow = ['http://127.0.11.1:9800/'], key_file = '../../webhooks.key' }
+[backup]
+key_file = '../../backup.key'
+url = '../../../repo'
+interval = '5s'
+every = '1d'
+verify_every = '1d'
+max_age = '2d'
+keep = 7
+[documents]
+public_page = true
+public_url = 'https://verify.example/verify'
+public_checks_per_minute = 600
 [images]
 key_file = 'images.key'
 sites.central.dir = '../../images/central'
@@ -440,6 +543,10 @@ block_cache = '64MiB'
 memtable = '64MiB'
 log_tail = '16MiB'
 journal_max = '1GiB'
+disk_reserve = '64MiB'
+background_threads = 1
+open_files_max = 256
+compression = true
 [snapshots]
 after_log = '256MiB'
 after_entries = 1000

@@ -46,7 +46,7 @@ is_archived() { [[ $(banyan backup list --from repo --json | jq -r .archived_unt
 accesses() { echo $((${pruned:-0} + $(metric banyan_access_records_total))); }
 pack() {
   tar --sort=name --owner=0 --group=0 --numeric-owner --mtime=2020-01-01 \
-    --exclude='LOG*' --exclude=lock -c "${@:2}" | gzip -9n >"$out/$1.tar.gz"
+    --exclude='LOG*' --exclude=lock --exclude=reserve -c "${@:2}" | gzip -9n >"$out/$1.tar.gz"
 }
 
 cat >"$out/topology.toml" <<'END'
@@ -92,13 +92,13 @@ exec curl -sS --fail-with-body --noproxy '*' --cacert cluster/pki/server-ca.pem 
   --cert "$identity.pem" --key "$identity.key" -H 'Content-Type: application/json' \
   -X "$method" "$url$path" "$@"
 END
-banyan cluster prepare --topology "$out/topology.toml" --dir cluster >/dev/null
+banyan cluster prepare --topology "$out/topology.toml" --dir cluster --no-encryption >/dev/null
 cat cluster/topology.toml "$out/second-site.toml" >$node/topology.toml
 for key in cluster/webhooks.key $node/images.key; do
   (umask 077; od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$key")
 done
 mkdir -p cluster/images/{central,recovery}
-sed -i 's|../../topology.toml|topology.toml|; s|^\[backup\]$|&\nurl = "../../../repo"|' $node/node.toml
+sed -i 's|../../topology.toml|topology.toml|; s|^\[backup\]$|&\nurl = "../../../repo"\nevery = "0s"|' $node/node.toml
 cat >>$node/node.toml <<'END'
 [images]
 key_file = "images.key"
@@ -146,6 +146,8 @@ point_reads
 transcript=/dev/null
 agencies 2
 drafts 2
+families 2
+additions 2
 record "banyan synth --citizens 4 --seed 2 | banyan --as centre@central import - --pin-later --json"
 record "banyan --as centre@central card get 040150910011 --json"
 cp -r "packages1/$(jq '.cards[0].serial' <<<"$answer")" package
@@ -202,6 +204,13 @@ for probe in probes/[12]/right-thumb.png; do
 done | jq -s --argjson status "$(matcher /status)" --argjson gallery "$(matcher /v1/galleries/ALL)" \
   '{algorithm: $status.fingerprint_algorithm, $gallery, searches: .}' >"$out/matcher.json"
 
+# The journal keeps records for only a minute, and must hold one of each kind of read.
+transcript=/dev/null
+pin=040150910011
+for line in "person "{get,history}" $pin" "person get $pin 040150920011" "residence get $pin" \
+  "person find --name Nguyệt" "person scan --unit 16681"; do
+  lookup "$line"
+done
 await is_anchored
 banyan digest --json >>digests
 await is_archived "$(now)"
@@ -238,3 +247,5 @@ up
 transcript=$out/shapes.jsonl
 writes 3
 other_commands
+
+source "$here/cut_off.sh"

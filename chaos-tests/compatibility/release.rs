@@ -6,11 +6,15 @@ use std::process::Command;
 use serde_json::Value;
 
 /// Every release whose data must still open, oldest first.
-pub(crate) const RELEASES: &[Release] = &[Release("format-11"), Release("format-12")];
+pub(crate) const RELEASES: &[Release] = &[
+    Release("format-11"),
+    Release("format-12"),
+    Release("format-13"),
+];
 
 /// A fixture, named by its directory.
 #[derive(Debug)]
-pub(crate) struct Release(&'static str);
+pub(crate) struct Release(pub(crate) &'static str);
 
 impl Release {
     pub(crate) fn path(&self, file: &str) -> PathBuf {

@@ -1,5 +1,6 @@
 //! A node serves the data of earlier releases, and scripts written for them still work.
 
+mod cut_off;
 mod openapi;
 #[path = "../../../../chaos-tests/compatibility/pin.rs"]
 mod pin;
@@ -120,10 +121,13 @@ async fn released_backups_restore_to_a_point_in_the_log_archive() {
                 if let Some(entries) = output[0].get_mut("entries").and_then(Value::as_array_mut) {
                     let added = entries.iter().position(|it| it["entry"]["id"] == "other2");
                     assert_eq!(entries.remove(added.unwrap())["entry"]["suspended"], true);
-                    assert_eq!(entries[0]["provenance"]["principal"], "restore");
-                    let finance = &mut expected[0]["entries"][0];
-                    finance["entry"]["organisation"]["purposes"] = ["tax1"].into();
-                    *finance = serde_json::json!({ "entry": finance["entry"] });
+                    // Only this fixture withdraws a purpose after the restore point.
+                    if release.0 == "format-12" {
+                        assert_eq!(entries[0]["provenance"]["principal"], "restore");
+                        let finance = &mut expected[0]["entries"][0];
+                        finance["entry"]["organisation"]["purposes"] = ["tax1"].into();
+                        *finance = serde_json::json!({ "entry": finance["entry"] });
+                    }
                 }
                 remove_shipped_holidays(&expected, &mut output);
                 assert_same_values(&expected, &output, &format!("{}: ", recorded["command"]));
@@ -158,7 +162,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// The releases configured no encryption. With it, the node converts their data.
+    /// These fixtures are not encrypted. With `encrypted`, the node converts their data.
     fn unpack(release: &Release, encrypted: bool) -> Self {
         let folder = tempfile::tempdir().unwrap().keep();
         let options = Options {
@@ -299,6 +303,9 @@ fn remove_shipped_holidays(old: &Value, new: &mut Value) {
 
 /// Like [`assert_same_records`], after the migration has added versions that link families.
 fn assert_same_records_with_families(release: &Release, desk: &Desk) {
+    if release.0 >= "format-13" {
+        return assert_same_records(release, desk);
+    }
     let mut linked = 0;
     for recorded in release.documents("reads.jsonl") {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();

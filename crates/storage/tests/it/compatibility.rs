@@ -57,7 +57,7 @@ fn fixtures_hold_every_record_type() {
 
 /// Leaves out 0x48, the card serials that a restore reserves. Most of these tags are private.
 #[test]
-fn fixtures_from_format_12_hold_the_record_types_of_level_2() {
+fn fixtures_hold_the_record_types_of_their_level() {
     let groups = [
         ("cards", 0x40..=0x47),
         ("reserved PINs", 0x4f..=0x4f),
@@ -70,10 +70,20 @@ fn fixtures_from_format_12_hold_the_record_types_of_level_2() {
         ("matching", 0x90..=0x94),
         ("approvals", 0x98..=0x98),
     ];
+    // Only a restore writes 0x4e, and only a queued command 0xc3 and 0xc5.
+    let of_level_3 = [
+        ("customers", 0x7c..=0x7c),
+        ("the audit index, keys and quotas", 0x99..=0x9c),
+        ("moves", 0xb0..=0xb3),
+        ("guests", 0xb8..=0xb8),
+        ("scans and imports", 0xc0..=0xc2),
+        ("outcomes", 0xc4..=0xc4),
+    ];
     for release in &RELEASES[1..] {
+        let newer = of_level_3.iter().filter(|_| release.0 >= "format-13");
         let folder = tempfile::tempdir().unwrap();
         let state = raw_records(&release.unpack(folder.path()).join("state/1"));
-        for (group, tags) in groups.clone() {
+        for (group, tags) in groups.iter().chain(newer).cloned() {
             for tag in tags {
                 let found = state.iter().any(|(key, _)| key[0] == tag);
                 assert!(found, "{release:?} lacks tag {tag:#04x} of {group}");

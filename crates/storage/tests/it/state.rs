@@ -109,7 +109,7 @@ fn cached_look_ups_match_their_snapshot_while_records_change() {
 
 pub(crate) fn compare_encoded(view: &ReadView) {
     let compare = |pin, _| {
-        let whole = view.get_by_pin(&pin)?.unwrap();
+        let whole = view.get_by(&PersonRef::Pin(pin))?.unwrap();
         let encoded = view.encoded_by_pin(&pin)?.unwrap();
         assert_eq!(encoded.decode()?, whole);
         compare_redacted(view, &encoded.parts().unwrap(), &whole);

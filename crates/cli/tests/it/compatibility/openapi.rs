@@ -12,7 +12,8 @@ async fn the_document_only_grows() {
     let served: Value = call_api(&fixture.desk, get).parse().unwrap();
     for release in &RELEASES[1..] {
         let released = &release.documents("openapi.json")[0];
-        let breaks = breaks(released, &in_terms_of(released, served.clone()), "");
+        let expanded = in_terms_of(released, released.clone());
+        let breaks = breaks(&expanded, &in_terms_of(released, served.clone()), "");
         assert!(breaks.is_empty(), "{release:?}: {breaks:#?}");
     }
 }

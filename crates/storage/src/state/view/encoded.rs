@@ -17,7 +17,7 @@ pub struct EncodedVersion {
 }
 
 impl<S: Records> StateView<S> {
-    /// The version that [`StateView::get_by_pin`] returns, undecoded.
+    /// The version that [`StateView::get_by`] returns, undecoded. The record may be void.
     ///
     /// # Errors
     /// [`ViewFault`]; an index entry without a person is one.
