@@ -26,7 +26,10 @@ pub(crate) struct Run {
 /// # Errors
 /// What the file system says.
 pub(crate) fn write_json(path: &Path, value: &impl Serialize) -> anyhow::Result<()> {
-    banyan_io::durable::replace(path, &serde_json::to_vec_pretty(value)?)
+    let json = serde_json::to_vec_pretty(value)?;
+    path.parent()
+        .map_or(Ok(()), std::fs::create_dir_all)
+        .and_then(|()| banyan_io::durable::replace(path, &json))
         .with_context(|| format!("cannot write {}", path.display()))
 }
 

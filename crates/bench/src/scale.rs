@@ -1,6 +1,7 @@
 //! `banyan-bench scale`: what loading, using and copying a registry cost at several sizes.
 
 mod aged;
+mod backup;
 pub(crate) mod beginning;
 pub(crate) mod checkpoint;
 mod copies;
@@ -18,6 +19,7 @@ use banyan_drill::cluster::LocalCluster;
 use clap::{Args, ValueEnum, value_parser};
 use nix::sys::statvfs::statvfs;
 
+pub(crate) use self::backup::Backup;
 use self::reads::Sample;
 use crate::authority::Authority;
 use crate::figures::Figures;
@@ -66,11 +68,17 @@ enum Stage {
     Backup,
 }
 
-#[derive(Args)]
+#[derive(Args, Default)]
 pub(crate) struct Scale {
     /// Directory for scale.json or large.json, and the systems' temporary data
     #[arg(long, value_name = "FOLDER", default_value = "target/bench")]
     out: PathBuf,
+    /// Write the figures to this file instead
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// Stop at the first size at which a stage fails
+    #[arg(long)]
+    strict: bool,
     /// Sizes to measure
     #[arg(
         long,
@@ -78,7 +86,7 @@ pub(crate) struct Scale {
         value_delimiter = ',',
         default_value = "200000,2000000"
     )]
-    #[arg(value_parser = value_parser!(u64).range(1_000..=1_000_000_000))]
+    #[arg(value_parser = value_parser!(u64).range(1..=1_000_000_000))]
     persons: Vec<u64>,
     /// Use one voter and no PostgreSQL, so that at most two copies of the data exist at a time
     #[arg(long)]
@@ -129,11 +137,14 @@ impl Scale {
 }
 
 /// Measures each size. If a stage fails, the others still run and the command fails at the end.
-pub(crate) async fn run(arguments: &Scale) -> Result<()> {
+pub(crate) async fn run(arguments: &Scale) -> Result<Sheet> {
     arguments.nodes.install();
     let (out, data) = folder::of_run(&arguments.out, arguments.keep)?;
     arguments.check_disk()?;
     let mut sheet = Sheet::new(&out, if arguments.large { "large" } else { "scale" })?;
+    if let Some(report) = &arguments.report {
+        sheet.path.clone_from(report);
+    }
     let mut failed = Vec::new();
     for &count in &arguments.persons {
         sheet.begin(count)?;
@@ -152,9 +163,12 @@ pub(crate) async fn run(arguments: &Scale) -> Result<()> {
         {
             sheet.set("load_time_at_ten_times", size["load_s"] / smaller["load_s"])?;
         }
+        if arguments.strict && !failed.is_empty() {
+            break;
+        }
     }
     ensure!(failed.is_empty(), "these stages failed: {failed:?}");
-    Ok(())
+    Ok(sheet)
 }
 
 async fn postgres(folder: &Path, count: u64, sheet: &mut Sheet) -> Result<()> {
@@ -177,6 +191,8 @@ async fn postgres(folder: &Path, count: u64, sheet: &mut Sheet) -> Result<()> {
     let [backup, restore] = postgres
         .back_up_and_restore(&servers, &authority, count)
         .await?;
+    let bytes = folder::bytes(&servers.join("backup"));
+    sheet.set("postgres_backup_mb", bytes as f64 / 1e6)?;
     sheet.set("postgres_backup_s", backup)?;
     sheet.set("postgres_restore_s", restore)
 }

@@ -18,7 +18,7 @@ pub(crate) type Size = BTreeMap<String, f64>;
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Sheet {
     #[serde(skip)]
-    path: PathBuf,
+    pub(crate) path: PathBuf,
     /// The block of `capacity.md` that shows these results.
     pub(crate) block: String,
     pub(crate) command: String,

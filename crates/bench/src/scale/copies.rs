@@ -67,7 +67,7 @@ impl Registry<'_> {
         )
     }
 
-    /// Takes a backup, erases every node, and restores the first voter.
+    /// Takes a backup, erases every node, and restores the voters.
     pub(super) async fn backup(&mut self, access_days: u64) -> Result<()> {
         self.erase(&[province::node()]).await?;
         let persons = self.banyan.leader_status().await?.persons;
@@ -85,6 +85,7 @@ impl Registry<'_> {
             .context("no voter responds")?;
         let source = self.banyan.cluster.process_ids()[&nodes.source];
         let memory = || process::resident_with_children(source);
+        self.sheet.set("backup_idle_mb", memory() as f64 / 1e6)?;
         let started = Instant::now();
         let (created, peak) =
             process::peak(Box::pin(nodes.create(&operator, request)), memory).await;
@@ -112,6 +113,13 @@ impl Registry<'_> {
             cluster.kill_all().await?;
             let ratio = Box::pin(aged::compare(cluster, &url, access_days)).await?;
             self.sheet.set("aged_restore_to_fresh", ratio)?;
+        } else {
+            voters[1..]
+                .iter()
+                .try_for_each(|it| cluster.start_node(it))?;
+            cluster.wait_caught_up(&voters, LEVEL_WITHIN).await?;
+            self.sheet
+                .set("restore_all_voters_s", started.elapsed().as_secs_f64())?;
         }
         Ok(())
     }
