@@ -27,7 +27,7 @@ ROCKSDB_BUILT := [ -f "$(ROCKSDB)/librocksdb.a" ]
 PREFIX ?= /usr/local
 PROFILE ?= release
 
-CITIZENS ?= 100000
+CITIZENS ?= 20000
 BIRTHS ?= 1000
 # With faults and load, of make chaos.
 MINUTES ?= 10
@@ -77,7 +77,7 @@ help: ## List the targets
 	grep -hE '^[a-z-]+:.*## ' $(firstword $(MAKEFILE_LIST)) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{ printf "%-18s %s\n", $$1, $$2 }'
 	echo
 	echo "  KEEP=1       make demo leaves its cluster running"
-	echo "  CITIZENS=n   population of make demo (default 100000); BIRTHS=n (default 1000)"
+	echo "  CITIZENS=n   population of make demo (default 20000); BIRTHS=n (default 1000)"
 	echo "  INSTALL=0    never install anything; name what is missing and stop"
 	echo "  MINUTES=n    make chaos and make chaos-long inject faults for so long (default 10); SEED=n draws those of another run"
 	echo "  SEEDS=n      make sim-long runs so many seeds (default 1000); FROM=n is the first of them (default: 301)"
@@ -123,7 +123,7 @@ package: rocksdb ## Build a Debian package and a tarball in target/package
 check-package: abis
 	@cluster/package/test.sh "$(BIN)"
 
-demo: programs ## Seven nodes, 100,000 citizens, births, a cut-off province, the loss of the central site, a report
+demo: programs ## Seven nodes, 20,000 citizens, births, a cut-off province, the loss of the central site, a report
 	@"$(BIN)/banyan" demo --citizens $(CITIZENS) --births $(BIRTHS) --report target/demo/report.json --dir target/demo $(if $(KEEP),--keep)
 
 prometheus:
@@ -158,38 +158,38 @@ bench-nation: RUN := nation
 bench-scale: rocksdb bench-tools ## Measure 200,000 and 2 million persons beside PostgreSQL; updates docs/operate/capacity.md
 bench-large: rocksdb ## Measure 20 million persons on one voter and a province; updates the same page
 bench-nation: rocksdb ## Import into 68 real nodes and take the central site down; updates the same page
-# With PERSONS, the run is a trial and its page goes to target/bench.
+# With PERSONS or another PROFILE, the run is a trial and its page goes to target/bench.
 bench-scale bench-large bench-nation:
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
 	bench="$(TARGET)/$(PROFILE:dev=debug)/banyan-bench"
 	"$$bench" $(RUN) $(if $(PERSONS),--persons $(PERSONS))
-	"$$bench" capacity --from target/bench/$(@:bench-%=%).json --to $(if $(PERSONS),target/bench,docs/operate)
+	"$$bench" capacity --from target/bench/$(@:bench-%=%).json --to $(if $(PERSONS)$(PROFILE:release=),target/bench,docs/operate)
 
 bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS), with a site failure; writes target/bench/registry.json
 	@$(build_env)
 	echo "Building what would be shipped, in $(SHIPPED). The first time it takes as long as the first build for tests."
-	cargo build --locked --release --workspace --bins
+	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
 	"$(SHIPPED)/banyan" synth live --citizens $(if $(filter file,$(origin CITIZENS)),200000,$(CITIZENS)) --dir target/bench/registry --report target/bench/registry.json
 	"$(SHIPPED)/banyan-bench" campaign --report target/bench/registry.json
 
 bench-cards: rocksdb ## Card life cycles per second and the worker's memory; writes target/bench/cards.json
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bins
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
 	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" cards
 
 bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes target/bench/duplicates.json
 	@$(build_env)
 	crates/bench/duplicates/tools.sh "$(TOOLS)/splink"
-	cargo build --locked --workspace --bin banyan-bench-duplicates
-	"$(TOOLS)/splink/bin/python" -B crates/bench/duplicates/compare.py "$(BIN)/banyan-bench-duplicates" $(if $(QUICK),--persons 20000) $(if $(SEED),--seed $(SEED))
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan-bench-duplicates
+	"$(TOOLS)/splink/bin/python" -B crates/bench/duplicates/compare.py "$(TARGET)/$(PROFILE:dev=debug)/banyan-bench-duplicates" $(if $(QUICK),--persons 20000) $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench-biometrics
 bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_DATA; writes target/bench/biometrics.json
 	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/internals/biometric-accuracy.md." >&2; exit 1; }
 	$(build_env)
-	cargo build --locked --workspace --example banyan-bench-biometrics
-	"$(BIN)/examples/banyan-bench-biometrics"
+	cargo build --locked --workspace --profile $(PROFILE) --example banyan-bench-biometrics
+	"$(TARGET)/$(PROFILE:dev=debug)/examples/banyan-bench-biometrics"
 
 .PHONY: bench-outbox
 bench-outbox: rocksdb ## Drain 10,000 queued births (or ITEMS) beside importing them; writes target/bench/outbox.json
@@ -309,10 +309,14 @@ chaos chaos-long:
 
 endurance: rocksdb ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
 	@$(build_env)
-	cargo build --locked --release --workspace --bins
+	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
 	"$(SHIPPED)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
 
-lint: rocksdb ## Check format, repository rules and clippy
+.PHONY: lint-scripts
+lint-scripts:
+	@crates/xtask/lint/run.sh "$(TOOLS)"
+
+lint: rocksdb lint-scripts ## Check format, repository rules, clippy, and shell, Python and JavaScript files
 	@$(build_env)
 	cargo fmt --check
 	cargo build --locked --quiet --workspace --bin banyan-xtask
@@ -332,10 +336,12 @@ check-scale: build
 
 verify: STEPS := lint test
 verify: deps ## The gate for every change: make lint and make test
-verify-full: STEPS := lint test test-interop $(if $(OSIA_DIR),test-osia) check-topologies check-package alerts check-docs test-full check-scale sim mutations chaos
-verify-full: deps ## The gate for consensus and storage changes: adds test-interop, power loss, scale, 300 seeds, seeded bugs and chaos
+verify-full: STEPS := lint test test-interop $(if $(OSIA_DIR),test-osia) check-topologies check-package alerts audit check-docs \
+  test-browser test-api test-upgrade drills test-full check-scale sim mutations chaos
+verify-full: RESUME ?= 1
+verify-full: deps ## Every suite. Skips the steps that have passed on the same tree, unless RESUME=0
 verify verify-full:
-	@MAKE="$(AGAIN)" $(SCRIPTS)/verify.sh $@ $(STEPS)
+	@MAKE="$(AGAIN)" RESUME="$(RESUME)" $(SCRIPTS)/verify.sh $@ "$(TARGET)/passed" $(STEPS)
 
 fix: rocksdb ## Rewrite what can be: format, clippy's suggestions, golden scripts
 	@$(build_env)
