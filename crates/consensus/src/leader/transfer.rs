@@ -100,16 +100,21 @@ where
     async fn move_to(&self, to: NodeId, deadline: R::Instant) -> Result<(), TransferError> {
         let _held = self.proposer().hold().ok_or(TransferError::UnderWay)?;
         // What is under way already reaches the target first: it would ignore the call to an election otherwise.
-        let caught_up = |status: &Status| status.role != Role::Leader || lag(status, to) == 0;
-        let within = self.timing().election_min;
-        let status = match self.wait_for(within, caught_up).await {
+        // A response may be late on a busy machine, so wait for that too.
+        let timing = self.timing();
+        let caught_up = |status: &Status| {
+            let silent = check_target(status, to, timing) == Err(TransferError::Silent(to));
+            status.role != Role::Leader || lag(status, to) == 0 && !silent
+        };
+        let status = match self.wait_for(timing.election_min, caught_up).await {
             Ok(status) => status,
+            Err(status) if lag(&status, to) == 0 => *status,
             Err(status) => {
                 let entries = lag(&status, to);
                 return Err(TransferError::Behind { node: to, entries });
             }
         };
-        check_target(&status, to, self.timing())?;
+        check_target(&status, to, timing)?;
         let target = status.members[&to].member.clone();
         self.hand_over(to, target, deadline).await
     }
