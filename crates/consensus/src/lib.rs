@@ -34,10 +34,11 @@ mod writes;
 
 pub use clock::{Clock, SystemClock};
 pub use cluster::disk_space::DiskSpace;
+pub use cluster::log_check::Witness;
 pub use cluster::member::Member;
 pub use cluster::membership::{MemberChange, MemberChangeError};
 pub use cluster::pings::PingWire;
-pub use cluster::replicas::{Comparison, ReplicaDigest, Witness};
+pub use cluster::replicas::{Comparison, ReplicaDigest};
 pub use cluster::status::{MemberStatus, Role, Status};
 pub use compat::*;
 pub use consensus::{Consensus, Failure, NotRecovered, StartError};
@@ -63,6 +64,13 @@ pub use types::{Payload, Response, TypeConfig};
 pub use writes::error::ProposeError;
 pub use writes::proposer::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 pub use writes::retry_hint::RetryHint;
+
+/// Items for Banyan's own crates. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::cluster::log_check::{Witnesses, has_quorum, witness_of};
+    pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
+}
 
 // Tests outside of this crate name the runtime that production uses.
 pub use openraft_rt_tokio::TokioRuntime;

@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use banyan_domain::{NodeId, Position};
+use banyan_domain::NodeId;
 use banyan_wire::internal_v1::{
-    CompareRequest, HashEntryRequest, compare_request::Verdict, replicas_client::ReplicasClient,
+    CompareRequest, HashEntryReply, HashEntryRequest, compare_request::Verdict,
+    replicas_client::ReplicasClient,
 };
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use tonic::{Code, Request, Status, transport::Channel};
 
-use super::rollback::Loss;
-use crate::network::probes::{ask, quorum_window};
+use super::log_check::{Witness, witness_of};
+use crate::network::probes::ask;
 use crate::network::replicas::{Replica, entry_at};
-use crate::restore::hash_of;
 use crate::{Consensus, Member, Status as NodeStatus};
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
@@ -64,19 +64,11 @@ impl Comparison {
     }
 }
 
-/// An applied entry, which every leader from this term on must have.
-#[derive(Clone, Copy, Debug)]
-pub struct Witness {
-    entry: Position,
-    term: u64,
-}
-
 impl Consensus {
     /// This node's latest applied entry.
     #[must_use]
     pub fn witness(&self) -> Option<Witness> {
-        let NodeStatus { applied, term, .. } = self.status();
-        applied.map(|entry| Witness { entry, term })
+        witness_of(&self.status())
     }
 
     /// Compares an entry's content with the leader's, and returns whether they could be compared.
@@ -84,26 +76,13 @@ impl Consensus {
     /// [diverged](Consensus::diverged).
     pub fn check_witness(&self, witness: Witness) -> BoxFuture<'_, Result<bool, String>> {
         Box::pin(async move {
-            let (Some(peers), Some(leader)) = (self.peers(), self.leader()) else {
+            let Some(peers) = self.peers() else {
                 return Ok(false);
             };
-            let (index, term) = (witness.entry.index, witness.term);
-            let ours = entry_at(&peers.stores, index).map_err(|error| error.to_string())?;
-            // After a snapshot, the log may hold another entry than the applied one.
-            let ours = ours.filter(|it| it.term == witness.entry.term && !self.leads());
-            let Some(ours) = ours else { return Ok(true) };
-            let request = timed(HashEntryRequest { index, term });
-            let theirs = match self.replicas(&leader)?.hash_entry(request).await {
-                Ok(reply) => reply.into_inner(),
-                // The leader runs an older release.
-                Err(status) if status.code() == Code::Unimplemented => return Ok(true),
-                // An election or a partition, which other conditions report.
-                Err(_) => return Ok(false),
-            };
-            if !theirs.purged && theirs.hash != hash_of(&ours)[..] {
-                peers.network().rollbacks().set_own(Loss::Diverged);
-            }
-            Ok(true)
+            let read = |index| entry_at(&peers.stores, index);
+            let ask = |leader, request| self.hash_entry(leader, request);
+            let rollbacks = peers.network().rollbacks();
+            rollbacks.check_witness(self, witness, read, ask).await
         })
     }
 
@@ -114,21 +93,12 @@ impl Consensus {
             let Some(network) = self.peers().map(|it| it.network()) else {
                 return;
             };
-            let Some((term, rival)) = *network.rollbacks().rival.borrow() else {
-                return;
+            let probe = |rival: Member| async move {
+                let probed = ask(network.connections(), vec![rival]).await.pop();
+                let reply = probed.and_then(|it| it.reply);
+                reply.is_some_and(|it| it.has_quorum)
             };
-            let is_cut_off = || {
-                let recent = quorum_window(network.timing());
-                self.status().term == term && self.staleness().is_none_or(|age| age >= recent)
-            };
-            let member = self.status().members.remove(&NodeId(rival));
-            if let Some(member) = member.filter(|_| is_cut_off())
-                && let [probed] = &ask(network.connections(), vec![member.member]).await[..]
-                && probed.reply.as_ref().is_some_and(|it| it.has_quorum)
-                && is_cut_off()
-            {
-                network.rollbacks().set_own(Loss::Diverged);
-            }
+            network.rollbacks().check_rival(self, probe).await;
         })
     }
 
@@ -166,6 +136,24 @@ impl Consensus {
     #[must_use]
     pub fn replicas_differ_at(&self) -> Option<u64> {
         Some(self.peers()?.differ_at.load(Ordering::Relaxed)).filter(|index| *index > 0)
+    }
+
+    async fn hash_entry(
+        &self,
+        leader: Member,
+        request: HashEntryRequest,
+    ) -> Result<Option<HashEntryReply>, String> {
+        let reply = self.replicas(&leader)?.hash_entry(timed(request)).await;
+        Ok(match reply {
+            Ok(reply) => Some(reply.into_inner()),
+            // The leader runs an older release, so there is nothing to compare with.
+            Err(status) if status.code() == Code::Unimplemented => Some(HashEntryReply {
+                purged: true,
+                ..HashEntryReply::default()
+            }),
+            // An election or a partition, which other conditions report.
+            Err(_) => None,
+        })
     }
 
     fn replicas(&self, member: &Member) -> Result<ReplicasClient<Channel>, String> {

@@ -47,7 +47,7 @@ impl Loss {
 
 /// The losses that this node has detected.
 #[derive(Debug, Default)]
-pub(crate) struct Rollbacks {
+pub struct Rollbacks {
     own: watch::Sender<Option<Loss>>,
     members: watch::Sender<BTreeMap<u64, Loss>>,
     /// The term and id of the latest [rival](is_rival) that sent an append.
@@ -55,6 +55,41 @@ pub(crate) struct Rollbacks {
 }
 
 impl Rollbacks {
+    /// Checks an append before Raft sees it.
+    ///
+    /// # Errors
+    /// This node must stop, for example because the append contradicts its committed entries.
+    pub fn check_append<R, SM>(
+        &self,
+        raft: &Raft<TypeConfig<R>, SM>,
+        request: &mut AppendEntriesRequest<TypeConfig<R>>,
+    ) -> Result<(), Status>
+    where
+        R: AsyncRuntime,
+        SM: RaftStateMachine<TypeConfig<R>>,
+    {
+        let (sender, from_rival) = (request.vote.leader_id, is_rival(raft, request));
+        if from_rival {
+            self.rival
+                .send_replace(Some((sender.term, sender.voted_for)));
+        } else if contradicts(raft, request) {
+            self.set_own(Loss::Diverged);
+        }
+        // openraft takes the commit position even from an append that it rejects. After a
+        // rollback, that position belongs to another log.
+        let term = raft.server_metrics().borrow_watched().vote.leader_id.term;
+        if from_rival || sender.term < term {
+            request.leader_commit = None;
+        }
+        self.admit()
+    }
+
+    /// Whether this node must stop permanently.
+    #[must_use]
+    pub fn must_stop(&self) -> bool {
+        self.own.borrow().is_some()
+    }
+
     pub(crate) fn set_own(&self, loss: Loss) {
         self.own.send_modify(|own| *own = own.or(Some(loss)));
     }
@@ -85,7 +120,7 @@ impl Rollbacks {
 
 /// Whether the sender is a second leader of this node's term, elected by a voter that forgot its
 /// vote. Raft ignores it. Its append does not show which of the two has the majority now.
-pub(crate) fn is_rival<R, SM>(
+fn is_rival<R, SM>(
     raft: &Raft<TypeConfig<R>, SM>,
     request: &AppendEntriesRequest<TypeConfig<R>>,
 ) -> bool
@@ -103,7 +138,7 @@ where
 }
 
 /// Whether a current leader's append shows that its log lacks this node's committed entry.
-pub(crate) fn contradicts<R, SM>(
+fn contradicts<R, SM>(
     raft: &Raft<TypeConfig<R>, SM>,
     request: &AppendEntriesRequest<TypeConfig<R>>,
 ) -> bool
@@ -127,6 +162,18 @@ where
     named.any(|theirs| !in_one_log(position(&committed), position(theirs)))
         && !is_rival(raft, request)
         && !AddedBug::DivergenceIgnored.planted()
+}
+
+/// Whether this node has heard of a committed entry that its log lacks. Only rolled-back voters
+/// could elect it. It would then announce that commit for its own log, and stop sound followers.
+pub fn lacks_committed_entry<R, SM>(raft: &Raft<TypeConfig<R>, SM>) -> bool
+where
+    R: AsyncRuntime,
+    SM: RaftStateMachine<TypeConfig<R>>,
+{
+    let metrics = raft.data_metrics();
+    let metrics = metrics.borrow_watched();
+    metrics.cluster_committed > metrics.last_log
 }
 
 /// Terms never decrease along a log.

@@ -17,6 +17,7 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use crate::{
     cluster::disk_space::DiskSpace,
     cluster::pings::PingWire,
+    cluster::rollback::lacks_committed_entry,
     cluster::status::Status,
     consensus::WeakConsensus,
     leader::auto_transfer::{AutoTransfer, PROVINCE_TICK},
@@ -77,7 +78,7 @@ pub(crate) async fn run<R, SM>(
     let mut again = R::Instant::now();
     let mut grace = Grace::default();
     // Whether openraft's own election timer is off.
-    let mut held = false;
+    let mut timer_off = false;
     // The last contact with a leader that has failed a ping since.
     let mut lost = None;
     loop {
@@ -91,14 +92,16 @@ pub(crate) async fn run<R, SM>(
             let leader = status.leader.and_then(|id| status.members.remove(&id));
             Some((place, status.term, leader.map(|it| it.member)))
         });
-        let holds = line.as_ref().is_some_and(|(_, term, leader)| {
+        let held = line.as_ref().is_some_and(|(_, term, leader)| {
             let unconfirmed = consensus.barriers().silence();
             grace.applies(*term, unconfirmed, consensus.boot_time())
                 && leader.is_some()
                 && lost.is_none()
         });
-        if std::mem::replace(&mut held, holds) != holds {
-            raft.runtime_config().elect(!holds);
+        let behind = !consensus.is_province() && lacks_committed_entry(raft);
+        if timer_off != (held || behind) {
+            timer_off = !timer_off;
+            raft.runtime_config().elect(!timer_off);
         }
         let pause = if consensus.is_province() {
             PROVINCE_TICK
@@ -107,6 +110,7 @@ pub(crate) async fn run<R, SM>(
         };
         let mut wake = R::Instant::now() + pause;
         if let Some(((before, all), _, leader)) = line
+            && !behind
             && let Ok(Some(heard)) = raft
                 .with_raft_state(|state| state.vote_last_modified())
                 .await

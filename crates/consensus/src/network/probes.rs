@@ -13,7 +13,8 @@ use tonic::{Code, Request, Response, Status};
 
 use super::connections::{Connections, Purpose};
 use super::{Admission, PeerTls, replicas::Replica};
-use crate::{Consensus, Member, Timing, TokioRuntime, types::TypeConfig};
+use crate::cluster::log_check::has_quorum;
+use crate::{Consensus, Member, TokioRuntime, types::TypeConfig};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -49,11 +50,6 @@ impl Consensus {
     }
 }
 
-/// A node has a quorum if a leader confirmed its state within this time, which spans an election.
-pub(crate) fn quorum_window(timing: Timing) -> Duration {
-    timing.election_max * 4
-}
-
 pub(crate) async fn ask(connections: &Connections, nodes: Vec<Member>) -> Vec<Probed> {
     let one = |node: Member| async move {
         let channel = connections.channel(node.node.get(), &node.peer_endpoint, Purpose::Forward);
@@ -86,13 +82,12 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> probes_server::Probes
 {
     async fn probe(&self, _: Request<ProbeRequest>) -> Result<Response<ProbeReply>, Status> {
         let peers = self.peers()?;
-        let recent = quorum_window(peers.network().timing());
         let fence = peers.admission().fence.as_ref();
         let seen = peers.stores.repository_seen();
         let seen = R::spawn_blocking(move || seen.read()).await;
         Ok(Response::new(ProbeReply {
             timeline: fence.map_or(0, |fence| fence.timeline()),
-            has_quorum: self.0.staleness().is_some_and(|age| age < recent),
+            has_quorum: has_quorum(&self.0),
             repository: seen.and_then(|url| url)?,
         }))
     }

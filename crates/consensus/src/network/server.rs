@@ -32,7 +32,7 @@ use tower::util::MapResponseLayer;
 use crate::{
     clock::Clock,
     cluster::disk_space::DiskSpace,
-    cluster::rollback::{Loss, contradicts, is_rival},
+    cluster::rollback::Loss,
     network::{
         CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, HTTP2_FRAME_BYTES, PENDING_RESETS_MAX,
         Reloadable, STREAM_WINDOW_BYTES, STREAMS_MAX,
@@ -247,18 +247,11 @@ where
         Ok(request)
     }
 
-    /// Refuses an append, and all later requests, if it contradicts what this node has committed.
-    fn check_history(&self, request: &AppendEntriesRequest<TypeConfig<R>>) -> Result<(), Status> {
-        if contradicts(&self.raft, request) {
-            self.network.rollbacks().set_own(Loss::Diverged);
-        } else if is_rival(&self.raft, request) {
-            let leader = request.vote.leader_id;
-            self.network
-                .rollbacks()
-                .rival
-                .send_replace(Some((leader.term, leader.voted_for)));
-        }
-        self.network.rollbacks().admit()
+    fn check_history(
+        &self,
+        request: &mut AppendEntriesRequest<TypeConfig<R>>,
+    ) -> Result<(), Status> {
+        self.network.rollbacks().check_append(&self.raft, request)
     }
 
     fn admitted_vote(
@@ -313,9 +306,9 @@ where
         };
         let admitted = received
             .and_then(|message| messages::append_from_wire::<R>(message).map_err(malformed))
-            .and_then(|request| {
+            .and_then(|mut request| {
                 this.inner.admission.admit(this.peer, &request.vote)?;
-                this.inner.check_history(&request)?;
+                this.inner.check_history(&mut request)?;
                 if !request.entries.is_empty() {
                     this.inner.network.disks().admit_data()?;
                 }
@@ -400,8 +393,8 @@ where
         call: Request<wire::AppendRequest>,
     ) -> Result<Response<wire::AppendReply>, Status> {
         let inner = &self.inner;
-        let request = inner.admitted(call, messages::append_from_wire::<R>, |it| &it.vote)?;
-        inner.check_history(&request)?;
+        let mut request = inner.admitted(call, messages::append_from_wire::<R>, |it| &it.vote)?;
+        inner.check_history(&mut request)?;
         // Only heartbeats arrive here without entries; probes use the stream.
         let heartbeat = request.entries.is_empty();
         let result = inner.raft.append_entries(request).await.map_err(stopped)?;

@@ -25,6 +25,7 @@ mod raw_values;
 mod readings;
 mod recovery;
 mod replication;
+mod rollbacks;
 mod script;
 mod skewed_clocks;
 mod snapshot_ordering;

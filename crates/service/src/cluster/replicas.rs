@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_consensus::{Comparison, DiskSpace, ReplicaDigest, Witness};
+use banyan_consensus::{Comparison, DiskSpace, ReplicaDigest, Witness, internal::Witnesses};
 use banyan_storage::{Pace, ScrubError};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
@@ -27,22 +27,18 @@ pub(crate) fn log_check(service: &Service) -> Job {
         "log-check",
         Placement::EveryNode,
         LOG_CHECK_PERIOD,
-        move || first,
-        |witness, run| Box::pin(check_log(run.service, witness)),
+        move || Witnesses::new(first),
+        |witnesses, run| Box::pin(check_log(run.service, witnesses)),
     )
     .first_after(Duration::from_secs(1))
 }
 
-async fn check_log(service: &Service, witness: &mut Option<Witness>) -> Result<Outcome, String> {
-    service.consensus.check_rival().await;
-    let next = service.consensus.witness();
-    if let Some(witness) = *witness
-        && !service.consensus.check_witness(witness).await?
-    {
-        return Ok(Outcome::Idle);
-    }
-    *witness = next;
-    Ok(Outcome::Done)
+async fn check_log(service: &Service, witnesses: &mut Witnesses) -> Result<Outcome, String> {
+    let consensus = &service.consensus;
+    consensus.check_rival().await;
+    let compare = |witness: Witness| consensus.check_witness(witness);
+    let done = witnesses.check(consensus.witness(), compare).await?;
+    Ok(if done { Outcome::Done } else { Outcome::Idle })
 }
 
 /// Has every member hash its state at one position, and acts on the result.
