@@ -15,6 +15,7 @@ pub mod faults;
 mod feed;
 pub mod invariants;
 pub mod loaded;
+mod log_check;
 pub mod lost_majority;
 pub mod nation;
 pub mod network;

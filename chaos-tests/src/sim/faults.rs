@@ -22,7 +22,7 @@ use super::{
     nation::{Nation, SITES},
     network::Link,
     node::{Node, Settings},
-    runtime::{Simulated, now, outside},
+    runtime::{Host, Simulated, now},
 };
 
 const TRANSFER_WITHIN: Duration = Duration::from_secs(2);
@@ -43,6 +43,8 @@ pub struct Faults {
     suspects: BTreeSet<u64>,
     /// No fault is made after this moment.
     until: Duration,
+    /// Runs the delayed steps of faults, so that healing can cancel them.
+    pending: Host,
 }
 
 impl Faults {
@@ -59,6 +61,7 @@ impl Faults {
             removing: Vec::new(),
             suspects: BTreeSet::new(),
             until: Duration::ZERO,
+            pending: Host::new("faults"),
         }
     }
 
@@ -178,7 +181,7 @@ impl Faults {
                     _ => {
                         node.pause();
                         let time = Duration::from_millis(self.rng.random_range(20..4_000));
-                        drop(outside(async move {
+                        drop(self.pending.spawn(async move {
                             Simulated::sleep(time).await;
                             node.resume();
                         }));
@@ -287,7 +290,7 @@ impl Faults {
                     if self.rng.random_bool(0.5) {
                         let wait = Duration::from_millis(self.rng.random_range(50..800));
                         let away = Duration::from_millis(self.rng.random_range(1..400));
-                        drop(outside(async move {
+                        drop(self.pending.spawn(async move {
                             Simulated::sleep(wait).await;
                             leader.kill();
                             Simulated::sleep(away).await;
@@ -412,7 +415,7 @@ impl Faults {
         node.power_off();
         let away = Duration::from_millis(self.rng.random_range(500..3_000));
         let until = self.until;
-        drop(outside(async move {
+        drop(self.pending.spawn(async move {
             Simulated::sleep(away).await;
             node.start();
             Simulated::sleep(delay).await;
@@ -449,6 +452,7 @@ impl Faults {
 
     /// Ends all faults: whoever is left runs, on a good network with true clocks. False if a lost node could not be replaced.
     pub async fn heal(&mut self, within: Duration) -> bool {
+        std::mem::replace(&mut self.pending, Host::new("faults")).kill();
         let until = now() + within;
         loop {
             self.forget_the_gone();

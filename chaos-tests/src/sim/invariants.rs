@@ -146,8 +146,7 @@ pub enum Invariant {
         props(source = "Raft, liveness under a fair network")
     )]
     Convergence,
-    /// After rolled-back voters have formed a majority, it goes on, and every node that applied
-    /// what it lost stops.
+    /// After a rollback, a node stops exactly when its applied entries differ from the leader's.
     #[strum(serialize = "diverged nodes stop", props(source = "ADR 0071"))]
     DivergedNodesStop,
     /// No task panics.

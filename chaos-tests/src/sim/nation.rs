@@ -311,7 +311,8 @@ impl Nation {
             (super::node::ballot(log.vote()), held)
         });
         // One that has gone over to a later leader may have been told to drop what this one counts.
-        if held || vote.0 > term || follower.machine.is_lost() {
+        let forked = self.0.observer.fork_separates(leader.id(), follower.id());
+        if held || vote.0 > term || follower.machine.is_lost() || forked {
             return;
         }
         let what = format!(

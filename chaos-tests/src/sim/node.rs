@@ -10,6 +10,7 @@ use std::{
 use banyan_consensus::{
     Admission, ClockVerdict, Consensus, LogAdapter, LogPolicy, Member, OFFSET_MAX, Parts,
     Preference, ProposeError, ReadLevel, Role, Snapshots, StateMachine, Status, Timing,
+    internal::Rollbacks,
 };
 use banyan_domain::{Envelope, NodeId, Outcome, PersonId, Pin, Position, VersionNumber, ViewFault};
 use banyan_storage::GroupBounds;
@@ -83,6 +84,7 @@ struct Running {
     host: Host,
     /// None until its consensus has started.
     registry: Option<Registry>,
+    rollbacks: Arc<Rollbacks>,
 }
 
 struct Life {
@@ -190,6 +192,11 @@ impl Node {
         self.life().running.as_ref()?.registry.clone()
     }
 
+    /// What its process has detected about its history.
+    pub(super) fn rollbacks(&self) -> Option<Arc<Rollbacks>> {
+        Some(Arc::clone(&self.life().running.as_ref()?.rollbacks))
+    }
+
     /// What it knows of itself and the cluster.
     pub fn status(&self) -> Option<Status> {
         self.registry().map(|registry| registry.status())
@@ -228,6 +235,7 @@ impl Node {
             life.running = Some(Running {
                 host: host.clone(),
                 registry: None,
+                rollbacks: Arc::default(),
             });
             host
         };
@@ -311,8 +319,15 @@ impl Node {
         }
     }
 
+    /// Stops as diverged. After a fork, the rollback scenario judges whether that was right.
+    pub(super) fn stop_diverged(self: &Arc<Self>, evidence: &'static str) {
+        self.excuse(self.observer.has_forked());
+        self.observer.sometimes(evidence);
+        self.fail(evidence);
+    }
+
     /// The process ends on a fault, as `banyand` does.
-    pub(super) fn fail(self: &Arc<Self>, reason: &str) {
+    fn fail(self: &Arc<Self>, reason: &str) {
         self.observer.sometimes("a node stopped on a fault");
         self.observer.event("fault", &[self.id()]);
         self.observer
@@ -367,6 +382,7 @@ impl Node {
         let Some(Running {
             host,
             registry: Some(registry),
+            ..
         }) = running
         else {
             self.kill();

@@ -2,6 +2,7 @@
 
 mod entries;
 mod hashes;
+mod history;
 mod seen;
 
 use std::{
@@ -12,11 +13,11 @@ use std::{
     time::Duration,
 };
 
-use banyan_domain::{IdempotencyKey, Outcome, PersonId, Pin, Position, Timestamp, VersionNumber};
+use banyan_domain::{IdempotencyKey, Outcome, PersonId, Position, VersionNumber};
 use banyan_storage::{EntryResult, LogRecord, StateEntry};
 
-use self::hashes::hash_of;
 pub use self::seen::{Seen, Violation};
+use self::{hashes::hash_of, history::History};
 use super::{disk::Image, invariants::Invariant, runtime::now};
 
 /// Voters that a membership has at least: one may be lost, and the rest decides.
@@ -25,17 +26,19 @@ pub const VOTERS_MIN: usize = 3;
 const VIOLATIONS_KEPT: usize = 8;
 
 /// What an entry did, as the first node that applied it said.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 struct Entry {
     term: u64,
     /// Hash of its results.
     results: u64,
 }
 
+/// Index and term, and the hash that tells the two sides of a fork apart.
+type EntryId = ((u64, u64), u64);
+
 /// An entry as its leader appended it.
 #[derive(Clone, Copy, Debug)]
 struct Payload {
-    hash: u64,
     at: Duration,
     /// Whether time could be true then. The next look at the voters has a say in it: they may have changed since the last one.
     clocks_settled: bool,
@@ -50,25 +53,19 @@ struct Inner {
     faults: BTreeMap<&'static str, u64>,
     violations: Vec<Violation>,
     violations_seen: u64,
-    /// By index and term.
-    payloads: BTreeMap<(u64, u64), Payload>,
-    applied: BTreeMap<u64, Entry>,
+    payloads: BTreeMap<EntryId, Payload>,
+    history: History,
+    /// The second history after a rollback, and the nodes that follow it.
+    branch: History,
+    branched: Vec<u64>,
     /// Where each node's process stands.
     stands: BTreeMap<u64, u64>,
-    states: BTreeMap<u64, u128>,
-    numbers: BTreeMap<Pin, PersonId>,
-    versions: BTreeMap<PersonId, Vec<(u64, VersionNumber)>>,
-    effects: BTreeMap<IdempotencyKey, (Position, PersonId, VersionNumber)>,
-    last_time: Timestamp,
     /// Since when most voters' clocks are true; none while they are not.
     clocks_true_since: Option<Duration>,
-    /// What was appended since the voters were looked at last, by index and term.
-    fresh: Vec<(u64, u64)>,
-    /// Wrong stamps since then, with the index and term of each.
-    wrong_stamps: Vec<((u64, u64), String)>,
-    leaders: BTreeMap<u64, u64>,
-    promised: BTreeMap<u64, (u64, u64)>,
-    followed: BTreeMap<u64, u64>,
+    /// What was appended since the voters were looked at last.
+    fresh: Vec<EntryId>,
+    /// Wrong stamps since then.
+    wrong_stamps: Vec<(EntryId, String)>,
     /// Who is a member by the last membership that was applied anywhere, and who was one before.
     members: BTreeSet<u64>,
     taken_out: BTreeSet<u64>,
@@ -141,7 +138,7 @@ impl Observer {
         inner.recoveries += 1;
     }
 
-    /// A majority forgets committed entries. The invariants that assume one history end here.
+    /// A majority forgets committed entries. Reads are no longer linearizable after this.
     pub fn forks(&self) {
         self.inner().forked = true;
     }
@@ -158,14 +155,14 @@ impl Observer {
             let hash = hash_of(&record.bytes);
             let key = (record.index, record.term);
             let first = Payload {
-                hash,
                 at: now(),
                 clocks_settled: inner.clocks_settled(),
             };
-            let known = inner.payloads.get(&key).map(|payload| payload.hash);
+            let known = inner.history_of(node).appended.get(&key).copied();
             if known.is_none() {
-                inner.payloads.insert(key, first);
-                inner.fresh.push(key);
+                inner.history_of(node).appended.insert(key, hash);
+                inner.payloads.entry((key, hash)).or_insert(first);
+                inner.fresh.push((key, hash));
             } else if known != Some(hash) {
                 let what = format!(
                     "node {node} appends other bytes at index {}, term {}",
@@ -257,7 +254,7 @@ impl Observer {
     /// A node says that it leads a term.
     pub fn leads(&self, node: u64, term: u64) {
         let mut inner = self.inner();
-        let leader = *inner.leaders.entry(term).or_insert(node);
+        let leader = *inner.history_of(node).leaders.entry(term).or_insert(node);
         if leader != node {
             let what = format!("nodes {leader} and {node} lead in term {term}");
             inner.violated(Invariant::OneLeaderPerTerm, what);
@@ -266,13 +263,13 @@ impl Observer {
 
     /// Terms that were led.
     pub fn terms(&self) -> usize {
-        self.inner().leaders.len()
+        self.inner().history.leaders.len()
     }
 
     /// A node has given its vote.
     pub fn promised(&self, node: u64, vote: (u64, u64)) {
         let mut inner = self.inner();
-        let promised = inner.promised.entry(node).or_default();
+        let promised = inner.history_of(node).promised.entry(node).or_default();
         let before = *promised;
         *promised = before.max(vote);
         if vote.0 == before.0 && vote.1 != before.1 {
@@ -285,17 +282,27 @@ impl Observer {
     /// A node follows the leader of a term: for whom it had voted is another matter.
     pub fn follows(&self, node: u64, term: u64) {
         let mut inner = self.inner();
-        let followed = inner.followed.entry(node).or_default();
+        let followed = inner.history_of(node).followed.entry(node).or_default();
         *followed = (*followed).max(term);
     }
 
     /// A node starts with this vote on its disk.
     pub fn remembers(&self, node: u64, vote: (u64, u64, bool)) {
         let mut inner = self.inner();
-        let promised = inner.promised.get(&node).copied().unwrap_or_default();
+        let promised = inner
+            .history_of(node)
+            .promised
+            .get(&node)
+            .copied()
+            .unwrap_or_default();
         // Whoever was elected in that term has taken the place of whom this node had voted for.
         let other = vote.0 == promised.0 && vote.1 != promised.1 && !vote.2;
-        let followed = inner.followed.get(&node).copied().unwrap_or_default();
+        let followed = inner
+            .history_of(node)
+            .followed
+            .get(&node)
+            .copied()
+            .unwrap_or_default();
         if vote.0 < promised.0.max(followed) || other {
             let what = format!(
                 "node {node} gave vote {promised:?}, followed in term {followed}, and starts with {vote:?}"
@@ -356,7 +363,7 @@ impl Observer {
     /// The version of a person that stood at an index: none if the person was not there.
     pub fn version_at(&self, person: PersonId, index: u64) -> Option<VersionNumber> {
         let inner = self.inner();
-        let versions = inner.versions.get(&person)?;
+        let versions = inner.history.versions.get(&person)?;
         let until = versions.partition_point(|(at, _)| *at <= index);
         versions
             .get(until.checked_sub(1)?)
@@ -374,7 +381,8 @@ impl Observer {
             (made.person, made.version)
         });
         let told = (outcome.position, person, version);
-        match inner.effects.get(&key).copied() {
+        let effect = inner.history.effects.get(&key);
+        match effect.or(inner.branch.effects.get(&key)).copied() {
             Some(effect) if effect == told => {}
             effect => {
                 let what = format!(
@@ -389,12 +397,16 @@ impl Observer {
 
     /// Where the request with this key took effect.
     pub fn effect(&self, key: IdempotencyKey) -> Option<Position> {
-        self.inner().effects.get(&key).map(|effect| effect.0)
+        self.inner()
+            .history
+            .effects
+            .get(&key)
+            .map(|effect| effect.0)
     }
 
     /// The effects of all requests so far.
     pub fn effects(&self) -> usize {
-        self.inner().effects.len()
+        self.inner().history.effects.len()
     }
 
     /// What was seen.
@@ -408,9 +420,9 @@ impl Observer {
             faults: inner.faults.clone(),
             violations: inner.violations.clone(),
             violations_seen: inner.violations_seen,
-            entries: inner.applied.len() as u64,
-            effects: inner.effects.len() as u64,
-            terms: inner.leaders.len() as u64,
+            entries: inner.history.applied.len() as u64,
+            effects: inner.history.effects.len() as u64,
+            terms: inner.history.leaders.len() as u64,
         }
     }
 
@@ -445,12 +457,7 @@ impl Inner {
     }
 
     fn violated(&mut self, invariant: Invariant, what: String) {
-        if self.forked
-            && !matches!(
-                invariant,
-                Invariant::DivergedNodesStop | Invariant::NodesOutliveFaults
-            )
-        {
+        if self.forked && invariant == Invariant::LinearizableReads {
             return;
         }
         self.violations_seen += 1;

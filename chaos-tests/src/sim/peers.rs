@@ -153,20 +153,22 @@ fn admits(admission: &Admission, registry: &Registry, from: u64, request: &Reque
 
 /// Serves a node's peers and clients until its process ends.
 pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admission, pacer: Pacer) {
-    let Some(host) = super::runtime::Host::current() else {
+    let (Some(host), Some(rollbacks)) = (super::runtime::Host::current(), node.rollbacks()) else {
         return;
     };
     let (net, observer) = node.wiring();
     let (id, clock) = (node.id(), node.clock.clone());
     let (peers, own) = (net.clone(), Arc::downgrade(node));
-    net.serve(id, &host, move |from, request| {
+    net.serve(id, &host, move |from, mut request| {
         if !admits(&admission, &registry, from, &request) {
             observer.sometimes("a voter that was taken out was not heard");
             return std::future::ready(Answer::NotAdmitted).boxed();
         }
-        if matches!(&request, Request::Append(append) if registry.is_contradicted_by(append)) {
+        if let Request::Append(append) = &mut request
+            && rollbacks.check_append(registry.raft(), append).is_err()
+        {
             own.upgrade()
-                .inspect(|node| node.fail("the leader's log contradicts its own"));
+                .inspect(|node| node.stop_diverged("an append revealed a fork"));
             return std::future::ready(Answer::Stopped).boxed();
         }
         let (registry, disk) = (registry.clone(), disk.clone());
@@ -199,7 +201,10 @@ pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admiss
                 Request::Vote(request) => {
                     let asked = of(&request.vote);
                     // Whoever stands has given its own vote, and stored it before it asked.
-                    observer.promised(asked.1, asked);
+                    // After a rollback, the request may be one that the candidate has forgotten.
+                    if !observer.has_forked() {
+                        observer.promised(asked.1, asked);
+                    }
                     match raft.vote(request).await {
                         Ok(response) => {
                             // A refusal promises nothing.

@@ -22,10 +22,12 @@ impl Inner {
             self.violated(Invariant::AppliedPrefixEqual, what);
         }
         let results = hash_of_results(result);
-        match self.applied.get(&index) {
+        match self.history_of(node).applied.get(&index) {
             None => {
-                self.applied.insert(index, Entry { term, results });
-                self.first_time(entry, result);
+                self.history_of(node)
+                    .applied
+                    .insert(index, Entry { term, results });
+                self.first_time(node, entry, result);
             }
             Some(first) if first.term == term && first.results == results => {}
             Some(first) => {
@@ -43,7 +45,7 @@ impl Inner {
         }
     }
 
-    fn first_time(&mut self, entry: &StateEntry, result: &EntryResult) {
+    fn first_time(&mut self, node: u64, entry: &StateEntry, result: &EntryResult) {
         if let EntryKind::Membership(stored) = &entry.kind {
             self.check_members(entry.position.index, stored);
         }
@@ -53,7 +55,7 @@ impl Inner {
         else {
             return;
         };
-        self.check_time(entry.position, *time, result);
+        self.check_time(node, entry.position, *time, result);
         if envelopes.len() > 1 {
             *self
                 .sometimes
@@ -87,10 +89,10 @@ impl Inner {
                 Some(queued) => (queued.key, Invariant::QueuedHasOneOutcome),
                 None => (envelope.key, Invariant::EveryEffectOnce),
             };
-            match self.effects.get(&key) {
+            match self.history_of(node).effects.get(&key) {
                 Some(first) if *first == effect => {}
                 None if !outcome.replayed => {
-                    self.effects.insert(key, effect);
+                    self.history_of(node).effects.insert(key, effect);
                     let expected = match &envelope.command {
                         Command::CorrectPerson(correction) => Some(correction.expected_version),
                         Command::AnnulDeath(annul) => Some(annul.expected_version),
@@ -104,7 +106,7 @@ impl Inner {
                         self.violated(Invariant::CorrectionsCompare, what);
                     }
                     if made.is_some() {
-                        self.check_version(entry.position.index, person, version);
+                        self.check_version(node, entry.position.index, person, version);
                     }
                 }
                 first => {
@@ -119,7 +121,7 @@ impl Inner {
             let Some(pin) = made.and_then(|made| made.pin) else {
                 continue;
             };
-            let holder = *self.numbers.entry(pin).or_insert(person);
+            let holder = *self.history_of(node).numbers.entry(pin).or_insert(person);
             if holder != person {
                 let what = format!(
                     "a number of person {holder} was given to person {person} at index {}",
@@ -157,8 +159,8 @@ impl Inner {
         }
     }
 
-    fn check_version(&mut self, index: u64, person: PersonId, version: VersionNumber) {
-        let versions = self.versions.entry(person).or_default();
+    fn check_version(&mut self, node: u64, index: u64, person: PersonId, version: VersionNumber) {
+        let versions = self.history_of(node).versions.entry(person).or_default();
         let expected = versions.last().map_or(1, |(_, last)| last.get() + 1);
         versions.push((index, version));
         // Versions that follow those of kin are told to nobody; that none is missing is looked at in the end.
@@ -175,16 +177,25 @@ impl Inner {
         })
     }
 
-    fn check_time(&mut self, position: Position, stamp: Timestamp, result: &EntryResult) {
+    fn check_time(
+        &mut self,
+        node: u64,
+        position: Position,
+        stamp: Timestamp,
+        result: &EntryResult,
+    ) {
         let newest = result.outcomes.iter().filter(|outcome| !outcome.replayed);
         for time in newest.map(|outcome| outcome.time) {
-            if time < self.last_time {
-                let what = format!("time goes back by {} ms", self.last_time.get() - time.get());
+            let last = self.history_of(node).last_time;
+            if time < last {
+                let what = format!("time goes back by {} ms", last.get() - time.get());
                 self.violated(Invariant::TimeNeverGoesBack, what);
             }
-            self.last_time = self.last_time.max(time);
+            self.history_of(node).last_time = last.max(time);
         }
-        let key = (position.index, position.term);
+        let place = (position.index, position.term);
+        let hash = self.history_of(node).appended.get(&place).copied();
+        let key = (place, hash.unwrap_or_default());
         let Some(payload) = self.payloads.get(&key).copied() else {
             return;
         };
@@ -201,7 +212,7 @@ impl Inner {
         if image.is_damaged() {
             return;
         }
-        let first = *self.states.entry(index).or_insert(hash);
+        let first = *self.history_of(node).states.entry(index).or_insert(hash);
         if first != hash {
             let what = format!("node {node} holds another state at index {index}");
             self.violated(Invariant::EqualPositionEqualDigest, what);

@@ -1,0 +1,65 @@
+//! The `log-check` job of a simulated node. It makes the production decisions, but its calls to
+//! peers take no time.
+
+use std::{future::ready, sync::Arc, time::Duration};
+
+use banyan_consensus::{
+    Member,
+    internal::{Witnesses, has_quorum, witness_of},
+    restore::hash_of,
+};
+use banyan_wire::internal_v1::{HashEntryReply, HashEntryRequest};
+use openraft_rt::AsyncRuntime as _;
+
+use super::{nation::Nation, node::Node, runtime::Simulated};
+
+pub(super) const PERIOD: Duration = Duration::from_secs(5);
+
+/// Runs the job until the node's current process ends.
+pub(super) fn start(nation: &Nation, node: &Arc<Node>) {
+    node.spawn(run(nation.clone(), Arc::clone(node)));
+}
+
+async fn run(nation: Nation, node: Arc<Node>) {
+    let (registry, rollbacks) = loop {
+        match node.registry().zip(node.rollbacks()) {
+            Some(started) => break started,
+            None => Simulated::sleep(Duration::from_millis(1)).await,
+        }
+    };
+    let reach = |peer: Member| {
+        let peer = nation.node(peer.node.get());
+        peer.filter(|peer| !nation.net().is_cut(node.id(), peer.id()))
+    };
+    let probe = |rival: Member| {
+        let rival = reach(rival).and_then(|it| it.registry());
+        ready(rival.is_some_and(|it| has_quorum(&it)))
+    };
+    let read = |index| Ok(node.machine.log(|log| log.entry(index).cloned()));
+    let ask = |leader, request| ready(Ok(reach(leader).and_then(|it| hash_entry(&it, request))));
+    let mut witnesses = Witnesses::new(witness_of(&registry.status()));
+    loop {
+        Simulated::sleep(PERIOD).await;
+        rollbacks.check_rival(&registry, probe).await;
+        if rollbacks.must_stop() {
+            return node.stop_diverged("a rival leader revealed a fork");
+        }
+        let compare = |witness| rollbacks.check_witness(&registry, witness, read, ask);
+        let next = witness_of(&registry.status());
+        let _infallible = witnesses.check(next, compare).await;
+        if rollbacks.must_stop() {
+            return node.stop_diverged("an entry's content revealed a fork");
+        }
+    }
+}
+
+fn hash_entry(leader: &Node, request: HashEntryRequest) -> Option<HashEntryReply> {
+    let is_current = leader.leads() && leader.status()?.term >= request.term;
+    leader.machine.log(|log| {
+        let hash = log.entry(request.index).map(|it| hash_of(it).to_vec());
+        is_current.then(|| HashEntryReply {
+            purged: log.purged() >= Some(request.index),
+            hash: hash.unwrap_or_default().into(),
+        })
+    })
+}
