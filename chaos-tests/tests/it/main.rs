@@ -3,6 +3,7 @@
 
 mod bulk;
 mod chaos;
+mod deadlines;
 mod durability;
 mod history;
 mod lossy_fs;

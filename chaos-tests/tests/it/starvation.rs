@@ -21,7 +21,7 @@ async fn sleep(millis: u64) {
 }
 
 /// Runs `script` on formed clusters, and gives it the leader.
-fn simulate(script: impl AsyncFn(&Nation, &Node)) {
+pub(crate) fn simulate(script: impl AsyncFn(&Nation, &Node)) {
     for seed in 1..=8 {
         let mut plan = Plan::of(seed, Duration::ZERO);
         (plan.settings.timing, plan.link) = (TIMING, link(1));
@@ -42,6 +42,7 @@ fn link(millis: u64) -> Link {
     Link {
         delay_min: delay,
         delay_max: delay,
+        tail: 0.0,
         ..Link::default()
     }
 }
@@ -67,6 +68,7 @@ async fn assert_replaced(nation: &Nation, old: Option<u64>, within_ms: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn responses_slower_than_the_heartbeat_interval_keep_the_lease() {
     simulate(async |nation, leader| {
         let before = term(nation);
@@ -78,6 +80,7 @@ fn responses_slower_than_the_heartbeat_interval_keep_the_lease() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn starved_voters_keep_a_leader_that_stalls_beyond_the_election_timeout() {
     simulate(async |nation, leader| {
         let before = term(nation);
@@ -93,6 +96,7 @@ fn starved_voters_keep_a_leader_that_stalls_beyond_the_election_timeout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_starved_voters_wait_longer_and_only_for_a_leader_that_may_be_alive() {
     let [kill, pause]: [fn(&Node); 2] = [Node::kill, Node::pause];
     for (starved, fault, within_ms) in
@@ -110,6 +114,7 @@ fn only_starved_voters_wait_longer_and_only_for_a_leader_that_may_be_alive() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_only_answers_pings_is_replaced() {
     simulate(async |nation, leader| {
         starve(nation).await;

@@ -15,6 +15,8 @@ use crate::desk::{self, Desk};
 const WITHIN: Duration = Duration::from_secs(60);
 /// The node that every drill here takes away, and where no command goes first.
 const LOST: &str = "da-nang-1";
+/// Seconds without it. The drill makes it the leader first, so an election must fit into them.
+const DOWN: u32 = 12;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
@@ -97,7 +99,8 @@ fn a_drill_that_would_stop_writes_is_refused(desk: &Desk) {
 }
 
 fn a_drill_is_measured_and_filed(desk: &Desk) {
-    let drill = format!("banyan drill run node-down {LOST} --down 2 --clients 4 --dir cluster");
+    let drill =
+        format!("banyan drill run node-down {LOST} --down {DOWN} --clients 4 --dir cluster");
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
     let ran = ran.answer("drill run …");
     assert_eq!(
@@ -202,7 +205,7 @@ fn nodes_on_other_machines_are_reached_by_commands(desk: &Desk) {
     let topology = format!("{}\n[[nodes]]{nodes}", sites.replace("COMMANDS", &inline));
     std::fs::write(there.join("topology.toml"), topology).unwrap();
 
-    let drill = format!("banyan drill run node-down {LOST} --down 2 --clients 4 --dir sites");
+    let drill = format!("banyan drill run node-down {LOST} --down {DOWN} --clients 4 --dir sites");
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
     let ran = ran.answer("drill run …");
     assert_eq!(ran["passed"], true, "{ran}");

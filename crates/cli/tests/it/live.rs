@@ -445,7 +445,8 @@ impl Forms {
             .map(|row| row.unwrap().iter().map(str::to_owned).collect())
             .collect();
         rows[3][place("birth_date")] = "2025-02-30".to_owned();
-        rows.push(rows[5].clone());
+        // Concurrent batches may overtake each other, but the first row is settled before them.
+        rows.push(rows[0].clone());
         let good = |row: &&Vec<String>| {
             !row[place("pin")].is_empty() && row[place("death_kind")].is_empty()
         };

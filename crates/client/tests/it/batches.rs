@@ -81,14 +81,9 @@ async fn each_command_ends_as_unknown_only_if_it_may_have_been_proposed() {
     .await;
     let sent = submissions(2);
     let second = sent[1].key;
-    let options = SubmitOptions {
-        deadline: Some(Duration::from_millis(200)),
-        ..Default::default()
-    };
-    let done = client(&authority, &[&node])
-        .submit_batch_with(sent, &options)
-        .await
-        .unwrap();
+    let context = crate::context(&authority, &[&node], None);
+    let client = Client::with_options(context, crate::with_tries(3)).unwrap();
+    let done = client.submit_batch(sent).await.unwrap();
     assert!(
         matches!(done.answers[0], Err(CallError::Unavailable { .. })),
         "{done:?}"

@@ -23,13 +23,22 @@ use node::Node;
 /// Bounds short enough for tests, long enough for a busy machine.
 pub(crate) fn options() -> Options {
     Options {
-        deadline: Duration::from_secs(10),
+        deadline: Duration::from_secs(60),
         try_timeout: Duration::from_secs(5),
-        connect_timeout: Duration::from_secs(2),
+        connect_timeout: Duration::from_secs(5),
         backoff_first: Duration::from_millis(1),
         backoff_max: Duration::from_millis(20),
         transport: Transport::Streams,
         ..Options::default()
+    }
+}
+
+/// Ends a call by its number of tries. A short deadline could interrupt the last try instead, which
+/// makes its outcome unknown.
+pub(crate) fn with_tries(count: u32) -> Options {
+    Options {
+        tries_max: std::num::NonZeroU32::new(count),
+        ..options()
     }
 }
 

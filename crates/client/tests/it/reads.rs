@@ -1,7 +1,5 @@
 //! Reads go home first and elsewhere if home is away; questions about one node go to that node only.
 
-use std::time::{Duration, Instant};
-
 use banyan_client::{CallError, Client, Options};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{
@@ -225,14 +223,14 @@ async fn a_question_about_a_node_is_never_sent_to_another() {
 async fn a_question_to_a_node_that_is_down_ends_at_once() {
     let authority = Authority::new();
     let down = vec![(String::from("central-1"), nowhere())];
-    let client =
-        Client::with_options(context_of(&authority, down, None), Options::default()).unwrap();
-    let begun = Instant::now();
-    let error = client.status("central-1").await.unwrap_err();
+    // A call that waited for its deadline would never end.
+    let options = Options {
+        deadline: std::time::Duration::from_secs(86_400),
+        ..Options::default()
+    };
+    let client = Client::with_options(context_of(&authority, down, None), options).unwrap();
+    let call = tokio::time::timeout(crate::options().deadline, client.status("central-1"));
+    let error = call.await.unwrap().unwrap_err();
     assert!(matches!(error, CallError::Unavailable { .. }), "{error}");
-    assert!(
-        begun.elapsed() < Duration::from_secs(2),
-        "{:?}",
-        begun.elapsed()
-    );
+    assert_eq!(error.stats().unwrap().tries, 1);
 }

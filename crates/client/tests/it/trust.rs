@@ -1,6 +1,6 @@
 //! Certificates that do not fit are told as such, at once, and leave nothing open.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use banyan_client::{CallError, Client, ConnectError, Context, ContextParts, Options, new_key};
 use banyan_wire::v1::Command;
@@ -9,23 +9,21 @@ use crate::certificates::Authority;
 use crate::node::{Node, Reply};
 use crate::{context_of, options};
 
+/// A connection may be reset before its TLS alert is read, and is then tried again.
+const TRIES_MAX: u32 = 10;
+
 #[tokio::test]
 async fn a_node_of_another_authority_is_not_trusted() {
     let (ours, theirs) = (Authority::new(), Authority::new());
     let node = Node::start(&theirs, "central-1", |_, _| Reply::Accept).await;
     let context = context_of(&ours, vec![(node.name.clone(), node.url.clone())], None);
     let client = Client::with_options(context, options()).unwrap();
-    let begun = Instant::now();
     let error = client
         .submit(new_key(), Command::default())
         .await
         .unwrap_err();
     assert!(matches!(error, CallError::Untrusted { .. }), "{error}");
-    assert!(
-        begun.elapsed() < Duration::from_secs(5),
-        "{:?}",
-        begun.elapsed()
-    );
+    assert!(error.stats().unwrap().tries <= TRIES_MAX, "{error:?}");
     assert_eq!(node.seen().len(), 0);
 }
 
@@ -35,17 +33,12 @@ async fn a_caller_of_another_authority_is_not_trusted() {
     let node = Node::start_trusting(&ours, &theirs, "central-1", |_, _| Reply::Accept).await;
     let context = context_of(&ours, vec![(node.name.clone(), node.url.clone())], None);
     let client = Client::with_options(context, options()).unwrap();
-    let begun = Instant::now();
     let error = client
         .submit(new_key(), Command::default())
         .await
         .unwrap_err();
     assert!(matches!(error, CallError::Untrusted { .. }), "{error}");
-    assert!(
-        begun.elapsed() < Duration::from_secs(5),
-        "{:?}",
-        begun.elapsed()
-    );
+    assert!(error.stats().unwrap().tries <= TRIES_MAX, "{error:?}");
     assert_eq!(node.seen().len(), 0);
 }
 

@@ -8,7 +8,7 @@ use banyan_wire::v1::{Command, ErrorDetail};
 
 use crate::certificates::Authority;
 use crate::node::{Node, Reply, nowhere};
-use crate::{client, context_of, options};
+use crate::{client, context_of, options, with_tries};
 
 fn within(deadline: Duration) -> SubmitOptions {
     SubmitOptions {
@@ -154,7 +154,7 @@ async fn silence_ends_as_unknown_and_not_before_the_deadline() {
     };
     let context = crate::context(&authority, &[&node], None);
     let client = Client::with_options(context, options).unwrap();
-    let (key, deadline, begun) = (new_key(), Duration::from_millis(600), Instant::now());
+    let (key, deadline, begun) = (new_key(), Duration::from_secs(3), Instant::now());
     let error = client
         .submit_with(key, Command::default(), &within(deadline))
         .await
@@ -191,12 +191,12 @@ async fn without_a_leader_the_call_ends_as_unavailable_at_its_deadline() {
     let authority = Authority::new();
     let no_leader = |_, _| {
         let detail = ErrorDetail::new(Code::NoLeader, "an election is under way");
-        Reply::fail(detail.with_retry_after(Duration::from_millis(30)))
+        Reply::fail(detail.with_retry_after(Duration::from_secs(5)))
     };
     let one = Node::start(&authority, "central-1", no_leader).await;
     let two = Node::start(&authority, "central-2", no_leader).await;
     let client = client(&authority, &[&one, &two]);
-    let (deadline, begun) = (Duration::from_millis(400), Instant::now());
+    let (deadline, begun) = (Duration::from_secs(3), Instant::now());
     let error = client
         .submit_with(new_key(), Command::default(), &within(deadline))
         .await
@@ -205,10 +205,7 @@ async fn without_a_leader_the_call_ends_as_unavailable_at_its_deadline() {
     assert!(matches!(error, CallError::Unavailable { .. }), "{error}");
     assert_eq!(error.code(), Some(Code::NoLeader));
     let asked = one.seen().len() + two.seen().len();
-    assert!(
-        (2..=16).contains(&asked),
-        "the hint to wait 30 ms was not kept: {asked} tries"
-    );
+    assert_eq!(asked, 2, "the hint to wait was not kept");
 }
 
 #[tokio::test]
@@ -221,17 +218,18 @@ async fn nodes_that_point_at_each_other_are_not_asked_in_a_storm() {
     .await;
     let options = Options {
         backoff_first: Duration::from_millis(20),
-        ..options()
+        ..with_tries(21)
     };
     let context = crate::context(&authority, &[&node], None);
     let client = Client::with_options(context, options).unwrap();
-    let limit = within(Duration::from_millis(500));
+    let begun = Instant::now();
     let error = client
-        .submit_with(new_key(), Command::default(), &limit)
+        .submit(new_key(), Command::default())
         .await
         .unwrap_err();
     assert!(matches!(error, CallError::Unavailable { .. }), "{error}");
-    assert!(node.seen().len() <= 60, "{} tries", node.seen().len());
+    // Each of the ten rounds ends with a pause of at least half the backoff.
+    assert!(begun.elapsed() >= Duration::from_millis(100));
 }
 
 #[tokio::test]
@@ -278,10 +276,10 @@ async fn a_node_that_is_down_costs_one_try_and_leaves_nothing_open() {
     let submitted = client.submit(new_key(), Command::default()).await.unwrap();
     assert_eq!((submitted.stats.tries, submitted.stats.redirects), (2, 0));
 
-    let client = Client::with_options(context_of(&authority, vec![down], None), options()).unwrap();
-    let limit = within(Duration::from_millis(200));
+    let client =
+        Client::with_options(context_of(&authority, vec![down], None), with_tries(3)).unwrap();
     let error = client
-        .submit_with(new_key(), Command::default(), &limit)
+        .submit(new_key(), Command::default())
         .await
         .unwrap_err();
     assert!(matches!(error, CallError::Unavailable { .. }), "{error}");

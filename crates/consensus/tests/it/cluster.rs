@@ -104,7 +104,8 @@ impl Cluster {
             nodes: nodes.collect(),
             authority: Authority::new(),
             log_policy,
-            timing: Timing::millis(100, 400, 800),
+            // Long enough that a busy machine does not change the leader.
+            timing: Timing::millis(100, 1_500, 3_000),
             preference: Preference::default(),
             clock_offset_max: OFFSET_MAX,
             raw_values: RawValues::default(),
@@ -416,7 +417,7 @@ impl Cluster {
         let leader = self.leader().await;
         let mark = self
             .consensus(leader)
-            .start_digest(Duration::from_secs(10))
+            .start_digest(PATIENCE)
             .await
             .expect("a mark");
         let mut digests = BTreeMap::new();

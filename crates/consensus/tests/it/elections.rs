@@ -21,7 +21,7 @@ const ENTRIES: u64 = 200;
 async fn a_new_leader_needs_one_round_trip_to_find_where_followers_are() {
     let directory = tempfile::tempdir().expect("a directory");
     let folder = directory.path().join("data");
-    let timing = Timing::millis(50, 150, 300);
+    let timing = Timing::millis(100, 1_500, 3_000);
     let (leader, stores) = script::start(&folder, &script::peers(), timing).await;
     leader
         .bootstrap(&script::members(), PATIENCE)

@@ -68,7 +68,7 @@ async fn what_was_never_committed_gives_way_to_a_snapshot_although_its_node_dies
         });
         let appended =
             |status: &banyan_consensus::Status| status.last_log_index >= Some(before + number);
-        let waiting = left.wait_for(Duration::from_millis(300), appended).await;
+        let waiting = left.wait_for(Duration::from_secs(1), appended).await;
         if waiting.is_err() {
             break;
         }

@@ -128,7 +128,10 @@ async fn a_transfer_whose_caller_goes_away_is_undone_all_the_same() {
 }
 
 async fn transfer_to_nobody(the_caller_waits: bool) {
-    let cluster = Cluster::started(3, 0, LogPolicy::default()).await;
+    let mut cluster = Cluster::new(3, 0, LogPolicy::default());
+    // The transfer must start within two heartbeats of the target's last response.
+    cluster.timing.heartbeat = Duration::from_millis(500);
+    cluster.start_all().await;
     cluster.propose(0..10).await;
     let leader = cluster.leader().await;
     for id in 1..=3 {
@@ -151,7 +154,7 @@ async fn transfer_to_nobody(the_caller_waits: bool) {
                 let target = &status.members[&NodeId(target)];
                 target
                     .acked
-                    .is_some_and(|acked| acked < Duration::from_millis(90))
+                    .is_some_and(|acked| acked < Duration::from_millis(300))
             };
             consensus.wait_for(PATIENCE, fit).await.expect("it answers");
             cut.cut(everybody(), everybody());
@@ -169,7 +172,7 @@ async fn transfer_to_nobody(the_caller_waits: bool) {
             let target = &status.members[&NodeId(target)];
             target
                 .acked
-                .is_none_or(|acked| acked > Duration::from_millis(300))
+                .is_none_or(|acked| acked > Duration::from_millis(1_500))
         };
         let told = consensus.wait_for(PATIENCE, silent).await;
         told.expect("the target has fallen silent");

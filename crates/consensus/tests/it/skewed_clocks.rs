@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use banyan_consensus::{Clock, ClockVerdict, LogPolicy, ProposeError, SystemClock, Timing};
+use banyan_consensus::{Clock, ClockVerdict, LogPolicy, ProposeError, SystemClock};
 use banyan_domain::{NodeId, Timestamp};
 use futures::FutureExt as _;
 use tokio::task;
@@ -70,8 +70,6 @@ type Clocks = BTreeMap<u64, Arc<SetClock>>;
 /// So many voters, whose clocks are heard by each other, and so many learners.
 async fn started(voters: u64, learners: u64) -> (Cluster, Clocks) {
     let mut cluster = Cluster::new(voters, learners, LogPolicy::default());
-    // On a busy machine shorter times bring elections of their own.
-    cluster.timing = Timing::millis(100, 1_500, 3_000);
     let mut clocks = Clocks::new();
     for (id, node) in &mut cluster.nodes {
         let clock = Arc::new(SetClock::default());

@@ -21,7 +21,7 @@ pub(crate) async fn call(channel: Channel, path: &'static str) -> Result<(), Sta
     let codec = ProstCodec::<(), ()>::default();
     let path = PathAndQuery::from_static(path);
     let mut request = Request::new(tokio_stream::empty::<()>());
-    request.set_timeout(std::time::Duration::from_secs(2));
+    request.set_timeout(super::cluster::PATIENCE);
     if path.as_str().ends_with("ServerReflectionInfo") {
         return client.streaming(request, path, codec).await.map(|_| ());
     }

@@ -206,7 +206,9 @@ fn one_principal_leaves_streams_to_others() {
 
 #[test]
 fn a_node_that_stops_answers_what_it_took_and_ends_the_stream() {
-    let mut cluster = TestCluster::start(1);
+    // A stream that held the stop would outlast the test's patience.
+    let config = "[limits]\ndrain_deadline = \"120s\"";
+    let mut cluster = TestCluster::start_unformed(1, config).formed();
     let (calls, mut answers) = cluster.run(async { open(cluster.centre(0).await).await });
     cluster.run(async {
         let submit = Method::Submit(people::submission(1, people::register(1, HA_NOI)));

@@ -10,16 +10,35 @@ use banyan_node::certificates::Certificates;
 use banyan_node::config::NodeConfig;
 use banyan_node::node::{Listeners, Node, RawValues};
 use banyan_storage::FirstStart;
+use banyan_wire::errors;
 use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
 use banyan_wire::v1::registry_client::RegistryClient;
-use banyan_wire::v1::{BootstrapRequest, StatusRequest, StatusResponse};
+use banyan_wire::v1::{BootstrapRequest, ErrorDetail, StatusRequest, StatusResponse};
 use tempfile::TempDir;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
 use super::certificates::{CLUSTER, Pki};
 
 /// How long a test waits for a condition.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Growing deadlines for a call that the node refuses only when its time is up. On a busy machine,
+/// the caller's own timer may fire before the refusal arrives.
+pub(crate) fn deadlines() -> impl Iterator<Item = Duration> {
+    (0..8).map(|doublings| Duration::from_millis(300 << doublings))
+}
+
+/// Repeats such a call until the node's refusal arrives. No try may succeed.
+pub(crate) async fn refusal_at_deadline<T: std::fmt::Debug>(
+    mut call: impl AsyncFnMut(Duration) -> Result<T, tonic::Status>,
+) -> ErrorDetail {
+    for deadline in deadlines() {
+        if let Some(detail) = errors::from_status(&call(deadline).await.unwrap_err()) {
+            return detail;
+        }
+    }
+    panic!("the node never responded within the deadline");
+}
 
 /// Sites by the places of their nodes. The node of a province learns, the others vote.
 const SITES: [(&str, &str); 4] = [
@@ -59,11 +78,12 @@ fn port(listener: &TcpListener) -> u16 {
     listener.local_addr().unwrap().port()
 }
 
+/// Election timeouts are long, so that a busy machine does not change the leader.
 fn topology(ports: &[Ports]) -> String {
     let goal = if ports.len() == 1 { "none" } else { "site" };
     let mut text = format!(
         "[cluster]\nname = \"{CLUSTER}\"\nsurvival_goal = \"{goal}\"\n\
-         [timing]\nheartbeat_ms = 50\nelection_min_ms = 200\nelection_max_ms = 400\n"
+         [timing]\nheartbeat_ms = 100\nelection_min_ms = 2000\nelection_max_ms = 4000\n"
     );
     for (site, role) in SITES.iter().take(ports.len()) {
         let province = if *role == "province" {
@@ -116,8 +136,12 @@ impl TestCluster {
             let mut admin = cluster.admin(0).await;
             admin.bootstrap(BootstrapRequest {}).await.unwrap();
         });
+        // A node hears of the leader before it has the membership and the feature level.
+        let formed = cluster.status(0).applied_index;
         for index in 0..cluster.nodes.len() {
-            cluster.wait_until(index, "a leader is known", |status| status.leader_id != 0);
+            cluster.wait_until(index, "it has joined", |status| {
+                status.leader_id != 0 && status.applied_index >= formed
+            });
         }
         cluster
     }
@@ -321,6 +345,10 @@ impl TestCluster {
 
 impl Drop for TestCluster {
     fn drop(&mut self) {
+        // Otherwise the last leaders would wait to hand over to nodes that have stopped.
+        for service in self.nodes.iter().flatten().filter_map(Node::service) {
+            self.run(service.consensus.shutdown(None));
+        }
         for node in &mut self.nodes {
             if let Some(node) = node.take() {
                 node.stop();

@@ -126,7 +126,7 @@ fn a_province_that_is_cut_off_comes_back_although_nobody_heals_it() {
             answer.map(|answer| answer.into_inner().person.is_some())
         })
     };
-    read(PATIENCE / 10).unwrap_err();
+    read(Duration::from_secs(1)).unwrap_err();
 
     // A later word counts, and nobody takes it back.
     cut_learner_off(&cluster, 50);

@@ -1,7 +1,5 @@
 //! Calls that a node cannot serve itself: forwarded to the leader, held while there is none, and believed by the leader as little as can be.
 
-use std::time::Duration;
-
 use banyan_wire::errors::{self, Code};
 use banyan_wire::internal_v1::forwarding_client::ForwardingClient;
 use banyan_wire::internal_v1::{ForwardedAnswer, ForwardedCall};
@@ -21,7 +19,7 @@ use tonic::{Request, Status};
 use tonic_prost::ProstCodec;
 
 use super::certificates::{CLUSTER, Leaf, Signer};
-use super::cluster::{PATIENCE, TestCluster};
+use super::cluster::{PATIENCE, TestCluster, deadlines, refusal_at_deadline};
 use super::many::{accepted_pins, asking};
 use super::people::{self, HA_NOI, NGHE_AN};
 
@@ -294,13 +292,12 @@ fn without_any_leader_the_answer_comes_in_time_and_says_so() {
     cluster.run(async {
         let identity = cluster.pki.registrar("registrar@nghe-an", NGHE_AN);
         let mut registry = cluster.registry(LEARNER, identity).await;
-        let deadline = Duration::from_millis(1_500);
-        let mut request = Request::new(people::submission(1, people::birth(1, NGHE_AN)));
-        request.set_timeout(deadline);
-        let begun = tokio::time::Instant::now();
-        let refused = registry.submit(request).await.unwrap_err();
-        assert!(begun.elapsed() < deadline + Duration::from_millis(500));
-        let detail = detail(&refused);
+        let detail = refusal_at_deadline(async |deadline| {
+            let mut request = Request::new(people::submission(1, people::birth(1, NGHE_AN)));
+            request.set_timeout(deadline);
+            registry.submit(request).await
+        })
+        .await;
         assert_eq!(detail.known_code(), Some(Code::NoLeader));
         assert!(!detail.outcome_unknown, "it was never sent");
     });
@@ -311,23 +308,32 @@ fn a_read_that_is_not_fresh_enough_here_is_forwarded_where_the_caller_asked_for_
     let cluster = TestCluster::start(4);
     let leader = cluster.leader();
     let registrar = || cluster.pki.registrar("registrar@nghe-an", NGHE_AN);
-    let read = async |pin: &str, level: Level, forward: bool| {
+    let read = async |pin: &str,
+                      level: Level,
+                      forward: bool|
+           -> Result<GetPersonResponse, Status> {
         let mut registry = cluster.registry(LEARNER, registrar()).await;
-        let mut request = Request::new(GetPersonRequest {
-            number: Some(Number::Pin(pin.to_owned())),
-            consistency: Some(Consistency {
-                level: Some(level),
-                forward,
-            }),
-            purpose: "test".to_owned(),
-            ..GetPersonRequest::default()
-        });
-        request.set_timeout(Duration::from_secs(2));
-        let answer: Result<GetPersonResponse, Status> = registry
-            .get_person(request)
-            .await
-            .map(tonic::Response::into_inner);
-        answer
+        for deadline in deadlines() {
+            let mut request = Request::new(GetPersonRequest {
+                number: Some(Number::Pin(pin.to_owned())),
+                consistency: Some(Consistency {
+                    level: Some(level.clone()),
+                    forward,
+                }),
+                purpose: "test".to_owned(),
+                ..GetPersonRequest::default()
+            });
+            request.set_timeout(deadline);
+            match registry.get_person(request).await {
+                Ok(response) => return Ok(response.into_inner()),
+                Err(status) => match errors::from_status(&status).and_then(|it| it.known_code()) {
+                    None | Some(Code::DeadlineExceeded | Code::NoLeader) => {}
+                    Some(Code::TooStale) if forward => {}
+                    Some(_) => return Err(status),
+                },
+            }
+        }
+        panic!("no deadline was long enough");
     };
     cluster.run(async {
         // The learner hears no appends, and can still ask.
@@ -345,7 +351,7 @@ fn a_read_that_is_not_fresh_enough_here_is_forwarded_where_the_caller_asked_for_
         let bound = Level::Local(Local {
             max_staleness_ms: 2_000,
         });
-        tokio::time::sleep(Duration::from_millis(2_200)).await;
+        tokio::time::sleep(std::time::Duration::from_millis(2_200)).await;
         let answer = read(&person.pin, bound, true).await.unwrap();
         assert_eq!(answer.as_of.unwrap().node_id, leader as u64 + 1);
         links.cut([], []);

@@ -24,37 +24,32 @@ fn has(status: &StatusResponse, name: &str) -> bool {
     status.conditions.iter().any(|it| it.name == name)
 }
 
-/// Checks that the first node reports a condition, and the code of a probe. Returns the metrics.
+/// Waits until the first node reports a condition, and a probe this code. Returns the metrics.
 pub(crate) async fn assert_reported(
     cluster: &TestCluster,
     name: &str,
     probe: &str,
     code: u16,
 ) -> String {
-    let status = cluster
-        .admin(0)
-        .await
-        .status(StatusRequest {})
-        .await
-        .unwrap();
-    assert!(has(status.get_ref(), name), "{status:?}");
-    let page = get_tls(cluster, None, probe).await;
-    assert!(page.starts_with(&format!("HTTP/1.1 {code}")), "{page}");
     let operator = format!("banyan://{CLUSTER}/operator/operator@central");
-    let scrape = get_tls(
-        cluster,
-        Some(Leaf::new(&[&operator], Signer::Operator)),
-        "/metrics",
-    )
-    .await;
     let series = format!("banyan_health_condition{{condition=\"{name}\"");
-    assert!(
-        scrape
-            .lines()
-            .any(|line| line.starts_with(&series) && line.ends_with(" 1")),
-        "{scrape}"
-    );
-    scrape
+    let is_set = |line: &str| line.starts_with(&series) && line.ends_with(" 1");
+    let reported = async || {
+        let status = cluster.admin(0).await.status(StatusRequest {}).await;
+        let status = status.unwrap().into_inner();
+        let page = get_tls(cluster, None, probe).await;
+        let leaf = Leaf::new(&[&operator], Signer::Operator);
+        let scrape = get_tls(cluster, Some(leaf), "/metrics").await;
+        if !has(&status, name) || !page.starts_with(&format!("HTTP/1.1 {code}")) {
+            Err(format!("{status:?}\n{page}"))
+        } else if scrape.lines().any(is_set) {
+            Ok(scrape)
+        } else {
+            Err(scrape)
+        }
+    };
+    let waiting = banyan_drill::cluster::wait_for::condition(name, PATIENCE, reported);
+    Box::pin(waiting).await.unwrap()
 }
 
 #[test]
@@ -66,8 +61,19 @@ fn a_node_with_an_expired_certificate_is_not_ready_until_it_is_renewed() {
         (now - 1, "certificate_expired", 503),
         (now + 3_600, "certificate_expiring", 200),
     ] {
-        service.set_certificate_expiry("peer", expiry);
-        let scrape = cluster.run(assert_reported(&cluster, name, "/readyz", code));
+        // The job that reloads certificates keeps restoring the real expiry.
+        let pretend = async {
+            loop {
+                service.set_certificate_expiry("peer", expiry);
+                tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+            }
+        };
+        let scrape = cluster.run(async {
+            tokio::select! {
+                scrape = assert_reported(&cluster, name, "/readyz", code) => scrape,
+                never = pretend => never,
+            }
+        });
         let sample =
             format!("banyan_certificate_expiry_timestamp_seconds{{certificate=\"peer\"}} {expiry}");
         assert!(scrape.contains(&sample), "{scrape}");

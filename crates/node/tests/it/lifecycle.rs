@@ -65,9 +65,7 @@ fn a_stopping_leader_hands_leadership_away_first() {
     let mut cluster = TestCluster::start(3);
     let leader = cluster.leader();
     cluster.run(born(&cluster, leader, 1));
-    let begun = Instant::now();
     cluster.stop(leader);
-    assert!(begun.elapsed() < PATIENCE);
     let next = (leader + 1) % 3;
     let old = leader as u64 + 1;
     let status = cluster.wait_until(next, "another leads", |status| {

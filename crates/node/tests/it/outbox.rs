@@ -106,7 +106,8 @@ fn a_cut_off_node_queues_only_valid_commands_of_its_registrars_even_after_a_rest
     let request = child(&api, "Bình");
     let first = submit(WARD, &request);
     assert_eq!(first["item"]["state"], "waiting", "{first}");
-    assert!(is_cut_off(&api, LEARNER) && !is_cut_off(&api, 0));
+    eventually("it notices", || is_cut_off(&api, LEARNER).then_some(()));
+    assert!(!is_cut_off(&api, 0));
     assert_eq!(submit(WARD, &request), first);
     assert_eq!(submit(WARD, &direct)["pin"], pin);
 

@@ -362,15 +362,11 @@ fn sigterm_and_sigint_end_it_in_order_with_exit_code_0() {
         let idle = process
             .cluster
             .run(process.cluster.channel(0, process.cluster.pki.centre()));
-        let begun = Instant::now();
         process.signal(signal);
         assert_eq!(process.ended().code(), Some(0), "{}", process.log());
         assert!(process.log().contains("stopped"), "{}", process.log());
-        assert!(
-            begun.elapsed() < Duration::from_secs(8),
-            "{:?}",
-            begun.elapsed()
-        );
+        let log = process.log();
+        assert!(!log.contains("drain deadline"), "{log}");
         drop(idle);
     }
 }

@@ -64,7 +64,7 @@ fn a_revoked_peer_is_cut_off_in_both_directions_until_it_is_renewed() {
         cluster.install(voter, "crl.pem", &list).unwrap();
     }
     cluster.run(born(&cluster, 0, 2));
-    forward(3, PATIENCE / 20).unwrap_err();
+    forward(3, std::time::Duration::from_secs(1)).unwrap_err();
     assert_eq!(cluster.status(LEARNER).persons, 1);
 
     cluster.renew(LEARNER);

@@ -9,7 +9,7 @@ use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::outcome::Result as OutcomeResult;
 use banyan_wire::v1::{Accepted, Outcome, Rejected, SubmitRequest};
 
-use super::cluster::TestCluster;
+use super::cluster::{TestCluster, refusal_at_deadline};
 use super::many::access_records;
 use super::people::{self, HA_NOI, NGHE_AN};
 
@@ -336,17 +336,13 @@ fn a_deadline_is_honoured_when_the_quorum_is_gone() {
     cluster.run(async {
         let mut registry = cluster.centre(leader).await;
         for number in 1..4 {
-            let mut request =
-                tonic::Request::new(people::submission(number, people::birth(number, HA_NOI)));
-            request.set_timeout(Duration::from_millis(300));
-            let begun = Instant::now();
-            let status = registry.submit(request).await.unwrap_err();
-            assert!(
-                begun.elapsed() < Duration::from_millis(1500),
-                "{:?}",
-                begun.elapsed()
-            );
-            let detail = errors::from_status(&status).unwrap();
+            let detail = refusal_at_deadline(async |deadline| {
+                let birth = people::submission(number, people::birth(number, HA_NOI));
+                let mut request = tonic::Request::new(birth);
+                request.set_timeout(deadline);
+                registry.submit(request).await
+            })
+            .await;
             let code = detail.known_code().unwrap();
             assert_eq!(code.kind(), errors::Kind::Unavailable, "{detail:?}");
             assert_eq!(

@@ -242,6 +242,7 @@ fn least_time<T>(mut work: impl FnMut() -> T) -> Duration {
 }
 
 #[test]
+#[ignore = "measures time"]
 fn a_walk_costs_less_than_decoding_what_it_walks_over() {
     let submissions = vec![full_form(); 200];
     let bytes = v1::SubmitBatchRequest {

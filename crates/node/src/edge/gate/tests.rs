@@ -122,7 +122,15 @@ async fn a_handler_that_is_late_is_cut_off() {
         (READ, None, Code::DeadlineExceeded),
         (READ, Some("99H"), Code::DeadlineExceeded),
     ] {
-        let answer = call(&gate, never, request(path, centre(i64::MAX), timeout)).await;
+        let request = request(path, centre(i64::MAX), timeout);
+        let mut answer = Box::pin(call(&gate, never, request));
+        // Timers of one runtime fire in order, however late. This one starts after the gate's.
+        let allowed = Duration::from_millis(if timeout == Some("100m") { 100 } else { 200 });
+        let answer = tokio::select! {
+            biased;
+            answer = &mut answer => answer,
+            () = async { tokio::time::sleep(allowed).await } => panic!("late: {path} {timeout:?}"),
+        };
         assert_eq!(code(&answer), Some(expected), "{path} {timeout:?}");
     }
 }

@@ -96,15 +96,8 @@ impl Bureau {
         let file = self.cluster.folder.path().join("central-1.toml");
         let config = fs::read_to_string(&file).unwrap();
         fs::write(file, format!("{config}[abis]\nurl = '{url}'\n")).unwrap();
-        // Matching loads the machine, and a spurious election would choose a node without a matcher.
-        let file = self.cluster.folder.path().join("topology.toml");
-        let topology = fs::read_to_string(&file).unwrap();
-        let topology = topology.replace("min_ms = 200", "min_ms = 2000");
-        fs::write(file, topology.replace("max_ms = 400", "max_ms = 4000")).unwrap();
-        for node in 0..3 {
-            self.cluster.stop(node);
-            self.cluster.restart(node);
-        }
+        self.cluster.stop(0);
+        self.cluster.restart(0);
         self.lead(1);
         self.wait(|it| it.ready);
     }
