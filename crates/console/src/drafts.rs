@@ -66,6 +66,9 @@ async fn subject(page: &Page, draft: &View) -> Option<String> {
         return Some(input.get("name").to_owned());
     }
     let found = match Vec::from_iter(path.split('/').skip(2))[..] {
+        ["counter", "divorce"] if input.checked("pin") => {
+            page.relative(&input.digits("pin")).await.ok()?
+        }
         _ if input.checked("pin") => page.holder(&input.digits("pin")).await,
         _ if outdated::predates_restore(page, &input) => None,
         ["counter", "moves", _] => {

@@ -14,7 +14,7 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
 };
-use banyan_service::internal::AsRelatives;
+use banyan_service::internal::{AsRelatives, CONSOLE_PURPOSE};
 use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::{Authenticated, Service};
@@ -152,7 +152,7 @@ impl Page {
 
     /// The purpose in the access records of console reads.
     pub(crate) fn purpose(&self) -> String {
-        "console".to_owned()
+        CONSOLE_PURPOSE.to_owned()
     }
 
     /// The caller's office code: the directory's, or else their area or role.

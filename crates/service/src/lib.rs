@@ -55,4 +55,5 @@ pub mod internal {
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
     pub use crate::cards::images::decoder_error;
+    pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
 }

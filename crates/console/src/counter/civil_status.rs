@@ -59,7 +59,7 @@ pub(super) fn marriage(page: &Page, input: &mut Input) -> Draft {
 pub(super) fn divorce(page: &Page, input: &mut Input) -> Draft {
     let endings = [v1::LinkEnding::Divorce, v1::LinkEnding::Annulment].map(i32::from);
     let fields = vec![
-        Field::person("pin", "field.pin"),
+        Field::person("pin", "field.pin").possibly_absent(),
         Field::person("other_pin", "field.spouse.pin"),
         Field::radios(
             "how",

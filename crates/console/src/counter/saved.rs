@@ -29,7 +29,8 @@ pub(crate) async fn saved(
     };
     // The command has taken effect, so a failed read only leaves out the name.
     let subject = match Box::pin(page.person(accepted.person_id)).await.ok() {
-        None if !pin.is_empty() => Box::pin(page.look_up(pin)).await.ok().flatten(),
+        // The person lives elsewhere, and may have taken no part, as in a divorce.
+        None if !pin.is_empty() => Box::pin(page.relative(pin)).await.ok().flatten(),
         found => found,
     };
     let readable = subject.as_ref().filter(|it| it.withheld.is_empty());

@@ -29,6 +29,8 @@ pub(crate) struct Field {
     refusal: Option<String>,
     /// The path in the command, if it is not the name.
     sent_as: Option<String>,
+    /// The number in it is that of the form's subject. Anybody else is read as a relative.
+    names_subject: bool,
     /// For the heading of a section that can be folded: whether it starts open.
     pub(super) unfolded: Option<bool>,
     control: Control,
@@ -79,6 +81,7 @@ impl Field {
             },
             refusal: None,
             sent_as: None,
+            names_subject: name == "pin",
             unfolded: None,
             optional: matches!(
                 control,
@@ -154,6 +157,14 @@ impl Field {
     pub(crate) fn optional(self) -> Self {
         Self {
             optional: true,
+            ..self
+        }
+    }
+
+    /// For a party who may take no part in the matter, and must not learn which office has it.
+    pub(crate) fn possibly_absent(self) -> Self {
+        Self {
+            names_subject: false,
             ..self
         }
     }
@@ -290,10 +301,10 @@ impl Field {
         }
     }
 
-    /// The holder of the number in this field. Only `pin` names the subject of a form.
+    /// The holder of the number in this field.
     async fn read_holder(&self, page: &Page, input: &Input) -> Option<v1::PersonVersion> {
         let number = input.digits(&self.name);
-        if self.name == "pin" {
+        if self.names_subject {
             return page.holder(&number).await;
         }
         PersonRef::parse(&number).ok()?;

@@ -2,6 +2,7 @@
 
 use axum::response::Html;
 use banyan_import::values;
+use banyan_service::internal::AsRelatives;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
@@ -19,11 +20,13 @@ pub(crate) async fn find_person(page: Page, input: Input) -> Html<String> {
     )
 }
 
+/// The field may be a parent or spouse on another person's form, so the choices are read as
+/// relatives. The form reads its own subject separately.
 async fn choices(page: &Page, input: &Input) -> Result<Markup, String> {
     let (text, number) = (input.get("query"), input.digits("query").to_uppercase());
     let (persons, more) = if is_number(&number) {
         let found = page
-            .look_up(&number)
+            .relative(&number)
             .await
             .map_err(|it| page.error_text(&it))?;
         (Vec::from_iter(found), false)
@@ -44,7 +47,7 @@ async fn choices(page: &Page, input: &Input) -> Result<Markup, String> {
             ..Default::default()
         };
         let found = page
-            .call(request)
+            .call(AsRelatives(request))
             .await
             .map_err(|it| page.error_text(&it))?;
         (found.persons, found.more)

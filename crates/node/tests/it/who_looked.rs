@@ -28,7 +28,7 @@ fn couple(delay_days: u32, terms: Value) -> (Api, [String; 2]) {
     let api = Api::start(1, "");
     let [him, her] = [("Ba", "male"), ("An", "female")]
         .map(|(given, sex)| api.person(data(given, "1990-02-03", sex, &vinh())));
-    let marriage = json!({"pin": him, "other_pin": her, "date": "2015-06-15"});
+    let marriage = json!({"pin": him, "other_pin": her, "date": "2015-06-15", "place": vinh()});
     api.accepts(CENTRE, "register_marriage", marriage);
     let household = json!({"pin": him, "place": home(vinh()), "date": "2021-01-01",
         "consented": true, "members": [{"pin": her, "relation": "spouse"}]});
@@ -113,6 +113,21 @@ fn a_relative_learns_only_the_day() {
     for path in ["persons/2", "persons/2/history", "counter/divorce?person=2"] {
         page(&api, NEW_WARD, path);
     }
+    let full_name = ["family", "middle", "given"]
+        .map(|it| name("Ba")[it].as_str().unwrap_or_default().to_owned());
+    let headers = "Origin: https://node\r\nSec-Fetch-Site: same-origin\r\n";
+    for query in [him.clone(), full_name.join("+") + "+03/02/1990"] {
+        let found = api.raw(
+            0,
+            NEW_WARD,
+            "POST /console/find-person",
+            headers,
+            &format!("query={query}"),
+        );
+        assert!(found.contains(&him), "{found}");
+    }
+    let form = page(&api, NEW_WARD, &format!("counter/divorce?pin={him}"));
+    assert!(form.contains("03/02/1990"), "{form}");
     let birth = json!({"name": name("Bé"), "birth_date": day(-1), "sex": "male",
         "birth_registration_place": ha_noi(), "mother": {"name": name("An"), "pin": her},
         "father": {"name": name("Ba"), "pin": him}});
@@ -122,6 +137,8 @@ fn a_relative_learns_only_the_day() {
         api.ok(NEW_WARD, "/commands", &dry(submission.clone()));
         api.ok(NEW_WARD, "/commands", &submission);
     }
+    let audit = json!({"principal": "refuge", "purpose": "her complaint"});
+    assert!(!api.pages(AUDITOR, "/audit/list", audit).is_empty());
 
     let seen = api.accesses(HUSBAND, json!({}));
     seen.iter().for_each(assert_anonymous);
@@ -157,6 +174,11 @@ fn a_relative_learns_only_the_day() {
         };
         assert!(has_office(CENTRE) && !has_office(HUSBAND), "{path}");
     }
+    let has_place = |who| {
+        let answer = api.ok(who, "/persons/get", &json!({"pin": him}));
+        answer["person"]["links"].to_string().contains("\"ward\"")
+    };
+    assert!(has_place(CENTRE) && !has_place(HUSBAND));
 }
 
 #[test]
@@ -185,6 +207,9 @@ fn relatives_in_records_of_earlier_releases_and_of_merged_persons_learn_no_more(
         ),
         ("GetAttachment", vec![1, 2], vec![], Some("scan"), false),
         ("GetPersons", vec![1], vec![], Some("record"), false),
+        ("GetPerson", vec![1], vec![], Some("record"), true),
+        ("GetPerson", vec![3], vec![], Some("record"), false),
+        ("FindPersons", vec![1], vec![], None, false),
         ("CheckRules", vec![1], vec![], None, false),
         ("DryRun", vec![1, 2], vec![], None, false),
         ("DryRun", vec![1, 2], vec![], Some("record"), true),
@@ -198,6 +223,7 @@ fn relatives_in_records_of_earlier_releases_and_of_merged_persons_learn_no_more(
             area: "00004".into(),
             purpose: "console".into(),
             method: method.into(),
+            identity_ids: Vec::from_iter((persons == [3]).then_some(3)),
             person_ids: persons,
             relative_ids: relatives,
             released: Vec::from_iter(released.map(String::from)),
@@ -296,6 +322,10 @@ fn every_call_of_an_agency_is_delayed_and_none_can_borrow_a_purpose() {
             assert!(matches!(status, 403 | 404), "{path}: {status}");
         }
     }
+    // The console's fixed purpose stays usable when another agency's has that id.
+    let namesake = json!({"id": "console", "purpose": {"title": "Other", "legal_basis": "Law",
+        "daily_limit": 9, "miss_limit": 9, "released": ["name"]}});
+    assert_eq!(api.entry(CENTRE, 0, namesake).0, 200);
     for purpose in ["", "console"] {
         api.ok(BANK, "/documents/verify", &under(&check, purpose));
     }
@@ -322,5 +352,10 @@ fn every_call_of_an_agency_is_delayed_and_none_can_borrow_a_purpose() {
         json!({"id": "bank", "organisation": {"title": "Bank", "purposes": ["bank", "open"]}});
     assert_eq!(api.entry(CENTRE, 1, both).0, 200);
     api.ok(BANK, "/documents/verify", &under(&check, "open"));
+    assert_eq!(seen(), 1);
+
+    // Withdrawing the purpose does not lift the delay of earlier checks.
+    let open = json!({"id": "bank", "organisation": {"title": "Bank", "purposes": ["open"]}});
+    assert_eq!(api.entry(CENTRE, 2, open).0, 200);
     assert_eq!(seen(), 1);
 }

@@ -73,6 +73,7 @@ pub(crate) async fn list_audit(
         limit,
         deadline: query::page_deadline(context),
     };
+    let subjects = scan.persons.clone();
     let read = move || Ok((reading.read(|view| scan.page(view))?, reading));
     let ((response, mut shown), reading) = service.read_apart(context, read).await?;
     shown.sort_unstable();
@@ -81,7 +82,7 @@ pub(crate) async fn list_audit(
         .disclose(
             context,
             reading,
-            Access::new(METHOD, purpose, shown),
+            Access::new(METHOD, purpose, shown).only_about(subjects),
             |_| response,
         )
         .await

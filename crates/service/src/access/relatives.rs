@@ -7,6 +7,7 @@ use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::ErrorDetail;
 
 use crate::operation::{Operation, Row};
+use crate::pipeline::purposes::CONSOLE_PURPOSE;
 use crate::{CallContext, Service};
 
 /// A local read that an adapter makes to name the relatives on another person's page or form. No
@@ -42,18 +43,19 @@ fn was_subject(record: &StoredAccess, person: u64) -> bool {
     let is_first = record.person_ids.first() == Some(&person);
     let is_alone = record.person_ids.len() == 1;
     let is_from_0_3 = !record.released.is_empty();
+    let is_centre_or_own_office =
+        record.area.is_empty() || is_from_0_3 && !record.identity_ids.contains(&person);
     match record.method.as_str() {
         "IssueConfirmation" | "VerifyConfirmation" => is_first,
         "GetResidence" => is_from_0_3 || is_alone,
         "GetAttachment" => is_alone,
         // The console read several persons only to name them on another person's page.
-        "GetPersons" => record.purpose != "console",
+        "GetPersons" => record.purpose != CONSOLE_PURPOSE,
         "CheckRules" => false,
         // A birth lists a parent first, so the office must also be the centre or the person's own.
-        "DryRun" => {
-            let is_own_office = is_from_0_3 && !record.identity_ids.contains(&person);
-            is_first && (record.area.is_empty() || is_own_office)
-        }
+        "DryRun" => is_first && is_centre_or_own_office,
+        // Forms used these for parents and spouses too.
+        "GetPerson" | "FindPersons" => record.purpose != CONSOLE_PURPOSE || is_centre_or_own_office,
         _ => true,
     }
 }

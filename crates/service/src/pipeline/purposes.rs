@@ -1,11 +1,16 @@
 //! An agency's purposes: which it may state, and how long each hides a read from the citizen.
 
-use banyan_domain::directory::{Details, DirectoryView as _, EntryId, EntryKind, Purpose, Terms};
-use banyan_domain::{Role, ViewFault};
+use banyan_domain::directory::{
+    Details, DirectoryView as _, Entry, EntryId, EntryKind, Purpose, Terms,
+};
+use banyan_domain::{Role, VersionNumber, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::StoredAccess;
 
 use crate::CallContext;
+
+/// The purpose of every read by a console page, which the caller cannot choose.
+pub const CONSOLE_PURPOSE: &str = "console";
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -15,10 +20,35 @@ pub(crate) fn grants(view: &ReadView, organisation: &str) -> Result<Vec<EntryId>
         return Ok(Vec::new());
     };
     let found = view.entry(EntryKind::Organisation, &id)?;
-    Ok(match found.map(|it| it.entry.details) {
+    Ok(purposes_of(found.map(|it| it.entry)))
+}
+
+fn purposes_of(organisation: Option<Entry>) -> Vec<EntryId> {
+    match organisation.map(|it| it.details) {
         Some(Details::Organisation(it)) => it.purposes.into_iter().collect(),
         _ => Vec::new(),
-    })
+    }
+}
+
+/// The entry in force at a read. A record of an earlier release is resolved long after it.
+fn entry_for(
+    view: &ReadView,
+    record: &StoredAccess,
+    kind: EntryKind,
+    id: &str,
+) -> Result<Option<Entry>, ViewFault> {
+    let Ok(id) = EntryId::new(id) else {
+        return Ok(None);
+    };
+    let mut found = view.entry(kind, &id)?;
+    while let Some(it) = &found
+        && !record.disclosure_resolved
+        && it.provenance.time.get() > record.time_ms
+        && it.version.get() > 1
+    {
+        found = view.entry_at(kind, &id, Some(VersionNumber(it.version.get() - 1)))?;
+    }
+    Ok(found.map(|it| it.entry))
 }
 
 /// A purpose with its terms.
@@ -72,13 +102,14 @@ pub(crate) fn resolve(view: &ReadView, record: &StoredAccess) -> Result<Resolved
     if record.role != Role::Agency.word() {
         return Ok(Resolved::default());
     }
-    let read = |id: &EntryId| Ok(view.entry(EntryKind::Purpose, id)?.map(|it| it.entry));
-    let own = grants(view, &record.organisation)?;
-    let stated = EntryId::new(&record.purpose).map_or(Ok(None), |id| read(&id))?;
+    let entry = |kind, id: &str| entry_for(view, record, kind, id);
+    let read = |id: &EntryId| entry(EntryKind::Purpose, id.as_str());
+    let own = purposes_of(entry(EntryKind::Organisation, &record.organisation)?);
+    let stated = entry(EntryKind::Purpose, &record.purpose)?;
     let (is_forbidden, candidates) = match stated {
         Some(it) if own.contains(&it.id) => (it.suspended, vec![Some(it)]),
         other => (
-            other.is_some(),
+            other.is_some() && record.purpose != CONSOLE_PURPOSE,
             own.iter().map(read).collect::<Result<_, ViewFault>>()?,
         ),
     };

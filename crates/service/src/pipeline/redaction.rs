@@ -73,7 +73,8 @@ pub(crate) fn show(
 
 /// Removes what may concern a stranger from a citizen's own data: officers' notes and documents,
 /// and suspected duplicates. A relative's move or divorce also changes the citizen's record and
-/// household, so those two do not name the office: it would show where the relative lives.
+/// household, so those two do not name the office, and links do not name the place of their
+/// registration: either would show where the relative lives.
 pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
     let (mut sources, mut shared) = (Vec::new(), None);
     match &mut answer {
@@ -82,6 +83,7 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
             ..
         }) => {
             person.links.retain(|link| link.tie() != v1::Tie::MayBeSame);
+            person.links.iter_mut().for_each(|link| link.place = None);
             person.findings.clear();
             shared = Some(&mut person.provenance);
         }
