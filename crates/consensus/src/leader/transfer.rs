@@ -99,9 +99,11 @@ where
 
     async fn move_to(&self, to: NodeId, deadline: R::Instant) -> Result<(), TransferError> {
         let _held = self.proposer().hold().ok_or(TransferError::UnderWay)?;
-        // What is under way already reaches the target first: it would ignore the call to an election otherwise.
-        // A response may be late on a busy machine, so wait for that too.
         let timing = self.timing();
+        // An entry that has passed the hold may not be in the log yet. If it were appended after the
+        // check below, the target would lose its election.
+        let _ = R::timeout(timing.election_min, self.proposer().drained()).await;
+        // The target must have the whole log. Its response may be late on a busy machine.
         let caught_up = |status: &Status| {
             let silent = check_target(status, to, timing) == Err(TransferError::Silent(to));
             status.role != Role::Leader || lag(status, to) == 0 && !silent

@@ -50,6 +50,8 @@ pub(crate) struct Proposer<R> {
     bulk: mpsc::Sender<Job>,
     load: Load,
     held: watch::Sender<bool>,
+    /// Has a receiver for each entry that has passed the hold and is not answered.
+    unanswered: watch::Sender<()>,
     runtime: PhantomData<fn() -> R>,
 }
 
@@ -71,6 +73,7 @@ impl<R> Clone for Proposer<R> {
             bulk: self.bulk.clone(),
             load: self.load.clone(),
             held: self.held.clone(),
+            unanswered: self.unanswered.clone(),
             runtime: PhantomData,
         }
     }
@@ -90,6 +93,7 @@ impl<R: AsyncRuntime> Proposer<R> {
         let (single, single_jobs) = mpsc::channel(QUEUE_CALLERS_MAX);
         let (bulk, bulk_jobs) = mpsc::channel(QUEUE_CALLERS_MAX);
         let (held, holding) = watch::channel(false);
+        let unanswered = watch::Sender::new(());
         let load = Load::default();
         let jobs = Jobs::new(single_jobs, bulk_jobs);
         drop(R::spawn(run(
@@ -97,6 +101,7 @@ impl<R: AsyncRuntime> Proposer<R> {
             Stamps { clock, clocks },
             jobs,
             holding,
+            unanswered.clone(),
             load.clone(),
             election_max,
         )));
@@ -105,6 +110,7 @@ impl<R: AsyncRuntime> Proposer<R> {
             bulk,
             load,
             held,
+            unanswered,
             runtime: PhantomData,
         }
     }
@@ -115,6 +121,11 @@ impl<R: AsyncRuntime> Proposer<R> {
             .held
             .send_if_modified(|held| !std::mem::replace(held, true));
         begun.then(|| Held(self.held.clone()))
+    }
+
+    /// Waits until every entry that passed before [`Self::hold`] is answered.
+    pub(crate) async fn drained(&self) {
+        self.unanswered.closed().await;
     }
 
     /// After which time commands should come back that would be refused for load.
@@ -242,6 +253,7 @@ async fn run<R, SM>(
     stamps: Stamps,
     mut jobs: Jobs,
     mut holding: watch::Receiver<bool>,
+    unanswered: watch::Sender<()>,
     load: Load,
     election_max: Duration,
 ) where
@@ -259,7 +271,11 @@ async fn run<R, SM>(
             return;
         };
         // The sender is gone only with the last handle, and then nobody holds.
-        let _ = holding.wait_for(|held| !held).await;
+        let counted = {
+            // The borrow blocks `hold`, so a holder either stops this entry or waits for it.
+            let _open = holding.wait_for(|held| !held).await;
+            unanswered.subscribe()
+        };
         quorum_wait::wait(&raft, election_max).await;
         stamps.heard(&raft, election_max).await;
         let (stamp, verdict) = stamps.next();
@@ -273,6 +289,7 @@ async fn run<R, SM>(
         }
         let entry = UnderWay {
             place,
+            _counted: counted,
             load: load.clone(),
             clock: Arc::clone(&stamps.clock),
             since: stamps.clock.boot_time(),
@@ -328,6 +345,7 @@ where
 /// An entry that was proposed and is not answered.
 struct UnderWay {
     place: OwnedSemaphorePermit,
+    _counted: watch::Receiver<()>,
     load: Load,
     clock: Arc<dyn Clock>,
     since: Duration,
