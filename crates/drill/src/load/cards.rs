@@ -1,17 +1,18 @@
 //! A card office for the demo, tests and benchmarks: enrols applicants and delivers their cards.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use banyan_card::authority;
-use banyan_client::{Client, new_key};
+use banyan_client::{Client, Options, new_key};
 use banyan_issuance::images;
 use banyan_issuance::requests::{self, CARD_FILE, step};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardGround, CardState, CardStep};
 use futures::future::{BoxFuture, try_join_all};
 
-use crate::cluster::LocalCluster;
+use crate::cluster::{LocalCluster, access};
 
 /// The office code of every step.
 pub const OFFICE: &str = "C06";
@@ -38,9 +39,16 @@ impl CardOffice {
     /// # Errors
     /// The cluster's certificates cannot be read.
     pub fn of(cluster: &LocalCluster) -> Result<Self> {
+        // On a busy machine, an upload outlasts the short tries of a drill and would never finish.
+        let options = Options {
+            deadline: Duration::from_secs(180),
+            try_timeout: Duration::from_secs(30),
+            ..access::call_options()
+        };
+        let nodes = Vec::from_iter(cluster.topology().nodes());
         Ok(Self {
-            officer: cluster.centre_everywhere()?,
-            reviewer: cluster.client(&cluster.reviewer_name())?,
+            officer: cluster.client_with(&cluster.centre_name(), &nodes, options.clone())?,
+            reviewer: cluster.client_with(&cluster.reviewer_name(), &nodes, options)?,
             images: images::generated(1),
         })
     }
