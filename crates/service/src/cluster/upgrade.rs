@@ -289,17 +289,18 @@ mod tests {
 
     #[test]
     fn only_learners_can_be_left_behind() {
-        assert_eq!(check([3, 4], &[]), Ok(()));
-        assert_eq!(check([3, 0], &["hue"]), Ok(()));
-        assert_eq!(check([3, 2], &["hue-1"]), Ok(()));
+        let latest = FeatureLevel::LATEST.0;
+        assert_eq!(check([latest, latest + 1], &[]), Ok(()));
+        assert_eq!(check([latest, 0], &["hue"]), Ok(()));
+        assert_eq!(check([latest, latest - 1], &["hue-1"]), Ok(()));
         for (levels, exclude, expected) in [
             (
                 [2, 0],
                 &[][..],
                 "central-1 supports only level 2; hue-1 is unreachable",
             ),
-            ([0, 3], &["central"], "central-1 is a voter"),
-            ([3, 3], &["\x1bhue"], r#"cannot exclude "\u{1b}hue""#),
+            ([0, latest], &["central"], "central-1 is a voter"),
+            ([latest; 2], &["\x1bhue"], r#"cannot exclude "\u{1b}hue""#),
         ] {
             let message = check(levels, exclude).unwrap_err();
             assert!(message.contains(expected), "{message}");
