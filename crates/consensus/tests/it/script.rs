@@ -206,7 +206,9 @@ impl RaftNetworkV2<C> for Wire {
                 &peer_of_requests.appends_taken
             };
             let answer = peer_of_requests.receive(&request);
-            if !heartbeats {
+            // Before any entry has matched, a new commit position comes in an empty request.
+            let is_commit_only = request.prev_log_id.is_none() && request.entries.is_empty();
+            if !heartbeats && !is_commit_only {
                 let begin = request.prev_log_id.map(|log_id| log_id.index);
                 let begins = peer_of_requests.begins.lock();
                 begins.unwrap_or_else(PoisonError::into_inner).push(begin);
