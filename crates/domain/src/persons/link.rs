@@ -81,6 +81,9 @@ coded! {
         Moved = 5 "MOVED",
         /// It rested on a form that was corrected, or on a record that was voided.
         Corrected = 6 "CORRECTED",
+        /// One spouse married again while the other was wrongly recorded as dead. The later marriage
+        /// stands (Law 52/2014/QH13 Art. 67). No office can enter this ending.
+        Remarriage = 7 "REMARRIAGE",
     }
 }
 

@@ -371,10 +371,10 @@ impl Gatherer<'_> {
         {
             self.set(
                 "marital_status",
-                if end.how == LinkEnding::Death {
-                    "widowed"
-                } else {
-                    "divorced"
+                match end.how {
+                    LinkEnding::Death => "widowed",
+                    LinkEnding::Divorce => "divorced",
+                    _ => "marriage_ended",
                 },
             );
             self.set("marriage_end_date", end.date);

@@ -59,7 +59,12 @@ pub(super) fn last_ended<'a>(
         link.take_if(|_| version.data.marital_status != Some(MaritalStatus::DivorcedOrWidowed));
         link.is_some()
     })?;
-    Ok(link.filter(|_| matches!(end.how, LinkEnding::Divorce | LinkEnding::Death)))
+    Ok(link.filter(|_| {
+        matches!(
+            end.how,
+            LinkEnding::Divorce | LinkEnding::Death | LinkEnding::Remarriage
+        )
+    }))
 }
 
 /// Whether a link, a spouse's record or a possible duplicate contradicts the marital status.
