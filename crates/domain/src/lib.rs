@@ -107,4 +107,5 @@ pub use values::text::{AsciiCode, Text};
 pub mod internal {
     pub use crate::apply::migrate_to;
     pub use crate::state::gates::Feature;
+    pub use crate::units::{NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
 }

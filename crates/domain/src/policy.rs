@@ -19,6 +19,7 @@
 //! | say under which name a person acts in the registry | no | yes | no |
 //! | reform administrative units | no | yes | no |
 //! | register a household, a new member, a temporary residence | place in the area, and home there, or let go to there | yes | no |
+//! | read and settle a home in a split ward | one of its successors in the area | yes | no |
 //! | request a move, or withdraw that | new address in the area | yes | no |
 //! | confirm or refuse a move | old home in the area | yes | no |
 //! | enter that somebody stays for fewer than 30 days | place in the area | yes | no |
@@ -60,6 +61,7 @@
 mod fields;
 mod home;
 mod residence;
+mod settlement;
 
 use crate::command::metadata::{CommandFamily, CommandName, Submitters};
 use crate::command::provenance::{Actor, DocumentKind, Role};
@@ -77,6 +79,7 @@ pub use home::is_at_home;
 use home::{addresses_lie_in, is_numbered_elsewhere, record_lies_in, vouches};
 use residence::is_let_go;
 pub use residence::moves;
+pub(crate) use settlement::settles;
 
 /// What somebody wants to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

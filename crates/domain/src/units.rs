@@ -8,7 +8,9 @@
 
 mod first;
 mod latest;
+mod named;
 mod place;
+mod recorded;
 mod reform;
 mod reused;
 
@@ -21,6 +23,8 @@ use crate::values::places::{
 };
 
 use latest::Latest;
+pub use named::{NamedPlace, may_be_unsettled_in};
+pub use recorded::{PlaceOf, may_settle};
 pub use reform::{
     CountryChange, Reform, ReformNumber, ReformRecord, UnitChange, UnitFault, UnitName, UnitProblem,
 };

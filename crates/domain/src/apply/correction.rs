@@ -24,6 +24,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
     let Some(current) = work.named(&command.whose)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
+    if let Err(rejection) = allowed(work, command, &current)
+        && !work.settles(&current)?
+    {
+        return Ok(Err(rejection));
+    }
     if let Err(rejection) = fits(work, command, &current) {
         return Ok(Err(rejection));
     }
@@ -84,7 +89,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
     Ok(Ok(change))
 }
 
-fn fits<V: View>(
+fn allowed<V: View>(
     work: &Work<'_, V>,
     command: &CorrectPerson,
     current: &PersonVersion,
@@ -98,6 +103,14 @@ fn fits<V: View>(
         let denial = Denial::HomeElsewhere;
         return Err(Rejection::NotAllowed { denial });
     }
+    Ok(())
+}
+
+fn fits<V: View>(
+    work: &Work<'_, V>,
+    command: &CorrectPerson,
+    current: &PersonVersion,
+) -> Result<(), Rejection> {
     if current.version != command.expected_version && !planted(SeededBug::VersionNotCompared) {
         return Err(Rejection::VersionConflict {
             current: current.version,

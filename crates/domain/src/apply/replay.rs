@@ -248,6 +248,7 @@ fn allowed_again<V: View>(
         (Command::AmendStay(command), Some(judged), _) => {
             return notice::may_amend(work, command, judged, day);
         }
+        (_, Some(judged), _) if work.settles(judged)? => return Ok(Ok(())),
         _ => return Ok(work.allowed(&of_one(work, judged.as_ref(), day))),
     };
     Ok(work.allowed(&resource))

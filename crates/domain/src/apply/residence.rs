@@ -70,7 +70,9 @@ fn settle<V: View>(
             with_parent: at > 0 && persons.iter().any(|other| is_newborn_of(person, other)),
             day,
         });
-        if let Err(rejection) = allowed {
+        if let Err(rejection) = allowed
+            && !work.settles(person)?
+        {
             return Ok(Err(rejection));
         }
     }

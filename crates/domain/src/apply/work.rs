@@ -105,6 +105,11 @@ impl<'a, V: View> Work<'a, V> {
         .map_err(|denial| Rejection::NotAllowed { denial })
     }
 
+    /// Whether the command settles this person's home after a split, which every successor may do.
+    pub(super) fn settles(&self, person: &PersonVersion) -> Result<bool, ViewFault> {
+        crate::policy::settles(self.view, self.units, self.envelope, person)
+    }
+
     /// Refuses a citizen's command about anybody else, without revealing whether they exist.
     pub(super) fn within_own_record(&self) -> Result<Result<(), Rejection>, ViewFault> {
         if self.envelope.actor.role != Role::Citizen {

@@ -44,6 +44,8 @@ features! {
     TermIndex: RELEASE_0_2, Enabled;
     /// Places are read by the date of their document.
     DatedPlaces: RELEASE_0_2, Migration;
+    /// Each successor of a split ward may read its residents and settle their address.
+    SplitWards: RELEASE_0_4, Enabled;
     /// Forms link the relatives and households that they name.
     FamiliesFromForms: RELEASE_0_3, Migration;
     /// A merge fills the kept record from the closed one, and keeps its card.

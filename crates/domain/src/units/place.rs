@@ -187,11 +187,32 @@ impl<'a> UnitsOn<'a> {
     /// Which other units may have a place today that was written on a day, because its own one has given parts away since.
     #[must_use]
     pub fn or_in(self, place: &Place, written: CalendarDate) -> Vec<AreaCode> {
+        self.parts_since(place, self.units.on(written).now)
+    }
+
+    /// Whether the date of a place can affect its meaning: its codes outlasted the first reforms.
+    pub(super) fn needs_date(self, place: &Place) -> bool {
+        let first = self.units.since.first().map(|day| self.of_day(*day).now);
+        first.is_some_and(|first| self.read(place).is_some_and(|it| it.edition >= first))
+    }
+
+    /// [`Self::or_in`] for any date.
+    pub(super) fn parts_ever(self, place: &Place) -> Vec<AreaCode> {
+        let mut codes = named(place).into_iter().rev().flatten();
+        let smallest = codes.find_map(|it| self.units.unit(it));
+        let lives = smallest.into_iter().flat_map(|it| &it.lives);
+        lives
+            .filter(|life| life.until <= self.now)
+            .flat_map(|life| self.parts_since(place, life.from))
+            .collect()
+    }
+
+    pub(super) fn parts_since(self, place: &Place, written: Edition) -> Vec<AreaCode> {
         let mut others = Vec::new();
         let Some(Reading { unit, edition, .. }) = self.read(place) else {
             return others;
         };
-        let written = self.units.on(written).now.min(edition);
+        let written = written.min(edition);
         let known_then = self.units.exists(unit, written)
             && self.units.followed(unit, written, edition) == Some(unit);
         let (mut code, mut at) = (unit, if known_then { written } else { edition });

@@ -20,6 +20,7 @@ mod national_merger;
 mod outbox;
 mod parsers;
 mod paths;
+mod places;
 mod plans;
 mod policy_table;
 mod prefetch;

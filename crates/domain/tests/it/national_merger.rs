@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use banyan_domain::internal::{NamedPlace, may_be_unsettled_in};
 use banyan_domain::{AreaCode, CalendarDate, Place, Reform, UnitChange, UnitName, Units};
 
 const MERGER: &str = include_str!("../../../../cluster/reforms/2025-07.csv");
@@ -151,6 +152,54 @@ fn a_ward_without_its_district_is_read_by_the_date_of_its_document() {
                     .unwrap_or(written.clone());
                 assert!(today.of(&stored).eq(today.of(&full)), "{ward}");
                 assert_eq!(units.disambiguated(&written, july), None, "{ward}");
+            }
+        }
+    }
+}
+
+#[test]
+fn every_old_ward_keeps_its_name_and_a_split_one_has_no_certain_successor() {
+    let reforms = reforms();
+    let units = reforms
+        .iter()
+        .fold(Units::default(), |units, it| units.reformed(it).unwrap());
+    let (before, after) = (Units::first_list(), units.on(reforms[0].since));
+    let mut takers: BTreeMap<AreaCode, BTreeSet<AreaCode>> = BTreeMap::new();
+    for change in reforms.iter().flat_map(|it| &it.units) {
+        for old in change.heir_of.iter().chain(&change.part_of) {
+            takers.entry(*old).or_default().insert(change.unit);
+        }
+    }
+    for (ward, district, province) in before.wards() {
+        let takers = takers.remove(&AreaCode::Ward(ward)).unwrap_or_default();
+        for district in [Some(district), None] {
+            let place = Place {
+                province: Some(province),
+                district,
+                ward: Some(ward),
+                ..Place::default()
+            };
+            let place = after
+                .disambiguated(&place, Units::FIRST_DAY)
+                .unwrap_or(place);
+            let named = NamedPlace::of(after, &place, Some(Units::FIRST_DAY));
+            let old = Vec::from_iter(before.of(&place).map(|it| (it, before.name(it).unwrap())));
+            assert_eq!(named.recorded, old);
+            let successors = BTreeSet::from_iter(named.successors.iter().map(|it| it.0));
+            if takers.len() > 1 {
+                assert_eq!((&successors, named.address()), (&takers, &old[..]));
+                assert!(named.certain.iter().all(|it| !takers.contains(&it.0)));
+                assert!(
+                    takers
+                        .iter()
+                        .all(|it| may_be_unsettled_in(after, &place, *it))
+                );
+            } else {
+                assert!(successors.is_empty(), "{ward}");
+                assert!(
+                    takers.iter().all(|it| named.address()[0].0 == *it),
+                    "{ward}"
+                );
             }
         }
     }
