@@ -145,13 +145,17 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
     rows
 }
 
-/// The places of a version, each with the date of the document in `history` that introduced it.
+/// The places of a version, each with the date that the node gave, or else with that of the
+/// document in `history` that introduced it.
 pub(crate) fn places(
     person: &v1::PersonVersion,
     history: &[v1::PersonVersion],
 ) -> impl Iterator<Item = (v1::Place, Option<v1::Date>)> {
-    places_of(person).map(|place| {
-        let has = |version: &&v1::PersonVersion| places_of(version).any(|it| it == place);
+    places_of(person).map(|(field, place)| {
+        if let Some(date) = person.place_dates.iter().find(|it| it.field == field) {
+            return (place, date.written);
+        }
+        let has = |version: &&v1::PersonVersion| places_of(version).any(|it| it.1 == place);
         let earlier = history
             .iter()
             .rev()
@@ -173,7 +177,7 @@ fn written(source: &v1::Provenance) -> v1::Date {
     issued.unwrap_or_else(|| date_to_wire(CalendarDate::in_viet_nam(Timestamp(source.time_ms))))
 }
 
-fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = v1::Place> {
+fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = (&'static str, v1::Place)> {
     let mut data = person.data.clone().unwrap_or_default();
     let places = FIELDS
         .iter()
@@ -183,7 +187,10 @@ fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = v1::Place> {
             _ => None,
         });
     let death = person.death.iter().map(|death| death.place.clone());
-    places.chain(death).flatten()
+    let fields = FIELDS.iter().map(|it| it.name).chain(["death"]);
+    fields
+        .zip(places.chain(death))
+        .filter_map(|(field, place)| Some((field, place?)))
 }
 
 fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData) {

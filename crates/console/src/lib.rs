@@ -27,6 +27,7 @@ mod map;
 mod outbox;
 mod page;
 mod person;
+mod places;
 mod portal;
 mod queue;
 mod reports;

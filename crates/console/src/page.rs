@@ -19,7 +19,7 @@ use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
-use banyan_wire::person::{date_from_wire, date_to_wire, place_from_wire, place_to_wire};
+use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
@@ -401,37 +401,6 @@ impl Page {
             .as_ref()
             .and_then(|units| units.list().name(AreaCode::parse(code).ok()?));
         name.unwrap_or(code).to_owned()
-    }
-
-    pub(crate) fn place(&self, place: Option<&v1::Place>) -> String {
-        match (place, self.service().units()) {
-            (Some(place), Ok(units)) => ui::place(self.language, units.list(), place),
-            (Some(_), Err(detail)) => self.error_text(&detail),
-            (None, _) => String::new(),
-        }
-    }
-
-    /// Formats a place as the registry will read it: by the units on the date of its document.
-    pub(crate) fn dated_place(
-        &self,
-        place: Option<&v1::Place>,
-        issued: Option<v1::Date>,
-    ) -> String {
-        let dated = || {
-            let (place, issued) = (
-                place_from_wire(place?, "").ok()?,
-                date_from_wire(&issued?, "").ok()?,
-            );
-            place_to_wire(
-                &self
-                    .service()
-                    .units()
-                    .ok()?
-                    .list()
-                    .disambiguated(&place, issued)?,
-            )
-        };
-        self.place(dated().as_ref().or(place))
     }
 
     /// Renders a page under a heading. Browsers keep titles, so they must not name a person.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use banyan_domain::internal::PlaceOf;
 use banyan_domain::limits::GET_PERSONS_MAX;
 use banyan_domain::{FieldInfo, Section};
 use banyan_service::internal::AsRelatives;
@@ -129,7 +130,7 @@ pub(crate) fn rows(page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
             [
                 word(page, death.kind().as_str_name()),
                 ui::date(death.date.as_ref()),
-                page.place(death.place.as_ref()),
+                page.place_of(person, PlaceOf::Death, death.place.as_ref()),
             ],
         )
     });
@@ -139,27 +140,36 @@ pub(crate) fn rows(page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
     ];
     [
         head,
-        personal(page, &data),
-        residence(page, &data),
-        family(page, &data),
+        personal(page, person, &data),
+        residence(page, person, &data),
+        family(page, person, &data),
     ]
     .concat()
 }
 
-pub(crate) fn personal(page: &Page, data: &v1::PersonData) -> Vec<Row> {
+pub(crate) fn personal(page: &Page, person: &v1::PersonVersion, data: &v1::PersonData) -> Vec<Row> {
     let sections = [Section::Personal, Section::Origin];
-    sections.map(|it| section(page, data, it)).concat()
+    sections.map(|it| section(page, person, data, it)).concat()
 }
 
-pub(crate) fn residence(page: &Page, data: &v1::PersonData) -> Vec<Row> {
-    section(page, data, Section::Residence)
+pub(crate) fn residence(
+    page: &Page,
+    person: &v1::PersonVersion,
+    data: &v1::PersonData,
+) -> Vec<Row> {
+    section(page, person, data, Section::Residence)
 }
 
-pub(crate) fn family(page: &Page, data: &v1::PersonData) -> Vec<Row> {
-    section(page, data, Section::Family)
+pub(crate) fn family(page: &Page, person: &v1::PersonVersion, data: &v1::PersonData) -> Vec<Row> {
+    section(page, person, data, Section::Family)
 }
 
-fn section(page: &Page, data: &v1::PersonData, section: Section) -> Vec<Row> {
+fn section(
+    page: &Page,
+    person: &v1::PersonVersion,
+    data: &v1::PersonData,
+    section: Section,
+) -> Vec<Row> {
     let (mut data, mut rows) = (data.clone(), Vec::new());
     let mut row = |name: &str, value| rows.push((page.t(&format!("field.{name}")), value));
     for info in section.fields() {
@@ -176,24 +186,31 @@ fn section(page: &Page, data: &v1::PersonData, section: Section) -> Vec<Row> {
                     row(entry.part, entry.slot(&mut data).text());
                 }
             }
-            single => row(info.name, value(page, info, single)),
+            single => row(info.name, value(page, person, info, single)),
         }
     }
     rows
 }
 
-fn value(page: &Page, info: &FieldInfo, slot: Slot<'_>) -> String {
+fn value(page: &Page, person: &v1::PersonVersion, info: &FieldInfo, slot: Slot<'_>) -> String {
     match slot {
         Slot::Name(name) => ui::name(name.as_ref()),
         Slot::Date(date) => ui::date(date.as_ref()),
         Slot::Choice(..) => choice(page, info, &slot.text()),
         Slot::Code(code, list) => coded(page, list, code),
         Slot::Countries(codes) => ui::join(", ", codes.iter().map(|it| page.country(it))),
-        Slot::Place(place) => page.place(place.as_ref()),
+        Slot::Place(place) => page.place_of(person, PlaceOf::Field(info.field), place.as_ref()),
         Slot::Stay(Some(stay)) => {
             let period = period(page, stay.from.as_ref(), stay.until.as_ref());
             let case = word(page, stay.absence().as_str_name());
-            ui::join(" · ", [page.place(stay.place.as_ref()), period, case])
+            ui::join(
+                " · ",
+                [
+                    page.place_of(person, PlaceOf::Field(info.field), stay.place.as_ref()),
+                    period,
+                    case,
+                ],
+            )
         }
         Slot::Relative(relative) => related(page, &*relative),
         other => other.text(),

@@ -1,6 +1,7 @@
 //! Formatting of values, and small shared components.
 
 use axum::response::{IntoResponse as _, Redirect, Response};
+use banyan_domain::internal::NamedPlace;
 use banyan_domain::{CalendarDate, Timestamp, UnitsOn};
 use banyan_wire::person::{date_to_wire, place_from_wire};
 use banyan_wire::v1;
@@ -49,22 +50,28 @@ pub(crate) fn join(separator: &str, parts: impl IntoIterator<Item = impl Into<St
     parts.join(separator)
 }
 
-/// Formats an address as written, followed by today's units if a reform has changed them.
-pub(crate) fn place(language: Language, units: UnitsOn<'_>, place: &v1::Place) -> String {
+/// Formats an address as recorded on `day`, followed by today's units if they differ.
+pub(crate) fn place(
+    language: Language,
+    units: UnitsOn<'_>,
+    place: &v1::Place,
+    day: Option<CalendarDate>,
+) -> String {
     let parsed = place_from_wire(place, "").unwrap_or_default();
-    let written = units.written(&parsed);
+    let named = NamedPlace::of(units, &parsed, day);
+    let written = &named.recorded;
     let codes = [&place.ward, &place.district, &place.province].map(String::as_str);
     let unknown = codes
         .into_iter()
         .filter(|code| written.iter().all(|(unit, _)| unit.as_str() != *code));
-    let names = join(", ", written.iter().rev().map(|(_, name)| *name));
+    let names = join(", ", written.iter().map(|(_, name)| *name));
     let country = if parsed.is_abroad() {
         country(language, &place.country)
     } else {
         ""
     };
     let text = join(", ", [&place.detail, &join(", ", unknown), &names, country]);
-    let today = join(", ", units.of(&parsed).filter_map(|unit| units.name(unit)));
+    let today = named.now(language.t("shell.or"));
     if today.is_empty() || today == names {
         text
     } else {
@@ -173,7 +180,7 @@ mod tests {
             ..Default::default()
         };
         assert_eq!(
-            place(Language::English, Units::first_list(), &written),
+            place(Language::English, Units::first_list(), &written, None),
             "Xóm 3, 99998, Nghệ An"
         );
     }

@@ -16,15 +16,31 @@ pub(crate) struct Row {
     pub(crate) cells: Vec<String>,
 }
 
-/// The places whose units a row names.
-pub(crate) fn places(data: &v1::PersonData) -> impl Iterator<Item = &v1::Place> {
-    [&data.permanent_residence, &data.birth_registration_place]
-        .into_iter()
-        .flatten()
+/// A place, and the day on which it was recorded.
+pub(crate) type Dated = (v1::Place, Option<v1::Date>);
+
+/// The places whose units a row names: the home, the birth registration and the office's area.
+pub(crate) fn places(person: &v1::PersonVersion) -> [Dated; 3] {
+    let dated = |field: &str, place: Option<v1::Place>| {
+        let date = person.place_dates.iter().find(|it| it.field == field);
+        (place.unwrap_or_default(), date.and_then(|it| it.written))
+    };
+    let data = person.data.as_ref();
+    [
+        dated(
+            "permanent_residence",
+            data.and_then(|it| it.permanent_residence.clone()),
+        ),
+        dated(
+            "birth_registration_place",
+            data.and_then(|it| it.birth_registration_place.clone()),
+        ),
+        (office_area(person).unwrap_or_default(), None),
+    ]
 }
 
 /// The area of the office that last changed a record. The centre has none.
-pub(crate) fn office_area(person: &v1::PersonVersion) -> Option<v1::Place> {
+fn office_area(person: &v1::PersonVersion) -> Option<v1::Place> {
     let (code, mut place) = (&person.provenance.as_ref()?.area, v1::Place::default());
     let unit = match AreaCode::parse(code).ok()? {
         AreaCode::Province(_) => &mut place.province,
@@ -69,10 +85,7 @@ impl Row {
             data.name.unwrap_or_default(),
             data.household.unwrap_or_default(),
         );
-        let (home, death) = (
-            data.permanent_residence.unwrap_or_default(),
-            person.death.as_ref(),
-        );
+        let ([home, birth_place, area], death) = (places(person), person.death.as_ref());
         let mut row = Self::default();
         row.put("household_number", household.number);
         row.put("household_relation", word(&RELATIONS, household.relation));
@@ -97,7 +110,6 @@ impl Row {
         );
         row.put_place("permanent", &home, units);
         row.put("permanent_today", units.today(&home));
-        let birth_place = data.birth_registration_place.unwrap_or_default();
         row.put_place("birth_registration", &birth_place, units);
         row.put_relative("father", data.father);
         row.put_relative("mother", data.mother);
@@ -112,8 +124,7 @@ impl Row {
         row.put("form_number", format!("R{}", person.person_id));
         let office = person.provenance.as_ref().map_or("", |it| &it.office);
         row.put("office", office);
-        let area = office_area(person).map(|it| units.today(&it));
-        row.put("office_area_name", area.unwrap_or_default());
+        row.put("office_area_name", units.today(&area));
         row
     }
 
@@ -122,7 +133,8 @@ impl Row {
         self.cells.push(value.into());
     }
 
-    fn put_place(&mut self, prefix: &str, place: &v1::Place, units: &UnitNames) {
+    fn put_place(&mut self, prefix: &str, dated: &Dated, units: &UnitNames) {
+        let place = &dated.0;
         self.put(format!("{prefix}_detail"), &place.detail);
         for (level, code) in [
             ("ward", &place.ward),
@@ -130,7 +142,7 @@ impl Row {
             ("province", &place.province),
         ] {
             self.put(format!("{prefix}_{level}"), code);
-            self.put(format!("{prefix}_{level}_name"), units.name(place, code));
+            self.put(format!("{prefix}_{level}_name"), units.name(dated, code));
         }
         self.put(format!("{prefix}_country"), &place.country);
     }

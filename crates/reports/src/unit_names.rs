@@ -1,16 +1,22 @@
-//! The names of the units in a list, each asked for once.
+//! The names of the units in a list.
 
 use std::collections::{BTreeSet, HashMap};
 
 use banyan_wire::v1;
 
-use crate::{Source, row};
+use crate::Source;
+use crate::row::{self, Dated};
 
 /// The most places that a node names in one answer.
 const PLACES_MAX: usize = 1000;
+/// The most places that are kept from earlier pages.
+const KEPT_MAX: usize = 50_000;
+
+/// The codes of a place, and the day on which it was recorded.
+type Key = ([String; 3], Option<[u32; 3]>);
 
 #[derive(Default)]
-pub(crate) struct UnitNames(HashMap<[String; 3], v1::PlaceUnits>);
+pub(crate) struct UnitNames(HashMap<Key, v1::PlaceUnits>);
 
 impl UnitNames {
     /// Asks for the units that are not known yet. Only their codes are sent.
@@ -19,18 +25,21 @@ impl UnitNames {
         source: &S,
         persons: &[v1::PersonVersion],
     ) -> Result<(), S::Error> {
+        if self.0.len() > KEPT_MAX {
+            self.0.clear();
+        }
         for chunk in self.unknown(persons).chunks(PLACES_MAX) {
             let places = chunk
                 .iter()
                 .cloned()
-                .map(|[province, district, ward]| v1::WrittenPlace {
+                .map(|([province, district, ward], day)| v1::WrittenPlace {
                     place: Some(v1::Place {
                         province,
                         district,
                         ward,
                         ..v1::Place::default()
                     }),
-                    written: None,
+                    written: day.map(|[year, month, day]| v1::Date { year, month, day }),
                 });
             let request = v1::GetUnitsRequest {
                 places: places.collect(),
@@ -42,41 +51,45 @@ impl UnitNames {
         Ok(())
     }
 
-    fn unknown(&self, persons: &[v1::PersonVersion]) -> Vec<[String; 3]> {
-        let places = persons.iter().flat_map(|it| &it.data).flat_map(row::places);
-        let offices = persons
-            .iter()
-            .filter_map(row::office_area)
-            .map(|it| codes(&it));
+    fn unknown(&self, persons: &[v1::PersonVersion]) -> Vec<Key> {
+        let places = persons.iter().flat_map(row::places);
         let unknown = places
-            .map(codes)
-            .chain(offices)
+            .map(|it| key(&it))
             .filter(|it| !self.0.contains_key(it));
         Vec::from_iter(BTreeSet::from_iter(unknown))
     }
 
-    /// Returns the name of one of a place's codes; empty if no list has it.
-    pub(crate) fn name(&self, place: &v1::Place, code: &str) -> String {
+    /// Returns the recorded name of one of a place's codes; empty if no list has it.
+    pub(crate) fn name(&self, place: &Dated, code: &str) -> String {
         let mut units = self
             .0
-            .get(&codes(place))
+            .get(&key(place))
             .into_iter()
             .flat_map(|it| &it.written);
         let unit = units.find(|unit| unit.unit == code);
         unit.map(|unit| unit.name.clone()).unwrap_or_default()
     }
 
-    /// Returns the units that contain a place after all reforms, smallest first.
-    pub(crate) fn today(&self, place: &v1::Place) -> String {
-        let units = self
-            .0
-            .get(&codes(place))
-            .into_iter()
-            .flat_map(|it| &it.today);
-        Vec::from_iter(units.rev().map(|unit| unit.name.as_str())).join(", ")
+    /// Returns the units that contain a place after all reforms, smallest first. Of a split unit,
+    /// it names every successor.
+    pub(crate) fn today(&self, place: &Dated) -> String {
+        let Some(named) = self.0.get(&key(place)) else {
+            return String::new();
+        };
+        let mut names = Vec::from_iter(named.today.iter().rev().map(|it| it.name.clone()));
+        if let Some(smallest) = names.first_mut() {
+            smallest.extend(
+                named
+                    .or_in
+                    .iter()
+                    .flat_map(|it| [" hoặc ", it.name.as_str()]),
+            );
+        }
+        names.join(", ")
     }
 }
 
-fn codes(place: &v1::Place) -> [String; 3] {
-    [&place.province, &place.district, &place.ward].map(String::clone)
+fn key((place, day): &Dated) -> Key {
+    let codes = [&place.province, &place.district, &place.ward].map(String::clone);
+    (codes, day.map(|it| [it.year, it.month, it.day]))
 }

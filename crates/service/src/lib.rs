@@ -25,6 +25,7 @@ pub mod operation;
 mod outbox;
 mod persons;
 pub mod pipeline;
+mod places;
 mod residence;
 mod service;
 mod statistics;
@@ -56,4 +57,5 @@ pub mod internal {
     pub use crate::access::relatives::AsRelatives;
     pub use crate::cards::images::decoder_error;
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
+    pub use crate::places::place_date;
 }

@@ -1,5 +1,6 @@
 //! Administrative units and their reforms.
 
+use banyan_domain::internal::NamedPlace;
 use banyan_domain::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
 use banyan_domain::{
     AreaCode, CalendarDate, FieldFault, Place, ReformNumber, UnitName, UnitsOn, fold,
@@ -168,30 +169,25 @@ impl Written {
     }
 
     fn told(&self, list: UnitsOn<'_>) -> PlaceUnits {
-        let dated = self
-            .day
-            .and_then(|day| list.disambiguated(&self.place, day));
-        let place = dated.as_ref().unwrap_or(&self.place);
-        // Use the names of that day, unless the codes were not valid together then.
-        let then = self.day.map(|day| list.of_day(day)).filter(|then| {
-            let mut findings = Vec::new();
-            then.findings(place, "", &mut findings);
-            findings.is_empty()
+        let named = NamedPlace::of(list, &self.place, self.day);
+        let written = named.recorded.iter().rev().map(|(unit, name)| Unit {
+            name: (*name).to_owned(),
+            ..told(list, *unit).unwrap_or_default()
         });
-        let written = then.unwrap_or(list).written(place).into_iter();
-        let mut today: Vec<Unit> = list.of(place).filter_map(|unit| told(list, unit)).collect();
-        today.reverse();
-        let or_in = self.day.map(|day| list.or_in(place, day));
-        let or_in = or_in.unwrap_or_default().into_iter();
+        // `today` has the main successor of a split unit, and `or_in` the others.
+        let today = match named.successors.first() {
+            Some(main) => std::iter::successors(Some(main.0), |it| list.above(*it)).collect(),
+            None => Vec::from_iter(named.certain.iter().map(|it| it.0)),
+        };
+        let or_in = named.successors.iter().skip(1);
         PlaceUnits {
-            written: written
-                .map(|(unit, name)| Unit {
-                    name: name.to_owned(),
-                    ..told(list, unit).unwrap_or_default()
-                })
+            written: written.collect(),
+            today: today
+                .iter()
+                .rev()
+                .filter_map(|it| told(list, *it))
                 .collect(),
-            today,
-            or_in: or_in.filter_map(|unit| told(list, unit)).collect(),
+            or_in: or_in.filter_map(|it| told(list, it.0)).collect(),
         }
     }
 }

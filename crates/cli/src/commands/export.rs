@@ -61,6 +61,7 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
     let request = v1::ScanPersonsRequest {
         unit: export.unit.unwrap_or_default(),
         page_size: 1_000,
+        place_dates: format != Format::Xml,
         consistency: Some(export.read.freshness.consistency(false)?),
         purpose: export.read.purpose,
         ..Default::default()

@@ -81,6 +81,9 @@ pub(crate) struct Scan {
     /// ordered by unit and household
     #[arg(long, value_name = "CODE", conflicts_with = "province")]
     unit: Option<String>,
+    /// With --unit, list persons whose ward was split and who may now live in the unit
+    #[arg(long, requires = "unit")]
+    unsettled: bool,
     /// Instead, list persons who need a new PIN (centre only)
     #[arg(long, conflicts_with_all = ["province", "unit"])]
     due: bool,
@@ -177,6 +180,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
         purpose: arguments.read.here.purpose.clone(),
         known_at_ms,
         true_on,
+        place_dates: !global.output().json,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let read = match &session.node {
@@ -210,10 +214,10 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Names the places of a record as their documents did. For a changed record, that takes its history.
+/// Names the places of a record as their documents did. On an older node, that takes its history.
 async fn name_places(session: &Session, person: &v1::PersonVersion, purpose: String) -> Named {
     let mut history = vec![person.clone()];
-    if person.version > 1 && person.withheld.is_empty() {
+    if person.version > 1 && person.withheld.is_empty() && person.place_dates.is_empty() {
         let pin = if person.pin.is_empty() {
             format!("R{}", person.person_id)
         } else {
@@ -372,6 +376,7 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         unit: arguments.unit.unwrap_or_default(),
         household: arguments.household.unwrap_or_default(),
         due: arguments.due,
+        only: if arguments.unsettled { "unsettled" } else { "" }.to_owned(),
         import_id: arguments.import.unwrap_or_default(),
         page_size: arguments.page_size,
         consistency: Some(arguments.read.freshness.consistency(false)?),

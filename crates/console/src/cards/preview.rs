@@ -1,6 +1,7 @@
 //! The main fields of a card, from the approved data or, before approval, from the current record.
 
-use banyan_domain::{BirthDate, cards::is_small_child};
+use banyan_domain::internal::PlaceOf;
+use banyan_domain::{BirthDate, PersonField, cards::is_small_child};
 use banyan_wire::v1::{self, ImagePosition};
 use maud::{Markup, html};
 
@@ -15,9 +16,17 @@ pub(super) fn render(page: &Page, File { card, holder }: &File) -> Markup {
             name: data.name,
             birth_date: data.birth_date,
             sex: data.sex,
-            native_place: page.place(data.native_place.as_ref()),
-            birth_registration_place: page.place(data.birth_registration_place.as_ref()),
-            residence: page.place(data.permanent_residence.as_ref()),
+            native_place: page.place_of(
+                holder,
+                PlaceOf::Field(PersonField::NativePlace),
+                data.native_place.as_ref(),
+            ),
+            birth_registration_place: page.place_of(
+                holder,
+                PlaceOf::Field(PersonField::BirthRegistrationPlace),
+                data.birth_registration_place.as_ref(),
+            ),
+            residence: page.home(holder),
             ..Default::default()
         }
     });

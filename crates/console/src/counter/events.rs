@@ -31,7 +31,7 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
             Name::RegisterHousehold | Name::ChangeHead => {
                 households::suggest_members(&page, &subject, name, &mut input).await?
             }
-            Name::RegisterBirth => registration::suggest_parents(&subject, &mut input),
+            Name::RegisterBirth => registration::suggest_parents(&page, &subject, &mut input)?,
             Name::EndMarriage => {
                 let mut links = subject.links.iter();
                 let spouse = links.find(|it| it.tie() == Tie::Spouse && it.ended.is_none());

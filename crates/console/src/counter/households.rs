@@ -74,12 +74,20 @@ fn repeat(earlier: v1::Move, input: &mut Input) {
 }
 
 /// Lists the rest of the household when its head moves, or when the person becomes its head.
+/// An address in a split ward keeps its street.
 pub(super) async fn suggest_members(
     page: &Page,
     subject: &v1::PersonVersion,
     command: CommandName,
     input: &mut Input,
 ) -> Result<(), ErrorDetail> {
+    if let Some(home) = page
+        .unsettled_home(subject)
+        .filter(|_| command == CommandName::RegisterHousehold)
+    {
+        input.set_place("place", own_place(page).as_ref());
+        input.set("place.detail", &home.detail);
+    }
     let members = read_residence(page, subject)
         .await?
         .household

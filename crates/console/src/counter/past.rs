@@ -52,6 +52,7 @@ async fn read(
     let known_at_ms = known.map_or(0, |it| (it.next().midnight_in_viet_nam().get() - 1).max(1));
     let (pin, purpose) = (person::number(subject), page.purpose());
     let request = v1::GetPersonRequest {
+        place_dates: false,
         number: Some(v1::get_person_request::Number::Pin(pin.clone())),
         purpose: purpose.clone(),
         known_at_ms,

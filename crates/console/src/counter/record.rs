@@ -1,6 +1,7 @@
 //! The person page: details, residence, household, family and cards.
 
 use axum::extract::Path;
+use banyan_domain::internal::PlaceOf;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
@@ -51,9 +52,9 @@ pub(super) async fn details(
         on_form.head = None;
     }
     Ok(html! {
-        (section(page, "counter.personal", person::personal(page, &data), html! {}))
+        (section(page, "counter.personal", person::personal(page, subject, &data), html! {}))
         (family::render(page, subject, &relatives))
-        (section(page, "counter.residence", person::residence(page, &data), household(page, residence, &relatives)))
+        (section(page, "counter.residence", person::residence(page, subject, &data), household(page, residence, &relatives)))
     })
 }
 
@@ -100,7 +101,7 @@ pub(super) fn header(page: &Page, subject: &v1::PersonVersion, current: &str) ->
                     strong { @if subject.pin.is_empty() { (person::number(subject)) } @else { (subject.pin) } }
                     " " (person::status(page, subject))
                     @if let Some(death) = &subject.death {
-                        " " (ui::join(" · ", [ui::date(death.date.as_ref()), page.place(death.place.as_ref())]))
+                        " " (ui::join(" · ", [ui::date(death.date.as_ref()), page.place_of(subject, PlaceOf::Death, death.place.as_ref())]))
                     }
                 }
             }

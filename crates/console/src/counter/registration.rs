@@ -1,6 +1,7 @@
 //! Forms that create a record: a birth, and the first registration of an older person.
 
 use banyan_domain::PersonField::{self, *};
+use banyan_domain::internal::PlaceOf;
 use banyan_wire::person::{Entry, Slot, slot, take_birth};
 use banyan_wire::v1::{self, command::Kind};
 
@@ -12,7 +13,11 @@ use crate::{Input, Page, person};
 const CARERS: [PersonField; 3] = [Mother, Father, LegalRepresentative];
 
 /// Starts a birth from a parent's record, with the spouse as the other parent.
-pub(super) fn suggest_parents(parent: &v1::PersonVersion, input: &mut Input) {
+pub(super) fn suggest_parents(
+    page: &Page,
+    parent: &v1::PersonVersion,
+    input: &mut Input,
+) -> Result<(), v1::ErrorDetail> {
     let data = parent.data.clone().unwrap_or_default();
     let [own, other] = match data.sex() {
         v1::Sex::Male => ["father.pin", "mother.pin"],
@@ -26,7 +31,11 @@ pub(super) fn suggest_parents(parent: &v1::PersonVersion, input: &mut Input) {
     input.set(own, person::number(parent));
     input.set(other, spouse.map_or("", |it| &it.pin));
     input.set("ethnicity", data.ethnicity);
-    input.set_place("native_place", data.native_place.as_ref());
+    if let Some(native) = &data.native_place {
+        let today = page.place_today(parent, PlaceOf::Field(NativePlace), native)?;
+        input.set_place("native_place", Some(&today));
+    }
+    Ok(())
 }
 
 pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {

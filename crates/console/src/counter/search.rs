@@ -236,7 +236,7 @@ fn row(page: &Page, one: &v1::PersonVersion, by_former_name: bool) -> Markup {
         td { (person::word(page, data.sex().as_str_name())) }
         td { (person::number(one)) }
         @if one.withheld.is_empty() {
-            td { (page.place(data.permanent_residence.as_ref())) }
+            td { (page.home(one)) }
         } @else {
             td.muted { (page.t("counter.withheld")) }
         }

@@ -97,10 +97,6 @@ pub(crate) async fn moves(page: &Page) -> Vec<Tab> {
 }
 
 fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Markup {
-    let home = subject
-        .data
-        .as_ref()
-        .and_then(|it| it.permanent_residence.as_ref());
     let actions = actions(page, subject, item);
     let day = |it: v1::Date| (it.year, it.month, it.day);
     html! {
@@ -122,7 +118,7 @@ fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::Wo
                 } @else if queue == WorkQueue::Tasks {
                     (page.t("tasks.now"))
                 } @else {
-                    (page.place(home))
+                    (page.home(subject))
                 }
             }
         }

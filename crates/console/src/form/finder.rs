@@ -54,11 +54,10 @@ async fn choices(page: &Page, input: &Input) -> Result<Markup, String> {
     };
     Ok(html! {
         @for one in &persons {
-            @let home = one.data.as_ref().and_then(|data| data.permanent_residence.as_ref());
             button type="button" value=(person::number(one)) {
                 strong { (person::identity(one)) } " "
                 @if one.life_status() != v1::LifeStatus::Alive { (person::status(page, one)) }
-                small { (page.place(home)) }
+                small { (page.home(one)) }
             }
         }
         @if more || persons.is_empty() {

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use super::field::{Choices, options, options_keeping};
 use crate::input::ABROAD;
-use crate::{Failure, Input, Page, ui};
+use crate::{Failure, Input, Page, places, ui};
 
 /// What a place picker asks for.
 #[derive(Clone, Copy, PartialEq)]
@@ -44,18 +44,10 @@ pub(crate) async fn wards(
 pub(crate) fn own_place(page: &Page) -> Option<v1::Place> {
     let known = page.service().units().ok()?;
     let units = known.list();
-    let mut place = v1::Place::default();
-    for unit in std::iter::successors(units.today(page.actor().role.area()?), |unit| {
-        units.above(*unit)
-    }) {
-        let code = match unit {
-            AreaCode::Province(_) => &mut place.province,
-            AreaCode::District(_) => &mut place.district,
-            AreaCode::Ward(_) => &mut place.ward,
-        };
-        code.push_str(unit.as_str());
-    }
-    Some(place)
+    let own = units.today(page.actor().role.area()?);
+    Some(places::in_units(std::iter::successors(own, |it| {
+        units.above(*it)
+    })))
 }
 
 /// Viet Nam, then the other countries by name.
@@ -185,7 +177,7 @@ fn ward_options(
         option value="" { "—" }
         @if let Some((district, ward)) = value.split_once('.').filter(|_| !listed) {
             @let place = v1::Place { province: province.into(), district: district.into(), ward: ward.into(), ..Default::default() };
-            option value=(value) selected { (ui::place(page.language, units, &place)) }
+            option value=(value) selected { (ui::place(page.language, units, &place, None)) }
         }
         @for (district, wards) in &districts {
             @if district.is_empty() { (options(wards, value)) } @else { optgroup label=(district) { (options(wards, value)) } }

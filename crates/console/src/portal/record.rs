@@ -37,10 +37,10 @@ pub(super) async fn show(page: Page) -> Reply {
     });
     let data = own.data.clone().unwrap_or_default();
     let sections = [
-        ("portal.personal", person::personal(&page, &data)),
-        ("portal.residence", person::residence(&page, &data)),
+        ("portal.personal", person::personal(&page, &own, &data)),
+        ("portal.residence", person::residence(&page, &own, &data)),
         ("portal.household", members.collect()),
-        ("portal.family", person::family(&page, &data)),
+        ("portal.family", person::family(&page, &own, &data)),
     ];
     let body = html! {
         .panel.own { h1 { (person::name(&own)) } (page.t("field.pin")) strong { (own.pin) } }

@@ -1,5 +1,7 @@
 //! The columns of lists of persons. The screen, the printout and the download share them.
 
+use banyan_domain::PersonField;
+use banyan_domain::internal::PlaceOf;
 use banyan_reports::Households;
 use banyan_wire::v1::{self, Relation};
 use maud::{Markup, html};
@@ -35,10 +37,7 @@ pub(super) const HOME: Column = Column("field.permanent_residence", |page, it| {
         _ if it.data.permanent_residence.is_none() => page.t("report.no_home"),
         _ => "",
     };
-    ui::join(
-        " · ",
-        [&*page.place(it.data.permanent_residence.as_ref()), note],
-    )
+    ui::join(" · ", [&*page.home(it.person), note])
 });
 pub(super) const HEAD: Column = Column("field.head", |_, it| it.membership().2);
 pub(super) const RELATION: Column = Column("field.relation", |page, it| {
@@ -65,10 +64,20 @@ pub(super) const FINDINGS: Column = Column("field.findings", |page, it| {
     )
 });
 pub(super) const TEMPORARY: Column = Column("field.temporary_residence", |page, it| {
-    stay(page, it.data.temporary_residence.as_ref())
+    stay(
+        page,
+        it,
+        PersonField::TemporaryResidence,
+        it.data.temporary_residence.as_ref(),
+    )
 });
 pub(super) const ABSENCE: Column = Column("field.temporary_absence", |page, it| {
-    stay(page, it.data.temporary_absence.as_ref())
+    stay(
+        page,
+        it,
+        PersonField::TemporaryAbsence,
+        it.data.temporary_absence.as_ref(),
+    )
 });
 pub(super) const LODGING: Column = Column("report.lodging", |page, it| {
     page.place(it.stay.and_then(|it| it.place.as_ref()))
@@ -88,7 +97,12 @@ pub(super) const NIGHTS: Column = Column("report.period", |page, it| {
 });
 
 /// A host ward can read a temporary residence only while it is in force.
-fn stay(page: &Page, stay: Option<&v1::TemporaryStay>) -> String {
+fn stay(
+    page: &Page,
+    entry: &Entry<'_>,
+    field: PersonField,
+    stay: Option<&v1::TemporaryStay>,
+) -> String {
     let Some(stay) = stay else {
         return page.t("report.not_in_force").to_owned();
     };
@@ -98,7 +112,7 @@ fn stay(page: &Page, stay: Option<&v1::TemporaryStay>) -> String {
     ui::join(
         " · ",
         [
-            &*page.place(stay.place.as_ref()),
+            &*page.place_of(entry.person, PlaceOf::Field(field), stay.place.as_ref()),
             &period,
             if is_over {
                 page.t("report.not_in_force")

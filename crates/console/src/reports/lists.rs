@@ -25,11 +25,12 @@ const HOUSEHOLD: &[Column] = &[HEAD, RELATION, HOME];
 struct List(&'static str, &'static str, &'static str, &'static [Column]);
 
 #[rustfmt::skip]
-static LISTS: [List; 10] = [
+static LISTS: [List; 11] = [
     List("residents", "report.residents", "", HOUSEHOLD),
     List("temporary", "report.temporary", "temporary", &[TEMPORARY, HOME]),
     List("absent", "report.absent", "absent", &[ABSENCE, HOME]),
     List("short-stays", "report.short_stays", "short_stays", &[LODGING, NIGHTS]),
+    List("unsettled", "report.unsettled", "unsettled", &[HOME]),
     List("incomplete", "map.incomplete", "incomplete", &[MISSING, HOME]),
     List("findings", "map.with_findings", "findings", &[FINDINGS, HOME]),
     List("duplicates", "map.open_duplicates", "duplicates", &[HOME]),
@@ -311,6 +312,10 @@ impl List {
                 .await
                 .map(Output::File);
         }
+        let request = &ScanPersonsRequest {
+            place_dates: format != Format::Xml,
+            ..request.clone()
+        };
         let mut export = Export::new(format, download::File::default()).map_err(unwritable)?;
         let (mut scan, mut time_ms) = (Scan::new(page, request), 0);
         while let Some(found) = scan.next().await? {
@@ -331,7 +336,8 @@ impl List {
 /// The members of a person's household, also of one that has no number.
 pub(super) async fn household(page: Page, Path(id): Path<u64>) -> Reply {
     page.require(super::OFFICES)?;
-    let pin = person::number(&page.person(id).await?);
+    let subject = Box::new(page.person(id).await?);
+    let pin = person::number(&subject);
     let read = page
         .call(v1::GetResidenceRequest {
             pin,
@@ -341,13 +347,9 @@ pub(super) async fn household(page: Page, Path(id): Path<u64>) -> Reply {
         .await?;
     let residence = read.residence.unwrap_or_default();
     let members = residence.household.ok_or(Failure::NotFound)?.members;
-    let home = residence
-        .permanent
-        .and_then(|it| it.place)
-        .unwrap_or_default();
     let heads = ["field.name", "field.pin", "field.relation"].map(|key| page.t(key));
     let body = html! {
-        (frame::heading(&page, &page.place(Some(&home)), "", true))
+        (frame::heading(&page, &page.home(&subject), "", true))
         (ui::table(page.t("field.members"), &heads, html! {
             @for it in &members {
                 tr { td { (ui::name(it.name.as_ref())) } td { (it.pin) } td { (person::relation(&page, it.relation(), &it.relation_text)) } }

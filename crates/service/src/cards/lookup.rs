@@ -2,8 +2,8 @@
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::{
-    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonData, PersonId, Pin,
-    Place, RelatedPerson, Religion, Role, Text, UnitsOn, VersionNumber, View as _, ViewFault, fold,
+    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonData, PersonField,
+    PersonId, Pin, RelatedPerson, Religion, Role, VersionNumber, View as _, ViewFault, fold,
 };
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
@@ -17,6 +17,7 @@ use crate::pipeline::access_log::Purpose;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::ResponseBudget;
 use crate::pipeline::validation::{Faults, incomplete};
+use crate::places::Places;
 use crate::{CallContext, Service};
 
 /// The most files, and history entries of each, in one response.
@@ -148,38 +149,25 @@ fn printed(
     let name =
         |kin: &Option<RelatedPerson>| kin.as_ref().map(|kin| kin.name.full()).unwrap_or_default();
     let chip_bytes = view.chip_bytes()?;
-    let version = view.version_at(person, approval.person_version)?;
-    Ok(version
-        .map(|version| version.data)
-        .map(|data| v1::PrintedCard {
-            name: Some(name_to_wire(&data.name)),
-            birth_date: Some(birth_date_to_wire(data.birth_date)),
-            sex: data.sex.code(),
-            cmnd: data.cmnd.as_ref().map_or("", Cmnd::as_str).to_owned(),
-            ethnicity: data.ethnicity.map(Ethnicity::text).unwrap_or_default(),
-            religion: data.religion.map(Religion::text).unwrap_or_default(),
-            native_place: address(units, &data.native_place),
-            residence: address(units, &data.permanent_residence),
-            father: name(&data.father),
-            mother: name(&data.mother),
-            spouse: name(&data.spouse),
-            birth_registration_place: address(units, &data.birth_registration_place),
-            chip_bytes,
-        }))
-}
-
-/// A postal address, smallest unit first.
-pub(crate) fn address(units: UnitsOn<'_>, place: &Place) -> String {
-    let mut parts: Vec<&str> = place.detail.iter().map(Text::as_str).collect();
-    parts.extend(units.of(place).filter_map(|unit| units.name(unit)));
-    parts.extend(
-        place
-            .country
-            .iter()
-            .filter(|_| place.is_abroad())
-            .map(|country| country.as_str()),
-    );
-    parts.join(", ")
+    let Some(version) = view.version_at(person, approval.person_version)? else {
+        return Ok(None);
+    };
+    let (data, places) = (&version.data, Places::of(view, units, &version));
+    Ok(Some(v1::PrintedCard {
+        name: Some(name_to_wire(&data.name)),
+        birth_date: Some(birth_date_to_wire(data.birth_date)),
+        sex: data.sex.code(),
+        cmnd: data.cmnd.as_ref().map_or("", Cmnd::as_str).to_owned(),
+        ethnicity: data.ethnicity.map(Ethnicity::text).unwrap_or_default(),
+        religion: data.religion.map(Religion::text).unwrap_or_default(),
+        native_place: places.printed(PersonField::NativePlace)?,
+        residence: places.printed(PersonField::PermanentResidence)?,
+        father: name(&data.father),
+        mother: name(&data.mother),
+        spouse: name(&data.spouse),
+        birth_registration_place: places.printed(PersonField::BirthRegistrationPlace)?,
+        chip_bytes,
+    }))
 }
 
 /// The card that a QR code without a serial names. The registry's own cards all bear a serial,

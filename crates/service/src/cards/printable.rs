@@ -3,11 +3,11 @@
 
 use banyan_card::{CardData, ProduceError, ProduceOptions, Sex, check_printable};
 use banyan_domain::cards::{CardCommand, CardStep};
-use banyan_domain::{CalendarDate, Text, View as _, ViewFault};
+use banyan_domain::{CalendarDate, PersonField, Text, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::name_to_wire;
 
-use super::lookup::address;
+use crate::places::Places;
 
 /// Why a card issued on `day` could not be printed. Every step up to the approval is checked,
 /// because the record can change in between.
@@ -27,6 +27,7 @@ pub(crate) fn fault(
         return Ok(None);
     };
     let (units, name) = (view.units()?.on(day), name_to_wire(&person.data.name));
+    let places = Places::of(view, units, &person);
     // Numbers, dates and the chip's own texts cannot fail. An adult's card has the least room.
     let data = CardData {
         serial: 0,
@@ -39,8 +40,8 @@ pub(crate) fn fault(
         nationality: String::new(),
         ethnicity: String::new(),
         religion: String::new(),
-        native_place: address(units, &person.data.native_place),
-        residence: address(units, &person.data.permanent_residence),
+        native_place: places.printed(PersonField::NativePlace)?,
+        residence: places.printed(PersonField::PermanentResidence)?,
         features: features.to_owned(),
         father: String::new(),
         mother: String::new(),
@@ -49,6 +50,6 @@ pub(crate) fn fault(
         expires: None,
     };
     let mut options = ProduceOptions::default();
-    options.birth_registration_place = address(units, &person.data.birth_registration_place);
+    options.birth_registration_place = places.printed(PersonField::BirthRegistrationPlace)?;
     Ok(check_printable(&data, &options).err())
 }

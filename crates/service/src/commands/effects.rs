@@ -11,7 +11,7 @@ use banyan_domain::{
 use banyan_storage::ReadView;
 use banyan_wire::v1;
 
-use crate::pipeline::redaction::{ResponseBudget, with_fields};
+use crate::pipeline::redaction::{ResponseBudget, is_successor, with_fields};
 
 /// Decides which records a caller may read.
 pub(super) struct Reader<'a> {
@@ -42,10 +42,12 @@ impl<'a> Reader<'a> {
 
     /// A stored record, if the caller may read all of it.
     pub(super) fn record(&self, person: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
-        Ok(self
-            .view
-            .version(person)?
-            .filter(|it| self.fields(it) == Some(Fields::All)))
+        let Some(record) = self.view.version(person)? else {
+            return Ok(None);
+        };
+        let sees_all = self.fields(&record) == Some(Fields::All)
+            || is_successor(self.view, self.units, self.actor, &record)?;
+        Ok(sees_all.then_some(record))
     }
 
     /// An office also sees the applications that it is processing.

@@ -1,14 +1,16 @@
 //! Builds what a confirmation states from the registry.
 
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::{CalendarDate, PersonId, PersonVersion, Residence, View as _, ViewFault};
+use banyan_domain::{
+    CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_wire::json::{date, word};
 use banyan_wire::person::{birth_date_to_wire, date_to_wire, pin_to_wire};
 use banyan_wire::v1::{DocumentFact, IssuedDocument, ResidenceStatement, StatedMember};
 use prost::Message as _;
 
-use crate::cards::lookup::address;
+use crate::places::Places;
 
 pub(crate) const KIND: &str = "residence";
 const VALID_DAYS: u16 = 30;
@@ -77,12 +79,19 @@ impl Statement {
                 persons.push(member.person);
             }
         }
+        let places = Places::of(view, units, person);
         let content = ResidenceStatement {
             pin: pin_to_wire(person.pin.as_ref()),
             name: data.name.full(),
             birth_date: Some(birth_date_to_wire(data.birth_date)),
-            permanent_residence: permanent.map(|it| address(units, it)).unwrap_or_default(),
-            temporary_residence: temporary.map(|it| address(units, it)).unwrap_or_default(),
+            permanent_residence: permanent
+                .map(|_| places.stated(PersonField::PermanentResidence))
+                .transpose()?
+                .unwrap_or_default(),
+            temporary_residence: temporary
+                .map(|_| places.stated(PersonField::TemporaryResidence))
+                .transpose()?
+                .unwrap_or_default(),
             members,
             issued: Some(date_to_wire(issued)),
             expires: Some(date_to_wire(expiry(issued))),

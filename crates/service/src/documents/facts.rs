@@ -8,23 +8,25 @@ use std::collections::BTreeMap;
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::PlaceOf;
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Ethnicity, FindingCode, LifeStatus, Link, LinkEnding,
-    MaritalStatus, PersonData, PersonId, PersonVersion, Provenance, RelatedPerson, Religion,
-    UnitsOn, VersionNumber, View as _, ViewFault,
+    MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance, RelatedPerson,
+    Religion, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::pin_to_wire;
 use banyan_wire::v1::DocumentFact;
 
+use super::marriage;
 use super::refusal::Refusal;
-use super::{marriage, places};
 use crate::confirmation::statement::{self, Statement};
+use crate::places::{self, Places};
 
 /// How long an office may print the extract of an event that it registered for a non-resident.
 const REGISTRAR_DAYS: u16 = 30;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Stated {
     pub(super) facts: Vec<DocumentFact>,
     /// Others whose records were read for it.
@@ -134,12 +136,16 @@ impl Gatherer<'_> {
         self.values.insert(name, value.to_string());
     }
 
+    fn place(&self, of: PlaceOf) -> Result<String, ViewFault> {
+        Places::of(self.view, self.units, self.person).certified(of)
+    }
+
     fn states(&self, name: &str) -> bool {
         self.kind.facts().any(|it| it.0 == name)
     }
 
     fn record(&mut self) -> Result<(), ViewFault> {
-        let (person, units) = (self.person, self.units);
+        let person = self.person;
         let data = &person.data;
         self.values.extend([
             ("name", data.name.full()),
@@ -165,24 +171,27 @@ impl Gatherer<'_> {
                     .map_or("", |it| it.label())
                     .to_lowercase(),
             ),
-            ("birth_place", places::historical(units, &data.birth_place)),
+            (
+                "birth_place",
+                self.place(PlaceOf::Field(PersonField::BirthPlace))?,
+            ),
             (
                 "birth_registration_place",
-                places::historical(units, &data.birth_registration_place),
+                self.place(PlaceOf::Field(PersonField::BirthRegistrationPlace))?,
             ),
             (
                 "native_place",
-                places::historical(units, &data.native_place),
+                self.place(PlaceOf::Field(PersonField::NativePlace))?,
             ),
             (
                 "current_residence",
-                places::current(units, &data.current_residence),
+                self.place(PlaceOf::Field(PersonField::CurrentResidence))?,
             ),
         ]);
         if person.residence.is_none_or(|it| it.ending().is_none()) {
             self.set(
                 "permanent_residence",
-                places::current(units, &data.permanent_residence),
+                self.place(PlaceOf::Field(PersonField::PermanentResidence))?,
             );
         }
         if person.death.is_some() {
@@ -298,7 +307,7 @@ impl Gatherer<'_> {
             .filter(|_| person.life_status() == LifeStatus::Deceased);
         let death = death.ok_or(Refusal::NO_DEATH)?;
         self.set("death_date", death.date);
-        self.set("death_place", places::historical(self.units, &death.place));
+        self.set("death_place", self.place(PlaceOf::Death)?);
         Ok(person
             .death_recorded
             .map_or(Ok(()), |it| self.source_in(it))?)
@@ -339,10 +348,7 @@ impl Gatherer<'_> {
             let link = marriage::latest_link(person).filter(|it| !it.from_forms);
             let link = link.ok_or(Refusal::NO_MARRIAGE)?;
             self.spouse(link)?;
-            self.set(
-                "marriage_place",
-                places::historical(self.units, &link.place),
-            );
+            self.set("marriage_place", self.place(PlaceOf::Marriage(link.since))?);
             self.source_in(link.recorded)?;
             link.ended.as_ref().map(|it| (it.how, it.date))
         };

@@ -7,7 +7,6 @@ mod facts;
 pub(crate) mod issue;
 pub(crate) mod keys;
 mod marriage;
-mod places;
 pub(crate) mod print;
 mod public;
 mod refusal;

@@ -10,8 +10,8 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, IssuedDocument};
 use bytes::Bytes;
 
-use super::places;
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::places;
 use crate::{CallContext, Service};
 
 /// Crockford's base 32, which has no letters that look like digits.

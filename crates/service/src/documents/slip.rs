@@ -5,8 +5,9 @@ use banyan_domain::outbox::{Tracking, receipt};
 use banyan_domain::{AreaCode, CalendarDate, CommandName, Principal, Timestamp, View as _};
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::{issue, places, print};
+use super::{issue, print};
 use crate::Service;
+use crate::places;
 
 /// Returns the code and the PDF. A reprint still names the officer who took the item in.
 pub(crate) fn slip(

@@ -5,17 +5,18 @@
 use std::time::Duration;
 
 use banyan_document::{Invalid, KeySet, Subject, Verified, bare_code, is_legacy, tracking_number};
-use banyan_domain::{CalendarDate, PersonId, PersonRef, Role, Timestamp, View as _};
+use banyan_domain::{CalendarDate, PersonId, PersonRef, PersonVersion, Role, Timestamp, View as _};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, ErrorDetail};
 use tokio::time::Instant;
 
-use super::facts::gather;
+use super::facts::{Stated, gather};
 use super::slip::track;
 use crate::confirmation::{statement, verify as legacy};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::validation::Faults;
+use crate::places::Places;
 use crate::{CallContext, Deadline, Service};
 
 /// How long a check waits for the leader before it falls back on this node's copy.
@@ -215,14 +216,40 @@ pub(crate) fn assess(
     let [issued, today] = [claims.issued(), now].map(CalendarDate::in_viet_nam);
     let mut stated = None;
     if let Some(person) = person.as_ref().filter(|_| !claims.is_expired(now)) {
-        stated = reading
-            .read(|view| gather(view, kind, person, issued, today))?
-            .ok();
+        stated = reading.read(|view| {
+            let Ok(now) = gather(view, kind, person, issued, today)? else {
+                return Ok(None);
+            };
+            let facts = Places::of(view, view.units()?.on(issued), person).undated(&now.facts);
+            let older = Stated {
+                facts,
+                ..now.clone()
+            };
+            Ok([now, older]
+                .into_iter()
+                .find_map(|it| confirming(verified, person, it)))
+        })?;
     }
+    Ok(Assessment {
+        validity: match stated {
+            Some(_) => Validity::Valid,
+            None if verified.is_key_revoked => Validity::Invalid,
+            None if claims.is_expired(now) => Validity::Expired,
+            None => Validity::Outdated,
+        },
+        person: person.map(|it| it.person),
+        document: claims.document(kind),
+        confirmed: stated.map(|it| (it.facts, it.named)),
+    })
+}
+
+/// The current facts, if they confirm the document.
+fn confirming(verified: &Verified, person: &PersonVersion, mut stated: Stated) -> Option<Stated> {
+    let (claims, kind) = (&verified.claims, verified.kind);
     // Forms may put a person into a household later, which falsifies nothing that was printed.
-    if let Some(stated) = stated.as_mut().filter(|it| !claims.states(&it.facts))
+    if !claims.states(&stated.facts)
         && kind.subject == Subject::Residence
-        && person.iter().any(|it| it.has_residence_from_form())
+        && person.has_residence_from_form()
     {
         stated
             .facts
@@ -230,7 +257,7 @@ pub(crate) fn assess(
         stated.named.clear();
     }
     // A newborn's notice is printed before the first residence is registered.
-    if let Some(stated) = stated.as_mut().filter(|it| !claims.states(&it.facts))
+    if !claims.states(&stated.facts)
         && kind.subject == Subject::Pin
         && let Some(home) = stated
             .facts
@@ -245,16 +272,5 @@ pub(crate) fn assess(
                 .retain(|it| it.name != "current_residence" || it.value != home);
         }
     }
-    let stated = stated.filter(|it| verified.is_confirmed_by(&it.facts));
-    Ok(Assessment {
-        validity: match stated {
-            Some(_) => Validity::Valid,
-            None if verified.is_key_revoked => Validity::Invalid,
-            None if claims.is_expired(now) => Validity::Expired,
-            None => Validity::Outdated,
-        },
-        person: person.map(|it| it.person),
-        document: claims.document(kind),
-        confirmed: stated.map(|it| (it.facts, it.named)),
-    })
+    verified.is_confirmed_by(&stated.facts).then_some(stated)
 }

@@ -11,7 +11,7 @@ use banyan_wire::v1::{
 
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::redaction::{ResponseBudget, show};
+use crate::pipeline::redaction::{ResponseBudget, judge_look_up, with_fields};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
@@ -56,12 +56,13 @@ impl Found {
         let mut found = Self::default();
         let mut room = ResponseBudget::default();
         let mut refused = None;
-        let (units, day) = (reading.units()?, reading.day());
         reading.read(|view| {
             view.visit_by_pins(pins, |person| {
                 let id = person.as_ref().map(|person| person.person);
-                let shown =
-                    person.map(|person| show(units, actor, Action::ReadPerson, &person, day));
+                let shown = person.map(|person| {
+                    judge_look_up(reading, actor, Action::ReadPerson, &person)
+                        .map(|it| with_fields(&person, it))
+                });
                 match shown.transpose() {
                     Ok(person) => found.more = !found.take(&mut room, person, id),
                     Err(detail) => refused = Some(detail),

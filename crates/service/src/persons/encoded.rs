@@ -1,8 +1,9 @@
 //! `GetPerson` for adapters that send protobuf. An office's look-up of a current record by PIN is
 //! most of a node's work, and is answered without decoding the record.
 
+use banyan_domain::internal::may_be_unsettled_in;
 use banyan_domain::policy::{Action, Fields, Resource, decide};
-use banyan_domain::{Actor, Pin, Role, Text};
+use banyan_domain::{Actor, Pin, Role, Text, UnitsOn};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{ErrorDetail, GetPersonRequest};
@@ -11,7 +12,7 @@ use prost::{Message as _, encoding};
 use crate::operation::Operation as _;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::redaction::{judge, with_fields};
+use crate::pipeline::redaction::{judge_look_up, with_fields};
 use crate::{CallContext, Service};
 
 /// Field numbers of `GetPersonResponse`.
@@ -61,6 +62,7 @@ fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purp
         number: Some(Number::Pin(pin)),
         known_at_ms: 0,
         true_on: None,
+        place_dates: false,
         consistency,
         purpose,
     } = request
@@ -72,6 +74,20 @@ fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purp
         return None;
     }
     Some((Pin::parse(pin).ok()?, Text::optional(purpose).ok()?))
+}
+
+/// Whether the caller's rights may depend on when the home was recorded.
+fn needs_history(units: UnitsOn<'_>, actor: &Actor, record: Resource<'_>) -> bool {
+    match (record, actor.role.area()) {
+        (
+            Resource::RecordAddresses {
+                places: [_, home, _],
+                ..
+            },
+            Some(area),
+        ) => may_be_unsettled_in(units, home, area),
+        _ => false,
+    }
 }
 
 /// The access record, and the response without `as_of`.
@@ -89,7 +105,12 @@ fn find(
         let allowed = |it: Resource<'_>| decide(units, actor, Action::ReadPerson, &it).ok();
         let fields = match allowed(Resource::UnreadRecord)? {
             Fields::All => Fields::All,
-            Fields::Identity => allowed(parts.addresses()?.on(day))?,
+            Fields::Identity => {
+                let addresses = parts.addresses()?;
+                let record = addresses.on(day);
+                allowed(record)
+                    .filter(|it| *it == Fields::All || !needs_history(units, actor, record))?
+            }
         };
         Some((fields, parts.pin() != pin.as_str(), parts.to_wire(fields)?))
     });
@@ -98,7 +119,7 @@ fn find(
         // The decoder and policy report what is wrong.
         None => {
             let whole = reading.read(|_| found.decode())?;
-            let fields = judge(units, actor, Action::ReadPerson, &whole, day)?;
+            let fields = judge_look_up(reading, actor, Action::ReadPerson, &whole)?;
             (
                 fields,
                 whole.pin != Some(*pin),

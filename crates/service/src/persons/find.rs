@@ -12,7 +12,7 @@ use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse
 
 use crate::cluster::upgrade::check_enabled;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
-use crate::pipeline::redaction::{judge, show};
+use crate::pipeline::redaction::{is_successor, judge, judge_look_up, with_fields};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -57,7 +57,6 @@ pub(crate) async fn find_persons(
     } else {
         (reading.read(|view| query.exact(view))?, reading)
     };
-    let (units, day) = (reading.units()?, reading.day());
     let mut response = FindPersonsResponse {
         more,
         approximate,
@@ -71,13 +70,8 @@ pub(crate) async fn find_persons(
         found.truncate(page_size);
     }
     for (how, person) in &found {
-        response.persons.push(show(
-            units,
-            context.actor(),
-            Action::FindPersons,
-            person,
-            day,
-        )?);
+        let fields = judge_look_up(&reading, context.actor(), Action::FindPersons, person)?;
+        response.persons.push(with_fields(person, fields));
         response
             .matches
             .extend(approximate.then_some(v1::NameMatch {
@@ -166,13 +160,19 @@ impl Query {
             limit: self.limit - found.len(),
         };
         let units = view.units()?.on(today);
+        let fault = std::cell::OnceCell::new();
+        let may_settle = |person: &PersonVersion| {
+            is_successor(view, units, actor, person).unwrap_or_else(|it| {
+                fault.get_or_init(|| it);
+                false
+            })
+        };
         let (others, more_here) = view.search(&query, |person| {
             found.iter().all(|(_, known)| known.person != person.person)
-                && matches!(
-                    judge(units, actor, Action::FindPersons, person, today),
-                    Ok(Fields::All)
-                )
+                && (judge(units, actor, Action::FindPersons, person, today) == Ok(Fields::All)
+                    || may_settle(person))
         })?;
+        fault.into_inner().map_or(Ok(()), Err)?;
         spare.retain(|(_, exact)| others.iter().all(|(_, it)| it.person != exact.person));
         found.extend(others.into_iter().chain(spare));
         let more = more || more_here || found.len() > self.limit;

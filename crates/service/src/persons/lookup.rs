@@ -12,11 +12,11 @@ use banyan_storage::ReadView;
 use banyan_wire::person;
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{
-    ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
+    self, ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
 };
 
 use crate::pipeline::access_log::{Access, Logged};
-use crate::pipeline::redaction::{ResponseBudget, denied, is_found, judge, with_fields};
+use crate::pipeline::redaction::{ResponseBudget, denied, is_found, judge_look_up, with_fields};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -52,9 +52,8 @@ pub(crate) async fn get_person(
         SearchNumber::Cmnd(cmnd) => view.get_by_cmnd(cmnd),
     })?;
     // Who may see what follows from the record as it stands, also of what was known earlier.
-    let (units, day) = (reading.units()?, reading.day());
     let judged = found.map(|person| {
-        let fields = judge(units, context.actor(), Action::ReadPerson, &person, day)?;
+        let fields = judge_look_up(&reading, context.actor(), Action::ReadPerson, &person)?;
         Ok::<_, ErrorDetail>((person, fields))
     });
     let found = judged.transpose()?.filter(|(_, fields)| match &number {
@@ -95,12 +94,21 @@ pub(crate) async fn get_person(
         }
         (found, _) => found,
     };
+    let place_dates = match &shown {
+        Some((person, Fields::All)) if request.place_dates => {
+            reading.read(|view| crate::places::dates(view, person))?
+        }
+        _ => Vec::new(),
+    };
     let redacted = shown.iter().filter(|it| it.1 != Fields::All);
     let access =
         Access::new("GetPerson", purpose, persons).identity_of(redacted.map(|it| it.0.person));
     let response = |as_of| GetPersonResponse {
         replaced: replaced && shown.is_some(),
-        person: shown.map(|(person, fields)| with_fields(&person, fields)),
+        person: shown.map(|(person, fields)| v1::PersonVersion {
+            place_dates,
+            ..with_fields(&person, fields)
+        }),
         as_of,
     };
     service.disclose(context, reading, access, response).await
@@ -126,9 +134,8 @@ pub(crate) async fn get_history(
     let mut more = false;
     // Who may see a record follows from the record as it stands; its history goes with it.
     let newest = reading.read(|view| view.get_by(&whose))?;
-    let (units, day) = (reading.units()?, reading.day());
     let judged = newest.map(|newest| {
-        let fields = judge(units, context.actor(), Action::ReadHistory, &newest, day)?;
+        let fields = judge_look_up(&reading, context.actor(), Action::ReadHistory, &newest)?;
         Ok::<_, ErrorDetail>((newest, fields))
     });
     let found = judged.transpose()?;

@@ -6,7 +6,7 @@ use banyan_wire::v1::ErrorDetail;
 
 use crate::Service;
 use crate::pipeline::errors;
-use crate::pipeline::redaction::judge;
+use crate::pipeline::redaction::{is_successor, judge};
 
 impl Service {
     /// Returns the number under which `actor` can request a record. Keys are consecutive, so only
@@ -21,20 +21,21 @@ impl Service {
         actor: &Actor,
         id: PersonId,
     ) -> Result<Option<PersonRef>, ErrorDetail> {
-        let record = self.view()?.version(id);
-        let record = record.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
-        let units = self.units()?;
+        let (view, units) = (self.view()?, self.units()?);
+        let unread = |fault| errors::view_detail(&self.stores.fault(), fault);
+        let Some(record) = view.version(id).map_err(unread)? else {
+            return Ok(None);
+        };
         let day = CalendarDate::in_viet_nam(Timestamp(self.clock.now_ms()));
-        Ok(record
-            .filter(|record| {
-                judge(units.list(), actor, Action::ReadPerson, record, day) == Ok(Fields::All)
-            })
-            .map(|record| {
-                if record.is_closed() {
-                    PersonRef::Record(id)
-                } else {
-                    record.whose()
-                }
-            }))
+        let sees_all = judge(units.list(), actor, Action::ReadPerson, &record, day)
+            == Ok(Fields::All)
+            || is_successor(&view, units.list(), actor, &record).map_err(unread)?;
+        Ok(sees_all.then(|| {
+            if record.is_closed() {
+                PersonRef::Record(id)
+            } else {
+                record.whose()
+            }
+        }))
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::Feature;
 use banyan_domain::limits::SCAN_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{
@@ -100,6 +101,7 @@ struct Scan {
     scope: Scope,
     only: Option<Selection>,
     resumable: bool,
+    place_dates: bool,
     page_size: usize,
     purpose: Purpose,
 }
@@ -181,7 +183,20 @@ async fn begin_scan(
             FeatureLevel::RELEASE_0_3,
         )?;
     }
+    if matches!(
+        scope,
+        Scope::Residents {
+            unsettled: true,
+            ..
+        }
+    ) {
+        check_enabled(
+            reading.read(|view| view.features())?.level,
+            Feature::SplitWards.level(),
+        )?;
+    }
     let scan = Arc::new(Scan {
+        place_dates: request.place_dates,
         only,
         resumable,
         reading,
@@ -290,6 +305,13 @@ impl Page {
         } else {
             scan.page_size
         };
+        let unsettled = matches!(
+            scan.scope,
+            Scope::Residents {
+                unsettled: true,
+                ..
+            }
+        );
         let (mut pairs, mut fault) = (Vec::new(), None);
         let (units, day) = (scan.reading.units()?, scan.reading.day());
         scan.reading.read(|view| {
@@ -308,6 +330,7 @@ impl Page {
                     // Whose stay is over is known to its office by name only, until it has been renewed or taken off.
                     let judged = judged.or_else(|denial| match stand {
                         Stand::Task(..) | Stand::Guest(_) if denial == Denial::OutsideArea => Ok(Fields::Identity),
+                        _ if unsettled && belongs => Ok(Fields::All),
                         _ => Err(denial),
                     });
                     // `resume` must not reveal the PIN of a record that the caller cannot list.
@@ -318,7 +341,13 @@ impl Page {
                         && is_listed
                         && !page.more
                     {
-                        let shown = with_fields(&person, fields);
+                        let mut shown = with_fields(&person, fields);
+                        if scan.place_dates && fields == Fields::All {
+                            match crate::places::dates(view, &person) {
+                                Ok(dates) => shown.place_dates = dates,
+                                Err(it) => fault = Some(it),
+                            }
+                        }
                         page.more = page.persons.len() == scan.page_size || !room.takes(&shown);
                         if !page.more {
                             page.persons.push(shown);
@@ -389,6 +418,7 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
         ("household", !request.household.is_empty()),
         ("due", request.due),
         ("only", !request.only.is_empty()),
+        ("place_dates", request.place_dates),
         ("resumable", request.resumable),
         ("import_id", !request.import_id.is_empty()),
         ("tasks_by", request.tasks_by.is_some()),

@@ -2,6 +2,7 @@
 
 use std::sync::OnceLock;
 
+use banyan_domain::internal::{may_be_unsettled_in, may_settle};
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
 use banyan_domain::reasons;
@@ -23,6 +24,8 @@ pub(crate) enum Scope {
     Residents {
         area: AreaCode,
         household: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
+        /// Instead, those whose ward was split and who may now live in the area.
+        unsettled: bool,
         /// What lies in the area, of all that the state has residents of. Found with the first page, and the same for all.
         places: OnceLock<Vec<Locality>>,
     },
@@ -112,6 +115,10 @@ impl Scope {
         if matches!(&*request.only, "temporary" | "short_stays") {
             return Guests::parse(request, faults).map(Self::Guests);
         }
+        let unsettled = request.only == "unsettled";
+        if unsettled && request.unit.is_empty() {
+            faults.0.push(FieldFault::new("only", "requires `unit`"));
+        }
         if !request.import_id.is_empty() {
             let others = [&request.province, &request.unit, &request.household];
             if request.due || request.tasks_by.is_some() || others.iter().any(|it| !it.is_empty()) {
@@ -177,6 +184,7 @@ impl Scope {
         Some(Self::Residents {
             area,
             household,
+            unsettled,
             places: OnceLock::new(),
         })
     }
@@ -259,6 +267,7 @@ impl Scope {
             Self::Residents {
                 area,
                 household,
+                unsettled,
                 places,
             } => {
                 let after = match after {
@@ -267,12 +276,24 @@ impl Scope {
                 };
                 let number = household.as_ref().map(Text::as_str);
                 let key = number.map(HouseholdKey::of);
-                let places = found(places, || places_in(*area, view, units))?;
+                let places = found(places, || places_in(*area, *unsettled, view, units))?;
+                let mut read = Ok(());
                 view.visit_residents(places, key, after.as_ref(), |place, person| {
                     // Another number may have the same key.
                     let asked_for = number.is_none() || number == number_of_household(&person);
-                    visit(Stand::Resident(place.0, place.1), person, asked_for)
-                })
+                    let shown = match asked_for && *unsettled {
+                        true => may_settle(view, units, &person, *area),
+                        false => Ok(asked_for),
+                    };
+                    match shown {
+                        Ok(shown) => visit(Stand::Resident(place.0, place.1), person, shown),
+                        Err(fault) => {
+                            read = Err(fault);
+                            false
+                        }
+                    }
+                })?;
+                read
             }
         }
     }
@@ -299,12 +320,17 @@ fn number_of_household(person: &PersonVersion) -> Option<&str> {
 
 fn places_in(
     area: AreaCode,
+    unsettled: bool,
     view: &ReadView,
     units: UnitsOn<'_>,
 ) -> Result<Vec<Locality>, ViewFault> {
     let mut places = Vec::new();
     view.visit_counts(|locality, residents| {
-        if residents > 0 && locality.lies_in(units, area) {
+        let is_listed = match unsettled {
+            true => may_be_unsettled_in(units, &locality.place(), area),
+            false => locality.lies_in(units, area),
+        };
+        if residents > 0 && is_listed {
             places.push(locality);
         }
     })?;
@@ -336,6 +362,7 @@ mod tests {
         let residents = Scope::Residents {
             area,
             household: None,
+            unsettled: false,
             places: OnceLock::new(),
         };
         let domicile = Domicile {

@@ -10,14 +10,14 @@ pub(super) enum Selection {
     Counted(Measure),
     Absent,
     /// The scope selects them.
-    Guests,
+    ByScope,
 }
 
 impl Selection {
     pub(super) fn parse(text: &str) -> Result<Option<Self>, ValueFault> {
         Ok(Some(match text {
             "" => return Ok(None),
-            "temporary" | "short_stays" => Self::Guests,
+            "temporary" | "short_stays" | "unsettled" => Self::ByScope,
             "absent" => Self::Absent,
             "incomplete" => Self::Counted(Measure::INCOMPLETE),
             "findings" => Self::Counted(Measure::WITH_FINDINGS),
@@ -34,7 +34,7 @@ impl Selection {
         match self {
             Self::Counted(measure) => Measure::of(person).1.contains(&measure),
             Self::Absent => person.data.temporary_absence.is_some(),
-            Self::Guests => true,
+            Self::ByScope => true,
         }
     }
 }

@@ -1,12 +1,15 @@
 //! Redacts records according to policy and bounds the size of a response.
 
+use banyan_domain::internal::may_settle;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
-use banyan_domain::{Actor, CalendarDate, PersonRef, PersonVersion, UnitsOn};
+use banyan_domain::{Actor, CalendarDate, PersonRef, PersonVersion, UnitsOn, ViewFault};
+use banyan_storage::ReadView;
 pub(crate) use banyan_wire::person::with_fields;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail};
 use prost::Message;
 
+use super::consistency::ReadSnapshot;
 use crate::MESSAGE_BYTES_MAX;
 
 /// Bytes that the persons of one answer may take. What is left of the largest message is far more than the rest of an answer and one
@@ -46,6 +49,33 @@ pub(crate) fn judge(
 ) -> Result<Fields, ErrorDetail> {
     decide(units, actor, action, &Resource::record(actor, newest, day))
         .map_err(|denial| denied(actor, denial))
+}
+
+/// [`judge`] for a look-up, in which every successor of a split ward sees its unsettled residents.
+pub(crate) fn judge_look_up(
+    reading: &ReadSnapshot,
+    actor: &Actor,
+    action: Action,
+    newest: &PersonVersion,
+) -> Result<Fields, ErrorDetail> {
+    let units = reading.units()?;
+    Ok(match judge(units, actor, action, newest, reading.day())? {
+        Fields::Identity if reading.read(|view| is_successor(view, units, actor, newest))? => {
+            Fields::All
+        }
+        fields => fields,
+    })
+}
+
+/// Whether the actor's office may settle this person's home after a split.
+pub(crate) fn is_successor(
+    view: &ReadView,
+    units: UnitsOn<'_>,
+    actor: &Actor,
+    newest: &PersonVersion,
+) -> Result<bool, ViewFault> {
+    let area = actor.role.area();
+    area.map_or(Ok(false), |area| may_settle(view, units, newest, area))
 }
 
 /// Whether whoever was asked for so may be found. Records have their numbers in their order: whoever may not see all of one learns nothing of anybody by counting.

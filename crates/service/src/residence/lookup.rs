@@ -18,7 +18,7 @@ use banyan_wire::v1::{
 };
 
 use crate::pipeline::access_log::{Access, Logged};
-use crate::pipeline::redaction::{denied, is_found, judge};
+use crate::pipeline::redaction::{denied, is_found, judge_look_up};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -52,9 +52,9 @@ pub(crate) async fn get_residence(
     let (mut told, mut subject) = (Told::default(), Vec::new());
     // Who may see it follows from the record as it stands, also of what was known earlier.
     let newest = reading.read(|view| view.get_by(&whose))?;
-    let (units, day, actor) = (reading.units()?, reading.day(), context.actor());
+    let (day, actor) = (reading.day(), context.actor());
     let judged = newest.map(|newest| {
-        let fields = judge(units, actor, Action::ReadPerson, &newest, day)?;
+        let fields = judge_look_up(reading, actor, Action::ReadPerson, &newest)?;
         Ok::<_, ErrorDetail>((newest, fields))
     });
     let found = judged.transpose()?;

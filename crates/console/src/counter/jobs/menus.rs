@@ -107,7 +107,12 @@ pub(crate) fn next_steps(page: &Page, person: &v1::PersonVersion) -> Markup {
     let is_blocked = facts
         .finding(FindingCode::PinMissing)
         .is_some_and(|it| it.field != "pin");
-    let steps: [(bool, &str, &[&str]); 3] = [
+    let steps: [(bool, &str, &[&str]); 4] = [
+        (
+            person.death.is_none() && page.unsettled_home(person).is_some(),
+            "job.unsettled",
+            &["household"],
+        ),
         (
             facts.awaits_pin(),
             if is_blocked {

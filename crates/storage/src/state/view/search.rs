@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use banyan_domain::indexes::SearchKey;
+use banyan_domain::internal::may_be_unsettled_in;
 use banyan_domain::{
     AreaCode, BirthDate, CalendarDate, PersonId, PersonName, PersonVersion, View as _, ViewFault,
     fold,
@@ -90,7 +91,9 @@ impl ReadView {
         let mut inside = HashMap::new();
         let mut is_inside = |place: &[u8; 6], area| {
             *inside.entry(*place).or_insert_with(|| {
-                parse_locality(*place).is_some_and(|place| place.lies_in(units, area))
+                parse_locality(*place).is_some_and(|place| {
+                    place.lies_in(units, area) || may_be_unsettled_in(units, &place.place(), area)
+                })
             })
         };
         let (mut candidates, mut read, mut exact) = (Vec::new(), 0, 0);
