@@ -340,7 +340,10 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
             .or(same("mother", data.mother == birth.mother)),
         // The offices account for these.
         Command::Queued(_) => None,
-        Command::CorrectPerson(correction) => same("record", *data == correction.data),
+        Command::CorrectPerson(correction) => same(
+            "record",
+            *version.late_change.as_ref().unwrap_or(data) == correction.data,
+        ),
         Command::RecordDeath(record) => {
             same("death", version.death.as_ref() == Some(&record.death))
         }

@@ -92,6 +92,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::NotLinked
         | Code::HeldByLink
         | Code::NotChangeable
+        | Code::DateBeforeBirth
         | Code::NotMergeable
         | Code::OfficerNamed
         | Code::DeathBeforeBirth => "banyan person get -",

@@ -107,5 +107,6 @@ pub use values::text::{AsciiCode, Text};
 pub mod internal {
     pub use crate::apply::migrate_to;
     pub use crate::state::gates::Feature;
+    pub use crate::statistics::census::Census;
     pub use crate::units::{NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
 }

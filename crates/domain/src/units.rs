@@ -296,6 +296,12 @@ impl<'a> UnitsOn<'a> {
         last.min(self.now)
     }
 
+    /// The last reform in this list, and the list before it.
+    pub(crate) fn last_reform(self) -> Option<(ReformNumber, Self)> {
+        let now = self.now.checked_sub(1)?;
+        Some((ReformNumber(self.now), Self { now, ..self }))
+    }
+
     /// The list of another day.
     #[must_use]
     pub fn of_day(self, day: CalendarDate) -> Self {

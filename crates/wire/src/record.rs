@@ -18,7 +18,7 @@ mod link;
 pub mod outbox;
 mod outcome;
 mod receipt;
-mod reform;
+pub(crate) mod reform;
 mod rejection;
 mod short_stay;
 mod transcode;
@@ -150,6 +150,7 @@ pub fn encode_version_of(version: &PersonVersion, data: EncodedData) -> Vec<u8> 
             since: version.since.map(date_to_wire),
             officer: officer_to_wire(version),
         }),
+        late_change: version.late_change.as_deref().map(|it| encode_data(it).0),
         idempotency_key: Bytes::copy_from_slice(version.key.as_bytes()),
         actor: Some(actor_to_wire(&provenance.actor)),
         term: provenance.position.term,
@@ -199,12 +200,14 @@ fn read_version(
     let since = gather.maybe("since", inner.since.as_ref(), read_date);
     let officer = gather.optional("officer", &inner.officer, Principal::new);
     let encoded = (!inner.data.is_empty()).then_some(&inner.data);
-    let data = gather.required("data", encoded, |encoded| {
+    let read_data = |encoded: &Bytes| {
         let message = v1::PersonData::decode(encoded.clone());
         let message =
             message.map_err(|_| vec![FieldFault::new("", "is not a protobuf message")])?;
         read_person_data(&message)
-    });
+    };
+    let data = gather.required("data", encoded, read_data);
+    let late_change = gather.maybe("late_change", stored.late_change.as_ref(), read_data);
     let death = gather.maybe("death", inner.death.as_ref(), read_death);
     let residence = gather.maybe(
         "residence",
@@ -224,6 +227,7 @@ fn read_version(
             since,
             pin,
             data: data?.into(),
+            late_change: late_change.map(Into::into),
             death,
             death_recorded: (inner.death_recorded != 0)
                 .then_some(VersionNumber(inner.death_recorded)),

@@ -147,6 +147,7 @@ fn is_about<V: View>(
         Rejection::PersonAlreadyDeceased
         | Rejection::PersonNotDeceased
         | Rejection::DeathBeforeBirth
+        | Rejection::DateBeforeBirth { .. }
         | Rejection::NotInHousehold
         | Rejection::PinNotDue
         | Rejection::NotResident

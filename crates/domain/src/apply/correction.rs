@@ -5,12 +5,11 @@ use banyan_seeded_bugs::{SeededBug, planted};
 use super::change::Change;
 use super::duplicate::card_of_closed;
 use super::work::{Decided, Work};
-use super::{findings, kin};
+use super::{dated_change, findings, kin};
 use crate::command::CorrectPerson;
 use crate::command::provenance::DocumentKind;
 use crate::command::rejection::Rejection;
 use crate::internal::Feature;
-use crate::persons::fields::differing;
 use crate::persons::link::RelationshipRole;
 use crate::persons::pin::Contradiction;
 use crate::persons::record::{PersonData, RelatedPerson};
@@ -33,7 +32,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         return Ok(Err(rejection));
     }
     if command.since.is_some()
-        && let Some(field) = unchangeable(&current.data, &command.data)
+        && let Some(field) = dated_change::unchangeable(&current.data, &command.data)
     {
         let field = format!("data.{field}");
         return Ok(Err(Rejection::NotChangeable { field }));
@@ -56,7 +55,14 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         let field = field.to_owned();
         return Ok(Err(Rejection::HeldByLink { field }));
     }
-    let due = findings::due(work.units, &current, &command.data);
+    let mut version = work.successor(&current);
+    if !planted(SeededBug::CorrectionForgotten) {
+        version.data = command.data.clone();
+    }
+    if let Err(rejection) = dated_change::place(work, &current, &mut version)? {
+        return Ok(Err(rejection));
+    }
+    let due = findings::due(work.units, &current, &version.data);
     if current.is_test() && !due.is_empty() {
         // Whoever does not exist gets no number of those who do.
         let what = Contradiction::PlaceCode;
@@ -70,10 +76,6 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
         && work.record(holder)?.merged_into() != Some(current.person)
     {
         return Ok(Err(Rejection::CmndAlreadyRegistered));
-    }
-    let mut version = work.successor(&current);
-    if !planted(SeededBug::CorrectionForgotten) {
-        version.data = after.clone();
     }
     // The change is lawful, and the number stays until the agency has decided on a new one.
     version.findings.extend(due);
@@ -135,21 +137,6 @@ fn fits<V: View>(
         return Err(Rejection::DeathBeforeBirth);
     }
     Ok(())
-}
-
-/// What differs although it does not change from a day on. Only name, sex, nationality, ethnicity and religion do, and how somebody is called and reached.
-fn unchangeable(before: &PersonData, after: &PersonData) -> Option<&'static str> {
-    let lawful = PersonData {
-        name: after.name.clone(),
-        sex: after.sex,
-        nationalities: after.nationalities.clone(),
-        ethnicity: after.ethnicity,
-        religion: after.religion,
-        other_name: after.other_name.clone(),
-        contact: after.contact.clone(),
-        ..before.clone()
-    };
-    differing(&lawful, after).next()
 }
 
 /// Whether nothing changes but what a person may declare: religion, and how somebody is called and reached. On name, sex, nationality and ethnicity an office or a court

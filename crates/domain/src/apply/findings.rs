@@ -13,10 +13,11 @@ use crate::persons::pin::Pin;
 use crate::persons::record::{Finding, PersonData};
 use crate::persons::version::PersonVersion;
 use crate::policy::is_at_home;
+use crate::residence::household::ResidenceEnding;
 use crate::state::event::EventKind;
 use crate::state::view::View;
 use crate::units::UnitsOn;
-use crate::values::codes::FindingCode;
+use crate::values::codes::{DeathKind, FindingCode};
 use crate::values::date::CalendarDate;
 use crate::values::places::{AreaCode, CountryCode, Place};
 
@@ -48,8 +49,11 @@ pub(super) fn of<V: View>(
             CalendarDate::in_viet_nam(work.time),
         )
     };
+    let is_upgrade = work.has(Feature::Timeline)
+        && work.envelope.actor.principal.as_str() == super::migration::PRINCIPAL;
     if matches!(work.envelope.command, Command::CorrectPerson(_))
         && event != EventKind::KinChanged
+        && !is_upgrade
         && work.envelope.actor.role.area().is_none_or(at_home)
     {
         let reviewed = [FindingCode::DeathNotReviewed, FindingCode::CardStaysRevoked];
@@ -100,6 +104,17 @@ pub(super) fn of<V: View>(
     }
     if let Some(death) = &version.death {
         units.findings(&death.place, "death.place", &mut findings);
+        if work.has(Feature::Timeline)
+            && death.kind == DeathKind::Deceased
+            && let Some(residence) = version.official_residence()
+            && residence.ending() != Some(ResidenceEnding::Annulled)
+            && death.date.latest() < residence.since()
+        {
+            findings.push(Finding::new(
+                FindingCode::MovedAfterDeath,
+                "permanent_residence",
+            ));
+        }
     }
     findings.truncate(FINDINGS_MAX);
     findings

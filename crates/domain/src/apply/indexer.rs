@@ -5,7 +5,8 @@ use std::collections::btree_map::Entry;
 
 use super::work::history;
 use crate::directory::{DirectoryKey, DirectoryValue};
-use crate::indexes::{Measure, QualityCounts, SearchKey, Term};
+use crate::indexes::{QualityCounts, SearchKey, Term};
+use crate::internal::Census;
 use crate::{ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.
@@ -30,6 +31,7 @@ impl<'a, V: View> Indexer<'a, V> {
     /// Indexes a record for the first time. `earlier` holds its other versions, newest first.
     pub(super) fn add(
         &mut self,
+        census: Census,
         newest: &PersonVersion,
         earlier: &[PersonVersion],
     ) -> Result<(), ViewFault> {
@@ -48,12 +50,13 @@ impl<'a, V: View> Indexer<'a, V> {
             self.mutations
                 .push(Mutation::SetSearchEntry(key, Some(value)));
         }
-        self.count(newest, 1)
+        self.count(census, newest, 1)
     }
 
     /// Updates the entries of an indexed record.
     pub(super) fn update(
         &mut self,
+        census: Census,
         before: &PersonVersion,
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
@@ -64,9 +67,9 @@ impl<'a, V: View> Indexer<'a, V> {
             self.add_identity(after)?;
             self.update_search(before, after)?;
         }
-        if Measure::of(before) != Measure::of(after) {
-            self.count(before, -1)?;
-            self.count(after, 1)?;
+        if census.quality(before) != census.quality(after) {
+            self.count(census, before, -1)?;
+            self.count(census, after, 1)?;
         }
         Ok(())
     }
@@ -150,8 +153,13 @@ impl<'a, V: View> Indexer<'a, V> {
         Ok(())
     }
 
-    fn count(&mut self, version: &PersonVersion, by: i32) -> Result<(), ViewFault> {
-        let (locality, measures) = Measure::of(version);
+    pub(super) fn count(
+        &mut self,
+        census: Census,
+        version: &PersonVersion,
+        by: i32,
+    ) -> Result<(), ViewFault> {
+        let (locality, measures) = census.quality(version);
         for measure in measures {
             let counts = match self.counts.entry(locality) {
                 Entry::Occupied(known) => known.into_mut(),

@@ -1,5 +1,7 @@
 //! Migrates records from one feature level to the next (ADR 0059).
 
+mod timeline;
+
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,6 +12,7 @@ use super::indexer::Indexer;
 use super::statistics::Deltas;
 use super::work::{Work, history};
 use super::{ApplyContext, audit, families, merged_fields, outcome};
+use crate::internal::Census;
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
@@ -35,7 +38,7 @@ pub fn migrate_to(
     match target {
         FeatureLevel::RELEASE_0_2 => migrate(view, position, persons),
         FeatureLevel::RELEASE_0_3 => migrate_families(view, position, persons),
-        // Level 4 stores records as level 3 does.
+        FeatureLevel::RELEASE_0_4 => timeline::migrate(view, position, persons),
         _ => Ok(Vec::new()),
     }
 }
@@ -58,8 +61,8 @@ pub fn migrate(
         let Some((newest, earlier)) = versions.split_first() else {
             continue;
         };
-        indexer.add(newest, earlier)?;
-        deltas.add_history(&versions);
+        indexer.add(Census(target), newest, earlier)?;
+        deltas.recount(view, &versions, target)?;
         if !newest.is_test() && !newest.is_closed() {
             // The first key is that of level 1.
             let keys = NameKey::to_index(&newest.data.name, newest.data.birth_date, target);
@@ -109,7 +112,7 @@ pub fn migrate_families(
         for (at, version) in versions.iter().enumerate() {
             indexer.add_family(versions.get(at + 1), version)?;
         }
-        deltas.add_months(&versions);
+        deltas.recount(view, &versions, FeatureLevel::RELEASE_0_3)?;
         versions.truncate(1);
         open.extend(
             versions

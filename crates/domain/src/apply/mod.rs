@@ -15,6 +15,7 @@ mod change;
 mod concerned;
 mod correction;
 mod correction_request;
+mod dated_change;
 mod death;
 mod death_links;
 mod deferred_pin;

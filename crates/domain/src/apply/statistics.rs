@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::work::{Work, history};
 use crate::cards::{Card, CardId, CardValue, CardView as _};
-use crate::internal::Feature;
-use crate::statistics::{Cell, Fact, Home, RowKey};
-use crate::{Mutation, PersonVersion, View, ViewFault};
+use crate::internal::Census;
+use crate::statistics::{Cell, Fact, RowKey};
+use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
 
 /// Changes to counts that the view does not show yet.
 #[derive(Default)]
@@ -27,12 +27,16 @@ impl Deltas {
             if before.is_some_and(|it| it.is_indexed_like(after)) {
                 continue;
             }
-            deltas.add(Fact::of_record(after), 1);
+            let census = Census::of(work.features, after.person);
+            deltas.follow(work.view, census, before, after)?;
             if let Some(before) = before {
-                deltas.add(Fact::of_record(before), -1);
-                deltas.add(Fact::of_move(before, after).into_iter().flatten(), 1);
                 let counted = |it: &PersonVersion| {
-                    (Fact::resident(&it.data), it.is_emigrant(), it.is_closed())
+                    (
+                        Fact::resident(&it.data),
+                        census.locality(it),
+                        it.is_emigrant(),
+                        it.is_closed(),
+                    )
                 };
                 if counted(before) != counted(after) {
                     cards.extend(
@@ -41,9 +45,6 @@ impl Deltas {
                             .map(|it| (it.id, it)),
                     );
                 }
-            }
-            if Feature::MonthlyCounts.indexes(work.features, after.person) {
-                deltas.follow_months(work.view, before, after)?;
             }
         }
         for mutation in mutations {
@@ -59,50 +60,55 @@ impl Deltas {
         };
         for card in cards.values() {
             if let Some(old) = work.view.card(card.id)? {
-                deltas.add(Fact::of_held_card(&old, |person| work.record(person))?, -1);
+                deltas.add(
+                    Census::of_card(work.features, &old, |person| work.record(person))?,
+                    -1,
+                );
             }
-            deltas.add(Fact::of_held_card(card, changed)?, 1);
+            deltas.add(Census::of_card(work.features, card, changed)?, 1);
         }
         Ok(deltas)
     }
 
-    fn follow_months(
+    fn follow(
         &mut self,
         view: &impl View,
+        census: Census,
         before: Option<&PersonVersion>,
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
-        let mut homes = vec![Home::of(after)];
-        if let Some(before) = before {
-            if !Fact::changes_months(before, after) {
-                return Ok(());
+        match before {
+            None => self.add(census.facts(view, &[after])?, 1),
+            Some(before) if Census::needs_history(before, after) => {
+                let history = history(view, after.person)?;
+                let versions = Vec::from_iter(history.iter().rev().chain([after]));
+                self.add(census.facts(view, &versions[..history.len()])?, -1);
+                self.add(census.facts(view, &versions)?, 1);
             }
-            homes.extend(history(view, after.person)?.iter().map(Home::of));
-            self.add(Fact::of_months(before, &homes[1..]), -1);
+            Some(before) => {
+                self.add(census.of_newest(before), -1);
+                self.add(census.of_newest(after), 1);
+            }
         }
-        self.add(Fact::of_months(after, &homes), 1);
         Ok(())
     }
 
-    /// Counts the movements of a record of feature level 2. `versions` is newest first.
-    pub(super) fn add_months(&mut self, versions: &[PersonVersion]) {
-        let homes: Vec<_> = versions.iter().map(Home::of).collect();
-        self.add(
-            versions
-                .first()
-                .into_iter()
-                .flat_map(|newest| Fact::of_months(newest, &homes)),
-            1,
-        );
-    }
-
-    /// Counts a record of feature level 1, which has no cards. `versions` is newest first.
-    pub(super) fn add_history(&mut self, versions: &[PersonVersion]) {
-        self.add(versions.first().into_iter().flat_map(Fact::of_record), 1);
-        let moves = versions
-            .windows(2)
-            .filter_map(|pair| Fact::of_move(&pair[1], &pair[0]));
-        self.add(moves.flatten(), 1);
+    /// Counts a record by the rules of `target` instead of the level before it, except for its
+    /// card. `history` is newest first.
+    pub(super) fn recount(
+        &mut self,
+        view: &impl View,
+        history: &[PersonVersion],
+        target: FeatureLevel,
+    ) -> Result<(), ViewFault> {
+        let versions = Vec::from_iter(history.iter().rev());
+        let old = Census(FeatureLevel(target.0 - 1)).facts(view, &versions)?;
+        let new = Census(target).facts(view, &versions)?;
+        if old != new {
+            self.add(old, -1);
+            self.add(new, 1);
+        }
+        Ok(())
     }
 
     /// Reads and rewrites only the rows with a net change.
@@ -129,7 +135,7 @@ impl Deltas {
         Ok(mutations)
     }
 
-    fn add(&mut self, facts: impl IntoIterator<Item = Fact>, by: i32) {
+    pub(super) fn add(&mut self, facts: impl IntoIterator<Item = Fact>, by: i32) {
         for fact in facts {
             self.0.extend(fact.rows().map(|row| (row, fact.cell, by)));
         }

@@ -7,7 +7,7 @@ use super::households::Households;
 use super::indexer::Indexer;
 use super::statistics::Deltas;
 use super::work::Work;
-use crate::internal::Feature;
+use crate::internal::{Census, Feature};
 use crate::{
     Counters, Event, EventKind, EventSequence, Features, Locality, Mutation, NameKey, PersonId,
     PersonVersion, Task, VersionNumber, View, ViewFault,
@@ -71,7 +71,7 @@ impl Writes {
             self.closed -= i64::from(before.is_some_and(PersonVersion::is_closed));
             self.follow_names(features, before, &version);
             if !(planted(SeededBug::ReturnedNotListed) && event == EventKind::DeathAnnulled) {
-                self.follow_domicile(before, &version);
+                self.follow_domicile(Census::of(features, version.person), before, &version);
             }
             self.follow_due(before, &version);
             let person = version.person;
@@ -175,8 +175,16 @@ impl Writes {
     }
 
     /// Takes a person from where the version before listed it, if there was one, to where this one does.
-    fn follow_domicile(&mut self, before: Option<&PersonVersion>, after: &PersonVersion) {
-        let (left, entered) = (before.and_then(PersonVersion::domicile), after.domicile());
+    fn follow_domicile(
+        &mut self,
+        census: Census,
+        before: Option<&PersonVersion>,
+        after: &PersonVersion,
+    ) {
+        let (left, entered) = (
+            before.and_then(|it| census.domicile(it)),
+            census.domicile(after),
+        );
         if left == entered {
             return;
         }
@@ -211,9 +219,10 @@ impl Writes {
             let Mutation::PutVersion(after) = &mutations[*at] else {
                 continue;
             };
+            let census = Census::of(work.features, after.person);
             match before {
-                None => indexer.add(after, &[])?,
-                Some(before) => indexer.update(before, after)?,
+                None => indexer.add(census, after, &[])?,
+                Some(before) => indexer.update(census, before, after)?,
             }
             if Feature::FamiliesFromForms.indexes(work.features, after.person) {
                 indexer.add_family(before.as_ref(), after)?;

@@ -52,6 +52,12 @@ pub enum Rejection {
         /// Dotted path of the field.
         field: String,
     },
+    /// An event is dated before the person's birth.
+    #[error("{field} is before the date of birth")]
+    DateBeforeBirth {
+        /// Dotted path of the field.
+        field: String,
+    },
     /// The record has moved on.
     #[error("the record is at version {current}, not at the one that was expected")]
     VersionConflict {
@@ -315,6 +321,7 @@ impl Rejection {
             Self::PersonAlreadyDeceased => "PERSON_ALREADY_DECEASED",
             Self::DeathBeforeBirth => "DEATH_BEFORE_BIRTH",
             Self::DateInFuture { .. } => "DATE_IN_FUTURE",
+            Self::DateBeforeBirth { .. } => "DATE_BEFORE_BIRTH",
             Self::VersionConflict { .. } => "VERSION_CONFLICT",
             Self::BirthPlaceUnknown { .. } => "BIRTH_PLACE_UNKNOWN",
             Self::BucketExhausted => "BUCKET_EXHAUSTED",

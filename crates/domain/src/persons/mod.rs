@@ -8,6 +8,7 @@ pub(crate) mod person_ref;
 pub(crate) mod pin;
 pub(crate) mod pin_page;
 pub(crate) mod record;
+pub(crate) mod timeline;
 pub(crate) mod valid_time;
 pub(crate) mod version;
 pub(crate) mod void;

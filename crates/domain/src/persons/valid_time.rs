@@ -1,15 +1,15 @@
 //! Valid-time queries: a record as it was true on a given day.
 //!
-//! What was known on a day is a version. What was true on a day follows from all versions: an event changes an item from its day on, and a correction changes whatever
-//! was wrong, however long ago. What a form says counts for all days on which nothing else is known.
+//! What was known on a day is a version. What was true on a day is each item's value on its
+//! [timeline](super::timeline). A form's data counts for all days on which nothing else is known.
 
 mod kin;
 
 use std::sync::Arc;
 
-use crate::persons::fields::FIELDS;
 use crate::persons::link::Link;
 use crate::persons::record::TemporaryStay;
+use crate::persons::timeline::{Item, Timeline};
 use crate::persons::version::PersonVersion;
 use crate::values::date::{CalendarDate, DeathDate};
 use crate::values::ids::VersionNumber;
@@ -18,20 +18,29 @@ use crate::values::ids::VersionNumber;
 /// they say who it is and up to where it was looked. None: nobody had been born.
 #[must_use]
 pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVersion> {
-    let (first, last) = (versions.first()?, versions.last()?);
-    let mut truth = first.clone();
-    for pair in versions.windows(2) {
-        if let [before, after] = pair {
-            follow(&mut truth, before, after, day);
-        }
+    let last = versions.last()?;
+    let all = &Vec::from_iter(versions);
+    let (death, death_recorded) = Timeline::of(all, |it| (&it.death, it.death_recorded))
+        .on(day)?
+        .value;
+    let mut truth = PersonVersion {
+        since: None,
+        late_change: None,
+        death: death.clone(),
+        death_recorded,
+        residence: Timeline::of(all, |it| it.residence).on(day)?.value,
+        officer: Timeline::of(all, |it| &it.officer).on(day)?.value.clone(),
+        ..last.clone()
+    };
+    for item in Item::all() {
+        let source = item.timeline(all).on(day)?.source;
+        item.copy(item.stated_by(source), Arc::make_mut(&mut truth.data));
     }
     if truth.data.birth_date.certainly_after(day) {
         return None;
     }
     let written = Written(versions);
-    if let Some(death) = &truth.death
-        && written.is_later(death.date, truth.death_recorded, day)
-    {
+    if truth.day_of_death(all).is_some_and(|died| died > day) {
         truth.death = None;
         truth.death_recorded = None;
     }
@@ -43,62 +52,7 @@ pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVe
     }
     let links = written.links_on(&last.links, day);
     kin::follow(data, versions, &links, day);
-    Some(PersonVersion {
-        version: last.version,
-        since: None,
-        pin: last.pin,
-        links,
-        findings: last.findings.clone(),
-        provenance: last.provenance.clone(),
-        intake: last.intake,
-        key: last.key,
-        ..truth
-    })
-}
-
-/// Applies a version's changes to what was true on `day`.
-fn follow(
-    truth: &mut PersonVersion,
-    before: &PersonVersion,
-    after: &PersonVersion,
-    day: CalendarDate,
-) {
-    if after.since.is_some_and(|since| since > day) {
-        return;
-    }
-    let happened = after.since.is_some();
-    follow_value(&mut truth.death, &before.death, &after.death, happened);
-    let recorded = (&before.death_recorded, &after.death_recorded);
-    follow_value(&mut truth.death_recorded, recorded.0, recorded.1, happened);
-    follow_value(
-        &mut truth.residence,
-        &before.residence,
-        &after.residence,
-        happened,
-    );
-    follow_value(
-        &mut truth.officer,
-        &before.officer,
-        &after.officer,
-        happened,
-    );
-    for info in FIELDS {
-        let [known, old, new] = [&*truth, before, after].map(|it| it.data.value(info.field));
-        if applies(&known, &old, &new, happened) {
-            Arc::make_mut(&mut truth.data).copy_field(info.field, &after.data);
-        }
-    }
-}
-
-fn follow_value<T: Clone + PartialEq>(truth: &mut T, before: &T, after: &T, happened: bool) {
-    if applies(truth, before, after, happened) {
-        truth.clone_from(after);
-    }
-}
-
-/// An event always applies. A correction replaces only the value that it found wrong.
-fn applies<T: PartialEq>(truth: &T, before: &T, after: &T, happened: bool) -> bool {
-    before != after && (happened || truth == before)
+    Some(PersonVersion { links, ..truth })
 }
 
 fn was_on(stay: &TemporaryStay, day: CalendarDate) -> bool {

@@ -29,6 +29,8 @@ pub struct PersonVersion {
     pub pin: Option<Pin>,
     /// The record. Shared with the command that registered it, and between versions that say the same.
     pub data: Arc<PersonData>,
+    /// The data as entered, if this is a dated change that a change with a later date supersedes.
+    pub late_change: Option<Arc<PersonData>>,
     /// Death or disappearance.
     pub death: Option<Death>,
     /// The version that recorded it, and so who did, and from which paper. None without a death.
@@ -100,6 +102,27 @@ impl PersonVersion {
         matches!(self.residence, Some(Residence::Emigrated { .. }))
     }
 
+    /// Whether an office has ended the permanent residence of a person who has not emigrated.
+    pub(crate) const fn is_deregistered(&self) -> bool {
+        matches!(self.residence, Some(Residence::Ended { .. }))
+    }
+
+    /// Whether the person belongs to the country's population.
+    pub(crate) fn is_resident(&self) -> bool {
+        self.life_status() != LifeStatus::Deceased && !self.is_closed() && !self.is_emigrant()
+    }
+
+    /// The day from which the death or disappearance counts. A year alone counts from its end, or
+    /// from the day on which it was entered if that is earlier.
+    pub(crate) fn day_of_death(&self, versions: &[&Self]) -> Option<CalendarDate> {
+        let date = self.death.as_ref()?.date;
+        let recorded = versions
+            .iter()
+            .find(|it| Some(it.version) == self.death_recorded);
+        let entered = recorded.map(|it| CalendarDate::in_viet_nam(it.received()));
+        Some(entered.map_or(date.latest(), |day| date.latest_by(day)))
+    }
+
     /// Whether two versions of a record have the same index entries, tasks and counts, apart from
     /// the officer index and family terms. Gaining a relative or a household changes none of them.
     pub(crate) fn is_indexed_like(&self, other: &Self) -> bool {
@@ -108,16 +131,17 @@ impl PersonVersion {
             && self.death == other.death
             && self.findings == other.findings
             && self.is_emigrant() == other.is_emigrant()
+            && self.is_deregistered() == other.is_deregistered()
+            && self.death_recorded == other.death_recorded
             && self.merged_into() == other.merged_into()
             && self.possible_duplicate() == other.possible_duplicate()
     }
 
     /// Where the person is listed and counted. The dead, emigrants and closed records are not.
+    /// From feature level 4, a person whose residence has ended is listed under no unit instead.
     #[must_use]
     pub fn domicile(&self) -> Option<Domicile> {
-        let is_counted =
-            self.life_status() != LifeStatus::Deceased && !self.is_closed() && !self.is_emigrant();
-        is_counted.then(|| Domicile::of(&self.data))
+        self.is_resident().then(|| Domicile::of(&self.data))
     }
 
     /// Whether [`residence`](Self::residence) follows from a form, and no office has registered it.

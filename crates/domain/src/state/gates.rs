@@ -82,6 +82,8 @@ features! {
     MoveRequests: RELEASE_0_3, Enabled;
     /// Commands that can be queued keep a permanent receipt.
     Receipts: RELEASE_0_3, Enabled;
+    /// Changes and counts follow their dates, and a deregistered person is in no unit.
+    Timeline: RELEASE_0_4, Migration;
 }
 
 impl Feature {

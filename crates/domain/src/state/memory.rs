@@ -22,7 +22,7 @@ use crate::state::overlay::{Changes, first_keys};
 use crate::state::transition::Mutation;
 use crate::state::view::{Counters, View, ViewFault};
 use crate::statistics::{Counts, RowKey};
-use crate::units::{ReformRecord, Units};
+use crate::units::{ReformNumber, ReformRecord, Units};
 use crate::values::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
 use crate::values::name::NameKey;
 
@@ -221,6 +221,10 @@ impl View for MemoryView {
 
     fn features(&self) -> Result<Features, ViewFault> {
         Ok(self.features)
+    }
+
+    fn reform_index(&self, reform: ReformNumber) -> Result<Option<u64>, ViewFault> {
+        Ok(self.changes.reform_indexes.get(&reform).copied())
     }
 
     fn units(&self) -> Result<&Units, ViewFault> {

@@ -23,7 +23,7 @@ use crate::state::table::Table;
 use crate::state::transition::Mutation;
 use crate::state::view::{Counters, View, ViewFault};
 use crate::statistics::{Counts, RowKey};
-use crate::units::Units;
+use crate::units::{ReformNumber, Units};
 use crate::values::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
 
 /// Stored versions that an overlay keeps decoded. Forms of one family mostly arrive together.
@@ -54,6 +54,7 @@ pub(crate) struct Changes {
     pub(crate) quality: Table<Locality, QualityCounts>,
     pub(crate) statistics: Table<RowKey, Counts>,
     pub(crate) units: Option<Arc<Units>>,
+    pub(crate) reform_indexes: BTreeMap<ReformNumber, u64>,
     pub(crate) counters: Option<Counters>,
 }
 
@@ -143,7 +144,11 @@ impl Changes {
             Mutation::SetStatisticsRow(row, counts) => {
                 self.statistics.insert(row, counts);
             }
-            Mutation::PutReform { units, .. } => self.units = Some(units),
+            Mutation::PutReform { record, units } => {
+                self.reform_indexes
+                    .insert(record.number, record.provenance.position.index);
+                self.units = Some(units);
+            }
             Mutation::PutCounters(counters) => self.counters = Some(counters),
             // Apply reads none of these.
             Mutation::IndexName { .. }
@@ -348,6 +353,13 @@ impl<V: View> View for OverlayView<'_, V> {
 
     fn features(&self) -> Result<Features, ViewFault> {
         self.base.features()
+    }
+
+    fn reform_index(&self, reform: ReformNumber) -> Result<Option<u64>, ViewFault> {
+        match self.changes.reform_indexes.get(&reform) {
+            Some(index) => Ok(Some(*index)),
+            None => self.base.reform_index(reform),
+        }
     }
 
     fn units(&self) -> Result<&Units, ViewFault> {

@@ -11,8 +11,8 @@ use crate::indexes::{QualityCounts, Term};
 use crate::statistics::{Counts, RowKey};
 use crate::{
     Cmnd, Features, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality, PersonId,
-    PersonVersion, Pin, PinBucket, PinPage, Principal, ShortStay, StayId, StoredOutcome, Timestamp,
-    Units, VersionNumber,
+    PersonVersion, Pin, PinBucket, PinPage, Principal, ReformNumber, ShortStay, StayId,
+    StoredOutcome, Timestamp, Units, VersionNumber,
 };
 
 /// Passes every read to another view, and notes the persons whose versions are read.
@@ -63,6 +63,7 @@ impl<V: View> View for Recording<'_, V> {
 
     forward! {
         units() -> &Units;
+        reform_index(reform: ReformNumber) -> Option<u64>;
         household(household: HouseholdId) -> Option<HouseholdVersion>;
         first_household(household: HouseholdId) -> Option<HouseholdVersion>;
         short_stay(person: PersonId, stay: StayId) -> Option<ShortStay>;

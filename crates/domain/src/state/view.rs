@@ -16,7 +16,7 @@ use crate::residence::household::HouseholdVersion;
 use crate::residence::short_stay::ShortStay;
 use crate::state::features::Features;
 use crate::statistics::{Counts, RowKey};
-use crate::units::Units;
+use crate::units::{ReformNumber, Units};
 use crate::values::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
 
 /// Reading the state failed. Whoever applies must stop; guessing would make the node diverge from its peers. The texts hold no personal data.
@@ -138,6 +138,12 @@ pub trait View {
     /// # Errors
     /// The state could not be read; so for every method.
     fn units(&self) -> Result<&Units, ViewFault>;
+
+    /// The log index at which a reform was entered; none if there is no such reform.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    fn reform_index(&self, reform: ReformNumber) -> Result<Option<u64>, ViewFault>;
 
     /// The newest version of a person's record; none if there is no such person.
     ///

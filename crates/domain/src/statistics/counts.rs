@@ -6,10 +6,7 @@
 use super::Movement;
 use crate::cards::Card;
 use crate::indexes::Measure;
-use crate::{
-    AreaCode, LifeStatus, Locality, PersonData, PersonId, PersonVersion, Place, ProvinceCode, Sex,
-    Units,
-};
+use crate::{AreaCode, Locality, PersonData, Place, ProvinceCode, Sex, Units};
 
 /// The first year whose births, deaths and moves are counted. Earlier years would miss everyone who
 /// died before the first collection, and would double the cost of importing an adult.
@@ -85,51 +82,18 @@ pub type Counts = Vec<(Cell, u32)>;
 /// Something that adds one to a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fact {
-    locality: Locality,
-    period: Period,
+    pub(super) locality: Locality,
+    pub(super) period: Period,
     /// The cell.
     pub cell: Cell,
 }
 
 impl Fact {
-    /// The facts of a record's newest version.
-    #[must_use]
-    pub fn of_record(version: &PersonVersion) -> Vec<Self> {
-        if version.is_test() || version.is_closed() {
-            return Vec::new();
-        }
-        let mut facts = Vec::from_iter(Self::birth(&version.data));
-        if version.is_emigrant() {
-            return facts;
-        }
-        let resident = Self::resident(&version.data);
-        if let Some(death) = &version.death
-            && version.life_status() == LifeStatus::Deceased
-        {
-            facts.extend(Self::event(
-                resident.locality,
-                death.date.year(),
-                Cell::Deaths,
-            ));
-            return facts;
-        }
-        facts.push(resident);
-        for measure in Measure::of(version).1.range(..=Measure::OPEN_DUPLICATE) {
-            let cell = Cell::Quality(*measure);
-            facts.push(Self { cell, ..resident });
-        }
-        facts
-    }
-
-    /// The departure and the arrival, if `after` moves the permanent residence to another province.
-    /// A correction has no effective date and is not a move.
-    #[must_use]
-    pub fn of_move(before: &PersonVersion, after: &PersonVersion) -> Option<[Self; 2]> {
-        let year = after.since?.year();
-        let [from, to] = [before, after].map(|it| locality(&it.data.permanent_residence));
+    /// The departure and the arrival of a move, if it leads to another province.
+    pub(super) fn flow(from: Locality, to: Locality, year: u16) -> Option<[Self; 2]> {
         let origin = Scope::Locality(from).province()?;
         let destination = Scope::Locality(to).province()?;
-        if origin == destination || after.is_test() {
+        if origin == destination {
             return None;
         }
         Some([
@@ -149,22 +113,6 @@ impl Fact {
             cell: Cell::CardHolders((born % COHORT_YEARS) as u8, last_age.unwrap_or(u8::MAX)),
             ..Self::resident(holder)
         })
-    }
-
-    /// The fact of a card, counted where its holder lives. `record` reads a newest version.
-    ///
-    /// # Errors
-    /// Those of `record`.
-    pub fn of_held_card<E>(
-        card: &Card,
-        record: impl Fn(PersonId) -> Result<PersonVersion, E>,
-    ) -> Result<Option<Self>, E> {
-        if !card.state.is_current() {
-            return Ok(None);
-        }
-        let own = record(card.person)?;
-        let holder = own.merged_into().map_or(Ok(own), record)?;
-        Ok(Self::of_card(&holder.data, card).filter(|_| !holder.is_emigrant()))
     }
 
     /// The rows that count it: its locality's and its province's.
@@ -198,6 +146,6 @@ impl Fact {
     }
 }
 
-fn locality(place: &Place) -> Locality {
+pub(super) fn locality(place: &Place) -> Locality {
     Locality::of(place, &Place::default())
 }

@@ -207,6 +207,10 @@ coded! {
         PersonUnidentified = 34 "PERSON_UNIDENTIFIED",
         /// The person has yet to be told that annulling their death did not restore their card.
         CardStaysRevoked = 35 "CARD_STAYS_REVOKED",
+        /// A change was entered after one with a later date, which gives the current value.
+        ChangeSuperseded = 36 "CHANGE_SUPERSEDED",
+        /// A permanent residence was registered or ended with a date after the death.
+        MovedAfterDeath = 37 "MOVED_AFTER_DEATH",
     }
 }
 

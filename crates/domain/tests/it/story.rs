@@ -44,6 +44,8 @@
 
 #[path = "story/residence.rs"]
 mod residence;
+#[path = "story/timeline.rs"]
+mod timeline;
 
 use banyan_domain::{
     AllotPin, AnnulDeath, ApplyContext, CalendarDate, Command, CommandHead, CommandName,
@@ -53,9 +55,10 @@ use banyan_domain::{
     PersonId, PersonName, PersonRef, PersonVersion, Pin, PinBucket, Position, Principal,
     RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson, RelatedPerson, Relation,
     RelationshipKind, Sex, SourceDocument, Text, Timestamp, VersionNumber, View as _, VoidStep,
-    apply, expire, migrate, migrate_families,
+    apply, expire, migrate,
 };
 
+use banyan_domain::internal::migrate_to;
 use banyan_domain::limits::KEYS_STORED_MAX;
 use banyan_domain::moves::MoveAnswer;
 
@@ -148,7 +151,7 @@ impl Registry {
         }
         let given = Given(fields);
         if let Some(words) = given.get("given") {
-            return self.fill(words);
+            return timeline::read(&self.view, words).unwrap_or_else(|| self.fill(words));
         }
         let (time, envelope) = self.next(&given);
         self.run(time, &envelope)
@@ -223,13 +226,17 @@ impl Registry {
                 self.view.absorb(mutations);
                 self.view.set_level(FeatureLevel::RELEASE_0_2);
             }
-            // One record at a time, as if the leader changed after each.
-            for person in persons {
-                let mutations = migrate_families(&self.view, position, person..person + 1).unwrap();
-                lines.extend(told(&mutations));
-                self.view.absorb(mutations);
+            let next = self.view.features().unwrap().level.0 + 1;
+            for level in (next..=FeatureLevel::LATEST.0).map(FeatureLevel) {
+                // One record at a time, as if the leader changed after each.
+                for person in persons.clone() {
+                    let mutations =
+                        migrate_to(level, &self.view, position, person..person + 1).unwrap();
+                    lines.extend(told(&mutations));
+                    self.view.absorb(mutations);
+                }
+                self.view.set_level(level);
             }
-            self.view.set_level(FeatureLevel::LATEST);
             return lines.join("\n");
         }
         if let Some(room) = words.strip_prefix("keys ") {

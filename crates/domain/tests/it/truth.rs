@@ -2,9 +2,10 @@
 
 use banyan_domain::{
     AllotPin, AnnulDeath, BirthDate, CalendarDate, Command, CorrectPerson, Death, DeathKind,
-    EndLink, LifeStatus, Link, LinkEnding, LinkPersons, MaritalStatus, MemoryView, Numbering,
-    PersonData, PersonId, PersonName, PersonVersion, Pin, Place, RecordDeath, RegisterPerson,
-    RelatedPerson, RelationshipKind, Sex, Text, VersionNumber, View as _, apply, true_on,
+    EndLink, FeatureLevel, LifeStatus, Link, LinkEnding, LinkPersons, MaritalStatus, MemoryView,
+    Numbering, PersonData, PersonId, PersonName, PersonVersion, Pin, Place, RecordDeath,
+    RegisterPerson, RelatedPerson, RelationshipKind, Sex, Text, VersionNumber, View as _, apply,
+    true_on,
 };
 
 use crate::fixtures::{context, envelope, made, person, province};
@@ -254,4 +255,29 @@ fn an_event_holds_from_its_day_on_and_a_correction_all_along() {
     assert_eq!(told("2015-02-02"), (hoa(), false, 0, true));
     assert_eq!(told("2020-12-30"), (hoa(), false, 0, true));
     assert_eq!(told("2020-12-31"), (hoa(), false, 0, false));
+}
+
+#[test]
+fn dated_changes_give_one_timeline_in_any_order_of_entry() {
+    let changes = [
+        ("2001-01-01", "Trần Thị Hoa"),
+        ("2002-01-01", "Trần Thị Huệ"),
+        ("2003-01-01", "Trần Thị Cúc"),
+        ("2004-01-01", "Trần Thị Đào"),
+    ];
+    for mut order in 0..24 {
+        let view = MemoryView::at_level(FeatureLevel::LATEST);
+        let mut life = Life { view, commands: 0 };
+        life.form(wife(), None);
+        let mut left = changes.to_vec();
+        for count in (1..=left.len()).rev() {
+            let (day, new) = left.remove(order % count);
+            order /= count;
+            life.corrected(Some(day), |data| data.name = name(new));
+            assert_eq!(life.newest(1).data, life.on("2010-01-01").unwrap().data);
+        }
+        for (day, expected) in changes.into_iter().chain([("2000-12-31", "Trần Thị Lan")]) {
+            assert_eq!(life.on(day).unwrap().data.name.full(), expected);
+        }
+    }
 }

@@ -7,8 +7,8 @@ use banyan_domain::indexes::{QualityCounts, Term};
 use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
     Cmnd, Counters, Features, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality,
-    LookUp, MemoryView, PersonId, PersonVersion, Pin, PinBucket, PinPage, Principal, ShortStay,
-    StayId, StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
+    LookUp, MemoryView, PersonId, PersonVersion, Pin, PinBucket, PinPage, Principal, ReformNumber,
+    ShortStay, StayId, StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
 };
 
 pub(crate) struct Watched<'a> {
@@ -67,6 +67,10 @@ impl View for Watched<'_> {
 
     fn features(&self) -> Result<Features, ViewFault> {
         self.view.features()
+    }
+
+    fn reform_index(&self, reform: ReformNumber) -> Result<Option<u64>, ViewFault> {
+        self.view.reform_index(reform)
     }
 
     fn units(&self) -> Result<&Units, ViewFault> {

@@ -24,14 +24,14 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banyan_domain::indexes::Term;
-use banyan_domain::statistics::{Fact, Home};
+use banyan_domain::internal::Census;
+use banyan_domain::statistics::Fact;
 use banyan_domain::{
-    CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonData, PersonId, PersonVersion,
-    Pin, Residence, Units, VersionNumber, View as _, ViewFault,
+    CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence,
+    Units, VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use serde::{Deserialize, Serialize};
@@ -132,14 +132,8 @@ struct Whole {
     pins: Vec<Pin>,
     /// A version that has another number than the one before, and was not to.
     renumbered: Option<VersionNumber>,
-    /// The first version, where it is not the newest.
-    first: Option<PersonVersion>,
-    /// The data of the versions before the newest, newest first.
-    earlier: Vec<Arc<PersonData>>,
-    /// The departures and arrivals between its versions.
-    moves: Vec<Fact>,
-    /// Where each version counts the person, newest first.
-    homes: Vec<Home>,
+    /// The versions before the newest, newest first.
+    earlier: Vec<PersonVersion>,
     /// The terms of feature level 3, from all versions.
     family: Vec<Term>,
     versions: u32,
@@ -309,6 +303,10 @@ impl<S: Records + Sync> StateView<S> {
             found.versions += u64::from(whole.versions);
             let level = self.features()?.index_level(whole.newest.person);
             tally.add(units, level, whole, self.kept(whole)?.as_ref(), &mut found);
+            let versions = Vec::from_iter(whole.earlier.iter().rev().chain([&whole.newest]));
+            for fact in Census(level).facts(self, &versions)? {
+                tally.count(fact);
+            }
             self.examine_family(&whole.newest, &mut found)?;
             Ok(!stopped.load(Ordering::Relaxed))
         })?;
@@ -390,18 +388,13 @@ impl Whole {
             pins: newest.pin.into_iter().collect(),
             renumbered: None,
             versions: 1,
-            first: None,
             earlier: Vec::new(),
-            moves: Vec::new(),
-            homes: vec![Home::of(&newest)],
             family: Term::of_family(&newest),
             newest,
         }
     }
 
     fn older(&mut self, version: PersonVersion) {
-        let moved = Fact::of_move(&version, self.first());
-        self.moves.extend(moved.into_iter().flatten());
         let next = self.first();
         let decided = match (version.pin, next.pin) {
             (before, after) if before == after => true,
@@ -414,14 +407,12 @@ impl Whole {
         let other = version.pin.filter(|pin| !self.pins.contains(pin));
         self.pins.extend(other);
         self.versions += 1;
-        self.homes.push(Home::of(&version));
         self.family.extend(Term::of_family(&version));
-        self.earlier.push(Arc::clone(&version.data));
-        self.first = Some(version);
+        self.earlier.push(version);
     }
 
     fn first(&self) -> &PersonVersion {
-        self.first.as_ref().unwrap_or(&self.newest)
+        self.earlier.last().unwrap_or(&self.newest)
     }
 }
 
@@ -488,16 +479,6 @@ impl Tally {
             let tag = key.first().copied().unwrap_or_default();
             self.indexes.entry(tag).or_default().add(&key, &value);
         }
-        if level >= FeatureLevel::RELEASE_0_2 {
-            for fact in Fact::of_record(person).iter().chain(&whole.moves) {
-                self.count(*fact);
-            }
-        }
-        if level >= FeatureLevel::RELEASE_0_3 {
-            for fact in Fact::of_months(person, &whole.homes) {
-                self.count(fact);
-            }
-        }
         if !person.is_test() {
             self.listed += u64::from(!person.is_closed());
             self.closed += u64::from(person.is_closed());
@@ -505,7 +486,7 @@ impl Tally {
                 let key = schema::version_key(person.person, VersionNumber(version));
                 self.events.add(&key, &[]);
             }
-            if let Some(domicile) = person.domicile() {
+            if let Some(domicile) = Census(level).domicile(person) {
                 *self.residents.entry(domicile.locality).or_default() += 1;
             }
         }

@@ -33,9 +33,10 @@ use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
     AuditRecord, BirthDate, Cmnd, Counters, Event, EventSequence, Features, FormKey, HouseholdId,
     HouseholdVersion, IdempotencyKey, Locality, NameKey, PersonId, PersonName, PersonRef,
-    PersonVersion, Pin, PinBucket, PinPage, Position, Principal, ShortStay, StayId, StoredOutcome,
-    Timestamp, Units, VersionNumber, View, ViewFault,
+    PersonVersion, Pin, PinBucket, PinPage, Position, Principal, ReformNumber, ShortStay, StayId,
+    StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
 };
+use banyan_wire::internal::decode_reform_index;
 use banyan_wire::record;
 use bytes::Bytes;
 
@@ -423,6 +424,12 @@ impl<S: Records> View for StateView<S> {
             .records
             .get(Family::Markers, &schema::FEATURES_KEY, decode_features)?;
         Ok(*self.features.get_or_init(|| stored.unwrap_or_default()))
+    }
+
+    fn reform_index(&self, reform: ReformNumber) -> Result<Option<u64>, ViewFault> {
+        let decode = |plain: &[u8]| decode_reform_index(plain).map_err(fault);
+        self.records
+            .get(Family::Markers, &schema::reform_key(reform), decode)
     }
 
     fn units(&self) -> Result<&Units, ViewFault> {

@@ -1,6 +1,7 @@
 //! The index of domiciles and the counts of residents against the domain's reference model.
 
-use banyan_domain::{Domicile, MemoryView};
+use banyan_domain::internal::Census;
+use banyan_domain::{MemoryView, View as _};
 use banyan_storage::ReadView;
 
 /// Who lives where, found in one piece and with a stop after each person, and how many they are.
@@ -27,7 +28,8 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
     loop {
         let before = found.len();
         view.visit_residents(&places, None, after.as_ref(), |place, newest| {
-            assert_eq!(place.0, Domicile::of(&newest.data));
+            let census = Census::of(view.features().unwrap(), newest.person);
+            assert_eq!(Some(place.0), census.domicile(&newest));
             found.push(*place);
             false
         })

@@ -190,6 +190,29 @@ fn reports_equal_a_recount_after_a_migration_and_through_reforms() {
 }
 
 #[test]
+fn counts_verify_at_each_step_to_the_latest_level_and_after_a_reform() {
+    let (mut memory, mut applied) = (Memory::default(), None);
+    let mut log = log(4, 0);
+    let steps = log.iter_mut().filter_map(|entry| match &mut entry.kind {
+        EntryKind::Upgrade(step) => Some(step),
+        _ => None,
+    });
+    for (at, step) in steps.enumerate() {
+        step.target = match at {
+            ..30 => FeatureLevel::RELEASE_0_3,
+            _ => FeatureLevel::LATEST,
+        };
+    }
+    for entry in log {
+        memory.apply(&mut applied, entry);
+        let found = StateView::over(memory.clone()).examine(1, |_| true);
+        assert_eq!(found.unwrap().breaches, [], "after {applied:?}");
+    }
+    let features = StateView::over(memory).features().unwrap();
+    assert_eq!(features.level, FeatureLevel::LATEST);
+}
+
+#[test]
 fn the_integrity_check_finds_a_wrong_or_unreadable_row() {
     let memory = Memory::after(log(1, 0));
     for tag in [COHORT, EVENTS] {

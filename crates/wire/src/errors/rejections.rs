@@ -18,6 +18,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::PersonAlreadyDeceased => Code::PersonAlreadyDeceased,
         Rejection::DeathBeforeBirth => Code::DeathBeforeBirth,
         Rejection::DateInFuture { .. } => Code::DateInFuture,
+        Rejection::DateBeforeBirth { .. } => Code::DateBeforeBirth,
         Rejection::VersionConflict { .. } => Code::VersionConflict,
         Rejection::BirthPlaceUnknown { .. } => Code::BirthPlaceUnknown,
         Rejection::BucketExhausted => Code::BucketExhausted,
@@ -94,6 +95,7 @@ pub fn rejected_to_wire(rejection: &Rejection) -> v1::Rejected {
 fn field_of(rejection: &Rejection) -> Option<&str> {
     match rejection {
         Rejection::DateInFuture { field }
+        | Rejection::DateBeforeBirth { field }
         | Rejection::BirthPlaceUnknown { field, .. }
         | Rejection::HeldByLink { field }
         | Rejection::NotChangeable { field }

@@ -346,6 +346,8 @@ codes! {
     VoidRefused 356 "BNY-0356" "VOID_REFUSED" Rejection FailedPrecondition 409
         "a rule forbids this step towards voiding the record"
         => "One officer asks with `banyan person void`, and another one confirms with `--approve`.";
+    DateBeforeBirth 357 "BNY-0357" "DATE_BEFORE_BIRTH" Rejection FailedPrecondition 422
+        "a date is before the person's birth" => "Check the date identified in the error.";
     AttachmentRefused 360 "BNY-0360" "ATTACHMENT_REFUSED" Rejection FailedPrecondition 409
         "the scan cannot be attached, withdrawn or read"
         => "Check the person's scans with `banyan attachment list`.";

@@ -30,6 +30,27 @@ pub fn decode_reform(number: ReformNumber, bytes: &[u8]) -> Result<ReformRecord,
     })
 }
 
+/// A `StoredReform` without its list of units.
+#[derive(prost::Message)]
+struct ReformSource {
+    #[prost(message, optional, tag = "2")]
+    provenance: Option<crate::v1::Provenance>,
+}
+
+/// The log index at which a stored reform was entered.
+///
+/// # Errors
+/// The bytes are not a stored reform.
+pub fn decode_reform_index(bytes: &[u8]) -> Result<u64, DecodeError> {
+    decode("reform", bytes, |stored: ReformSource| {
+        let mut gather = Gather::default();
+        let index = gather.required("provenance", stored.provenance.as_ref(), |it| {
+            Ok(it.position)
+        });
+        gather.finish(index)
+    })
+}
+
 fn read(number: ReformNumber, stored: &StoredReform) -> Result<ReformRecord, Vec<FieldFault>> {
     let mut gather = Gather::default();
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);

@@ -107,6 +107,7 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
             stored.cause = contradiction_number(*what);
         }
         Rejection::DateInFuture { field }
+        | Rejection::DateBeforeBirth { field }
         | Rejection::HeldByLink { field }
         | Rejection::NotChangeable { field }
         | Rejection::CountryNumberTaken { field }
@@ -202,6 +203,9 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         Code::PersonNotDeceased => Rejection::PersonNotDeceased,
         Code::PinNotDue => Rejection::PinNotDue,
         Code::DeathBeforeBirth => Rejection::DeathBeforeBirth,
+        Code::DateBeforeBirth => Rejection::DateBeforeBirth {
+            field: stored.field.clone(),
+        },
         Code::DateInFuture => Rejection::DateInFuture {
             field: stored.field.clone(),
         },

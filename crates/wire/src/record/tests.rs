@@ -85,6 +85,9 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
             field: String::from("data.birth_date"),
         },
         Rejection::DeathBeforeBirth,
+        Rejection::DateBeforeBirth {
+            field: "since".to_owned(),
+        },
         Rejection::DateInFuture {
             field: String::from("data.birth_date"),
         },

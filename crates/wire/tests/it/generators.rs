@@ -315,6 +315,7 @@ pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
                 person: PersonId(numbers.0),
                 version: VersionNumber(numbers.1),
                 since: numbers.4,
+                late_change: numbers.4.map(|_| data.clone().into()),
                 pin,
                 data: data.into(),
                 death_recorded: death.as_ref().map(|(_, version)| VersionNumber(*version)),

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::cards::{Backlog, Card, CardId, CardKey, CardView as _};
-use banyan_domain::statistics::Fact;
+use banyan_domain::internal::Census;
 use banyan_domain::{CountryCode, PersonVersion, VersionNumber, View as _, ViewFault};
 
 use super::expected::Sum;
@@ -50,7 +50,7 @@ impl<S: Records> StateView<S> {
                     .ok_or_else(|| fault("a merged record is missing"))
             };
             if holder.is_some()
-                && let Some(fact) = Fact::of_held_card(&card, record)?
+                && let Some(fact) = Census::of_card(self.features()?, &card, record)?
             {
                 tally.count(fact);
             }

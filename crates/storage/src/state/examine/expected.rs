@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::indexes::{Measure, SearchKey, Term};
+use banyan_domain::indexes::{SearchKey, Term};
+use banyan_domain::internal::Census;
 use banyan_domain::{
     CountryCode, DistrictCode, FeatureLevel, HouseholdId, Link, NameKey, PersonId, PersonVersion,
     Place, ProvinceCode, Text, Units, WardCode,
@@ -70,7 +71,7 @@ pub(super) fn entries_of(
     }
     let tasks = newest.tasks().into_iter();
     entries.extend(tasks.map(|task| listed(&schema::task_key(&task, person))));
-    let domicile = newest.domicile();
+    let domicile = Census(level).domicile(newest);
     entries.extend(domicile.map(|domicile| listed(&schema::domicile_key(&domicile, person))));
     entries
 }
@@ -82,12 +83,12 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     let mut entries = Vec::new();
     let mut add = |key, value| entries.push(Entry { key, value });
     if !newest.is_test() {
-        let earlier = || whole.earlier.iter().map(|data| &**data);
+        let earlier = || whole.earlier.iter().map(|it| &*it.data);
         terms.extend(earlier().chain([&*newest.data]).flat_map(Term::of_identity));
         for (key, value) in SearchKey::entries(newest, earlier()) {
             add(search::key(&key), search::value(&value));
         }
-        let (locality, measures) = Measure::of(newest);
+        let (locality, measures) = Census(level).quality(newest);
         for measure in measures {
             add(search::quality_key(&locality), vec![measure.0]);
         }

@@ -73,6 +73,7 @@ fn rejection() -> BoxedStrategy<Rejection> {
         (select(DocumentKind::ALL), select(CommandName::ALL))
             .prop_map(|(document, command)| Rejection::DocumentInsufficient { document, command }),
         "[a-z_.]{0,30}".prop_map(|field| Rejection::DateInFuture { field }),
+        "[a-z_.]{0,30}".prop_map(|field| Rejection::DateBeforeBirth { field }),
         any::<u32>().prop_map(|version| Rejection::VersionConflict {
             current: VersionNumber(version)
         }),

@@ -1,24 +1,36 @@
-//! The changes to each locality's population by month (feature level 3).
-//!
-//! Every change to where a person is counted is either one of these movements or retroactive. The
-//! population at the end of a month is therefore today's, less all later movements.
+//! The counts of feature levels 2 and 3, which take versions in their order of entry.
 
-use super::{Cell, Fact};
-use crate::values::codes::coded;
-use crate::{BirthDate, CalendarDate, LifeStatus, Locality, PersonVersion};
+use super::counts::locality;
+use super::{Cell, Census, Fact, Movement};
+use crate::cards::Card;
+use crate::internal::Feature;
+use crate::{
+    BirthDate, CalendarDate, FeatureLevel, Features, LifeStatus, Locality, PersonId, PersonVersion,
+};
 
-coded! {
-    /// How a person enters or leaves the population of a locality.
-    Movement {
-        /// Born to its population.
-        Birth = 1 "BIRTH",
-        /// Died as a resident.
-        Death = 2 "DEATH",
-        /// Moved in from another commune or from abroad.
-        Arrival = 3 "ARRIVAL",
-        /// Moved to another commune or abroad.
-        Departure = 4 "DEPARTURE",
+const CENSUS: Census = Census(FeatureLevel::RELEASE_0_3);
+
+/// The death, flows and monthly movements of a record. `versions` is oldest first.
+pub(super) fn facts(census: Census, versions: &[&PersonVersion]) -> Vec<Fact> {
+    let Some(newest) = versions.last() else {
+        return Vec::new();
+    };
+    let moves = versions
+        .windows(2)
+        .filter_map(|pair| Fact::of_move(pair[0], pair[1]));
+    let mut facts = Vec::from_iter(moves.flatten().chain(death(newest)));
+    if census.has(Feature::MonthlyCounts) {
+        let homes = Vec::from_iter(versions.iter().rev().copied().map(Home::of));
+        facts.extend(Fact::of_months(newest, &homes));
     }
+    facts
+}
+
+fn death(version: &PersonVersion) -> Option<Fact> {
+    let counts =
+        version.life_status() == LifeStatus::Deceased && !version.is_test() && !version.is_closed();
+    let death = version.death.as_ref().filter(|_| counts)?;
+    Fact::event(Home::of(version).locality?, death.date.year(), Cell::Deaths)
 }
 
 /// Where one version of a record counts the person, and since when.
@@ -53,7 +65,34 @@ impl Home {
 }
 
 impl Fact {
-    /// The movements of a record. `homes` are those of all its versions, newest first.
+    /// The facts of a record's newest version, below feature level 4.
+    #[must_use]
+    pub fn of_record(version: &PersonVersion) -> Vec<Self> {
+        let mut facts = CENSUS.of_newest(version);
+        facts.extend(death(version));
+        facts
+    }
+
+    /// The departure and the arrival below feature level 4, if `after` moves the permanent
+    /// residence to another province. A correction has no effective date and is not a move.
+    #[must_use]
+    pub fn of_move(before: &PersonVersion, after: &PersonVersion) -> Option<[Self; 2]> {
+        let [from, to] = [before, after].map(|it| locality(&it.data.permanent_residence));
+        Self::flow(from, to, after.since?.year()).filter(|_| !after.is_test())
+    }
+
+    /// The fact of a card below feature level 4. `record` reads a newest version.
+    ///
+    /// # Errors
+    /// Those of `record`.
+    pub fn of_held_card<E>(
+        card: &Card,
+        record: impl Fn(PersonId) -> Result<PersonVersion, E>,
+    ) -> Result<Option<Self>, E> {
+        Census::of_card(Features::default(), card, record)
+    }
+
+    /// A record's movements at feature level 3. `homes` are those of its versions, newest first.
     #[must_use]
     pub fn of_months(newest: &PersonVersion, homes: &[Home]) -> Vec<Self> {
         let Some(first) = homes
@@ -91,13 +130,5 @@ impl Fact {
             add(Home::of(newest).locality, death.date, Movement::Death);
         }
         facts
-    }
-
-    /// Whether the step from one version to the next can change [`Self::of_months`].
-    pub(crate) fn changes_months(before: &PersonVersion, after: &PersonVersion) -> bool {
-        Home::of(before).locality != Home::of(after).locality
-            || before.data.birth_date != after.data.birth_date
-            || before.death != after.death
-            || before.is_closed() != after.is_closed()
     }
 }
