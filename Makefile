@@ -264,6 +264,10 @@ test-interop: rocksdb test-tools ## Install other programs and test against them
 test-domain: deps ## Run only the tests of the registry's rules; needs no RocksDB
 	@cargo test --locked --quiet -p banyan-domain --tests
 
+.PHONY: lives
+lives: deps ## Check the registry's laws on 10,000 random life histories, or LIVES from seed LIVES_FROM
+	@LIVES=$(or $(LIVES),10000) cargo test --locked --release -p banyan-domain --test it lives::random_histories
+
 test-full: rocksdb prometheus chaos-tools ## Run the slow tests, those that need FUSE or Prometheus, and the benchmarks' tests
 	@$(build_env)
 	skip=($(patsubst %,--skip %,$(INTEROP) $(DATASET) $(UPGRADE)))
@@ -337,7 +341,7 @@ check-scale: build
 verify: STEPS := lint test
 verify: deps ## The gate for every change: make lint and make test
 verify-full: STEPS := lint test test-interop $(if $(OSIA_DIR),test-osia) check-topologies check-package alerts audit check-docs \
-  test-browser test-api test-upgrade drills test-full check-scale sim mutations chaos
+  test-browser test-api test-upgrade drills test-full check-scale lives sim mutations chaos
 verify-full: RESUME ?= 1
 verify-full: deps ## Every suite. Skips the steps that have passed on the same tree, unless RESUME=0
 verify verify-full:

@@ -43,7 +43,7 @@ fn entries(directory: &Path) -> Vec<PathBuf> {
 }
 
 /// The story with what comes of each block, whatever stood there before.
-fn told(text: &str) -> String {
+pub(crate) fn told(text: &str) -> String {
     let mut registry = Registry::default();
     let blocks: Vec<String> = text
         .trim_end()

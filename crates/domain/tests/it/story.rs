@@ -9,7 +9,7 @@
 //! salt: NUMBER                               for the allotment; 7 if nothing is said
 //! office: CODE  basis: LABEL  document: KIND NUMBER  issued: yyyy-mm-dd; as `on` if nothing is said
 //! name: born: sex: cmnd: nationality: ethnicity: religion:         items of the record; a correction keeps what it does not name
-//! registered-at: native: lives-at: now-at: temporarily-at:     places: 40/412/16663, 40, -/-/16663, or a country, FR;
+//! registered-at: native: lives-at: now-at: temporarily-at:     places: 40/412/16663[/HOUSE], 40, -/-/16663, or a country, FR;
 //!                                            the last one with ` until yyyy-mm-dd`, if need be
 //! pin: 12 digits, or `of person 1`           whose record; also `record 1`, of somebody without a number
 //! number: later                              a form is entered without one
@@ -28,6 +28,7 @@
 //! place: PLACE  members: PIN RELATION, ...   a household, its head in `pin`; `relation` of whoever joins it
 //! from: until: yyyy-mm-dd  case: LABEL       a temporary residence, or an absence that is to be declared
 //! arrived: told: as `made`                   of a short stay: when somebody came, and when the office was told, if not now
+//! case: LABEL  on: yyyy-mm-dd                the ground of a card application; the issue date of an imported card
 //! stay: NUMBER                               which one is longer, shorter or none
 //! born-at: PLACE  called: NAME  reached-at: NUMBER and ADDRESS      items of the law of 2023
 //! expects: VERSION  reason: WORDS            of a correction, or of whoever takes a death back
@@ -42,6 +43,8 @@
 //! given: keys at the bound | keys below the bound         as if so many outcomes were stored
 //! ```
 
+#[path = "story/cards.rs"]
+mod cards;
 #[path = "story/residence.rs"]
 mod residence;
 #[path = "story/timeline.rs"]
@@ -54,8 +57,8 @@ use banyan_domain::{
     MaritalStatus, MemoryView, Mutation, NameOfficer, Numbering, Office, PersonData, PersonField,
     PersonId, PersonName, PersonRef, PersonVersion, Pin, PinBucket, Position, Principal,
     RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson, RelatedPerson, Relation,
-    RelationshipKind, Sex, SourceDocument, Text, Timestamp, VersionNumber, View as _, VoidStep,
-    apply, expire, migrate,
+    RelationshipKind, Sex, SourceDocument, Text, Timestamp, Transition, VersionNumber, View as _,
+    VoidStep, apply, expire, migrate,
 };
 
 use banyan_domain::internal::migrate_to;
@@ -166,6 +169,14 @@ impl Registry {
 
     /// Applies a command and describes its effects.
     pub(crate) fn run(&mut self, time: Timestamp, envelope: &Envelope) -> String {
+        let transition = self.decide(time, envelope);
+        let mut lines = vec![outcome(&transition.outcome)];
+        lines.extend(told(&transition.mutations));
+        lines.join("\n")
+    }
+
+    /// Applies a command. The mutations include those that drop expired outcomes.
+    pub(crate) fn decide(&mut self, time: Timestamp, envelope: &Envelope) -> Transition {
         let position = Position {
             term: 1,
             index: self.blocks,
@@ -177,11 +188,10 @@ impl Registry {
         };
         let dropped = expire(&self.view, time, 1).unwrap();
         self.view.absorb(dropped.clone());
-        let transition = apply(&self.view, &context, envelope).unwrap();
-        let mut lines = vec![outcome(&transition.outcome)];
-        lines.extend(told(&[dropped, transition.mutations.clone()].concat()));
-        self.view.absorb(transition.mutations);
-        lines.join("\n")
+        let mut transition = apply(&self.view, &context, envelope).unwrap();
+        self.view.absorb(transition.mutations.iter().cloned());
+        transition.mutations.splice(..0, dropped);
+        transition
     }
 
     /// The fields that name the persons whom a command's rejection, or one rule of it, is about.
@@ -455,7 +465,7 @@ impl Registry {
                 ),
                 date: day(given),
             })),
-            card => panic!("{card} is tested in `cards`, not in scripts"),
+            _ => self.card(given, name),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use banyan_domain::cards::CardValue;
 use banyan_domain::{
     Accepted, AuditRecord, CalendarDate, CountryCode, Decision, DistrictCode, EmailAddress, Event,
     HouseholdVersion, Link, MobileNumber, Mutation, Outcome, PersonVersion, Pin, Place,
@@ -116,7 +117,11 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
             | Mutation::PutCounters(_) => {}
             // The tests of move requests read these from the state.
             Mutation::SetDirectory(..) => {}
-            Mutation::SetCardEntry(..) => panic!("scripts issue no cards"),
+            Mutation::SetCardEntry(_, Some(CardValue::Card(card))) => {
+                let (id, state) = (card.id, card.state.label());
+                lines.push(format!("card: {id} {state}, person {}", card.person));
+            }
+            Mutation::SetCardEntry(..) => {}
         }
     }
     if !indexes.is_empty() {
@@ -279,7 +284,7 @@ fn told_link(link: &Link) -> String {
     line
 }
 
-fn told_place(place: &Place) -> String {
+pub(crate) fn told_place(place: &Place) -> String {
     if let Some(country) = place.country {
         return country.as_str().to_owned();
     }
@@ -287,6 +292,7 @@ fn told_place(place: &Place) -> String {
         place.province.as_ref().map(ProvinceCode::as_str),
         place.district.as_ref().map(DistrictCode::as_str),
         place.ward.as_ref().map(WardCode::as_str),
+        place.detail.as_ref().map(|detail| detail.as_str()),
     ];
     let last = codes.iter().rposition(Option::is_some).unwrap_or_default();
     codes[..=last]

@@ -113,6 +113,7 @@ pub(crate) fn place(words: &str) -> Place {
         province: next().map(|code| ProvinceCode::new(code).unwrap()),
         district: next().map(|code| DistrictCode::new(code).unwrap()),
         ward: next().map(|code| WardCode::new(code).unwrap()),
+        detail: next().map(|words| Text::new(words).unwrap()),
         ..Place::default()
     }
 }

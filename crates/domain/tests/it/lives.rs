@@ -1,0 +1,383 @@
+//! Random life histories of imported families, checked after every command against laws that a
+//! user would state. A failure is shrunk, and printed as a script for `tests/scripts`.
+//!
+//! `LIVES` sets the number of histories and `LIVES_FROM` the first seed. `LIVES_LAW` shrinks only
+//! the laws that contain its text.
+
+mod counts;
+mod entries;
+mod events;
+mod family;
+mod town;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::thread;
+
+use banyan_domain::{CalendarDate, CommandName, PersonId, Rejection, View as _};
+
+use self::counts::{Counts, forbids_arrival};
+use self::entries::{Entries, facts};
+use self::events::{Events, Step, fields, reversal};
+use self::town::Town;
+use crate::story::Registry;
+use crate::words::Given;
+
+const STEPS: usize = 100;
+const LEVEL_3: &str = "given: feature level 3";
+const UPGRADE: &str = "given: an upgrade";
+
+/// The commands that are no events in a life: settings, accounts, paperwork and the matcher's
+/// reports. They change no record, household or count. Every other command needs a generator.
+const NOT_EVENTS: &[CommandName] = {
+    use CommandName::*;
+    &[
+        ConfigureCards,
+        ChangeDirectory,
+        RequestCorrection,
+        ResolveCorrection,
+        SaveDraft,
+        ReservePin,
+        RecordScreening,
+        RecordHolderCheck,
+        RecordEnrolment,
+        ClearFindings,
+        ConfirmFindings,
+        RequireMatching,
+        SuspendMatching,
+        ApproveSearch,
+        UseApproval,
+        AttachScan,
+        WithdrawScan,
+    ]
+};
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Rules {
+    Latest,
+    /// Level 3 for the first half. The laws apply from the upgrade on.
+    Upgraded,
+    Level3,
+}
+
+/// The laws that a history has broken.
+#[derive(Default)]
+struct Verdict {
+    /// The step at which each law first broke, and for whom.
+    broken: BTreeMap<String, (usize, String)>,
+    applies: bool,
+    step: usize,
+    subject: String,
+}
+
+impl Verdict {
+    fn about(&mut self, person: PersonId) {
+        self.subject.clear();
+        write!(self.subject, "person {person}").unwrap();
+    }
+
+    fn subject(&mut self, subject: String) {
+        self.subject = subject;
+    }
+
+    fn law(&mut self, law: &str, holds: bool) {
+        if self.applies && !holds && !self.broken.contains_key(law) {
+            self.broken
+                .insert(law.into(), (self.step, self.subject.clone()));
+        }
+    }
+
+    fn same(&mut self, law: &str, one: &BTreeSet<String>, other: &BTreeSet<String>) {
+        self.subject(format!("{:?} became {:?}", one - other, other - one));
+        self.law(law, one == other);
+    }
+}
+
+#[derive(Default)]
+struct History {
+    registry: Registry,
+    town: Town,
+    entries: Entries,
+    counts: Counts,
+    verdict: Verdict,
+    steps: Vec<Step>,
+    /// Every block that was sent, including reversals.
+    blocks: Vec<String>,
+    accepted: BTreeSet<CommandName>,
+}
+
+impl History {
+    fn replay(rules: Rules, steps: impl IntoIterator<Item = Step>) -> Self {
+        let mut history = Self::default();
+        if rules != Rules::Latest {
+            history.send(LEVEL_3).unwrap();
+        }
+        history.verdict.applies = rules != Rules::Upgraded;
+        steps.into_iter().for_each(|step| history.take(step));
+        history
+    }
+
+    fn random(rules: Rules, seed: u64) -> Self {
+        let mut events = Events::new(seed);
+        let mut history = Self::replay(rules, events.import());
+        for step in 0..STEPS {
+            if rules == Rules::Upgraded && step == STEPS / 2 {
+                history.take(UPGRADE.to_owned().into());
+            }
+            history.take(events.step(&history.town, &history.registry.view));
+        }
+        history
+    }
+
+    fn take(&mut self, step: Step) {
+        self.verdict.step = self.steps.len();
+        let result = catch_unwind(AssertUnwindSafe(|| self.enter(&step)));
+        self.verdict.law("nothing panics", result.is_ok());
+        self.steps.push(step);
+    }
+
+    fn enter(&mut self, step: &Step) {
+        let before = step.mistaken.then(|| self.town.clone());
+        let accepted = Vec::from_iter(step.blocks.iter().filter(|it| self.send(it).is_ok()));
+        let Some(before) = before else { return };
+        // A duplicate report only prepares the merge.
+        let mistakes = Vec::from_iter(
+            accepted
+                .into_iter()
+                .filter(|it| !it.contains("ReportDuplicate")),
+        );
+        let reversals: Option<Vec<_>> = mistakes.iter().map(|it| reversal(&before, it)).collect();
+        let Some(reversals) = reversals.filter(|it| !it.is_empty()) else {
+            return;
+        };
+        let names = Vec::from_iter(mistakes.iter().map(|it| fields(it)[0].1)).join(" and ");
+        for block in reversals {
+            if let Err(rejection) = self.send(&block) {
+                self.verdict.subject(rejection.to_string());
+                return self
+                    .verdict
+                    .law(&format!("{names} can be taken back"), false);
+            }
+        }
+        let [old, new] = [&before, &self.town].map(|town| {
+            let mut facts = facts(town);
+            // A card stays revoked when a death is annulled.
+            let cards = town
+                .cards
+                .iter()
+                .filter(|it| it.state.is_current() && !names.contains("RecordDeath"));
+            facts.extend(cards.map(|it| format!("card {} is {:?}", it.id, it.state)));
+            facts
+        });
+        self.verdict.same(
+            &format!("taking back {names} restores the facts"),
+            &old,
+            &new,
+        );
+    }
+
+    fn send(&mut self, block: &str) -> Result<(), Rejection> {
+        self.blocks.push(block.to_owned());
+        let fields = fields(block);
+        let command = if [LEVEL_3, UPGRADE].contains(&block) {
+            self.verdict.applies = block == UPGRADE;
+            self.registry.tell(&fields);
+            None
+        } else {
+            let (time, envelope) = self.registry.next(&Given(&fields));
+            self.registry.decide(time, &envelope).outcome.result?;
+            Some(envelope.command)
+        };
+        let (view, verdict) = (&self.registry.view, &mut self.verdict);
+        let (town, arrivals) = (self.town.refreshed(view), self.counts.arrivals());
+        let today = CalendarDate::in_viet_nam(view.counters().unwrap().last_time);
+        if let Some(command) = &command {
+            self.accepted.insert(command.name());
+            self.entries.note(command, &self.town, &town, verdict);
+        }
+        if verdict.applies && !town.records.is_empty() {
+            family::check(&town, verdict);
+            self.entries.check(&town, verdict);
+            self.counts.check(view, &town, today, verdict);
+            if let Some(law) = command.and_then(|it| forbids_arrival(&it, &self.town, &town, today))
+            {
+                verdict.subject("the last command".into());
+                verdict.law(law, self.counts.arrivals() <= arrivals);
+            }
+        }
+        self.town = town;
+        Ok(())
+    }
+
+    /// Removes steps, then blocks, for as long as the law still breaks.
+    fn shrunk(rules: Rules, seed: u64, law: &str) -> Self {
+        let whole = Self::random(rules, seed);
+        let mut steps = whole.steps[..=whole.verdict.broken[law].0].to_vec();
+        let attempt = |steps: &mut Vec<Step>, edit: &dyn Fn(&mut Vec<Step>)| {
+            let mut fewer = steps.clone();
+            edit(&mut fewer);
+            let history = Self::replay(rules, fewer);
+            if history.verdict.broken.contains_key(law) {
+                *steps = history.steps;
+            }
+        };
+        for size in [16, 8, 4, 2, 1, 1] {
+            for at in (0..steps.len()).step_by(size).rev() {
+                attempt(&mut steps, &|it| {
+                    drop(it.drain(at..it.len().min(at + size)))
+                });
+            }
+        }
+        for at in 0..steps.len() {
+            attempt(&mut steps, &|it| it[at].mistaken = false);
+            for block in (1..steps[at].blocks.len()).rev() {
+                attempt(&mut steps, &|it| drop(it[at].blocks.remove(block)));
+            }
+        }
+        Self::replay(rules, steps)
+    }
+
+    /// The history as a golden script, without the results.
+    fn script(&self) -> String {
+        self.blocks.join("\n\n").replace("; ", "\n")
+    }
+}
+
+/// For each broken law, the rules, step and seed of each history that broke it, simplest first.
+fn failures(
+    seeds: Range<u64>,
+    rules: fn(u64) -> Rules,
+) -> BTreeMap<String, BTreeSet<(Rules, usize, u64)>> {
+    let threads = thread::available_parallelism().unwrap().get();
+    let mut failures = BTreeMap::<_, BTreeSet<_>>::new();
+    thread::scope(|scope| {
+        let workers = Vec::from_iter((0..threads).map(|first| {
+            let seeds = seeds.clone().skip(first).step_by(threads);
+            scope.spawn(move || {
+                Vec::from_iter(seeds.map(|seed| (seed, History::random(rules(seed), seed).verdict)))
+            })
+        }));
+        for (seed, verdict) in workers.into_iter().flat_map(|it| it.join().unwrap()) {
+            for (law, (step, _)) in verdict.broken {
+                failures
+                    .entry(law)
+                    .or_default()
+                    .insert((rules(seed), step, seed));
+            }
+        }
+    });
+    failures
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "`make lives` sets the length of the run"
+)]
+fn setting<T: std::str::FromStr<Err: std::fmt::Debug>>(name: &str, default: T) -> T {
+    std::env::var(name).map_or(default, |it| it.parse().expect(name))
+}
+
+#[test]
+fn random_histories_break_no_law() {
+    let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 200));
+    let rules = |seed| {
+        if seed % 5 == 4 {
+            Rules::Upgraded
+        } else {
+            Rules::Latest
+        }
+    };
+    let failures = failures(first..first + count, rules);
+    let wanted = setting("LIVES_LAW", String::new());
+    let mut summary = String::new();
+    for (law, histories) in &failures {
+        let upgraded = histories
+            .iter()
+            .filter(|it| it.0 == Rules::Upgraded)
+            .count();
+        writeln!(summary, "{:6} ({upgraded} upgraded) {law}", histories.len()).unwrap();
+        if !law.contains(&wanted) {
+            continue;
+        }
+        let shrunk = histories
+            .iter()
+            .take(2)
+            .map(|&(rules, _, seed)| (seed, History::shrunk(rules, seed, law)));
+        let (seed, shortest) = shrunk.min_by_key(|it| it.1.blocks.len()).unwrap();
+        let subject = &shortest.verdict.broken[law].1;
+        println!(
+            "# Law: {law}.\n# Seed {seed}: {subject}\n{}\n",
+            shortest.script()
+        );
+    }
+    assert!(
+        failures.is_empty(),
+        "of {count} histories, so many broke each law:\n{summary}"
+    );
+}
+
+#[test]
+fn the_rules_of_level_three_break_laws() {
+    let failures = failures(0..60, |_| Rules::Level3);
+    for law in [
+        "a form never brings back a link that a court ended",
+        "a former spouse is not listed as the head's spouse",
+        "a listed spouse or child is linked, or has a task",
+        "a month closes with the people who lived there",
+        "a move within a ward is no migration",
+        "a person has the name with the latest date",
+        "a record names its linked parents as they are called now",
+        "a record names the present head, or none",
+        "correcting the head's address corrects the household's",
+        "losing a residence is no arrival",
+        "nobody adopts a sibling",
+        "nobody is widowed by a living person",
+        "taking back RegisterAdoption restores the facts",
+    ] {
+        assert!(failures.contains_key(law), "no history broke: {law}");
+    }
+}
+
+#[test]
+fn a_failure_shrinks_to_a_short_golden_script() {
+    let law = "losing a residence is no arrival";
+    let (rules, _, seed) = *failures(0..5, |_| Rules::Level3)[law].first().unwrap();
+    let history = History::shrunk(rules, seed, law);
+    let told = crate::scripts::told(&history.script());
+    assert!(
+        history.blocks.len() <= 5 && told.contains("registered nowhere"),
+        "{told}"
+    );
+}
+
+#[test]
+fn every_command_has_a_generator_and_is_accepted() {
+    let mut missing = Vec::from_iter(
+        CommandName::ALL
+            .iter()
+            .filter(|it| !NOT_EVENTS.contains(it)),
+    );
+    let all_accepted = (0..100).any(|seed| {
+        let accepted = History::random(Rules::Latest, seed).accepted;
+        missing.retain(|it| !accepted.contains(it));
+        missing.is_empty()
+    });
+    assert!(
+        all_accepted,
+        "add generators to lives/events.rs for {missing:?}"
+    );
+}
+
+#[test]
+fn the_order_of_an_import_does_not_matter() {
+    for seed in 0..100 {
+        let mut events = Events::new(seed);
+        let mut forms = events.import();
+        let one = facts(&History::replay(Rules::Latest, forms.clone()).town);
+        forms.sort_by_cached_key(|_| events.below(1 << 30));
+        let other = facts(&History::replay(Rules::Latest, forms).town);
+        assert!(one == other, "seed {seed}: {:#?}", &one ^ &other);
+    }
+}

@@ -1,0 +1,306 @@
+//! The laws that compare the registry with what officers have entered.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banyan_domain::RelationshipRole::{self, AdoptiveParent, Parent, Spouse};
+use banyan_domain::cards::{CardId, CardState, CardStep};
+use banyan_domain::{
+    CalendarDate, Command, CorrectPerson, DuplicateStep, FindingCode, PersonId, PersonName,
+    PersonVersion, RelatedPerson, Relation, TaskKind,
+};
+
+use super::Verdict;
+use super::town::{Town, is_dead, links};
+use crate::told::told_place;
+
+type Pair = (PersonId, RelationshipRole, PersonId);
+
+/// The officers' own notes of the commands that were accepted.
+#[derive(Default)]
+pub(super) struct Entries {
+    registered: Vec<Pair>,
+    ended: Vec<Pair>,
+    /// Members whose form gives only their relation to the head, and the head's name.
+    listed: Vec<(PersonId, RelationshipRole, PersonName)>,
+    /// The date of each person's latest change of name.
+    renamed: BTreeMap<PersonId, CalendarDate>,
+    lost: BTreeSet<CardId>,
+    held: BTreeSet<CardId>,
+}
+
+impl Entries {
+    /// Notes an accepted command, and checks its immediate effects.
+    pub(super) fn note(
+        &mut self,
+        command: &Command,
+        before: &Town,
+        town: &Town,
+        verdict: &mut Verdict,
+    ) {
+        if let Some(data) = command.registration().map(|it| &it.data)
+            && data.spouse.is_none()
+            && data.father.is_none()
+            && let Some(stated) = &data.household
+            && let Some(head) = stated.head()
+        {
+            let tie = if stated.relation() == Relation::Spouse {
+                Spouse
+            } else {
+                Parent
+            };
+            self.listed
+                .push((PersonId(town.records.len() as u64), tie, head.name.clone()));
+        }
+        let Some(old) = command.subject().and_then(|it| before.holder(*it.pin()?)) else {
+            return;
+        };
+        let (id, new) = (old.person, town.record(old.person));
+        let other = command.others().next().and_then(|pin| before.holder(*pin));
+        verdict.about(id);
+        match (command, other) {
+            (Command::LinkPersons(link), Some(other)) => {
+                let tie = link.bond.tie();
+                self.registered.push((id, tie, other.person));
+
+                verdict.law(
+                    "nobody adopts a sibling",
+                    tie != AdoptiveParent || !town.are_siblings(old, other),
+                );
+            }
+            (Command::EndLink(link), Some(other)) => {
+                let is_party = |it| [id, other.person].contains(&town.kept(it).person);
+                self.registered
+                    .retain(|it| !(it.1 == link.bond.tie() && is_party(it.0) && is_party(it.2)));
+                self.ended.push((id, link.bond.tie(), other.person));
+            }
+            (Command::CorrectPerson(correction), _) => {
+                self.note_correction(correction, old, new, verdict);
+                check_shared_address(old, before, town, verdict);
+            }
+            (Command::Duplicate(two), Some(other)) if two.step == DuplicateStep::Merge => {
+                let has_card =
+                    |town: &Town, person| town.cards_of(person).any(|it| it.state.is_current());
+                let cards = before.cards_of(id).chain(before.cards_of(other.person));
+                if cards.filter(|it| it.state.was_delivered()).count() == 1 {
+                    verdict.law(
+                        "a merge keeps the only card",
+                        has_card(town, id)
+                            == (has_card(before, id) || has_card(before, other.person)),
+                    );
+                }
+                let is_told = town.is_queried(id)
+                    || new
+                        .findings
+                        .iter()
+                        .any(|it| it.code == FindingCode::MergeConflict);
+                let had_home = before.household(old).or(before.household(other)).is_some();
+                verdict.law(
+                    "a merge keeps a residence, or reports a conflict",
+                    !had_home || new.residence.is_some() || is_dead(new) || is_told,
+                );
+            }
+            (Command::Duplicate(two), _) if two.step == DuplicateStep::Part => {
+                // An entry made while the records were merged may belong to either person.
+                for pairs in [&mut self.registered, &mut self.ended] {
+                    pairs.retain(|it| {
+                        before.kept(it.0).person != id && before.kept(it.2).person != id
+                    });
+                }
+            }
+            (Command::Card(card), _) => {
+                let files = |state| {
+                    town.cards_of(id)
+                        .filter(move |it| it.state == state)
+                        .map(|it| it.id)
+                };
+                match card.step {
+                    CardStep::ReportLost => self.lost.extend(files(CardState::Lost)),
+                    CardStep::Hold => self.held.extend(files(CardState::Held)),
+                    CardStep::Release => self
+                        .held
+                        .retain(|held| town.cards_of(id).all(|it| it.id != *held)),
+                    _ => {}
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn note_correction(
+        &mut self,
+        correction: &CorrectPerson,
+        old: &PersonVersion,
+        new: &PersonVersion,
+        verdict: &mut Verdict,
+    ) {
+        if correction.data.father != old.data.father {
+            self.listed.retain(|it| it.0 != old.person);
+        }
+        let mut expected = &correction.data.name;
+        if let Some(since) = correction.since {
+            let latest = self.renamed.entry(old.person).or_insert(since);
+            if since < *latest {
+                expected = &old.data.name;
+            }
+            *latest = since.max(*latest);
+        }
+        verdict.law(
+            "a person has the name with the latest date",
+            new.data.name == *expected,
+        );
+    }
+
+    pub(super) fn check(&self, town: &Town, verdict: &mut Verdict) {
+        let between = |(one, tie, other): Pair| {
+            links(town.kept(one), tie).filter(move |it| it.person == town.kept(other).person)
+        };
+        for &pair in &self.ended {
+            verdict.about(pair.0);
+            verdict.law(
+                "a form never brings back a link that a court ended",
+                !between(pair).any(|it| it.holds() && it.from_forms),
+            );
+        }
+        for &pair in &self.registered {
+            verdict.about(pair.0);
+            let parties = [pair.0, pair.2].map(|it| town.kept(it).person);
+            let is_void = parties.iter().any(|it| town.record(*it).is_voided());
+            let is_ruled_on = self.ended.iter().any(|it| {
+                [it.0, it.2]
+                    .iter()
+                    .all(|it| parties.contains(&town.kept(*it).person))
+            });
+            verdict.law(
+                "a registered link counts until it is annulled",
+                is_void || is_ruled_on || between(pair).any(|it| !it.is_void()),
+            );
+        }
+        for (member, tie, name) in &self.listed {
+            let person = town.record(*member);
+            let household = town
+                .household(person)
+                .filter(|it| it.living().all(|it| it.from_form));
+            if let Some(head) = household.and_then(|it| it.head()).map(|it| town.record(it))
+                && head.data.name == *name
+                && !person.is_gone()
+            {
+                verdict.about(*member);
+                let is_linked = links(person, *tie)
+                    .chain(links(person, AdoptiveParent))
+                    .count()
+                    > 0;
+                verdict.law(
+                    "a listed spouse or child is linked, or has a task",
+                    is_linked || town.is_queried(*member),
+                );
+            }
+        }
+        for card in town.cards.iter().filter(|it| it.state.is_current()) {
+            let holder = town.kept(card.person);
+            verdict.about(holder.person);
+            verdict.law("the dead and the voided have no card", !holder.is_gone());
+            verdict.law(
+                "nobody has two cards",
+                town.cards_of(holder.person)
+                    .filter(|it| it.state.is_current())
+                    .count()
+                    == 1,
+            );
+            verdict.law("a lost card stays invalid", !self.lost.contains(&card.id));
+            verdict.law(
+                "a held card is invalid until its release",
+                card.state == CardState::Held || !self.held.contains(&card.id),
+            );
+        }
+    }
+}
+
+/// After a correction of the head, those who shared the head's address still do.
+fn check_shared_address(old: &PersonVersion, before: &Town, town: &Town, verdict: &mut Verdict) {
+    let new = town.record(old.person);
+    let household = town
+        .household(new)
+        .filter(|it| it.head() == Some(new.person));
+    for member in household
+        .iter()
+        .flat_map(|it| it.living())
+        .map(|it| it.person)
+    {
+        let shares = |town: &Town, head: &PersonVersion| {
+            town.record(member).data.permanent_residence == head.data.permanent_residence
+        };
+        verdict.law(
+            "correcting the head's address corrects the household's",
+            !shares(before, old) || shares(town, new) || town.is_queried(member),
+        );
+    }
+}
+
+/// What the registry says of each person, without record numbers, versions and annulled entries.
+pub(super) fn facts(town: &Town) -> BTreeSet<String> {
+    let label = |person| {
+        town.record(person)
+            .pin
+            .map_or_else(|| format!("R{person}"), |it| it.as_str().to_owned())
+    };
+    let related = |it: &RelatedPerson| it.name.full();
+    let mut facts = BTreeSet::new();
+    for person in town.open() {
+        let (data, whose) = (&person.data, label(person.person));
+        let mut add = |fact: String| facts.insert(format!("{whose} {fact}"));
+        add(format!(
+            "is {}, {}",
+            data.name.full(),
+            person.life_status().label()
+        ));
+        add(format!("has status {:?}", data.marital_status));
+        add(format!(
+            "lives at {}",
+            told_place(&data.permanent_residence)
+        ));
+        let relatives = [
+            &data.father,
+            &data.mother,
+            &data.spouse,
+            &data.legal_representative,
+        ];
+        add(format!(
+            "names {:?}",
+            relatives.map(|it| it.as_ref().map(related))
+        ));
+        for link in person
+            .links
+            .iter()
+            .filter(|it| !it.is_void() && !it.tie.is_of_records())
+        {
+            let end = link.ended.as_ref().map(|it| (it.how, it.date.to_string()));
+            add(format!(
+                "has {:?} {}, ended: {end:?}",
+                link.tie,
+                label(link.person)
+            ));
+        }
+        for member in town.household(person).iter().flat_map(|it| it.living()) {
+            add(format!(
+                "lives with {} {:?}",
+                label(member.person),
+                member.to_head
+            ));
+        }
+        // Annulling a death leaves the card revoked, and parting settles a suspected duplicate.
+        // A missing head shows in the members above.
+        let excepted = [
+            TaskKind::CardStaysRevoked,
+            TaskKind::MayBeDuplicate,
+            TaskKind::HeadMissing,
+        ];
+        for (task, _) in town
+            .tasks
+            .iter()
+            .filter(|it| it.1 == person.person && !excepted.contains(&it.0.kind))
+        {
+            add(format!("has {task:?}"));
+        }
+    }
+    facts
+}

@@ -1,0 +1,135 @@
+//! What a user can see of a small registry at one moment.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use banyan_domain::cards::{Card, CardId, CardKey, CardView as _};
+use banyan_domain::{
+    DeathKind, HouseholdId, HouseholdVersion, Link, MemoryView, PersonId, PersonVersion, Pin,
+    Place, RelationshipRole, Task, TaskKind, View as _, WardCode,
+};
+
+/// The wards in which people live. A reform merges the second into the first.
+pub(crate) const WARDS: [&str; 4] = [
+    "40/412/16663",
+    "40/412/16666",
+    "40/412/16669",
+    "01/001/00004",
+];
+/// Births are registered here, and nobody lives here.
+pub(crate) const BIRTHPLACE: &str = "40/412/16672";
+
+#[derive(Clone, Default)]
+pub(crate) struct Town {
+    /// The newest version of each record, in the order of registration.
+    pub(crate) records: Vec<Rc<PersonVersion>>,
+    pub(crate) households: BTreeMap<HouseholdId, Rc<HouseholdVersion>>,
+    pub(crate) cards: Vec<Card>,
+    pub(crate) tasks: BTreeSet<(Task, PersonId)>,
+    pub(crate) wards_merged: bool,
+    /// The record to which each PIN was issued.
+    pins: BTreeMap<Pin, PersonId>,
+}
+
+impl Town {
+    /// The town as it is now. Unchanged records are shared with `self`.
+    pub(crate) fn refreshed(&self, view: &MemoryView) -> Self {
+        let files = 1..=view.card_number(&CardKey::Total).unwrap();
+        let mut changes = view.reforms().iter().flat_map(|it| &it.reform.units);
+        let mut town = Self {
+            records: self.records.clone(),
+            households: self.households.clone(),
+            cards: files
+                .map(|id| view.referenced_card(CardId(id)).unwrap())
+                .collect(),
+            tasks: view.tasks().clone(),
+            wards_merged: changes.any(|it| it.heir_of.len() > 1),
+            pins: self.pins.clone(),
+        };
+        for version in view.versions() {
+            match town.records.get_mut(version.person.0 as usize - 1) {
+                Some(known) if known.version >= version.version => continue,
+                Some(known) => *known = version.clone().into(),
+                None => town.records.push(version.clone().into()),
+            }
+            town.pins
+                .extend(version.pin.map(|pin| (pin, version.person)));
+        }
+        for id in (1..).map(HouseholdId) {
+            let Some(household) = view.household(id).unwrap() else {
+                break;
+            };
+            town.households.insert(id, household.into());
+        }
+        town
+    }
+
+    pub(crate) fn record(&self, person: PersonId) -> &PersonVersion {
+        &self.records[person.0 as usize - 1]
+    }
+
+    /// The record, or the one into which it was merged.
+    pub(crate) fn kept(&self, person: PersonId) -> &PersonVersion {
+        self.record(self.record(person).merged_into().unwrap_or(person))
+    }
+
+    pub(crate) fn holder(&self, pin: Pin) -> Option<&PersonVersion> {
+        Some(self.kept(*self.pins.get(&pin)?))
+    }
+
+    /// The records that are neither merged away nor voided.
+    pub(crate) fn open(&self) -> impl Iterator<Item = &PersonVersion> {
+        self.records
+            .iter()
+            .map(Rc::as_ref)
+            .filter(|it| !it.is_closed())
+    }
+
+    pub(crate) fn household(&self, of: &PersonVersion) -> Option<&HouseholdVersion> {
+        Some(&self.households[&of.residence?.household()?])
+    }
+
+    pub(crate) fn cards_of(&self, person: PersonId) -> impl Iterator<Item = &Card> {
+        self.cards
+            .iter()
+            .filter(move |it| self.kept(it.person).person == person)
+    }
+
+    /// Whether a task asks an officer to look at the person's family.
+    pub(crate) fn is_queried(&self, person: PersonId) -> bool {
+        self.tasks
+            .iter()
+            .any(|(task, whose)| *whose == person && task.kind == TaskKind::FormsDisagree)
+    }
+
+    /// Whether two persons share a linked parent, or name the same mother who has no record.
+    pub(crate) fn are_siblings(&self, one: &PersonVersion, other: &PersonVersion) -> bool {
+        let parents = |of| kin(of, RelationshipRole::Parent);
+        let mother = one.data.mother.as_ref().and_then(|it| it.pin);
+        parents(one).any(|parent| parents(other).any(|it| it == parent))
+            || one.data.mother == other.data.mother
+                && mother.is_some_and(|pin| self.holder(pin).is_none())
+    }
+
+    /// The ward in which a place lies today.
+    pub(crate) fn ward(&self, place: &Place) -> Option<WardCode> {
+        match place.ward?.as_str() {
+            "16666" if self.wards_merged => WardCode::new("16663").ok(),
+            _ => place.ward,
+        }
+    }
+}
+
+pub(crate) fn is_dead(person: &PersonVersion) -> bool {
+    person.death.iter().any(|it| it.kind == DeathKind::Deceased)
+}
+
+/// A person's links of one kind, including those that have ended.
+pub(crate) fn links(of: &PersonVersion, tie: RelationshipRole) -> impl Iterator<Item = &Link> {
+    of.links.iter().filter(move |it| it.tie == tie)
+}
+
+/// The persons with whom a link of one kind holds.
+pub(crate) fn kin(of: &PersonVersion, tie: RelationshipRole) -> impl Iterator<Item = PersonId> {
+    links(of, tie).filter(|it| it.holds()).map(|it| it.person)
+}
