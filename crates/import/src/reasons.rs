@@ -89,6 +89,8 @@ banyan_domain::reason_table! {
     DITTO = "is a ditto mark that cannot be resolved: write the value";
     NO_HEAD = "must be given, because no single row marked Chủ hộ belongs to this member, or \
         that row is refused";
+    HEAD_ELSEWHERE = "must be given, or a household number, because the row marked Chủ hộ above \
+        has another address";
     JSON_UNKNOWN = "object has a member that is not a known column";
     JSON_TWICE = "appears more than once in the object";
     JSON_STRING = "must be a string";

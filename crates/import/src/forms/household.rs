@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::io;
 
+use banyan_domain::fold;
 use banyan_wire::v1::Relation;
 
 use super::layout::Layout;
@@ -49,6 +50,15 @@ impl Head {
         })
     }
 
+    /// Whether a form gives another address than the head's. One that says less or more agrees.
+    fn lives_apart(&self, form: &Form) -> bool {
+        let own: [String; 5] = block(form, Column::PermanentProvince);
+        own.iter().zip(&self.place).any(|(own, of_head)| {
+            let [own, of_head] = [own, of_head].map(|it| address_words(it));
+            !own.contains(&of_head) && !of_head.contains(&own)
+        })
+    }
+
     /// Whether the head that a form names, if any, is this one.
     fn fits(&self, form: &Form) -> bool {
         let name = block::<3>(form, Column::HeadFamilyName).join(" ");
@@ -56,6 +66,17 @@ impl Head {
         (name.trim().is_empty() || same_words(&name, &self.name.join(" ")))
             && (pin.is_empty() || self.pin.is_empty() || pin == values::compact(&self.pin))
     }
+}
+
+/// Each word between spaces, without case, diacritics, punctuation or leading zeros.
+fn address_words(text: &str) -> String {
+    let text = fold(text);
+    let words = text
+        .split(|it: char| !it.is_alphanumeric() && it != '/')
+        .filter(|it| !it.is_empty());
+    words
+        .flat_map(|it| [" ", it.trim_start_matches('0'), " "])
+        .collect()
 }
 
 fn block<const N: usize>(form: &Form, first: Column) -> [String; N] {
@@ -172,6 +193,21 @@ impl Households {
         self.current
             .take_if(|head| !number.is_empty() && head.number != number);
         let lacks_head = is_blank(form, Column::HeadFamilyName, 3);
+        // Only its position ties this row to the head, and its address says otherwise. The list
+        // may be sorted, so the rows below cannot be assigned by position either.
+        if lacks_head
+            && number.is_empty()
+            && is_blank(form, Column::HeadPin, 1)
+            && self
+                .current
+                .take_if(|head| head.lives_apart(form))
+                .is_some()
+        {
+            return Ok(Some(FormFault::of(
+                Column::HeadFamilyName,
+                reasons::HEAD_ELSEWHERE,
+            )));
+        }
         let relation = values::word(form.get(Column::HouseholdRelation), &RELATIONS);
         if relation == Ok(Relation::Spouse as i32) && is_blank(form, Column::DeathKind, 2) {
             // A second spouse belongs to the next household, whose head is below or unmarked.

@@ -296,14 +296,14 @@ fn members_take_the_head_and_address_from_the_heads_row() {
         "Lò B;H1;Chủ hộ;040090700001;Số 1",
         "Lò C;;Con;;",
         "Lò D;;Chủ hộ;;Số 2",
-        "Lò E;;Con;;Số 3",
+        "Lò E;;Con;;Số 2 Xóm 3",
         "Lò G;H1;Con;;",
         "Lò H;H9;Con;;",
         "Lò I;H2;Chủ hộ;nt;",
         "Lò K;;Con;;",
     ];
     let (of_b, none) = ("H1 B 040090700001", "!Chủ hộ");
-    let [one, two, three] = ["40//16681/Số 1", "40//16681/Số 2", "40//16681/Số 3"];
+    let [one, two, three] = ["40//16681/Số 1", "40//16681/Số 2", "40//16681/Số 2 Xóm 3"];
     list(
         header,
         &rows,
@@ -638,6 +638,23 @@ fn a_blank_row_or_a_second_spouse_ends_a_household() {
             &["1", "1 A", "!Chủ hộ", "!Chủ hộ", "2", "!Chủ hộ", "2 E"],
         )
         .notes("link no spouses or parents");
+}
+
+#[test]
+fn a_member_at_another_address_does_not_join_the_head_above() {
+    let rows = [
+        "Lò A;1;CH;Số 5, Xóm 1",
+        "Lò B;;Con;so 05 xom 1",
+        "Lò C;;Con;Xóm 1",
+        "Lò D;;Con;Số 5, Xóm 12",
+        "Lò E;;Con;",
+        "Lò G;1;Con;Số 40",
+    ];
+    let flags = ["set permanent_province=40", "set permanent_ward=16681"];
+    list("Mã hộ;Quan hệ;Địa chỉ thường trú", &rows, &flags).has(
+        head,
+        &["1", "1 A", "1 A", "!another address", "!Chủ hộ", "1 A"],
+    );
 }
 
 #[test]
