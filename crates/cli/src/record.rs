@@ -51,6 +51,7 @@ pub(crate) fn released(
     rows.row("card", &card.replace('_', " "));
     rows.row("matches", &response.matched.join(", "));
     rows.row("does not match", &response.mismatched.join(", "));
+    rows.row("UNDER REVIEW", &response.under_review.join(", "));
     rows.text()
 }
 
@@ -109,7 +110,7 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
     let mut rows = Rows::new(units);
     rows.row("number (PIN)", &called(person));
     if let Some(data) = &person.data {
-        field_rows(&mut rows, data.clone());
+        field_rows(&mut rows, data.clone(), person.marriage_ended());
     }
     rows.row(
         "life status",
@@ -193,12 +194,18 @@ fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = (&'static str, 
         .filter_map(|(field, place)| Some((field, place?)))
 }
 
-fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData) {
+fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData, marriage_ended: v1::LinkEnding) {
     use Section::{Family, Origin, Personal, Residence};
     let sections = [Personal, Origin, Residence, Family];
     for info in sections.into_iter().flat_map(Section::fields) {
         let title = &label(info.name);
         match slot(&mut data, info.field) {
+            status if info.field == PersonField::MaritalStatus => match marriage_ended {
+                v1::LinkEnding::Death => rows.row(title, "widowed"),
+                v1::LinkEnding::Divorce => rows.row(title, "divorced"),
+                v1::LinkEnding::Remarriage => rows.row(title, "marriage ended"),
+                _ => rows.row(title, &status.text().replace('_', " ")),
+            },
             choice @ Slot::Choice(..) => rows.row(title, &choice.text().replace('_', " ")),
             Slot::Code(code, list) => rows.row(title, &list.describe(code)),
             Slot::Place(place) => rows.place(title, place.as_ref()),

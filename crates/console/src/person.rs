@@ -164,6 +164,18 @@ pub(crate) fn family(page: &Page, person: &v1::PersonVersion, data: &v1::PersonD
     section(page, person, data, Section::Family)
 }
 
+/// The marital status, as exactly as the registry knows it.
+pub(crate) fn marital_status(page: &Page, person: &v1::PersonVersion) -> String {
+    let stored = person.data.as_ref().map(v1::PersonData::marital_status);
+    let key = match person.marriage_ended() {
+        v1::LinkEnding::Death => "field.widowed",
+        v1::LinkEnding::Divorce => "field.divorced",
+        v1::LinkEnding::Remarriage => "field.marriage_ended",
+        _ => stored.unwrap_or_default().as_str_name(),
+    };
+    word(page, key)
+}
+
 fn section(
     page: &Page,
     person: &v1::PersonVersion,

@@ -56,8 +56,8 @@ pub const KINDS: &[Kind] = &[
         prefix: "KS",
         valid_days: None,
         facts: "*name *pin *birth_date *sex nationalities ethnicity *?life_status birth_place \
-                native_place *father *mother birth_registration_place *source ?source_number \
-                ?recorded_date *?under_review",
+                native_place *father *mother ?adoptive_parents birth_registration_place *source \
+                ?source_number ?recorded_date *?under_review",
     },
     Kind {
         subject: Subject::Death,

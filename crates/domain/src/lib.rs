@@ -106,6 +106,9 @@ pub use values::text::{AsciiCode, Text};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::apply::migrate_to;
+    pub use crate::persons::reading::{
+        Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
+    };
     pub use crate::state::gates::Feature;
     pub use crate::statistics::census::Census;
     pub use crate::units::{NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};

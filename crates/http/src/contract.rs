@@ -91,6 +91,7 @@ pub(crate) const WORDS: &[(&str, &str, &str)] = &[
     ("Document", "kind", "DocumentKind"),
     ("Household Member StatedMember", "relation", "Relation"),
     ("Link", "tie", "Tie"),
+    ("Person", "marriage_ended", "LinkEnding"),
     ("LinkEnd", "how", "LinkEnding"),
     ("Ended", "how", "ResidenceEnding"),
     ("Registered", "ended_by", "ResidenceEnding"),

@@ -132,6 +132,7 @@ impl Request {
             expressions.iter().filter(|it| unreleased(it).is_some()),
         )?;
         let mut response = self.call(query).await?;
+        matched.retain(|it| !response.under_review.contains(it));
         matched.append(&mut response.matched);
         let known = self.flagged(uin, released(uin, response));
         let folded = entry.terms.is_some_and(|it| it.fold_names).then(|| {
@@ -366,6 +367,7 @@ fn equal_values(expressions: &[Expression], names: &[&str]) -> Attributes {
 }
 
 fn released(uin: &str, response: v1::QueryPersonResponse) -> Attributes {
+    let response = response.without_doubted();
     attributes::of(&v1::PersonVersion {
         pin: if response.replaced {
             response.current_pin

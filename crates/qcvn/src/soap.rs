@@ -158,7 +158,14 @@ impl Request {
     /// The response envelope. `answer` is `None` if nobody matches.
     #[must_use]
     pub fn respond(&self, answer: Option<&v1::QueryPersonResponse>) -> String {
-        let found = answer.filter(|it| it.mismatched.is_empty());
+        // The standard cannot mark a doubt, so a doubted value is neither released nor confirmed.
+        let answer = answer
+            .cloned()
+            .map(v1::QueryPersonResponse::without_doubted);
+        let identifies = |field: &String| ["pin", "name", "birth_date"].contains(&field.as_str());
+        let found = answer
+            .as_ref()
+            .filter(|it| it.mismatched.is_empty() && !it.under_review.iter().any(identifies));
         let current = found.map(|it| &it.current_pin).filter(|it| !it.is_empty());
         let body = if self.is_verification {
             format!(

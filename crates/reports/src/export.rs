@@ -6,7 +6,7 @@ use banyan_wire::v1;
 
 use crate::list::List;
 use crate::xml::Xml;
-use crate::{Sheet, Source, Target};
+use crate::{Households, Sheet, Source, Target};
 
 /// A file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,6 +20,7 @@ pub enum Format {
 pub struct Export<W: Target> {
     format: Format,
     output: Output<W>,
+    households: Households,
     /// Persons written.
     pub exported: u64,
     /// Persons that the format cannot hold.
@@ -42,6 +43,7 @@ impl<W: Target> Export<W> {
         Ok(Self {
             format,
             output,
+            households: Households::default(),
             exported: 0,
             omitted: 0,
         })
@@ -56,10 +58,10 @@ impl<W: Target> Export<W> {
     ) -> Result<(), S::Error> {
         if let Output::List(list) = &mut self.output {
             list.units.learn(source, persons).await?;
-            for person in persons {
-                if can_hold(self.format, person) {
-                    list.households.learn(source, person, scan).await?;
-                }
+        }
+        for person in persons {
+            if can_hold(self.format, person) {
+                self.households.learn(source, person, scan).await?;
             }
         }
         Ok(())
@@ -75,6 +77,10 @@ impl<W: Target> Export<W> {
             else {
                 self.omitted += 1;
                 continue;
+            };
+            let data = &v1::PersonData {
+                household: self.households.of(person),
+                ..data.clone()
             };
             match &mut self.output {
                 Output::Xml(xml) => xml.add(&person.pin, data)?,

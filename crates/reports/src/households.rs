@@ -1,4 +1,5 @@
-//! The households with a member whom an office has registered. Records do not describe them.
+//! Heads and relations for every list and export. A record does not describe a household that an
+//! office founded or that has no head, so that is read separately.
 
 use std::collections::HashMap;
 
@@ -47,6 +48,35 @@ impl Households {
                 .extend(household.map(|it| (it.household_id, it.members)));
         }
         Ok(())
+    }
+
+    /// A person's head and relation: from the household if it has been read, else from the record.
+    #[doc(hidden)]
+    pub fn of(&self, person: &v1::PersonVersion) -> Option<v1::Household> {
+        let (data, members) = (person.data.as_ref()?, self.members(Self::id_of(person)));
+        let own = members
+            .iter()
+            .find(|it| it.pin == person.pin && (!it.pin.is_empty() || it.name == data.name));
+        let Some(own) = own else {
+            return data.household.clone();
+        };
+        let stated = data.household.clone().unwrap_or_default();
+        let head = members
+            .iter()
+            .find(|it| it.relation() == v1::Relation::Head && *it != own);
+        Some(v1::Household {
+            relation: own.relation,
+            relation_text: own.relation_text.clone(),
+            head: head.map(|head| v1::RelatedPerson {
+                name: head.name.clone(),
+                pin: head.pin.clone(),
+                ..stated
+                    .head
+                    .filter(|it| it.pin == head.pin)
+                    .unwrap_or_default()
+            }),
+            ..stated
+        })
     }
 
     /// Empty if the household has not been read.

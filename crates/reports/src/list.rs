@@ -5,7 +5,7 @@ use std::io;
 
 use banyan_wire::v1;
 
-use super::row::{self, Row};
+use super::row::Row;
 use super::sheet::Sheet;
 use super::unit_names::UnitNames;
 use crate::{Households, Target};
@@ -23,7 +23,6 @@ struct Resident {
     household: u64,
     relation: v1::Relation,
     born: Option<(u32, u32, u32)>,
-    pin: String,
     cells: Vec<String>,
 }
 
@@ -32,19 +31,17 @@ pub(crate) struct List<W: Target> {
     sheet: Sheet<W>,
     header: Vec<String>,
     batch: Vec<Resident>,
-    pub(crate) households: Households,
 }
 
 impl<W: Target> List<W> {
     pub(crate) fn new(sheet: impl FnOnce(&[String]) -> io::Result<Sheet<W>>) -> io::Result<Self> {
         let units = UnitNames::default();
-        let header = Row::of(&v1::PersonVersion::default(), &units).header;
+        let header = Row::of(&v1::PersonVersion::default(), Default::default(), &units).header;
         Ok(Self {
             units,
             sheet: sheet(&header)?,
             header,
             batch: Vec::new(),
-            households: Households::default(),
         })
     }
 
@@ -61,13 +58,12 @@ impl<W: Target> List<W> {
                 .map(|it| it.ward.clone())
                 .unwrap_or_default(),
             relation: stated.relation(),
-            number: stated.number,
+            number: stated.number.clone(),
             household: Households::id_of(person),
             born: data
                 .birth_date
                 .map(|date| (date.year, date.month, date.day)),
-            pin: person.pin.clone(),
-            cells: Row::of(person, &self.units).cells,
+            cells: Row::of(person, stated, &self.units).cells,
         };
         let continues = self
             .batch
@@ -85,7 +81,7 @@ impl<W: Target> List<W> {
         self.sheet.finish()
     }
 
-    /// Gives all members of a household one number, and the relations that an office registered.
+    /// Gives all members of a household one number.
     fn complete(&mut self) {
         let numbered = self.batch.iter().filter(|it| !it.number.is_empty());
         let numbers: HashMap<_, _> = numbered
@@ -97,19 +93,8 @@ impl<W: Target> List<W> {
                 .get(&id)
                 .cloned()
                 .unwrap_or_else(|| format!("#{id}"));
-            let mut cells = vec![("household_number", resident.number.clone())];
-            let members = self.households.members(id);
-            if let Some(member) = members
-                .iter()
-                .find(|it| !it.pin.is_empty() && it.pin == resident.pin)
-            {
-                resident.relation = member.relation();
-                cells.extend(row::membership(member, members));
-            }
-            for (column, value) in cells {
-                if let Some(at) = self.header.iter().position(|it| it == column) {
-                    resident.cells[at] = value;
-                }
+            if let Some(at) = self.header.iter().position(|it| it == "household_number") {
+                resident.cells[at].clone_from(&resident.number);
             }
         }
     }

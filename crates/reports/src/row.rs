@@ -51,40 +51,14 @@ fn office_area(person: &v1::PersonVersion) -> Option<v1::Place> {
     Some(place)
 }
 
-/// The household columns of a member, as the registry has them.
-pub(crate) fn membership(
-    member: &v1::HouseholdMember,
-    all: &[v1::HouseholdMember],
-) -> [(&'static str, String); 4] {
-    let head = all
-        .iter()
-        .find(|it| it.relation() == v1::Relation::Head && *it != member);
-    [
-        (
-            "household_relation",
-            word(&RELATIONS, member.relation).to_owned(),
-        ),
-        ("household_relation_text", member.relation_text.clone()),
-        (
-            "head_full_name",
-            head.and_then(|it| it.name.as_ref())
-                .map(full_name)
-                .unwrap_or_default(),
-        ),
-        (
-            "head_pin",
-            head.map(|it| it.pin.clone()).unwrap_or_default(),
-        ),
-    ]
-}
-
 impl Row {
-    pub(crate) fn of(person: &v1::PersonVersion, units: &UnitNames) -> Self {
+    pub(crate) fn of(
+        person: &v1::PersonVersion,
+        household: v1::Household,
+        units: &UnitNames,
+    ) -> Self {
         let data = person.data.clone().unwrap_or_default();
-        let (name, household) = (
-            data.name.unwrap_or_default(),
-            data.household.unwrap_or_default(),
-        );
+        let name = data.name.unwrap_or_default();
         let ([home, birth_place, area], death) = (places(person), person.death.as_ref());
         let mut row = Self::default();
         row.put("household_number", household.number);

@@ -81,6 +81,9 @@ pub struct Person {
     residence: Option<Registered>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     links: Vec<Link>,
+    /// How the last marriage of a divorced or widowed person ended, if known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    marriage_ended: Option<String>,
     /// Under which name the person acts in the registry.
     #[serde(skip_serializing_if = "String::is_empty")]
     officer: String,
@@ -182,6 +185,10 @@ impl Person {
                 .map(|death| Death::of(death, person.death_recorded)),
             residence: person.residence.as_ref().map(Registered::of),
             links: person.links.iter().map(Link::of).collect(),
+            marriage_ended: crate::cards::given(word(
+                person.marriage_ended().as_str_name(),
+                "LINK_ENDING_",
+            )),
             officer: person.officer.clone(),
             findings: findings(&person.findings),
             withheld: person.withheld.clone(),

@@ -10,7 +10,7 @@ use banyan_wire::v1::{self, CardGround, CardStep};
 use openraft_rt::AsyncRuntime as _;
 use rand::Rng as _;
 
-use super::Client;
+use super::{Client, commands};
 use crate::sim::invariants::Invariant;
 use crate::sim::runtime::{Simulated, now};
 
@@ -39,7 +39,12 @@ impl Client {
                 let holder = &adults[self.rng.random_range(0..adults.len())];
                 self.import(&holder.pin).await;
             }
-            if let Some((_, pin, _)) = self.draw() {
+            if let Some((mut person, pin, _)) = self.draw() {
+                // A card needs an address, and a birth registers none.
+                person.data.current_residence = person.data.birth_registration_place.clone();
+                let index = self.next_index();
+                self.write_one(&commands::correction(&person, self.seed, index, 0))
+                    .await;
                 self.issue(pin.as_str(), CardGround::FirstIssue).await;
                 if self
                     .issue(pin.as_str(), CardGround::Damaged)

@@ -7,7 +7,7 @@ use banyan_drill::cluster::{LocalCluster, Options, wait_for};
 use banyan_drill::load::cards::CardOffice;
 use serde_json::Value;
 
-use crate::cards::{CENTRE, register};
+use crate::cards::{CENTRE, register, resident};
 use crate::desk::{self, Desk};
 
 const WITHIN: Duration = Duration::from_secs(60);
@@ -68,11 +68,11 @@ async fn a_restore_to_a_point_in_time_reserves_later_numbers_and_fences_old_node
         |out| format!("{CENTRE} produce --signer keys/ds.pem --out {out} >&2 && ls {out}");
     shell(&desk, &format!("{CENTRE} new-signer ds --dir keys"));
     let office = CardOffice::of(&cluster).unwrap();
-    let in_backup = register(&desk, 1);
+    let in_backup = resident(&desk, 1);
     assert!(office.enrol(&in_backup).await.unwrap());
     look_up(&desk, &in_backup, 0);
     assert_eq!(backup(&desk, "create --to repo")["image_count"], 14);
-    let in_log = register(&desk, 2);
+    let in_log = resident(&desk, 2);
     assert!(office.enrol(&in_log).await.unwrap());
     let point = now(&desk);
     let discarded = register(&desk, 3);

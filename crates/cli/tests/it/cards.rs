@@ -39,6 +39,17 @@ pub(crate) fn register(desk: &Desk, number: u32) -> String {
         .to_owned()
 }
 
+/// Registers a child with a home, which a card needs.
+pub(crate) fn resident(desk: &Desk, number: u32) -> String {
+    let pin = register(desk, number);
+    desk.types(&format!(
+        "banyan --as centre@central household register {pin} --place '16681:Số {number}' \
+         --consented --office CA.40 --document CT-{number}"
+    ))
+    .ends_with(0);
+    pin
+}
+
 async fn finish(mut cluster: LocalCluster, desk: Desk) {
     desk.types("banyan digest && banyan verify --node nghe-an-1")
         .ends_with(0);
@@ -49,7 +60,7 @@ async fn finish(mut cluster: LocalCluster, desk: Desk) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_card_is_issued_verified_held_and_lost() {
     let (cluster, desk) = desk::cluster().await;
-    let pin = register(&desk, 1);
+    let pin = resident(&desk, 1);
     let step = |who, line: &str, exit| run(&desk, who, &format!("{line} {pin}"), exit);
     run(&desk, CENTRE, "new-signer ds --dir keys", 0).answer("card new-signer");
     run(&desk, CENTRE, "target 40=4 --document KH-1", 0);
@@ -307,7 +318,7 @@ fn look_up(desk: &Desk, pin: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_capture_of_an_unconverted_portrait_is_retried_and_produced() {
     let (cluster, desk) = desk::cluster().await;
-    let pin = register(&desk, 1);
+    let pin = resident(&desk, 1);
     let step = |who, line: &str| run(&desk, who, &format!("{line} {pin}"), 0);
     step(OFFICE, "apply --document CC01-1");
     desk.types("banyan card sample-images scans --subject 1 && echo video >>scans/portrait.jpg")
@@ -374,7 +385,7 @@ async fn killed_and_paused_workers_leave_exactly_one_package_per_card() {
     let (cluster, desk) = desk::cluster().await;
     let office = CardOffice::of(&cluster).unwrap();
     for number in 0..CARDS as u32 {
-        assert!(office.enrol(&register(&desk, number)).await.unwrap());
+        assert!(office.enrol(&resident(&desk, number)).await.unwrap());
     }
     run(&desk, CENTRE, "new-signer ds --dir keys", 0);
     let produce = |out, exit| {
@@ -409,27 +420,27 @@ async fn killed_and_paused_workers_leave_exactly_one_package_per_card() {
     desk.types(&verify).ends_with(0);
 
     // A closed file never returns to the queue, but loses its package too.
-    let pin = register(&desk, CARDS as u32);
+    let pin = resident(&desk, CARDS as u32);
     assert!(office.enrol(&pin).await.unwrap());
     produce("b", 0);
     run(&desk, CENTRE, &format!("withdraw {pin}"), 0);
     assert_eq!(produce("b", 0).answer("card produce")["discarded"], 1);
 
     // So does a file whose package bears a PIN that was since replaced.
-    let pin = register(&desk, CARDS as u32 + 1);
+    let pin = resident(&desk, CARDS as u32 + 1);
     assert!(office.enrol(&pin).await.unwrap());
     produce("b", 0);
     let flags = "--reason misread --office CA.40 --document QD-1 --expected-version";
     run(
         &desk,
         "banyan --as centre@central",
-        &format!("person correct {pin} --sex male {flags} 1"),
+        &format!("person correct {pin} --sex male {flags} 2"),
         0,
     );
     run(
         &desk,
         "banyan --as reviewer@central",
-        &format!("pin reestablish {pin} {flags} 2"),
+        &format!("pin reestablish {pin} {flags} 3"),
         0,
     );
     assert_eq!(produce("b", 0).answer("card produce")["discarded"], 1);
@@ -476,7 +487,7 @@ async fn interop_softhsm_worker_waits_for_its_token_and_never_repeats_a_wrong_pi
     wait_until("grep -q Waiting log");
     shell("mv tokens away");
     let office = CardOffice::of(&cluster).unwrap();
-    assert!(office.enrol(&register(&desk, 1)).await.unwrap());
+    assert!(office.enrol(&resident(&desk, 1)).await.unwrap());
     wait_until("grep -q 'will retry.*PKCS' log");
     shell("mv away tokens");
     // The first serial: the outage spoiled none.

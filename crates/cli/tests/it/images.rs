@@ -13,7 +13,7 @@ use jpeg_encoder::{ColorType, Encoder, SamplingFactor};
 use nix::sys::signal::{Signal, kill};
 use serde_json::{Value, json};
 
-use crate::cards::{CENTRE, register};
+use crate::cards::{CENTRE, resident};
 use crate::children::{assert_ends_after, children_of};
 use crate::desk::{self, Desk};
 use crate::http::{client, send, with_json};
@@ -36,7 +36,7 @@ impl Office {
         desk.types(r#"cp "$(command -v banyand)" ."#).ends_with(0);
         options.banyand = Some(desk.folder.join("banyand"));
         let mut cluster = LocalCluster::start(options).await.unwrap();
-        let pin = register(&desk, 1);
+        let pin = resident(&desk, 1);
         desk.types(&format!("{CENTRE} apply {pin} --document CC01-1"))
             .ends_with(0);
         let name = desk.leader();

@@ -46,7 +46,7 @@ pub(super) async fn read(
 pub(super) fn render(page: &Page, subject: &v1::PersonVersion, relatives: &Relatives) -> Markup {
     let data = subject.data.clone().unwrap_or_default();
     let (mut current, mut former, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
-    let status = word(page, data.marital_status().as_str_name());
+    let status = person::marital_status(page, subject);
     if !status.is_empty() {
         current.push((page.t("field.marital_status"), html! { (status) }));
     }

@@ -35,12 +35,29 @@ pub(super) async fn show(page: Page) -> Reply {
             ui::name(it.name.as_ref()),
         )
     });
-    let data = own.data.clone().unwrap_or_default();
+    let mut data = own.data.clone().unwrap_or_default();
+    // The household has its own section, which replaces what the form said about it.
+    if let Some(stated) = data
+        .household
+        .as_mut()
+        .filter(|_| !household.members.is_empty())
+    {
+        *stated = v1::Household {
+            number: stated.number.clone(),
+            ..Default::default()
+        };
+    }
+    data.marital_status = 0;
+    let mut family = vec![(
+        page.t("field.marital_status"),
+        person::marital_status(&page, &own),
+    )];
+    family.extend(person::family(&page, &own, &data));
     let sections = [
         ("portal.personal", person::personal(&page, &own, &data)),
         ("portal.residence", person::residence(&page, &own, &data)),
         ("portal.household", members.collect()),
-        ("portal.family", person::family(&page, &own, &data)),
+        ("portal.family", family),
     ];
     let body = html! {
         .panel.own { h1 { (person::name(&own)) } (page.t("field.pin")) strong { (own.pin) } }

@@ -42,7 +42,7 @@ pub(super) const HOME: Column = Column("field.permanent_residence", |page, it| {
 pub(super) const HEAD: Column = Column("field.head", |_, it| it.membership().2);
 pub(super) const RELATION: Column = Column("field.relation", |page, it| {
     let (relation, text, _) = it.membership();
-    person::relation(page, relation, text)
+    person::relation(page, relation, &text)
 });
 pub(super) const STATUS: Column =
     Column("field.status", |page, it| match it.person.life_status() {
@@ -124,31 +124,14 @@ fn stay(
 }
 
 impl Entry<'_> {
-    /// The relation to the head, its wording and the head's name: as registered, or from the form.
-    fn membership(&self) -> (Relation, &str, String) {
-        let members = self.households.members(Households::id_of(self.person));
-        let own = members
-            .iter()
-            .find(|it| it.pin == self.person.pin && it.name == self.data.name);
-        match (own, &self.data.household) {
-            (Some(own), _) => {
-                let head = members.iter().find(|it| it.relation() == Relation::Head);
-                (
-                    own.relation(),
-                    &own.relation_text,
-                    ui::name(head.and_then(|it| it.name.as_ref())),
-                )
-            }
-            (None, Some(form)) if form.relation() == Relation::Head => {
-                (Relation::Head, "", person::name(self.person))
-            }
-            (None, Some(form)) => (
-                form.relation(),
-                &form.relation_text,
-                ui::name(form.head.as_ref().and_then(|it| it.name.as_ref())),
-            ),
-            (None, None) => Default::default(),
-        }
+    /// The relation to the head, its wording and the head's name.
+    fn membership(&self) -> (Relation, String, String) {
+        let it = self.households.of(self.person).unwrap_or_default();
+        let head = match it.relation() {
+            Relation::Head => person::name(self.person),
+            _ => ui::name(it.head.as_ref().and_then(|it| it.name.as_ref())),
+        };
+        (it.relation(), it.relation_text, head)
     }
 
     pub(super) fn row(&self, page: &Page, columns: &[Column]) -> Row {

@@ -21,6 +21,7 @@ test("one person, one card", async (t) => {
     const data = `--sex female --birth-date ${year}-03-02 --ethnicity 01 --certificate KS-${year}`;
     const places = "--birth-registration-place 00001 --native-place 16681";
     const { pin } = JSON.parse(await write("centre", `birth register ${data} ${places} --name`, name));
+    await write("centre", `household register ${pin} --consented --document CT-${year} --place`, "00004:Số 1");
     await write("registrar", `card apply ${pin} --document CC01-${year}`);
     return pin;
   };

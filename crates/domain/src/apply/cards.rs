@@ -16,7 +16,7 @@ use crate::cards::{
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
     is_small_child,
 };
-use crate::internal::Feature;
+use crate::internal::{Feature, card_residence};
 use crate::policy::Resource;
 use crate::{
     Accepted, AreaCode, CalendarDate, Domicile, PersonVersion, Pin, ProvinceCode, Rejection,
@@ -80,6 +80,12 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
     };
     if let Some(rule) = biometrics::gate(work, &command.step, &person, &before)? {
         return refuse(rule, Some(&before));
+    }
+    if command.step == CardStep::Approve
+        && work.has(Feature::CardNeedsAddress)
+        && card_residence(&person.data, work.today()).is_none()
+    {
+        return refuse(CardRule::NoAddress, Some(&before));
     }
     let mut writer = Writer::new(work);
     if card.round() != before.round() {

@@ -12,6 +12,7 @@ use crate::command::rejection::Rejection;
 use crate::internal::Feature;
 use crate::persons::link::RelationshipRole;
 use crate::persons::pin::Contradiction;
+use crate::persons::reading::guardianship;
 use crate::persons::record::{PersonData, RelatedPerson};
 use crate::persons::version::PersonVersion;
 use crate::policy::{self, Denial, Resource};
@@ -23,6 +24,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
     let Some(current) = work.named(&command.whose)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
+    let restored = match work.has(Feature::GuardianshipLapses) {
+        true => guardianship::as_stored(work.view, &current, command, work.today())?,
+        false => None,
+    };
+    let command = restored.as_ref().unwrap_or(command);
     if let Err(rejection) = allowed(work, command, &current)
         && !work.settles(&current)?
     {

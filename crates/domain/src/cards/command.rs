@@ -236,4 +236,5 @@ rules! {
     ImportsExhausted = 38 "the person already has 50 imported card files",
     NotExpired = 39 "the card is listed as expired, but by law it has not expired; give its expiry date",
     RenewalTooEarly = 40 "a card can be renewed for age only from two years before its expiry",
+    NoAddress = 41 "the person has no permanent, temporary or current residence to print; register one first",
 }

@@ -7,6 +7,7 @@ pub(crate) mod officer;
 pub(crate) mod person_ref;
 pub(crate) mod pin;
 pub(crate) mod pin_page;
+pub(crate) mod reading;
 pub(crate) mod record;
 pub(crate) mod timeline;
 pub(crate) mod valid_time;

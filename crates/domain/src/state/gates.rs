@@ -84,6 +84,10 @@ features! {
     Receipts: RELEASE_0_3, Enabled;
     /// Changes and counts follow their dates, and a deregistered person is in no unit.
     Timeline: RELEASE_0_4, Migration;
+    /// A minor's guardianship binds no correction or appointment once the ward is 18.
+    GuardianshipLapses: RELEASE_0_4, Migration;
+    /// Approving a card needs an address, and a change to that address rechecks the application.
+    CardNeedsAddress: RELEASE_0_4, Enabled;
 }
 
 impl Feature {

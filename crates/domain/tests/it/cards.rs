@@ -71,7 +71,8 @@ impl Registry {
     }
 
     fn register(&mut self, born: &str) -> Pin {
-        let data = person("Trần Thị Lan", born, Sex::Female, &province("40"));
+        let mut data = person("Trần Thị Lan", born, Sex::Female, &province("40"));
+        data.current_residence = province("40");
         let accepted = self.send(centre(), fixtures::registration(0, 0, data).command);
         accepted.unwrap().version().unwrap().pin.unwrap()
     }
@@ -696,4 +697,22 @@ proptest! {
             }
         }
     }
+}
+
+#[test]
+fn a_card_is_approved_only_with_an_address() {
+    let steps = life_cycle(CardGround::FirstIssue);
+    for (level, result) in [
+        (FeatureLevel::RELEASE_0_3, Ok(())),
+        (FeatureLevel::LATEST, Err(CardRule::NoAddress)),
+    ] {
+        let mut registry = Registry::with(level, "1990-05-17", NOON);
+        registry.correct(|data| data.current_residence = Place::default());
+        registry.steps(&steps[..3]);
+        assert_eq!(registry.step(CardStep::Approve), result);
+    }
+    let mut registry = Registry::new();
+    registry.steps(&steps[..4]);
+    registry.correct(|data| data.current_residence = province("79"));
+    assert_eq!(registry.card(1).state, CardState::Captured);
 }

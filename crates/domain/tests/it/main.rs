@@ -25,6 +25,7 @@ mod places;
 mod plans;
 mod policy_table;
 mod prefetch;
+mod reading;
 mod scan_policy;
 mod scripts;
 mod second_number;

@@ -21,7 +21,7 @@ use banyan_wire::v1::FindingKind::{
 use banyan_wire::v1::{self, CardImage};
 use prost::Message as _;
 
-use crate::people::{self, birth, register};
+use crate::people::{self, register};
 use fixture::Bureau;
 
 #[track_caller]
@@ -215,8 +215,10 @@ fn a_matcher_that_lists_no_templates_still_searches_and_verifies() {
 }
 
 fn newborn(number: u64, province: &str) -> v1::Command {
-    let mut command = birth(number, province);
-    if let Some(v1::command::Kind::RegisterBirth(it)) = &mut command.kind {
+    let mut command = register(number, province);
+    if let Some(v1::command::Kind::RegisterPerson(form)) = &mut command.kind
+        && let Some(it) = &mut form.data
+    {
         it.birth_date = Some(people::date(
             time::OffsetDateTime::now_utc().year() as u32 - 1,
             1,

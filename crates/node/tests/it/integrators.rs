@@ -70,6 +70,29 @@ fn every_claimed_part_is_compared() {
 }
 
 #[test]
+fn a_doubted_fact_is_flagged_and_never_confirmed() {
+    let api = Api::start(1, "");
+    api.bank(
+        json!({"released": ["sex"], "verified": ["marital_status"]}),
+        json!(null),
+    );
+    let person = |given, sex, more| api.person(with(data(given, "1975-05-05", sex, &vinh()), more));
+    let single = json!({"marital_status": "never_married"});
+    let pin = person("An", "male", single.clone());
+    let ask = || query(&api, json!({"pin": pin, "claimed": single})).1;
+    assert_eq!(ask()["verified"]["marital_status"], true);
+    let spouse = json!({"name": name("An"), "pin": pin});
+    person(
+        "Hoà",
+        "female",
+        json!({"marital_status": "married", "spouse": spouse}),
+    );
+    assert_eq!(ask()["verified"]["marital_status"], false);
+    assert_eq!(ask()["under_review"], json!(["marital_status"]));
+    assert_eq!(query(&api, json!({"pin": pin})).1.get("under_review"), None);
+}
+
+#[test]
 fn a_replaced_pin_is_flagged_in_every_adapter() {
     let api = Api::start(1, "");
     api.bank(json!({"released": ["name", "birth_date"]}), json!(null));
@@ -441,7 +464,7 @@ fn requests_take_null_name_unknown_fields_and_have_an_id() {
 }
 
 #[test]
-fn a_relative_verifies_by_either_pin_or_name_and_has_none_once_deleted() {
+fn a_relative_verifies_by_either_pin_and_the_current_name_and_has_none_once_deleted() {
     let api = Api::start(1, "");
     api.bank(json!({"released": ["spouse"]}), json!(null));
     let old = api.person(data("Đổi", "1975-05-05", "male", &ha_noi()));
@@ -477,7 +500,7 @@ fn a_relative_verifies_by_either_pin_or_name_and_has_none_once_deleted() {
         "correct_person",
         with(step(4), json!({"pin": new, "data": corrected})),
     );
-    for (given, is_right) in [("Đổi", true), ("Mới", true), ("Khác", false)] {
+    for (given, is_right) in [("Đổi", false), ("Mới", true), ("Khác", false)] {
         let claimed = json!({"spouse": {"name": name(given)}});
         let answer = query(&api, json!({"pin": wife, "claimed": claimed})).1;
         assert_eq!(answer["verified"]["spouse"], is_right, "{given}");
@@ -490,7 +513,7 @@ fn a_relative_verifies_by_either_pin_or_name_and_has_none_once_deleted() {
     );
     assert_eq!(deleted.0, 204);
     let answer = query(&api, json!({"pin": wife})).1.to_string();
-    assert!(answer.contains("Đổi") && !answer.contains(new.as_str().unwrap()));
+    assert!(answer.contains("Mới") && !answer.contains(new.as_str().unwrap()));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Look-ups of card files and of a card's validity.
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
+use banyan_domain::internal::card_residence;
 use banyan_domain::{
     BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonData, PersonField,
     PersonId, Pin, RelatedPerson, Religion, Role, VersionNumber, View as _, ViewFault, fold,
@@ -161,7 +162,10 @@ fn printed(
         ethnicity: data.ethnicity.map(Ethnicity::text).unwrap_or_default(),
         religion: data.religion.map(Religion::text).unwrap_or_default(),
         native_place: places.printed(PersonField::NativePlace)?,
-        residence: places.printed(PersonField::PermanentResidence)?,
+        residence: card_residence(data, approval.issued)
+            .map(|it| places.printed(it.0))
+            .transpose()?
+            .unwrap_or_default(),
         father: name(&data.father),
         mother: name(&data.mother),
         spouse: name(&data.spouse),

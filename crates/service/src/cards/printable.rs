@@ -3,6 +3,7 @@
 
 use banyan_card::{CardData, ProduceError, ProduceOptions, Sex, check_printable};
 use banyan_domain::cards::{CardCommand, CardStep};
+use banyan_domain::internal::card_residence;
 use banyan_domain::{CalendarDate, PersonField, Text, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::name_to_wire;
@@ -41,7 +42,10 @@ pub(crate) fn fault(
         ethnicity: String::new(),
         religion: String::new(),
         native_place: places.printed(PersonField::NativePlace)?,
-        residence: places.printed(PersonField::PermanentResidence)?,
+        residence: card_residence(&person.data, day)
+            .map(|it| places.printed(it.0))
+            .transpose()?
+            .unwrap_or_default(),
         features: features.to_owned(),
         father: String::new(),
         mother: String::new(),

@@ -1,6 +1,7 @@
 //! Builds what a confirmation states from the registry.
 
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::read;
 use banyan_domain::{
     CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
 };
@@ -54,12 +55,9 @@ impl Statement {
         today: CalendarDate,
     ) -> Result<Option<Self>, ViewFault> {
         let (data, units) = (&person.data, view.units()?.on(issued));
-        let ended = person.residence.is_some_and(|it| it.ending().is_some());
-        let permanent = Some(&data.permanent_residence).filter(|place| !ended && !place.is_empty());
-        let temporary = data.temporary_residence.as_ref().filter(|stay| {
-            stay.from().is_none_or(|from| from <= today)
-                && stay.until().is_none_or(|until| today <= until)
-        });
+        let facts = read(view, person, today)?;
+        let permanent = facts.registered_home();
+        let temporary = facts.record.data.temporary_residence.as_ref();
         let temporary = temporary.map(|stay| stay.place());
         let is_closed = person.is_closed() || view.is_withdrawn(person)?;
         if person.death.is_some() || is_closed || permanent.or(temporary).is_none() {

@@ -1,9 +1,10 @@
 //! Compares what an agency claims about a person with the record.
 
 use banyan_domain::directory::SharedField as Field;
+use banyan_domain::internal::{Doubt, DoubtCause, PlaceOf, Reading};
 use banyan_domain::{
-    AreaCode, Cmnd, CountryCode, FIELDS, FieldFault, FieldInfo, FieldKind, FieldValue,
-    PersonVersion, Pin, Place, UnitsOn, fold,
+    AreaCode, Cmnd, CountryCode, FIELDS, FieldFault, FieldInfo, FieldKind, FieldValue, PersonField,
+    PersonVersion, Pin, Place, UnitsOn, View, ViewFault, fold,
 };
 use banyan_wire::cards::given;
 use banyan_wire::person::{
@@ -21,6 +22,7 @@ type ValueCheck = Box<dyn Fn(FieldValue<'_>, Rules<'_>) -> bool + Send + Sync>;
 /// How places and names are compared.
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
+    pub(super) facts: &'a Reading,
     pub(super) units: UnitsOn<'a>,
     pub(super) fold_names: bool,
     /// Each claimed PIN with its holder's current one.
@@ -62,6 +64,37 @@ impl Claims {
     }
 }
 
+/// The doubts about claims that name a ward in which a place only may lie.
+pub(super) fn unsettled(
+    view: &impl View,
+    units: UnitsOn<'_>,
+    person: &PersonVersion,
+    request: &v1::QueryPersonRequest,
+) -> Result<Vec<Doubt>, ViewFault> {
+    let mut claimed = request.claimed.as_deref().cloned().unwrap_or_default();
+    let mut doubts = Vec::new();
+    for info in FIELDS {
+        let place = match slot(&mut claimed, info.field) {
+            Slot::Place(place) => place.take(),
+            Slot::Stay(stay) => stay.take().and_then(|it| it.place),
+            _ => None,
+        };
+        let of = PlaceOf::Field(info.field);
+        if let Some(ward) = place.and_then(|it| AreaCode::parse(&it.ward).ok())
+            && of
+                .get(person)
+                .is_some_and(|held| areas(held).all(|it| it != ward))
+            && of.named(view, units, person)?.is_unsettled_in(units, ward)
+        {
+            doubts.push(Doubt {
+                field: info.name,
+                cause: DoubtCause::UnsettledWard,
+            });
+        }
+    }
+    Ok(doubts)
+}
+
 /// Responses list the checked fields in this order of kinds, then by sharing code.
 const fn rank(kind: FieldKind) -> u8 {
     match kind {
@@ -100,7 +133,7 @@ fn check(info: &FieldInfo, claimed: &v1::PersonData, faults: &mut Faults) -> Opt
         }
         Slot::Place(claimed) => place(faults, &path, claimed.as_ref()?)?,
         Slot::Stay(claimed) => stay(faults, &path, claimed.take()?)?,
-        Slot::Relative(claimed) => relative(faults, &path, claimed.take()?)?,
+        Slot::Relative(claimed) => relative(faults, &path, field, claimed.take()?)?,
         _ => {
             let is_equal = move |it: &PersonVersion| only(person_data_to_wire(&it.data)) == claimed;
             return Some(Box::new(move |it, _| is_equal(it)));
@@ -111,7 +144,13 @@ fn check(info: &FieldInfo, claimed: &v1::PersonData, faults: &mut Faults) -> Opt
     }))
 }
 
-fn relative(faults: &mut Faults, path: &str, claimed: v1::RelatedPerson) -> Option<ValueCheck> {
+/// A linked relative is also compared with their own record, which may have more numbers.
+fn relative(
+    faults: &mut Faults,
+    path: &str,
+    field: PersonField,
+    claimed: v1::RelatedPerson,
+) -> Option<ValueCheck> {
     let path = |part| format!("{path}.{part}");
     let name = name_from_wire(&claimed.name.unwrap_or_default(), &path("name"));
     let name = faults.take_all(name);
@@ -121,10 +160,19 @@ fn relative(faults: &mut Faults, path: &str, claimed: v1::RelatedPerson) -> Opti
     let country = country.and_then(|it| faults.take(&path("nationality"), CountryCode::new(&it)));
     let name = name?;
     Some(Box::new(move |held, rules| {
-        matches!(held, FieldValue::Relative(Some(it)) if names_match(&it.name, &name, rules.fold_names)
-            && pin.is_none_or(|pin| it.pin == Some(pin) || it.pin.is_some() && rules.current_pins.contains(&(pin, it.pin)))
-            && (cmnd.is_none() || cmnd == it.cmnd)
-            && (country.is_none() || country == it.nationality))
+        let FieldValue::Relative(Some(held)) = held else {
+            return false;
+        };
+        let own = rules.facts.linked(field);
+        let is_named = |it| names_match(it, &name, rules.fold_names);
+        let held_pin = own.and_then(|it| it.pin).or(held.pin);
+        (is_named(&held.name) || own.is_some_and(|it| is_named(&it.data.name)))
+            && pin.is_none_or(|pin| {
+                held_pin
+                    .is_some_and(|it| it == pin || rules.current_pins.contains(&(pin, held_pin)))
+            })
+            && (cmnd.is_none() || cmnd == held.cmnd.or(own.and_then(|it| it.data.cmnd)))
+            && (country.is_none() || country == held.nationality)
     }))
 }
 

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::internal::{DoubtCause, PlaceOf, Reading, read};
 use banyan_domain::{
-    AreaCode, CalendarDate, CommandName, Ethnicity, FindingCode, LifeStatus, Link, LinkEnding,
-    MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance, RelatedPerson,
-    Religion, UnitsOn, VersionNumber, View as _, ViewFault,
+    AreaCode, CalendarDate, CommandName, Ethnicity, FieldValue, LifeStatus, Link, LinkEnding,
+    MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance, RelationshipRole,
+    Religion, Section, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::pin_to_wire;
@@ -56,6 +56,7 @@ struct Gatherer<'a> {
     view: &'a ReadView,
     kind: &'a Kind,
     person: &'a PersonVersion,
+    reading: &'a Reading,
     units: UnitsOn<'a>,
     issued: CalendarDate,
     today: CalendarDate,
@@ -76,6 +77,7 @@ pub(super) fn gather(
         view,
         kind,
         person,
+        reading: &read(view, person, today)?,
         units,
         issued,
         today,
@@ -101,15 +103,12 @@ fn nationalities(data: &PersonData) -> String {
 impl Gatherer<'_> {
     fn run(mut self) -> Result<Stated, Stop> {
         let (person, subject) = (self.person, self.kind.subject);
-        let lacks = |code| person.findings.iter().all(|it| it.code != code);
+        let lacks = |cause| !self.reading.has_doubt(cause);
         let is_extract = matches!(subject, Subject::Birth | Subject::Death | Subject::Marriage);
         require(!person.is_closed() && !person.is_test(), Refusal::CLOSED)?;
         require(!self.view.is_withdrawn(person)?, Refusal::CLOSED)?;
-        require(lacks(FindingCode::VoidRequested), Refusal::VOID_REQUESTED)?;
-        require(
-            lacks(FindingCode::PersonUnidentified),
-            Refusal::UNIDENTIFIED,
-        )?;
+        require(lacks(DoubtCause::VoidRequested), Refusal::VOID_REQUESTED)?;
+        require(lacks(DoubtCause::Unidentified), Refusal::UNIDENTIFIED)?;
         require(is_extract || person.death.is_none(), Refusal::NOT_LIVING)?;
         self.record()?;
         match subject {
@@ -122,7 +121,7 @@ impl Gatherer<'_> {
             Subject::CardApplication => self.application()?,
             Subject::Intake => return Err(Refusal::NO_APPLICATION.into()),
         }
-        self.doubts()?;
+        self.doubts();
         let facts = self.kind.facts().filter_map(|(name, is_optional)| {
             let (value, name) = (self.values.remove(name).unwrap_or_default(), name.into());
             (!is_optional || !value.is_empty()).then_some(DocumentFact { name, value })
@@ -146,7 +145,7 @@ impl Gatherer<'_> {
 
     fn record(&mut self) -> Result<(), ViewFault> {
         let person = self.person;
-        let data = &person.data;
+        let data = &self.reading.record.data;
         self.values.extend([
             ("name", data.name.full()),
             ("pin", pin_to_wire(person.pin.as_ref())),
@@ -188,7 +187,7 @@ impl Gatherer<'_> {
                 self.place(PlaceOf::Field(PersonField::CurrentResidence))?,
             ),
         ]);
-        if person.residence.is_none_or(|it| it.ending().is_none()) {
+        if self.reading.registered_home().is_some() {
             self.set(
                 "permanent_residence",
                 self.place(PlaceOf::Field(PersonField::PermanentResidence))?,
@@ -197,66 +196,34 @@ impl Gatherer<'_> {
         if person.death.is_some() {
             self.set("life_status", person.life_status().label().to_lowercase());
         }
-        // A widow's form may still name her husband.
-        if data.marital_status != Some(MaritalStatus::DivorcedOrWidowed) {
-            self.relative("spouse", data.spouse.as_ref())?;
+        // Such a person is neither divorced nor widowed.
+        if self
+            .reading
+            .marriage_end
+            .iter()
+            .any(|it| it.how == LinkEnding::Remarriage)
+        {
+            self.set("marital_status", "marriage_ended");
         }
-        self.relative("father", data.father.as_ref())?;
-        self.relative("mother", data.mother.as_ref())?;
-        self.relative("legal_representative", data.legal_representative.as_ref())
+        for info in Section::Family.fields() {
+            if let FieldValue::Relative(Some(named)) = data.value(info.field)
+                && self.states(info.name)
+            {
+                self.set(info.name, named.name.full());
+                let linked = self.reading.linked(info.field);
+                self.stated.named.extend(linked.map(|it| it.person));
+            }
+        }
+        Ok(())
     }
 
-    /// A linked relative's name comes from their own record, where corrections are made.
-    fn relative(
-        &mut self,
-        name: &'static str,
-        named: Option<&RelatedPerson>,
-    ) -> Result<(), ViewFault> {
-        let Some(named) = named.filter(|_| self.states(name)) else {
-            return Ok(());
-        };
-        let record = named
-            .pin
-            .map_or(Ok(None), |pin| self.view.get_by_pin(&pin))?;
-        let links = &self.person.links;
-        let record = record.filter(|it| {
-            links
-                .iter()
-                .any(|link| link.person == it.person && link.holds())
+    /// Lists the stated facts that are in doubt. A disputed marriage is listed once, as the status.
+    fn doubts(&mut self) {
+        let names = self.kind.facts().map(|it| it.0).filter(|name| {
+            let mut doubts = self.reading.doubts.iter().filter(|it| it.field == *name);
+            doubts.any(|it| it.field != "spouse" || it.cause != DoubtCause::MarriageDisputed)
         });
-        self.stated
-            .named
-            .extend(record.as_ref().map(|it| it.person));
-        self.set(
-            name,
-            record
-                .as_ref()
-                .map_or(&named.name, |it| &it.data.name)
-                .full(),
-        );
-        Ok(())
-    }
-
-    /// Lists the stated facts that another record contradicts.
-    fn doubts(&mut self) -> Result<(), ViewFault> {
-        let findings = self.person.findings.iter();
-        let mut doubted = Vec::from_iter(findings.filter_map(|it| match it.code {
-            FindingCode::MergeConflict
-            | FindingCode::RelativeContradicted
-            | FindingCode::SpouseOneSided => Some(it.field.as_str()),
-            FindingCode::PinReestablishmentDue => Some("pin"),
-            _ => None,
-        }));
-        if self.kind.subject == Subject::Pin && marriage::is_disputed(self.view, self.person)? {
-            doubted.push("marital_status");
-        }
-        let names = self
-            .kind
-            .facts()
-            .map(|it| it.0)
-            .filter(|it| doubted.contains(it));
         self.set("under_review", Vec::from_iter(names).join(" "));
-        Ok(())
     }
 
     fn source(&mut self, from: &Provenance) {
@@ -285,8 +252,25 @@ impl Gatherer<'_> {
         Ok(())
     }
 
+    fn adoptive_parents(&mut self) -> Result<(), ViewFault> {
+        let (links, mut names) = (self.person.links.iter(), Vec::new());
+        for link in links.filter(|it| it.tie == RelationshipRole::AdoptiveParent && it.holds()) {
+            names.extend(
+                self.view
+                    .version(link.person)?
+                    .map(|it| it.data.name.full()),
+            );
+            self.stated.named.push(link.person);
+        }
+        self.set("adoptive_parents", names.join("; "));
+        Ok(())
+    }
+
     fn birth(&mut self) -> Result<(), ViewFault> {
         let person = self.person;
+        if person.data.father.is_none() && person.data.mother.is_none() {
+            self.adoptive_parents()?;
+        }
         for record in person.all_records() {
             let first = self.view.version_at(record, VersionNumber(1))?;
             if let Some(first) =
@@ -345,7 +329,7 @@ impl Gatherer<'_> {
             )?;
             death.map(|it| (LinkEnding::Death, it.date))
         } else {
-            let link = marriage::latest_link(person).filter(|it| !it.from_forms);
+            let link = self.reading.marriage().filter(|it| !it.from_forms);
             let link = link.ok_or(Refusal::NO_MARRIAGE)?;
             self.spouse(link)?;
             self.set("marriage_place", self.place(PlaceOf::Marriage(link.since))?);
@@ -363,18 +347,21 @@ impl Gatherer<'_> {
 
     fn marital_status(&mut self) -> Result<(), Stop> {
         let person = self.person;
-        let status = person.data.marital_status.ok_or(Refusal::STATUS_UNKNOWN)?;
         require(
-            !marriage::is_disputed(self.view, person)?,
+            person.data.marital_status.is_some(),
+            Refusal::STATUS_UNKNOWN,
+        )?;
+        require(
+            !self.reading.has_doubt(DoubtCause::MarriageDisputed),
             Refusal::STATUS_DISPUTED,
         )?;
-        if let Some(link) = marriage::latest_link(person).filter(|it| it.holds() && !it.from_forms)
+        if let Some(link) = self
+            .reading
+            .marriage()
+            .filter(|it| it.holds() && !it.from_forms)
         {
             self.spouse(link)?;
-        } else if status == MaritalStatus::DivorcedOrWidowed
-            && let Some(end) =
-                marriage::last_ended(self.view, person)?.and_then(|it| it.ended.as_ref())
-        {
+        } else if let Some(end) = &self.reading.marriage_end {
             self.set(
                 "marital_status",
                 match end.how {

@@ -3,6 +3,7 @@
 //! A code carries a document's key facts and a digest of all of them. The verifying node rebuilds
 //! the facts from its own replica, so a document is valid only while all of it is true.
 
+mod earlier;
 mod facts;
 pub(crate) mod issue;
 pub(crate) mod keys;

@@ -10,6 +10,7 @@ use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, ErrorDetail};
 use tokio::time::Instant;
 
+use super::earlier::undo_additions;
 use super::facts::{Stated, gather};
 use super::slip::track;
 use crate::confirmation::{statement, verify as legacy};
@@ -217,17 +218,26 @@ pub(crate) fn assess(
     let mut stated = None;
     if let Some(person) = person.as_ref().filter(|_| !claims.is_expired(now)) {
         stated = reading.read(|view| {
-            let Ok(now) = gather(view, kind, person, issued, today)? else {
+            let Ok(mut now) = gather(view, kind, person, issued, today)? else {
                 return Ok(None);
             };
-            let facts = Places::of(view, view.units()?.on(issued), person).undated(&now.facts);
-            let older = Stated {
-                facts,
-                ..now.clone()
+            let places = Places::of(view, view.units()?.on(issued), person);
+            let confirm = |now: &Stated| {
+                let older = Stated {
+                    facts: places.undated(&now.facts),
+                    ..now.clone()
+                };
+                [now.clone(), older]
+                    .into_iter()
+                    .find_map(|it| confirming(verified, person, it))
             };
-            Ok([now, older]
-                .into_iter()
-                .find_map(|it| confirming(verified, person, it)))
+            if let Some(stated) = confirm(&now) {
+                return Ok(Some(stated));
+            }
+            // An extract that names no adoptive parents is still true.
+            now.facts.retain(|it| it.name != "adoptive_parents");
+            undo_additions(view, kind, person.person, claims.issued(), &mut now.facts)?;
+            Ok(confirm(&now))
         })?;
     }
     Ok(Assessment {

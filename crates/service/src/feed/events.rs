@@ -195,7 +195,7 @@ pub(super) fn show(
 ) -> Result<Option<(FeedEvent, Vec<PersonId>)>, ViewFault> {
     let missing =
         || ViewFault::Unreadable(format!("event {} has no version", event.sequence.get()));
-    let mut after = view
+    let after = view
         .version_at(event.person, event.version)?
         .ok_or_else(missing)?;
     let before = match event.version.get() {
@@ -223,9 +223,6 @@ pub(super) fn show(
     {
         return Ok(None);
     }
-    Arc::make_mut(&mut after.data)
-        .temporary_residence
-        .take_if(|stay| stay.is_over(day));
     let kept = after
         .merged_into()
         .map_or(Ok(None), |kept| view.version(kept))?;
@@ -235,8 +232,9 @@ pub(super) fn show(
     } else {
         &scope.purpose.released
     };
-    crate::directory::query::update_relatives(view, &mut after)?;
-    let released = release(&after, fields);
+    // No event follows on the first day of a stay.
+    let facts = banyan_domain::internal::read(view, &after, day)?.with_later_stay();
+    let released = release(&facts, fields);
     let shown = FeedEvent {
         cursor: cursor::after(Some(event)),
         sequence: event.sequence.get(),
@@ -245,6 +243,7 @@ pub(super) fn show(
         pin: pin_to_wire(after.pin.as_ref()),
         version: event.version.get(),
         data: released.data,
+        under_review: released.under_review,
         life_status: released.life_status,
         previous_pin: pin_to_wire(
             before
@@ -254,5 +253,5 @@ pub(super) fn show(
         ),
         merged_into: pin_to_wire(kept.and_then(|it| it.pin).as_ref()),
     };
-    Ok(Some((shown, relatives(view, &after, fields)?)))
+    Ok(Some((shown, relatives(&facts, fields))))
 }

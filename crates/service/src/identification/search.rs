@@ -5,6 +5,7 @@ use std::sync::PoisonError;
 use banyan_domain::cards::Hash;
 use banyan_domain::directory::{Approval, ApprovalCommand};
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::read;
 use banyan_domain::{IdempotencyKey, PersonId, Principal, Text, Timestamp, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::command::key_from_wire;
@@ -14,7 +15,7 @@ use banyan_wire::v1::{self, ErrorDetail, IdentifyRequest};
 
 use super::approval;
 use crate::commands::derived_keys::stored_outcome;
-use crate::directory::query::{keep_current_stay, labels, relatives, release};
+use crate::directory::query::{labels, relatives, release};
 use crate::directory::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
@@ -160,27 +161,26 @@ pub(crate) async fn identify(
         let (is_hidden, person) = search
             .reading
             .read(|view| Ok((view.has_withdrawn(id)?, view.version(id)?)))?;
-        let Some(mut person) = person.filter(|_| !is_hidden) else {
+        let Some(person) = person.filter(|_| !is_hidden) else {
             continue;
         };
-        keep_current_stay(&mut person, service.clock.now_ms());
-        let update = |view: &_| crate::directory::query::update_relatives(view, &mut person);
-        search.reading.read(update)?;
+        let today = service.reading_day(&search.reading);
+        let facts = search.reading.read(|view| read(view, &person, today))?;
         let v1::QueryPersonResponse {
-            data, life_status, ..
-        } = release(&person, &search.purpose.released);
+            data,
+            life_status,
+            under_review,
+            ..
+        } = release(&facts, &search.purpose.released);
         candidates.push(v1::IdentifiedPerson {
             pin: person.whose().text(),
             score,
             data,
             life_status,
+            under_review,
         });
         persons.push(id);
-        named.extend(
-            search
-                .reading
-                .read(|view| relatives(view, &person, &search.purpose.released))?,
-        );
+        named.extend(relatives(&facts, &search.purpose.released));
     }
     service
         .charge(context, &search.reading, &search.purpose, Used::query(true))

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use banyan_domain::limits::GET_PERSONS_MAX;
 use banyan_domain::policy::Action;
-use banyan_domain::{Actor, FieldFault, PersonId, Pin};
+use banyan_domain::{Actor, CalendarDate, FieldFault, PersonId, Pin};
 use banyan_wire::v1::{
     ErrorDetail, GetPersonsRequest, GetPersonsResponse, PersonAnswer, PersonVersion,
 };
 
+use crate::persons::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::redaction::{ResponseBudget, judge_look_up, with_fields};
+use crate::pipeline::redaction::{ResponseBudget, judge_look_up};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
@@ -36,7 +37,8 @@ pub(crate) async fn get_persons(
         .open_reading(context, request.consistency.as_ref())
         .await?;
     let actor = context.actor().clone();
-    let look_up = move || Found::by(&pins, &reading, &actor).map(|found| (found, reading));
+    let today = service.reading_day(&reading);
+    let look_up = move || Found::by(&pins, &reading, &actor, today).map(|found| (found, reading));
     let (found, reading) = service.read_apart(context, look_up).await?;
     let shown = found.answers.iter().flat_map(|it| &it.person);
     let mut access = Access::new("GetPersons", purpose, found.persons).showing(shown);
@@ -52,7 +54,12 @@ pub(crate) async fn get_persons(
 
 impl Found {
     /// Looks the numbers up in order, until the answer is full.
-    fn by(pins: &[Pin], reading: &ReadSnapshot, actor: &Actor) -> Result<Self, ErrorDetail> {
+    fn by(
+        pins: &[Pin],
+        reading: &ReadSnapshot,
+        actor: &Actor,
+        today: CalendarDate,
+    ) -> Result<Self, ErrorDetail> {
         let mut found = Self::default();
         let mut room = ResponseBudget::default();
         let mut refused = None;
@@ -60,8 +67,8 @@ impl Found {
             view.visit_by_pins(pins, |person| {
                 let id = person.as_ref().map(|person| person.person);
                 let shown = person.map(|person| {
-                    judge_look_up(reading, actor, Action::ReadPerson, &person)
-                        .map(|it| with_fields(&person, it))
+                    let fields = judge_look_up(reading, actor, Action::ReadPerson, &person)?;
+                    reading.read(|view| for_office(view, &person, fields, today))
                 });
                 match shown.transpose() {
                     Ok(person) => found.more = !found.take(&mut room, person, id),

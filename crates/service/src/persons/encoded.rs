@@ -10,9 +10,10 @@ use banyan_wire::v1::{ErrorDetail, GetPersonRequest};
 use prost::{Message as _, encoding};
 
 use crate::operation::Operation as _;
+use crate::persons::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::redaction::{judge_look_up, with_fields};
+use crate::pipeline::redaction::judge_look_up;
 use crate::{CallContext, Service};
 
 /// Field numbers of `GetPersonResponse`.
@@ -41,7 +42,7 @@ impl Service {
         let look_up = async {
             self.check_account(&mut context, &method)?;
             let reading = self.open_reading(&context, consistency.as_ref()).await?;
-            let (access, mut response) = find(&reading, context.actor(), &pin, purpose)?;
+            let (access, mut response) = find(self, &reading, context.actor(), &pin, purpose)?;
             let complete = |as_of: Option<_>| {
                 encoding::message::encode_repeated(AS_OF, as_of.as_slice(), &mut response);
                 response
@@ -92,6 +93,7 @@ fn needs_history(units: UnitsOn<'_>, actor: &Actor, record: Resource<'_>) -> boo
 
 /// The access record, and the response without `as_of`.
 fn find(
+    service: &Service,
     reading: &ReadSnapshot,
     actor: &Actor,
     pin: &Pin,
@@ -112,19 +114,20 @@ fn find(
                     .filter(|it| *it == Fields::All || !needs_history(units, actor, record))?
             }
         };
+        if fields == Fields::All {
+            parts.reads_as_stored()?;
+        }
         Some((fields, parts.pin() != pin.as_str(), parts.to_wire(fields)?))
     });
     let (fields, replaced, person) = match copied {
         Some(copied) => copied,
-        // The decoder and policy report what is wrong.
+        // The record needs a reading, or the decoder and policy report what is wrong.
         None => {
             let whole = reading.read(|_| found.decode())?;
             let fields = judge_look_up(reading, actor, Action::ReadPerson, &whole)?;
-            (
-                fields,
-                whole.pin != Some(*pin),
-                with_fields(&whole, fields).encode_to_vec(),
-            )
+            let today = service.reading_day(reading);
+            let shown = reading.read(|view| for_office(view, &whole, fields, today))?;
+            (fields, whole.pin != Some(*pin), shown.encode_to_vec())
         }
     };
     let access = Access::new("GetPerson", purpose, vec![found.person]);

@@ -11,8 +11,9 @@ use banyan_wire::person;
 use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse};
 
 use crate::cluster::upgrade::check_enabled;
+use crate::persons::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
-use crate::pipeline::redaction::{is_successor, judge, judge_look_up, with_fields};
+use crate::pipeline::redaction::{is_successor, judge, judge_look_up};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -69,9 +70,11 @@ pub(crate) async fn find_persons(
         found.drain(..skipped * page_size);
         found.truncate(page_size);
     }
+    let today = service.reading_day(&reading);
     for (how, person) in &found {
         let fields = judge_look_up(&reading, context.actor(), Action::FindPersons, person)?;
-        response.persons.push(with_fields(person, fields));
+        let shown = reading.read(|view| for_office(view, person, fields, today))?;
+        response.persons.push(shown);
         response
             .matches
             .extend(approximate.then_some(v1::NameMatch {

@@ -7,7 +7,7 @@
 
 use banyan_domain::limits::HISTORY_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields};
-use banyan_domain::{Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber};
+use banyan_domain::{CalendarDate, Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber};
 use banyan_storage::ReadView;
 use banyan_wire::person;
 use banyan_wire::v1::get_person_request::Number;
@@ -15,6 +15,7 @@ use banyan_wire::v1::{
     self, ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
 };
 
+use super::reading::{for_citizen, for_office};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{ResponseBudget, denied, is_found, judge_look_up, with_fields};
 use crate::pipeline::validation::{Faults, incomplete};
@@ -103,12 +104,20 @@ pub(crate) async fn get_person(
     let redacted = shown.iter().filter(|it| it.1 != Fields::All);
     let access =
         Access::new("GetPerson", purpose, persons).identity_of(redacted.map(|it| it.0.person));
+    let known_on = (request.known_at_ms != 0).then(|| CalendarDate::in_viet_nam(then));
+    let past = true_on.or(known_on);
+    let day = past.unwrap_or_else(|| service.reading_day(&reading));
+    let is_own = past.is_none() && context.actor().citizen().is_some();
+    let shown = shown.map(|(person, fields)| {
+        reading.read(|view| match fields {
+            Fields::All if is_own => for_citizen(view, &person, day),
+            _ => for_office(view, &person, fields, day),
+        })
+    });
+    let shown = shown.transpose()?;
     let response = |as_of| GetPersonResponse {
         replaced: replaced && shown.is_some(),
-        person: shown.map(|(person, fields)| v1::PersonVersion {
-            place_dates,
-            ..with_fields(&person, fields)
-        }),
+        person: shown.map(|it| v1::PersonVersion { place_dates, ..it }),
         as_of,
     };
     service.disclose(context, reading, access, response).await

@@ -7,6 +7,7 @@ pub(crate) mod find;
 mod guests;
 pub(crate) mod imports;
 pub(crate) mod lookup;
+pub(crate) mod reading;
 mod reference;
 pub(crate) mod scan;
 pub(crate) mod scope;

@@ -8,7 +8,8 @@ use banyan_domain::internal::Feature;
 use banyan_domain::limits::SCAN_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{
-    Actor, FeatureLevel, FieldFault, PersonId, TaskKind, UnitsOn, ValueFault, View as _,
+    Actor, CalendarDate, FeatureLevel, FieldFault, PersonId, TaskKind, UnitsOn, ValueFault,
+    View as _,
 };
 use banyan_wire::cursor::{Cursor, ScanId};
 use banyan_wire::errors::Code;
@@ -25,9 +26,10 @@ use super::scope::{Scope, Stand};
 use super::selection::{Selection, missing_items};
 use crate::cluster::upgrade::check_enabled;
 use crate::jobs::{Job, Outcome, Placement};
+use crate::persons::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::redaction::{ResponseBudget, denied, with_fields};
+use crate::pipeline::redaction::{ResponseBudget, denied};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service, ServiceParts};
 
@@ -97,6 +99,7 @@ pub(crate) fn expiry_job() -> Job {
 
 /// What a scan goes on with.
 struct Scan {
+    today: CalendarDate,
     reading: ReadSnapshot,
     scope: Scope,
     only: Option<Selection>,
@@ -197,6 +200,7 @@ async fn begin_scan(
     }
     let scan = Arc::new(Scan {
         place_dates: request.place_dates,
+        today: service.reading_day(&reading),
         only,
         resumable,
         reading,
@@ -341,7 +345,13 @@ impl Page {
                         && is_listed
                         && !page.more
                     {
-                        let mut shown = with_fields(&person, fields);
+                        let mut shown = match for_office(view, &person, fields, scan.today) {
+                            Ok(shown) => shown,
+                            Err(unread) => {
+                                fault = Some(unread);
+                                return false;
+                            }
+                        };
                         if scan.place_dates && fields == Fields::All {
                             match crate::places::dates(view, &person) {
                                 Ok(dates) => shown.place_dates = dates,

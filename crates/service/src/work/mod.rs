@@ -13,8 +13,9 @@ use tokio::time::Instant;
 
 use crate::cards::viewer::Viewer;
 use crate::outbox::read::Tasks;
+use crate::persons::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged};
-use crate::pipeline::redaction::{ResponseBudget, judge, with_fields};
+use crate::pipeline::redaction::{ResponseBudget, judge};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 use cursor::Cursor;
@@ -162,7 +163,11 @@ impl Walk {
             }
             let fields = judge(units, &viewer.actor, Action::ReadPerson, &entry.person, day)?;
             let item = v1::WorkItem {
-                person: Some(with_fields(&entry.person, fields)),
+                person: Some(
+                    viewer
+                        .reading
+                        .read(|view| for_office(view, &entry.person, fields, viewer.today))?,
+                ),
                 card: entry.card.map(|card| v1::Card {
                     capture: None,
                     ..viewer.show(&card)

@@ -74,6 +74,9 @@ pub struct Released {
     data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]
     life_status: Option<String>,
+    /// Fields that the registry does not vouch for. `pin` stands for the whole record.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    under_review: Vec<String>,
     /// Whether each claimed field agrees with the record.
     verified: BTreeMap<String, bool>,
     /// The PIN in the request is no longer the person's.
@@ -100,6 +103,7 @@ impl Released {
         let mismatched = it.mismatched.into_iter().map(|field| (field, false));
         Self {
             data: Data::of(&it.data.unwrap_or_default()),
+            under_review: it.under_review,
             life_status,
             verified: matched.chain(mismatched).collect(),
             replaced: it.replaced,

@@ -18,6 +18,9 @@ pub struct FeedEvent {
     data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]
     life_status: Option<String>,
+    /// Fields that the registry does not vouch for. `pin` stands for the whole record.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    under_review: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     previous_pin: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,6 +38,7 @@ impl FeedEvent {
             pin: it.pin,
             version: it.version,
             data: Data::of(&it.data.unwrap_or_default()),
+            under_review: it.under_review,
             previous_pin: given(it.previous_pin),
             merged_into: given(it.merged_into),
         }

@@ -50,6 +50,9 @@ struct IdentifiedPerson {
     data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]
     life_status: Option<String>,
+    /// Fields that the registry does not vouch for. `pin` stands for the whole record.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    under_review: Vec<String>,
 }
 
 impl Identification {
@@ -59,6 +62,7 @@ impl Identification {
             pin: it.pin,
             score: it.score,
             data: Data::of(&it.data.unwrap_or_default()),
+            under_review: it.under_review,
         });
         Self {
             candidates: candidates.collect(),

@@ -16,6 +16,22 @@ pub fn with_fields(version: &PersonVersion, fields: Fields) -> v1::PersonVersion
     }
 }
 
+impl v1::QueryPersonResponse {
+    /// Removes the values under review, for a format that cannot mark them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_doubted(mut self) -> Self {
+        let is_sound = |name: &str| self.under_review.iter().all(|it| it != name);
+        self.data = self
+            .data
+            .map(|data| select(data, |info| is_sound(info.name)));
+        if !is_sound("life_status") {
+            self.life_status = 0;
+        }
+        self
+    }
+}
+
 /// The identity fields, and the names of all others. A field added later is withheld.
 fn identity_only(whole: v1::PersonVersion, fields: Fields) -> v1::PersonVersion {
     let data = whole

@@ -153,6 +153,7 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         findings: version.findings.iter().map(finding_to_wire).collect(),
         provenance: Some(provenance_to_wire(&version.provenance).with_intake(version.intake)),
         withheld: Vec::new(),
+        marriage_ended: 0,
         since: version.since.map(date_to_wire),
         officer: officer_to_wire(version),
         place_dates: Vec::new(),

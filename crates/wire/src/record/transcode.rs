@@ -31,6 +31,9 @@ const DEATH: u32 = 5;
 const LIFE_STATUS: u32 = 6;
 const FINDINGS: u32 = 7;
 const PROVENANCE: u32 = 8;
+const LINKS: u32 = 11;
+/// The field number of `Link.ended`.
+const LINK_ENDED: u32 = 7;
 /// The field number of `Finding.code`.
 const FINDING_CODE: u32 = 1;
 /// Room for the fields that are not stored.
@@ -115,6 +118,30 @@ impl<'a> VersionParts<'a> {
     #[must_use]
     pub const fn pin(&self) -> &'a str {
         self.pin
+    }
+
+    /// `Some` if an office reads this version as it is stored, on any day: it has no legal
+    /// representative, guardianship or ended marriage.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reads_as_stored(&self) -> Option<()> {
+        let [None] = pick(self.data, [PersonField::LegalRepresentative as u32 + 1])? else {
+            return None;
+        };
+        walk(self.person, |number, value, _| {
+            if number != LINKS {
+                return Some(());
+            }
+            // A link starts with the key and the value of its `tie`.
+            let link @ [0x08, tie, ..] = value? else {
+                return None;
+            };
+            match v1::Tie::try_from(i32::from(*tie)).ok()? {
+                v1::Tie::Guardian | v1::Tie::Ward => None,
+                v1::Tie::Spouse => (pick(link, [LINK_ENDED])? == [None]).then_some(()),
+                _ => Some(()),
+            }
+        })
     }
 
     /// Decodes the addresses only.

@@ -374,6 +374,11 @@ impl Run<'_> {
             // An exported list shows the household that an office has registered.
             data.household = None;
         }
+        // The changes are those of the stored marital status.
+        let record = &v1::PersonVersion {
+            marriage_ended: 0,
+            ..record.clone()
+        };
         let after = v1::PersonVersion {
             data: Some(person_data_to_wire(&data)),
             ..record.clone()

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{WITHIN, finish, healthy, json, shows};
 use crate::backup::{archived, look_up, refused, shell, start};
-use crate::cards::register;
+use crate::cards::{register, resident};
 use crate::desk;
 
 const REPLACE: &str = "restore --from repo --confirm banyan-typed";
@@ -18,7 +18,7 @@ async fn verify_passes_exactly_when_a_restore_succeeds_and_no_single_object_bloc
     let (mut cluster, desk) = desk::cluster().await;
     let office = CardOffice::of(&cluster).unwrap();
     for number in [1, 2] {
-        let pin = register(&desk, number);
+        let pin = resident(&desk, number);
         assert!(office.enrol(&pin).await.unwrap());
         look_up(&desk, &pin, 0);
         if number == 1 {

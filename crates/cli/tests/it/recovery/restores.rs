@@ -4,7 +4,7 @@ use banyan_drill::load::cards::CardOffice;
 
 use super::{WITHIN, finish, healthy, json};
 use crate::backup::{archived, look_up, now, shell, start};
-use crate::cards::{CENTRE, register};
+use crate::cards::{CENTRE, register, resident};
 use crate::desk;
 use crate::http::{client, send};
 
@@ -12,7 +12,7 @@ use crate::http::{client, send};
 async fn a_restore_keeps_the_loss_the_hold_and_the_removal_of_imported_cards() {
     let (mut cluster, desk) = desk::cluster().await;
     let [removed, lost, revoked, replaced, both, renewed] =
-        [1, 2, 3, 4, 5, 6].map(|it| register(&desk, it));
+        [1, 2, 3, 4, 5, 6].map(|it| resident(&desk, it));
     let import =
         |pin: &str| format!("printf 'pin,issued\\n{pin},2025-04-15\\n' | {CENTRE} import -");
     assert!(
@@ -100,7 +100,7 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
     decide("org officer add agency@central --org finance --role agency");
     let (office, holders) = (
         CardOffice::of(&cluster).unwrap(),
-        [1, 2, 3, 4].map(|it| register(&desk, it)),
+        [1, 2, 3, 4].map(|it| resident(&desk, it)),
     );
     for pin in &holders {
         assert!(office.enrol(pin).await.unwrap());
@@ -115,7 +115,7 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
     json(&desk, "backup create --to repo", 0);
 
     let point = now(&desk);
-    let discarded = register(&desk, 5);
+    let discarded = resident(&desk, 5);
     let discarded_record = record(&discarded);
     assert!(office.enrol(&discarded).await.unwrap());
     decide("org officer suspend agency@central");
@@ -181,7 +181,7 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
     };
     let mut cluster = start(&desk, &[]).await;
     check(&discarded);
-    let newcomer = register(&desk, 6);
+    let newcomer = resident(&desk, 6);
     assert!(record(&newcomer) > discarded_record);
     assert!(
         CardOffice::of(&cluster)

@@ -6,7 +6,7 @@
 use super::writer::Writer;
 use crate::apply::work::Work;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
-use crate::internal::Feature;
+use crate::internal::{Feature, card_residence};
 use crate::{
     CountryCode, Mutation, PersonData, PersonId, PersonVersion, VersionNumber, View, ViewFault,
 };
@@ -41,12 +41,19 @@ pub(in crate::apply) fn follow_records<V: View>(
             continue;
         }
         let before = work.record(after.person)?;
+        let has_moved = work.has(Feature::CardNeedsAddress)
+            && latest.iter().filter(|it| it.state.is_open()).any(|it| {
+                let day = it.issued().unwrap_or(work.today());
+                card_residence(&before.data, day) != card_residence(&after.data, day)
+            });
         if let Some(kept) = before
             .merged_into()
             .filter(|_| work.has(Feature::MergeKeepsData) && !after.is_closed())
         {
             reopen(work, &mut writer, &before, kept)?;
-        } else if let Some(cause) = cause(&before, after) {
+        } else if let Some(cause) =
+            cause(&before, after).or(has_moved.then_some(CardCause::DataChanged))
+        {
             follow(work, &mut writer, latest, after, cause, is_current)?;
         }
     }

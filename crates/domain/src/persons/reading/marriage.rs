@@ -1,0 +1,92 @@
+//! What the registry can state about a person's marriage.
+
+use crate::indexes::Term;
+use crate::{
+    FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, PersonVersion, RelationshipRole,
+    VersionNumber, View, ViewFault,
+};
+
+/// The most records that are checked for naming a person as their spouse.
+const NAMED_BY_MAX: usize = 64;
+
+/// The marriage in force, or else the latest one that was not annulled.
+pub(super) fn latest(person: &PersonVersion) -> Option<&Link> {
+    let links = person.links.iter();
+    links
+        .filter(|it| it.tie == RelationshipRole::Spouse && !it.is_void())
+        .max_by_key(|it| (it.holds(), it.since))
+}
+
+/// The end that left the person unmarried, unless they have named another spouse since.
+pub(super) fn end(view: &impl View, person: &PersonVersion) -> Result<Option<LinkEnd>, ViewFault> {
+    let is_over =
+        |it: &PersonVersion| it.data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
+    let Some(end) = latest(person)
+        .and_then(|it| it.ended.as_ref())
+        .filter(|_| is_over(person))
+    else {
+        return Ok(None);
+    };
+    for number in end.recorded.get() + 1..person.version.get() {
+        // A marriage with a link is accounted for: it was annulled, or it is not the latest.
+        let version = view.version_at(person.person, VersionNumber(number))?;
+        if version.is_some_and(|it| !is_over(&it) && !latest(&it).is_some_and(Link::holds)) {
+            return Ok(None);
+        }
+    }
+    Ok(Some(end.clone()))
+}
+
+/// Whether a link, a spouse's record or a possible duplicate contradicts the marital status.
+pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bool, ViewFault> {
+    let is_married = |it: &PersonVersion| it.data.marital_status == Some(MaritalStatus::Married);
+    let spouses = || {
+        person
+            .links
+            .iter()
+            .filter(|it| it.tie == RelationshipRole::Spouse)
+    };
+    let linked = spouses().filter(|it| it.holds()).count();
+    if linked > 0 {
+        return Ok(linked > 1 || !is_married(person));
+    }
+    let is_flagged = person.findings.iter().any(|it| {
+        matches!(
+            it.code,
+            FindingCode::MergeConflict | FindingCode::RelativeContradicted
+        ) && ["marital_status", "spouse"].contains(&it.field.as_str())
+    });
+    if is_flagged {
+        return Ok(true);
+    }
+    let named = |it: &PersonVersion| it.data.spouse.as_ref().and_then(|it| it.pin);
+    let holder = |it: &PersonVersion| {
+        let spouse = it.data.spouse.as_ref().filter(|it| it.pin.is_some());
+        let record = spouse.map_or(Ok(None), |it| super::holder(view, it));
+        record.map(|it| it.filter(|it| !it.is_voided()))
+    };
+    if is_married(person) {
+        let Some(spouse) = holder(person)? else {
+            return Ok(false);
+        };
+        return Ok(spouse.life_status() == LifeStatus::Deceased
+            || spouse.data.marital_status.is_some() && !is_married(&spouse)
+            || holder(&spouse)?.is_some_and(|it| it.person != person.person));
+    }
+    let duplicate = person.possible_duplicate();
+    let mut others = Vec::from_iter(duplicate);
+    if let Some(term) = person.pin.map(Term::of_named) {
+        others.extend(view.first_by_term(&term)?);
+        others.extend(view.others_by_term(&term, NAMED_BY_MAX)?);
+    }
+    for id in others {
+        let other = view
+            .version(id)?
+            .filter(|it| !it.is_gone() && is_married(it));
+        if other.is_some_and(|it| Some(id) == duplicate || named(&it) == person.pin) {
+            return Ok(true);
+        }
+    }
+    let never_married = person.data.marital_status == Some(MaritalStatus::NeverMarried);
+    Ok(never_married && (person.data.spouse.is_some() || latest(person).is_some()))
+}

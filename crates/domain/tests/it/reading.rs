@@ -1,0 +1,231 @@
+//! A person's facts on a day, and their doubts.
+
+use std::sync::Arc;
+
+use banyan_domain::internal::{Reading, card_residence, read, read_for_office};
+use banyan_domain::*;
+
+use crate::fixtures::{context, envelope, made, person, province, registration, today};
+
+const LEVELS: [FeatureLevel; 2] = [FeatureLevel::RELEASE_0_3, FeatureLevel::LATEST];
+
+fn day(text: &str) -> CalendarDate {
+    CalendarDate::parse(text).unwrap()
+}
+
+fn man(name: &str, born: &str) -> PersonData {
+    person(name, born, Sex::Male, &province("40"))
+}
+
+fn named(name: &str, pin: Option<Pin>) -> RelatedPerson {
+    RelatedPerson {
+        name: PersonName::parse(name).unwrap(),
+        pin,
+        cmnd: None,
+        nationality: None,
+    }
+}
+
+struct Registry(MemoryView, u64);
+
+impl Registry {
+    fn at(level: FeatureLevel) -> Self {
+        Self(MemoryView::at_level(level), 0)
+    }
+
+    fn send(&mut self, command: Command, issued: CalendarDate) -> Pin {
+        self.1 += 1;
+        let mut envelope = envelope(self.1, self.1, command);
+        envelope.head.document.issued = Some(issued);
+        match &envelope.command {
+            Command::LinkPersons(it) if it.bond == RelationshipKind::Guardianship => {
+                envelope.head.legal_basis = LegalBasis::CourtDecision;
+                envelope.head.document.kind = DocumentKind::CourtDecision;
+            }
+            _ => {}
+        }
+        let transition = apply(&self.0, &context(self.1, 0), &envelope).unwrap();
+        self.0.absorb(transition.mutations);
+        made(&transition.outcome).pin.unwrap()
+    }
+
+    fn form(&mut self, data: PersonData) -> Pin {
+        self.send(registration(0, 0, data).command, day("2019-03-01"))
+    }
+
+    fn link(&mut self, bond: RelationshipKind, pin: Pin, other: Pin, date: &str) {
+        let link = LinkPersons {
+            bond,
+            pin,
+            other,
+            date: day(date),
+            place: Place::default(),
+            parents_consent: false,
+            child_consents: false,
+        };
+        self.send(Command::LinkPersons(link.into()), day(date));
+    }
+
+    fn stored(&self, pin: Pin) -> PersonVersion {
+        let id = self.0.person_by_pin(&pin).unwrap().unwrap();
+        self.0.version(id).unwrap().unwrap()
+    }
+
+    fn read(&self, pin: Pin, on: CalendarDate) -> Reading {
+        read(&self.0, &self.stored(pin), on).unwrap()
+    }
+
+    fn representative(&self, pin: Pin, on: CalendarDate) -> Option<RelatedPerson> {
+        self.read(pin, on).record.data.legal_representative.clone()
+    }
+
+    /// Reads a record as an office does, changes it and sends it back.
+    fn correct(&mut self, pin: Pin, since: Option<CalendarDate>, change: fn(&mut PersonData)) {
+        let mut record = self.stored(pin);
+        read_for_office(&self.0, &mut record, today()).unwrap();
+        change(Arc::make_mut(&mut record.data));
+        let correction = CorrectPerson {
+            whose: pin.into(),
+            expected_version: record.version,
+            since,
+            data: record.data,
+            reason: Text::new("as declared").unwrap(),
+        };
+        self.send(Command::CorrectPerson(correction.into()), today());
+    }
+
+    /// A ward who turns 18 on 14 January 2020, and his guardian.
+    fn childhood(&mut self) -> [Pin; 2] {
+        let ward = self.form(man("Bành Văn Lớn", "2002-01-14"));
+        let guardian = self.form(man("Bành Văn Giám", "1970-01-14"));
+        self.link(RelationshipKind::Guardianship, ward, guardian, "2007-06-14");
+        [ward, guardian]
+    }
+}
+
+#[test]
+fn a_minors_guardianship_ends_on_the_18th_birthday_in_both_records() {
+    for mut registry in LEVELS.map(Registry::at) {
+        let pins = registry.childhood();
+        for (on, holds) in [(day("2020-01-13"), true), (day("2020-01-14"), false)] {
+            assert_eq!(registry.representative(pins[0], on).is_some(), holds);
+            assert_eq!(
+                pins.map(|it| registry.read(it, on).record.links[0].holds()),
+                [holds; 2]
+            );
+        }
+    }
+}
+
+#[test]
+fn a_courts_guardianship_of_an_adult_goes_on() {
+    let mut registry = Registry::at(FeatureLevel::LATEST);
+    let ward = registry.form(man("Bành Văn Lớn", "2002-01-14"));
+    let guardian = registry.form(man("Lã Văn Hộ", "1971-02-15"));
+    registry.link(RelationshipKind::Guardianship, ward, guardian, "2020-01-14");
+    assert!(registry.representative(ward, today()).is_some());
+}
+
+#[test]
+fn a_representative_on_a_form_lapses_only_if_the_form_was_a_minors() {
+    for (born, stays) in [("2002-01-14", false), ("2002", false), ("1990-01-14", true)] {
+        let mut registry = Registry::at(FeatureLevel::LATEST);
+        let legal_representative = Some(named("Lã Văn Hộ", None));
+        let pin = registry.form(PersonData {
+            legal_representative,
+            ..man("Lã Văn An", born)
+        });
+        registry.correct(pin, None, |it| it.religion = Religion::new("01").ok());
+        assert!(registry.representative(pin, day("2019-12-31")).is_some());
+        assert_eq!(registry.representative(pin, today()).is_some(), stays);
+    }
+}
+
+#[test]
+fn what_an_office_reads_can_be_sent_back_in_a_correction() {
+    for mut registry in LEVELS.map(Registry::at) {
+        let [ward, _] = registry.childhood();
+        registry.correct(ward, None, |it| it.religion = Religion::new("01").ok());
+        registry.correct(ward, Some(today()), |it| it.religion = None);
+        assert!(registry.representative(ward, day("2010-01-01")).is_some());
+    }
+}
+
+#[test]
+fn a_spouse_has_the_corrected_name_and_a_widow_is_known_as_one() {
+    for mut registry in LEVELS.map(Registry::at) {
+        let husband = registry.form(man("Cao Văn Bình", "1970-01-14"));
+        let wife = registry.form(person(
+            "Lã Thị Nhàn",
+            "1972-04-17",
+            Sex::Female,
+            &province("40"),
+        ));
+        registry.link(RelationshipKind::Marriage, husband, wife, "2001-02-03");
+        registry.correct(husband, None, |it| {
+            it.name = PersonName::parse("Cao Văn Bính").unwrap()
+        });
+        let reading = registry.read(wife, today());
+        assert_eq!(
+            reading.record.data.spouse.as_ref().unwrap().name.full(),
+            "Cao Văn Bính"
+        );
+        assert_eq!((reading.doubts, reading.marriage_end), (vec![], None));
+        let death = Death {
+            kind: DeathKind::Deceased,
+            date: today().into(),
+            place: Place::default(),
+        };
+        registry.send(
+            Command::RecordDeath(
+                RecordDeath {
+                    whose: husband.into(),
+                    death,
+                }
+                .into(),
+            ),
+            today(),
+        );
+        assert_eq!(
+            registry.read(wife, today()).marriage_end.unwrap().how,
+            LinkEnding::Death
+        );
+    }
+}
+
+#[test]
+fn another_form_puts_only_the_marriage_in_doubt() {
+    for mut registry in LEVELS.map(Registry::at) {
+        let marital_status = Some(MaritalStatus::NeverMarried);
+        let pin = registry.form(PersonData {
+            marital_status,
+            ..man("Quản Văn Bảo", "1981-02-15")
+        });
+        assert_eq!(registry.read(pin, today()).doubts, []);
+        registry.form(PersonData {
+            marital_status: Some(MaritalStatus::Married),
+            spouse: Some(named("Quản Văn Bảo", Some(pin))),
+            ..person("Lã Thị Nhàn", "1984-04-17", Sex::Female, &province("40"))
+        });
+        let doubts = registry.read(pin, today()).doubts;
+        assert_eq!(
+            Vec::from_iter(doubts.iter().map(|it| it.field)),
+            ["marital_status", "spouse"]
+        );
+    }
+}
+
+#[test]
+fn a_card_has_the_permanent_then_the_temporary_then_the_current_residence() {
+    let mut data = man("Lò Văn An", "1990");
+    data.permanent_residence.country = Some(CountryCode::VN);
+    assert_eq!(card_residence(&data, today()), None);
+    let on = day("2025-05-02");
+    data.current_residence = province("01");
+    data.temporary_residence = TemporaryStay::new(province("79"), Some(on), Some(on)).ok();
+    for (on, code) in [(day("2025-05-01"), "01"), (on, "79"), (on.next(), "01")] {
+        assert_eq!(card_residence(&data, on).unwrap().1, &province(code));
+    }
+    data.permanent_residence = province("40");
+    assert_eq!(card_residence(&data, on).unwrap().1, &province("40"));
+}

@@ -1,0 +1,58 @@
+//! Keeps a document valid when an upgrade has only added to what it states.
+
+use banyan_document::Kind;
+use banyan_domain::{
+    PersonData, PersonId, RelatedPerson, Timestamp, VersionNumber, ViewFault, fold,
+};
+use banyan_storage::ReadView;
+use banyan_wire::v1::DocumentFact;
+
+/// The author of the versions that a migration makes.
+const UPGRADE_PRINCIPAL: &str = "upgrade";
+
+/// Takes out of `facts` the family details that an upgrade has filled in or respelled since
+/// `issued`. A value that it replaced was wrong, and still outdates the document.
+pub(super) fn undo_additions(
+    view: &ReadView,
+    kind: &Kind,
+    person: PersonId,
+    issued: Timestamp,
+    facts: &mut Vec<DocumentFact>,
+) -> Result<(), ViewFault> {
+    let (mut before, mut changes) = (None, Vec::new());
+    view.visit_history(person, VersionNumber(0), |version| {
+        let from = &version.provenance;
+        if let Some(before) = before.replace(family(&version.data))
+            && from.time >= issued
+            && from.actor.principal.as_str() == UPGRADE_PRINCIPAL
+        {
+            changes.extend(before.into_iter().zip(family(&version.data)));
+        }
+        true
+    })?;
+    for ((name, old), (_, new)) in changes.into_iter().rev() {
+        if let Some(fact) = facts
+            .iter_mut()
+            .find(|it| it.name == name && it.value == new)
+            && (old.is_empty() || old.is_ascii() && fold(&old) == fold(&new))
+        {
+            fact.value = old;
+        }
+    }
+    facts.retain(|it| {
+        !it.value.is_empty() || !kind.facts().any(|fact| fact == (it.name.as_str(), true))
+    });
+    Ok(())
+}
+
+fn family(data: &PersonData) -> [(&'static str, String); 4] {
+    let name =
+        |it: &Option<RelatedPerson>| it.as_ref().map(|it| it.name.full()).unwrap_or_default();
+    let status = data.marital_status.map_or("", |it| it.label());
+    [
+        ("father", name(&data.father)),
+        ("mother", name(&data.mother)),
+        ("spouse", name(&data.spouse)),
+        ("marital_status", status.to_lowercase()),
+    ]
+}
