@@ -25,6 +25,7 @@ mod http;
 mod http_api;
 mod images;
 mod live;
+mod lives;
 mod lost_majority;
 mod offline;
 mod operations;
@@ -41,6 +42,16 @@ mod units;
 mod upgrade;
 mod workbooks;
 
+/// The domain's story language. Its modules expect each other at the root of the crate.
+#[allow(dead_code, reason = "the domain's tests use the rest")]
+#[path = "../../../domain/tests/it"]
+mod stories {
+    pub(crate) mod fixtures;
+    pub(crate) mod story;
+    pub(crate) mod told;
+    pub(crate) mod words;
+}
+
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::ExitStatusExt as _;
@@ -50,6 +61,8 @@ use std::process::{Command, Output, Stdio};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
+
+use self::stories::{fixtures, story, told, words};
 
 /// Runs the program in a directory of its own, without the caller's environment of contexts.
 fn banyan(directory: &Path, arguments: &[&str], input: &str) -> Output {

@@ -93,7 +93,7 @@ async fn a_rolling_upgrade_loses_nothing_and_an_excluded_province_catches_up() {
     fs::remove_dir_all(&desk.folder).unwrap();
 }
 
-fn edit_config(cluster: &LocalCluster, node: &str, from: &str, to: &str) {
+pub(crate) fn edit_config(cluster: &LocalCluster, node: &str, from: &str, to: &str) {
     let file = cluster.layout().node_config(node);
     fs::write(&file, fs::read_to_string(&file).unwrap().replace(from, to)).unwrap();
 }

@@ -133,10 +133,11 @@ impl Counts {
             "births equal a recount",
             self.total(|it| it.births) == births.count() as i64,
         );
-        // An emigrant's death counts only if it came before the departure.
+        // A death does not count if the person lived abroad on its date.
         let deaths = || town.open().filter(|it| is_dead(it));
-        let deaths =
-            deaths().filter(|it| !it.is_emigrant()).count() as i64..=deaths().count() as i64;
+        let deaths = deaths()
+            .filter(|it| !view.history(it.person).any(PersonVersion::is_emigrant))
+            .count() as i64..=deaths().count() as i64;
         verdict.law(
             "deaths equal a recount",
             deaths.contains(&self.total(|it| it.deaths)),
