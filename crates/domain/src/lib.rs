@@ -105,7 +105,11 @@ pub use values::text::{AsciiCode, Text};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::apply::has_drifted;
     pub use crate::apply::migrate_to;
+    pub use crate::persons::entered::{
+        Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, household_number,
+    };
     pub use crate::persons::reading::{
         Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
     };

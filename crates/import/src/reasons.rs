@@ -103,8 +103,8 @@ banyan_domain::reason_table! {
     NOTE_NATIONALITY = "there is no nationalities column, so every row gets VN";
     NOTE_XML_NATIONALITY = "a CongDan without QuocTich gets VN";
     NOTE_PROVINCE = "the province of birth registration is taken from the PIN";
-    NOTE_RELATIONS = "relations to the head link no spouses or parents: that needs their names \
-        and PINs";
+    NOTE_RELATIONS = "spouses and children are linked only to the head, from feature level 4: \
+        other links need names and PINs";
     NOTE_HIDDEN_SHEETS = "hidden sheets and charts, skipped: {}";
     NOTE_SHEET = "sheet {} has no header and is skipped";
     NOTE_LINE = "row 1 of sheet {} is reported as line {}";

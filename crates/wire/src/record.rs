@@ -12,6 +12,7 @@ mod attachments;
 mod cards;
 mod directory;
 mod drafts;
+mod entered;
 pub mod feed;
 mod household;
 mod link;
@@ -154,6 +155,7 @@ pub fn encode_version_of(version: &PersonVersion, data: EncodedData) -> Vec<u8> 
         idempotency_key: Bytes::copy_from_slice(version.key.as_bytes()),
         actor: Some(actor_to_wire(&provenance.actor)),
         term: provenance.position.term,
+        entered: version.entered.as_deref().map(entered::write),
     }
     .encode_to_vec()
 }
@@ -214,6 +216,7 @@ fn read_version(
         inner.residence.as_ref(),
         household::read_residence,
     );
+    let entered = gather.maybe("entered", stored.entered.as_ref(), entered::read);
     let links = link::read_links(&mut gather, &inner.links);
     let findings = read_findings(&mut gather, &inner.findings);
     let provenance = gather.required("provenance", inner.provenance.as_ref(), |provenance| {
@@ -237,6 +240,7 @@ fn read_version(
             findings,
             provenance: provenance?,
             intake: inner.provenance.as_ref()?.intake(),
+            entered,
             key: key?,
         })
     };

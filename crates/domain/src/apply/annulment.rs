@@ -3,7 +3,7 @@
 use super::change::Change;
 use super::findings::told_of_death;
 use super::work::{Decided, Work};
-use super::{death_links, residence};
+use super::{legacy, residence};
 use crate::cards::{CardCause, CardView as _};
 use crate::command::AnnulDeath;
 use crate::command::provenance::{DocumentKind, LegalBasis, Provenance};
@@ -63,7 +63,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
             .push(Finding::new(FindingCode::CardStaysRevoked, "life_status"));
     }
     let households = residence::follow_life(work, &version)?;
-    let others = death_links::restore(work, &current, &mut version)?;
+    let others = if work.has(Feature::DerivedFamily) {
+        Vec::new()
+    } else {
+        legacy::death_links::restore(work, &current, &mut version)?
+    };
     let event = EventKind::DeathAnnulled;
     let mut change = Change::new(Vec::new(), Some(&current), version, event);
     change.kin(others);

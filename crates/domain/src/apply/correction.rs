@@ -237,11 +237,12 @@ fn revived<V: View>(
         .iter()
         .filter(|link| link.tie == RelationshipRole::Spouse)
     {
-        if link
-            .ended
-            .iter()
-            .any(|end| matches!(end.how, LinkEnding::Divorce | LinkEnding::Death))
-        {
+        if link.ended.iter().any(|end| {
+            matches!(
+                end.how,
+                LinkEnding::Divorce | LinkEnding::Death | LinkEnding::Remarriage
+            )
+        }) {
             // The only other truth is a later marriage with somebody else.
             let is_later = match (after.marital_status, &after.spouse) {
                 (Some(MaritalStatus::Married), Some(spouse)) => {

@@ -38,7 +38,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Deci
         }
     }
     let households = residence::follow_life(work, &version)?;
-    let others = death_links::end_with_life(work, &mut version)?;
+    let others = if work.has(Feature::DerivedFamily) {
+        Vec::new()
+    } else {
+        super::legacy::death_links::end_with_life(work, &mut version)?
+    };
     if death_links::linked_since(&version) {
         // One of the two dates is wrong, and the death may be the right one.
         version.findings.push(Finding {

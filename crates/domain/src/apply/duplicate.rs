@@ -9,10 +9,11 @@ use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::change::Change;
 use super::households::Households;
-use super::link_reassignment::{
-    end_differently, is_kin_twice, is_merged_later, move_links, moved, name_as_before, put_back,
-};
+use super::legacy::link_reassignment as legacy;
 use super::merged_fields;
+use super::merged_links::{
+    end_differently, is_annulled_in, is_kin_twice, is_merged_later, move_links, moved, put_back,
+};
 use super::reciprocal_links::{Others, half_of, holding};
 use super::work::{Decided, Work};
 use crate::command::rejection::Rejection;
@@ -174,12 +175,17 @@ fn merge<V: View>(
         }
         conflicts = merged_fields::conflicts(command, kept, closed);
     }
-    move_links(work, closed, &mut ours, &mut theirs, &mut others)?;
+    let is_derived = work.has(Feature::DerivedFamily);
+    if is_derived {
+        move_links(work, closed, &mut ours, &mut theirs, &mut others)?;
+    } else {
+        legacy::move_links(work, closed, &mut ours, &mut theirs, &mut others)?;
+    }
     let obstacles = obstacles(work, kept, closed, &ours)?;
     if !obstacles.is_empty() {
         return Ok(Err(Rejection::NotMergeable { obstacles }));
     }
-    if let Some(field) = merged_fields::overruled(command, kept, &ours) {
+    if !is_derived && let Some(field) = merged_fields::overruled(command, kept, &ours) {
         return Ok(Err(Rejection::HeldByLink { field }));
     }
     tie(work, &mut theirs, &mut ours, RelationshipRole::KeptRecord);
@@ -223,14 +229,33 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
         let obstacles = vec![MergeObstacle::MergedLater];
         return Ok(Err(Rejection::NotMergeable { obstacles }));
     }
-    let (mut ours, mut theirs) = (work.successor(kept), work.successor(closed));
+    let mut ours = work.successor(&super::families::opened(work, kept)?);
+    let mut theirs = work.successor(closed);
     untie(work, at, &mut ours, &mut theirs, LinkEnding::Annulment);
     if closed.data.cmnd.is_some() && kept.data.cmnd == closed.data.cmnd {
         Arc::make_mut(&mut ours.data).cmnd = None;
     }
     let mut others = Others::default();
-    put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
-    name_as_before(work, merged, &mut ours)?;
+    if work.has(Feature::DerivedFamily) {
+        // A request to void the record was neither decided nor withdrawn by the merge.
+        let closing = closed
+            .links
+            .iter()
+            .rfind(|it| it.tie == RelationshipRole::KeptRecord);
+        let open = closing.map_or(1, |it| it.recorded.get().saturating_sub(1));
+        let findings = work
+            .version_at(closed.person, VersionNumber(open))?
+            .findings;
+        theirs.findings.extend(
+            findings
+                .into_iter()
+                .filter(|it| it.code == crate::FindingCode::VoidRequested),
+        );
+        put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
+    } else {
+        legacy::put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
+        legacy::name_as_before(work, merged, &mut ours)?;
+    }
     let mut households = Households::default();
     if work.has(Feature::MergeKeepsData) {
         merged_fields::restore(work, merged, (kept, closed), &mut ours, &mut households)?;
@@ -283,12 +308,17 @@ fn obstacles<V: View>(
     };
     let linked =
         |link: &Link| link.person == closed.person && !link.tie.is_of_records() && !link.is_void();
-    let mut parents = Vec::new();
-    for link in merged.links.iter().filter(|link| link.holds()) {
-        if link.tie == RelationshipRole::Parent {
-            parents.push(work.record(link.person)?.data.sex);
-        }
+    let is_derived = work.has(Feature::DerivedFamily);
+    let mut parents = Vec::from_iter(super::kinship::linked(merged, RelationshipRole::Parent));
+    if is_derived {
+        // One record may have a parent from forms whom an office registered for the other.
+        parents.sort_unstable();
+        parents.dedup();
     }
+    let parents = parents.into_iter().map(|it| Ok(work.record(it)?.data.sex));
+    let parents = parents.collect::<Result<Vec<_>, ViewFault>>()?;
+    let is_annulled =
+        is_derived && (is_annulled_in(work, kept, closed)? || is_annulled_in(work, closed, kept)?);
     let of = |sex: Sex| parents.iter().filter(|parent| **parent == sex).count();
     let too_many = parents.len() > 2 || of(Sex::Male) > 1 || of(Sex::Female) > 1;
     let holds_another = closed.closed_records().next().is_some();
@@ -299,7 +329,10 @@ fn obstacles<V: View>(
         (MergeObstacle::LinkedToEachOther, to_each_other),
         (MergeObstacle::Parents, too_many),
         (MergeObstacle::HoldsAnother, holds_another),
-        (MergeObstacle::Links, end_differently(kept, closed)),
+        (
+            MergeObstacle::Links,
+            end_differently(kept, closed) || is_annulled,
+        ),
         (MergeObstacle::KinTwice, is_kin_twice(kept, closed)),
         (MergeObstacle::Officer, closed.officer.is_some()),
     ];
@@ -410,7 +443,9 @@ fn with_kin<V: View>(
     event: EventKind,
 ) -> Result<Change, ViewFault> {
     others.put_first(one, ours);
-    others.judge_marriages(work)?;
+    if !work.has(Feature::DerivedFamily) {
+        others.judge_marriages(work)?;
+    }
     let ours = others.take_first();
     households.follow_life(work, &theirs)?;
     let mut change = both((one, ours), (other, theirs), event);

@@ -1,26 +1,32 @@
-//! Makes families from forms that corroborate each other (feature level 3, ADR 0048).
+//! Derives families from entered facts (ADR 0048).
 //!
-//! This runs after every accepted command, on the records that it changes. Each is compared with
-//! the records that it names, and with those that named it earlier, so the order of registration
-//! does not matter. What agrees becomes a link or a household; what disagrees becomes a finding.
+//! A command only enters facts: a form, a link, a ruling, a death or a merge. [`follow`] then
+//! derives the links, marital status, relatives and household of everybody affected. A court comes
+//! before an office, and an office before a form. Forms that disagree give a finding.
 
 mod dates;
+mod derive;
+mod entry;
 mod household;
 mod kinship;
-mod relatives;
+pub(super) mod legacy;
+mod marriages;
+mod members;
+mod parents;
 
-use std::collections::BTreeMap;
+pub(super) use members::{listed_tie, streets_agree};
+
+use std::collections::{BTreeMap, VecDeque};
 
 use super::change::{Change, Staged};
 use super::kin;
-use super::reciprocal_links::differs;
 use super::work::{Work, history};
 use crate::indexes::Term;
 use crate::internal::Feature;
 use crate::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
-    Pin, RelatedPerson, VersionNumber, View, ViewFault,
+    Pin, Rejection, RelatedPerson, VersionNumber, View, ViewFault,
 };
 
 /// A record's position in [`Change::records`].
@@ -36,61 +42,55 @@ struct Family<'a, V> {
     pending: Vec<At>,
     /// The heads under each term read so far. Linking changes no form's household or address.
     heads: BTreeMap<Term, Vec<household::Head>>,
+    /// Whether records are opened when they are staged.
+    is_open: bool,
+    /// One entry for each opened record.
+    open: Vec<derive::Open>,
+    /// Records to derive.
+    queue: VecDeque<At>,
+    /// Records that need a version even if their derived values stay.
+    restated: Vec<At>,
 }
 
-/// Adds the effects of a command on the families of the records that it changes.
-pub(super) fn follow<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result<(), ViewFault> {
-    if !work.has(Feature::FamiliesFromForms)
-        || change.records.first().is_none_or(|it| it.after.is_test())
-    {
-        return Ok(());
+/// Adds the effects of a command on families, or refuses a value that the derivation overrules.
+pub(super) fn follow<V: View>(
+    work: &Work<'_, V>,
+    change: &mut Change,
+) -> Result<Result<(), Rejection>, ViewFault> {
+    if change.records.is_empty() {
+        Ok(Ok(()))
+    } else if work.has(Feature::DerivedFamily) {
+        Family::new(work, change).follow_command()
+    } else {
+        legacy::follow(work, change).map(Ok)
     }
-    let given = change.records.len();
-    let mut family = Family {
-        work,
-        change,
-        given,
-        pending: Vec::new(),
-        heads: BTreeMap::new(),
-    };
-    for at in 0..given {
-        let Staged { before, after, .. } = &family.change.records[at];
-        let valid =
-            |version: &PersonVersion| version.links.iter().filter(|it| !it.is_void()).count();
-        match before {
-            None => family.introduce(at)?,
-            Some(before) if is_changed(before, after) => {
-                family.recheck_relatives(at)?;
-                family.recheck_household(at)?;
-                family.recheck_dates(at)?;
-                family.introduce(at)?;
-            }
-            Some(before)
-                if valid(after) != valid(before) && !after.findings.is_empty()
-                    || valid(after) < valid(before) =>
-            {
-                family.pending.push(at)
-            }
-            Some(_) => {}
-        }
-    }
-    family.finish()
 }
 
-/// Returns the change that gives a record of feature level 2 its family. It may have no records.
-pub(super) fn migrate<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Change, ViewFault> {
+/// Returns the change that makes a stored record equal to its derivation. It may have no records.
+pub(super) fn repair<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Change, ViewFault> {
     let mut change = Change::default();
-    let mut family = Family {
-        work,
-        change: &mut change,
-        given: 0,
-        pending: Vec::new(),
-        heads: BTreeMap::new(),
-    };
-    let at = family.stage(person)?;
-    family.introduce(at)?;
-    family.finish()?;
+    Family::new(work, &mut change).follow_record(person)?;
     Ok(change)
+}
+
+/// Returns a stored version with the entered values in its data.
+pub(super) fn opened<V: View>(
+    work: &Work<'_, V>,
+    version: &PersonVersion,
+) -> Result<PersonVersion, ViewFault> {
+    let mut version = version.clone();
+    if work.has(Feature::DerivedFamily) {
+        entry::open(work, &mut version)?;
+    }
+    Ok(version)
+}
+
+fn document_date(version: &PersonVersion) -> CalendarDate {
+    let source = &version.provenance;
+    source
+        .document
+        .issued
+        .unwrap_or_else(|| CalendarDate::in_viet_nam(source.time))
 }
 
 /// Whether a new version differs in anything that relatives' forms are compared with.
@@ -112,7 +112,21 @@ fn without_title(name: &PersonName) -> Option<PersonName> {
     PersonName::parse(rest).ok()
 }
 
-impl<V: View> Family<'_, V> {
+impl<'a, V: View> Family<'a, V> {
+    fn new(work: &'a Work<'a, V>, change: &'a mut Change) -> Self {
+        Self {
+            work,
+            given: change.records.len(),
+            change,
+            pending: Vec::new(),
+            heads: BTreeMap::new(),
+            is_open: work.has(Feature::DerivedFamily),
+            open: Vec::new(),
+            queue: VecDeque::new(),
+            restated: Vec::new(),
+        }
+    }
+
     /// Queues a new or changed record, and those that wait for it.
     fn introduce(&mut self, at: At) -> Result<(), ViewFault> {
         self.pending.push(at);
@@ -143,29 +157,6 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Settles the queued records, and drops those that were read but not changed.
-    fn finish(mut self) -> Result<(), ViewFault> {
-        let mut settled = Vec::new();
-        for at in std::mem::take(&mut self.pending) {
-            if settled.contains(&at) {
-                continue;
-            }
-            settled.push(at);
-            self.after_mut(at)
-                .findings
-                .retain(|it| !it.code.is_of_family());
-            if !self.after(at).is_closed() && !self.after(at).is_test() {
-                self.link_relatives(at)?;
-                self.settle_household(at)?;
-            }
-        }
-        self.recheck_kinship(settled)?;
-        let added = self.change.records.split_off(self.given).into_iter();
-        let changed = added.filter(|it| it.before.iter().any(|before| differs(before, &it.after)));
-        self.change.records.extend(changed);
-        Ok(())
-    }
-
     /// The position of a person's next version. The record is read on first use.
     fn stage(&mut self, person: PersonId) -> Result<At, ViewFault> {
         let records = &mut self.change.records;
@@ -178,7 +169,11 @@ impl<V: View> Family<'_, V> {
             before: Some(before),
             event: EventKind::KinChanged,
         });
-        Ok(records.len() - 1)
+        let at = records.len() - 1;
+        if self.is_open {
+            self.open(at)?;
+        }
+        Ok(at)
     }
 
     /// The person to whom a PIN leads once this change is applied.
@@ -210,13 +205,22 @@ impl<V: View> Family<'_, V> {
         {
             return Ok(false);
         }
-        let is_named = |version: &PersonVersion| {
-            let (one, other) = (&relative.name, &version.data.name);
+        self.has_had_name(&relative.name, at)
+    }
+
+    fn has_had_name(&self, name: &PersonName, at: At) -> Result<bool, ViewFault> {
+        self.has_had(at, |version| {
+            let (one, other) = (name, &version.data.name);
             kin::names_agree(one, other)
                 || without_title(one).is_some_and(|one| kin::names_agree(&one, other))
                 || without_title(other).is_some_and(|other| kin::names_agree(one, &other))
-        };
-        Ok(is_named(person) || history(self.work.view, person.person)?.iter().any(is_named))
+        })
+    }
+
+    /// Whether the new version of a record, or any stored one, fits.
+    fn has_had(&self, at: At, fits: impl Fn(&PersonVersion) -> bool) -> Result<bool, ViewFault> {
+        let person = self.after(at);
+        Ok(fits(person) || history(self.work.view, person.person)?.iter().any(fits))
     }
 
     /// The date of the earliest document since which the record has said what it says now.
@@ -225,21 +229,14 @@ impl<V: View> Family<'_, V> {
         at: At,
         same: fn(&PersonData, &PersonData) -> bool,
     ) -> Result<CalendarDate, ViewFault> {
-        let date = |version: &PersonVersion| {
-            let source = &version.provenance;
-            source
-                .document
-                .issued
-                .unwrap_or_else(|| CalendarDate::in_viet_nam(source.time))
-        };
         let after = self.after(at);
-        let mut day = date(after);
+        let mut day = document_date(after);
         for number in (1..after.version.get()).rev() {
             let earlier = self.work.version_at(after.person, VersionNumber(number))?;
             if !same(&earlier.data, &after.data) {
                 break;
             }
-            day = date(&earlier);
+            day = document_date(&earlier);
         }
         Ok(day)
     }

@@ -87,6 +87,7 @@ impl Households {
                 to_head,
                 gone: person.is_gone(),
                 from_form: person.has_residence_from_form(),
+                entered: None,
             });
         }
         Ok(())
@@ -114,6 +115,31 @@ impl Households {
             }
         }
         Ok(())
+    }
+
+    /// Returns the households that change by more than a living `newcomer`, each with the persons
+    /// who leave it.
+    pub(super) fn rearranged(
+        &self,
+        newcomer: Option<PersonId>,
+    ) -> Vec<(HouseholdId, Vec<PersonId>)> {
+        let mut all = Vec::new();
+        for (before, after) in &self.changed {
+            let earlier = before.iter().flat_map(|it| &it.members);
+            let others = after
+                .members
+                .iter()
+                .filter(|it| it.gone || Some(it.person) != newcomer);
+            if others.ne(earlier.clone()) || before.iter().any(|it| it.place != after.place) {
+                let has_left =
+                    |person: &PersonId| after.members.iter().all(|it| it.person != *person);
+                all.push((
+                    after.household,
+                    earlier.map(|it| it.person).filter(has_left).collect(),
+                ));
+            }
+        }
+        all
     }
 
     /// All of them, as they were and as they are to be.

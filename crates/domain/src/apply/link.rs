@@ -6,9 +6,10 @@ use super::change::Change;
 use super::death_links::{by_death, died};
 use super::reciprocal_links::{Couple, Others, half_of, holding};
 use super::work::{Decided, Work};
-use super::{kin, link_eligibility, plausibility};
+use super::{kin, legacy, link_eligibility, plausibility};
 use crate::command::rejection::Rejection;
 use crate::command::{EndLink, LinkPersons, RegisterBirth};
+use crate::internal::Feature;
 use crate::law::Rule;
 use crate::limits::LINKS_MAX;
 use crate::persons::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
@@ -81,18 +82,9 @@ pub(super) fn make<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> Decide
         ours.links.push(half);
         theirs.links.push(other_half);
     }
-    if holds {
-        kin::name(&mut ours, &other, tie);
-        kin::name(&mut theirs, &one, tie.reverse());
-    } else {
-        for (dead, survivor, other, tie) in [
-            (died(&one), &mut ours, &other, tie),
-            (died(&other), &mut theirs, &one, tie.reverse()),
-        ] {
-            if dead.is_none() {
-                kin::forget(work, survivor, other, tie)?;
-            }
-        }
+    if !work.has(Feature::DerivedFamily) {
+        legacy::kin::follow_new(work, &mut ours, &other, tie, holds)?;
+        legacy::kin::follow_new(work, &mut theirs, &one, tie.reverse(), holds)?;
     }
     Ok(Ok(both_changed(
         (&one, ours),
@@ -161,8 +153,15 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
     if let Some(there) = there {
         theirs.links[there].ended = Some(end(&theirs));
     }
-    kin::forget(work, &mut ours, &other, tie)?;
-    kin::forget(work, &mut theirs, &one, tie.reverse())?;
+    if work.has(Feature::DerivedFamily) {
+        return Ok(Ok(both_changed(
+            (&one, ours),
+            (&other, theirs),
+            ended(command.bond),
+        )));
+    }
+    legacy::kin::forget(work, &mut ours, &other, tie)?;
+    legacy::kin::forget(work, &mut theirs, &one, tie.reverse())?;
     let mut others = Others::default();
     others.put_first(&other, theirs);
     others.put_first(&one, ours);
@@ -179,9 +178,7 @@ fn endable(command: &EndLink, one: &PersonVersion, other: &PersonVersion) -> Opt
     let tie = command.bond.tie();
     let ends_anew = |link: &Link| match (&link.ended, command.how) {
         (_, LinkEnding::Annulment) => !link.is_void(),
-        (Some(end), _) => {
-            end.how == LinkEnding::Death && !end.date.certainly_before(command.date.into())
-        }
+        (Some(end), _) => link.is_standing() && !end.date.certainly_before(command.date.into()),
         (None, _) => true,
     };
     holding(one, tie, other).or_else(|| {

@@ -1,10 +1,9 @@
 //! Checks whether the law allows a relationship between two persons.
 
-use std::collections::BTreeSet;
-
 use super::death_links::{by_death, died};
 use super::kin;
-use super::reciprocal_links::{at_once, holding};
+use super::kinship::{Kinship, Line, kinship};
+use super::reciprocal_links::at_once;
 use super::work::Work;
 use crate::command::LinkPersons;
 use crate::command::provenance::{DocumentKind, SourceDocument};
@@ -15,11 +14,8 @@ use crate::persons::version::PersonVersion;
 use crate::state::view::{View, ViewFault};
 use crate::values::codes::{FindingCode, MaritalStatus, Sex};
 use crate::values::date::{BirthDate, CalendarDate};
-use crate::values::ids::PersonId;
 use crate::values::places::Place;
 
-/// Generations above a person in which a common ancestor forbids a marriage: kin within three generations have one among their grandparents.
-const GENERATIONS: usize = 2;
 /// How much older a child may be that a relative adopts.
 const RELATIVES_YEARS: u16 = 2;
 
@@ -184,33 +180,16 @@ impl<V: View> Case<'_, V> {
         self.check(Rule::MarriageAge, young.contains(&true));
         let married = self.is_married(one, other)? || self.is_married(other, one)?;
         self.check(Rule::OneSpouse, married);
-        let kin = is_adoptive(one, other)
-            || !self
-                .above(one, GENERATIONS)?
-                .is_disjoint(&self.above(other, GENERATIONS)?);
-        self.check(
-            Rule::CloseKin,
-            kin || self.work.has(Feature::FamiliesFromForms) && self.name_same_ancestor()?,
-        );
-        let in_laws = is_in_law(one, other) || is_in_law(other, one);
-        self.check(Rule::NoInLaws, in_laws);
+        let kin = self.kinship(Feature::FamiliesFromForms)?;
+        self.check(Rule::CloseKin, kin.is_by_blood || kin.is_adoptive);
+        self.check(Rule::NoInLaws, kin.is_in_law);
         Ok(())
     }
 
-    /// Whether the two, or their linked parents, name a parent in common.
-    fn name_same_ancestor(&self) -> Result<bool, ViewFault> {
-        // A foreign spouse has no stored record, so only the parents are read.
-        let with_parents = |person: &PersonVersion| -> Result<Vec<PersonVersion>, ViewFault> {
-            let mut all = vec![person.clone()];
-            for link in holds(person, RelationshipRole::Parent) {
-                all.push(self.work.record(link.person)?);
-            }
-            Ok(all)
-        };
-        let (ours, theirs) = (with_parents(self.one)?, with_parents(self.other)?);
-        Ok(ours
-            .iter()
-            .any(|one| theirs.iter().any(|other| name_same_parent(one, other))))
+    /// Ancestors without a record count from the feature `by_name` on.
+    fn kinship(&self, by_name: Feature) -> Result<Kinship, ViewFault> {
+        let line = |person| Line::read(self.work, person, self.work.has(by_name));
+        Ok(kinship(&line(self.one)?, &line(self.other)?))
     }
 
     /// Whether a person was married to somebody else than `other` on that day, by its links, or by what its form says.
@@ -253,8 +232,11 @@ impl<V: View> Case<'_, V> {
         let older = parent.data.birth_date.year() < child.data.birth_date.year();
         self.check(Rule::ParentIsOlder, !older);
         // Of whom the sex is not known could be either of the two.
-        let mut another = holds(child, RelationshipRole::Parent).count() > 1;
-        for link in holds(child, RelationshipRole::Parent) {
+        // A link from forms gives way; the form's own words are checked below.
+        let counts = |it: &&Link| !(it.from_forms && self.work.has(Feature::DerivedFamily));
+        let parents = || holds(child, RelationshipRole::Parent).filter(counts);
+        let mut another = parents().count() > 1;
+        for link in parents() {
             another |= self.work.record(link.person)?.data.sex == parent.data.sex;
         }
         let named = match parent.data.sex {
@@ -262,7 +244,14 @@ impl<V: View> Case<'_, V> {
             Sex::Female => child.data.mother.as_ref().map(|named| ("mother", named)),
             Sex::Unknown => None,
         };
-        if let Some((field, item)) = named
+        // A parent whom only a household list implies is not on the form.
+        let stated = crate::persons::entered::as_entered(child);
+        let stated = if parent.data.sex == Sex::Male {
+            &stated.father
+        } else {
+            &stated.mother
+        };
+        if let Some((field, item)) = named.filter(|_| stated.is_some())
             && self.work.envelope.head.document.kind != DocumentKind::CourtDecision
         {
             // A number with a wrong digit names nobody else.
@@ -279,10 +268,12 @@ impl<V: View> Case<'_, V> {
     fn adoption(&mut self) -> Result<(), ViewFault> {
         let (child, parent) = (self.one, self.other);
         let (born, day) = (child.data.birth_date, self.command.date);
-        let family = self.above(child, GENERATIONS)?.contains(&parent.person)
-            || !self.above(child, 1)?.is_disjoint(&self.above(parent, 1)?);
-        self.check(Rule::AdoptedByOthers, family);
-        let relative = self.is_relative(child, parent)?;
+        let kin = self.kinship(Feature::OneKinship)?;
+        self.check(
+            Rule::AdoptedByOthers,
+            kin.is_immediate || kin.is_grandparent,
+        );
+        let relative = kin.is_of_parent;
         let age = years_at_most(born, BirthDate::Full(day));
         let spare = if relative { RELATIVES_YEARS } else { 0 };
         let until = Rule::AdoptedAsChild.on(day).map_or(u16::MAX, |article| {
@@ -329,53 +320,6 @@ impl<V: View> Case<'_, V> {
             _ => false,
         }
     }
-
-    /// Whether somebody is married to a parent of the child, or a brother or sister of one.
-    fn is_relative(&self, child: &PersonVersion, other: &PersonVersion) -> Result<bool, ViewFault> {
-        let theirs = self.above(other, 1)?;
-        for link in holds(child, RelationshipRole::Parent) {
-            let parent = self.work.record(link.person)?;
-            let mut above = self.above(&parent, 1)?;
-            above.remove(&parent.person);
-            if holding(other, RelationshipRole::Spouse, &parent).is_some()
-                || !above.is_disjoint(&theirs)
-            {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
-    /// A person, and its parents by birth for so many generations, as far as they are linked.
-    fn above(
-        &self,
-        person: &PersonVersion,
-        generations: usize,
-    ) -> Result<BTreeSet<PersonId>, ViewFault> {
-        let mut all = BTreeSet::from([person.person]);
-        let mut newest = vec![person.clone()];
-        for _ in 0..generations {
-            let mut next = Vec::new();
-            for link in newest
-                .iter()
-                .flat_map(|one| holds(one, RelationshipRole::Parent))
-            {
-                next.push(self.work.record(link.person)?);
-            }
-            all.extend(next.iter().map(|one| one.person));
-            newest = next;
-        }
-        Ok(all)
-    }
-}
-
-/// Whether two records name one parent by the same PIN and name. That parent may have no record.
-pub(super) fn name_same_parent(one: &PersonVersion, other: &PersonVersion) -> bool {
-    let (one, other) = (&one.data, &other.data);
-    [(&one.father, &other.father), (&one.mother, &other.mother)].into_iter().any(|pair| {
-        matches!(pair, (Some(one), Some(other))
-            if one.pin.is_some() && one.pin == other.pin && kin::names_agree(&one.name, &other.name))
-    })
 }
 
 fn holds(person: &PersonVersion, tie: RelationshipRole) -> impl Iterator<Item = &Link> {
@@ -383,36 +327,6 @@ fn holds(person: &PersonVersion, tie: RelationshipRole) -> impl Iterator<Item = 
         .links
         .iter()
         .filter(move |link| link.tie == tie && link.holds())
-}
-
-/// The links of some kinds that are valid, although they may have ended.
-fn valid<'a>(
-    person: &'a PersonVersion,
-    ties: &'a [RelationshipRole],
-) -> impl Iterator<Item = &'a Link> {
-    let links = person.links.iter();
-    links.filter(|link| ties.contains(&link.tie) && !link.is_void())
-}
-
-/// Whether an adoption or another marriage forbids the two to marry.
-pub(super) fn is_kin_by_law(one: &PersonVersion, other: &PersonVersion) -> bool {
-    is_adoptive(one, other) || is_in_law(one, other) || is_in_law(other, one)
-}
-
-fn is_adoptive(one: &PersonVersion, other: &PersonVersion) -> bool {
-    let ties = [
-        RelationshipRole::AdoptiveParent,
-        RelationshipRole::AdoptedChild,
-    ];
-    valid(one, &ties).any(|link| link.person == other.person)
-}
-
-/// Whether a spouse of somebody is or was a parent or child of the other one.
-fn is_in_law(person: &PersonVersion, other: &PersonVersion) -> bool {
-    valid(person, &[RelationshipRole::Spouse]).any(|link| {
-        valid(other, &[RelationshipRole::Parent, RelationshipRole::Child])
-            .any(|kin| kin.person == link.person)
-    })
 }
 
 /// Whether somebody had been born by a day and had neither died nor gone missing, as far as dates tell.

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use super::change::Change;
 use super::households::Households;
 use super::work::{Work, history};
-use super::{correction, kin};
+use super::{correction, families, kin, legacy, merged_links};
+use crate::internal::Feature;
 use crate::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
@@ -18,7 +19,7 @@ const MARRIAGE: [PersonField; 2] = [PersonField::MaritalStatus, PersonField::Spo
 const HOME: [PersonField; 2] = [PersonField::PermanentResidence, PersonField::Household];
 
 /// The officer's choice for a field: whether to take the closed record's value.
-fn choice(command: &Duplicate, field: PersonField) -> Option<bool> {
+pub(super) fn choice(command: &Duplicate, field: PersonField) -> Option<bool> {
     let together = [MARRIAGE, HOME]
         .into_iter()
         .find(|group| group.contains(&field));
@@ -153,13 +154,16 @@ pub(super) fn fill<V: View>(
         }));
     }
     ours.data = Arc::new(data);
+    if work.has(Feature::DerivedFamily) {
+        merged_links::take_entered(work, closed, ours, takes, |it| choice(command, it))?;
+    }
     if moves {
         households.leave(work, &kept)?;
         ours.residence = closed.residence;
         if let Some(household) = closed.household() {
             let members = &households.of(work, household)?.members;
             let seat = members.iter().find(|member| member.person == closed.person);
-            if let Some(to_head) = seat.map(|member| member.to_head.clone()) {
+            if let Some(to_head) = seat.map(|member| member.entered().clone()) {
                 households.enter(work, ours, to_head)?;
             }
         }
@@ -266,8 +270,12 @@ fn take_back<V: View>(
     ours: &mut PersonVersion,
     households: &mut Households,
 ) -> Result<(), ViewFault> {
-    let then = work.version_at(kept.person, merged)?;
-    let before = work.version_at(kept.person, VersionNumber(merged.get().saturating_sub(1)))?;
+    let read = |number| families::opened(work, &work.version_at(kept.person, number)?);
+    let (then, before) = (
+        read(merged)?,
+        read(VersionNumber(merged.get().saturating_sub(1)))?,
+    );
+    let kept = &families::opened(work, kept)?;
     let same = |one: &PersonVersion, other: &PersonVersion, fields: &[PersonField]| {
         fields
             .iter()
@@ -304,19 +312,19 @@ fn take_back<V: View>(
             households.enter(work, ours, to_head)?;
         }
     }
-    // A guardianship that has ended since the merge stays ended.
-    for link in &kept.links {
-        if link.tie == RelationshipRole::Guardian
-            && link.ended.iter().any(|end| end.recorded > merged)
-        {
-            kin::forget(work, ours, &work.record(link.person)?, link.tie)?;
+    if work.has(Feature::DerivedFamily) {
+        let entered = ours.entered_mut();
+        entered
+            .listed
+            .retain(|it| before.listed().contains(it) || !then.listed().contains(it));
+        entered
+            .remarriages
+            .retain(|it| before.remarriages().contains(it) || !then.remarriages().contains(it));
+        if returns {
+            entered.is_list_read = before.entered.iter().any(|it| it.is_list_read);
         }
-    }
-    // What an office has registered since the merge stays with this record.
-    for link in &kept.links {
-        if link.holds() && !link.from_forms && link.recorded > merged && !link.tie.is_of_records() {
-            kin::name(ours, &work.record(link.person)?, link.tie);
-        }
+    } else {
+        legacy::link_reassignment::follow_later_links(work, merged, kept, ours)?;
     }
     Ok(())
 }

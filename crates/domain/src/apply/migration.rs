@@ -12,17 +12,21 @@ use super::indexer::Indexer;
 use super::statistics::Deltas;
 use super::work::{Work, history};
 use super::{ApplyContext, audit, families, merged_fields, outcome};
+use crate::indexes::Term;
 use crate::internal::Census;
+use crate::internal::Feature;
+use crate::limits::NAMED_BY_MAX;
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
-    LegalBasis, Migration, Mutation, NameKey, OverlayView, PersonData, PersonId, PersonVersion,
-    Place, Position, Principal, Reason, Role, SourceDocument, Timestamp, Units, UnitsOn,
-    ValueFault, View, ViewFault,
+    ImportId, LegalBasis, Migration, Mutation, NameKey, OverlayView, PersonData, PersonId,
+    PersonVersion, Place, Position, Principal, Reason, Role, SourceDocument, Timestamp, Units,
+    UnitsOn, ValueFault, View, ViewFault,
 };
 
 /// The principal of the versions that a migration makes.
 pub(super) const PRINCIPAL: &str = "upgrade";
+const DERIVED: &str = "derived the family from the entered facts";
 const LINKED: &str = "linked the relatives and household that forms name";
 
 /// Migrates a range of records to `target` from the level before it.
@@ -38,7 +42,10 @@ pub fn migrate_to(
     match target {
         FeatureLevel::RELEASE_0_2 => migrate(view, position, persons),
         FeatureLevel::RELEASE_0_3 => migrate_families(view, position, persons),
-        FeatureLevel::RELEASE_0_4 => timeline::migrate(view, position, persons),
+        FeatureLevel::RELEASE_0_4 => {
+            let recounted = timeline::migrate(view, position, persons.clone())?;
+            repair_families(view, position, persons, recounted)
+        }
         _ => Ok(Vec::new()),
     }
 }
@@ -145,7 +152,7 @@ pub fn migrate_families(
                     &work.record(record.person)?,
                     &closed,
                 )?,
-                None => Some(families::migrate(work, record.person)?),
+                None => Some(families::legacy::migrate(work, record.person)?),
             };
             if let Some(change) = change
                 && let Some(first) = change.records.first().map(|it| it.after.person)
@@ -158,6 +165,80 @@ pub fn migrate_families(
         }
     }
     Ok(mutations)
+}
+
+/// Adds a version to each record of a range that differs from its derivation, after `mutations`.
+fn repair_families(
+    view: &impl View,
+    position: Position,
+    persons: Range<u64>,
+    mut mutations: Vec<Mutation>,
+) -> Result<Vec<Mutation>, ViewFault> {
+    let features = migrated(view, Feature::DerivedFamily.level(), &persons)?;
+    let mut view = OverlayView::new(view);
+    view.absorb(mutations.clone());
+    let time = view.counters()?.last_time;
+    let audited = mutations
+        .iter()
+        .filter(|it| matches!(it, Mutation::AppendAudit(_)));
+    let mut ordinal = audited.fold(0, |count, _| count + 1);
+    for person in persons.map(PersonId) {
+        let Some(record) = view.version(person)?.filter(has_family) else {
+            continue;
+        };
+        let envelope = envelope(&record, time, features, DERIVED)?;
+        let work = &work(&view, &envelope, position, features)?;
+        let change = families::repair(work, person)?;
+        if let Some(first) = change.records.first().map(|it| it.after.person) {
+            let made = commit(work, ordinal, change, first)?;
+            view.absorb(made.clone());
+            mutations.extend(made);
+            ordinal += 1;
+        }
+    }
+    Ok(mutations)
+}
+
+/// Whether a record's stored family differs from the one that its entered facts give.
+///
+/// # Errors
+/// The state could not be read.
+pub fn has_drifted(view: &impl View, record: &PersonVersion) -> Result<bool, ViewFault> {
+    let features = view.features()?;
+    if features.level < Feature::DerivedFamily.level() || !has_family(record) {
+        return Ok(false);
+    }
+    let envelope = envelope(record, record.provenance.time, features, DERIVED)?;
+    let work = &work(view, &envelope, record.provenance.position, features)?;
+    let change = families::repair(work, record.person)?;
+    if change
+        .records
+        .iter()
+        .all(|it| it.after.person != record.person)
+    {
+        return Ok(false);
+    }
+    // One command reaches only so many of the records that wait for the same person.
+    for term in Term::of_family(record) {
+        let is_import = ImportId::of(&record.provenance).map(Term::of_import) == Some(term);
+        let reached = work.by_term(&term, NAMED_BY_MAX)?;
+        if !is_import && reached.len() == NAMED_BY_MAX && !reached.contains(&record.person) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+fn has_family(record: &PersonVersion) -> bool {
+    let data = &record.data;
+    let mut named = [&data.father, &data.mother, &data.spouse]
+        .into_iter()
+        .flatten();
+    !record.is_closed()
+        && (record.version.get() > 1
+            || !record.links.is_empty()
+            || record.residence.is_some()
+            || named.any(|it| it.pin.is_some()))
 }
 
 /// The features once a step has migrated these records.

@@ -29,10 +29,12 @@ mod findings;
 mod households;
 mod indexer;
 mod kin;
+mod kinship;
+mod legacy;
 mod link;
 mod link_eligibility;
-mod link_reassignment;
 mod merged_fields;
+mod merged_links;
 mod migration;
 mod moves;
 mod notice;
@@ -57,7 +59,7 @@ mod writes;
 
 pub use concerned::persons_concerned;
 pub use expiry::expire;
-pub use migration::{migrate, migrate_families, migrate_to};
+pub use migration::{has_drifted, migrate, migrate_families, migrate_to};
 pub use prefetch::{LookUp, prefetch_keys};
 pub use undated_keys::dated_key;
 
@@ -287,6 +289,10 @@ fn decide_new<V: View>(
             .map(|()| change),
         refused => refused,
     };
+    let decided = match decided {
+        Ok(mut change) => families::follow(work, &mut change)?.map(|()| change),
+        refused => refused,
+    };
     let (mut mutations, outcome, decision) = match decided {
         Err(rejection) => {
             let decision = Decision::Rejected(rejection.name().to_owned());
@@ -296,8 +302,7 @@ fn decide_new<V: View>(
                 decision,
             )
         }
-        Ok(mut change) => {
-            families::follow(work, &mut change)?;
+        Ok(change) => {
             let (accepted, mutations) = change.finish(work, &mut counters)?;
             (mutations, outcome(work, Ok(accepted)), Decision::Accepted)
         }

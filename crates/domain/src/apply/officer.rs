@@ -1,20 +1,19 @@
 //! Officers as persons on record, and that they decide on nobody close to them.
 
-use std::collections::BTreeSet;
-
 use super::change::Change;
+use super::kinship::{Line, kinship};
 use super::work::{Decided, Work};
 use crate::command::Command;
 use crate::command::rejection::Rejection;
+use crate::internal::Feature;
 use crate::moves::MoveView as _;
-use crate::persons::link::{LinkEnding, RelationshipRole};
+use crate::persons::link::{Link, LinkEnding};
 use crate::persons::officer::NameOfficer;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::version::PersonVersion;
 use crate::policy::Denial;
 use crate::state::event::EventKind;
 use crate::state::view::{View, ViewFault};
-use crate::values::ids::PersonId;
 
 pub(super) fn name<V: View>(work: &Work<'_, V>, command: &NameOfficer) -> Decided {
     let current = match work.on_record(&command.pin.into())? {
@@ -82,11 +81,10 @@ pub(super) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejec
         let denial = Denial::OwnAffair;
         return Ok(Err(Rejection::NotAllowed { denial }));
     }
-    let close = close_to(work, &officer)?;
+
     for whose in whose {
-        if work
-            .named(&whose)?
-            .is_some_and(|one| close.contains(&one.person))
+        if let Some(person) = work.named(&whose)?
+            && is_close(work, &officer, &person)
         {
             let denial = Denial::OwnAffair;
             return Ok(Err(Rejection::NotAllowed { denial }));
@@ -95,36 +93,13 @@ pub(super) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejec
     Ok(Ok(()))
 }
 
-fn close_to<V: View>(
-    work: &Work<'_, V>,
-    officer: &PersonVersion,
-) -> Result<BTreeSet<PersonId>, ViewFault> {
-    let linked = |person: &PersonVersion, fits: fn(RelationshipRole) -> bool| -> Vec<PersonId> {
-        let links = person.links.iter();
-        let links = links.filter(|link| link.holds() && fits(link.tie));
-        links.map(|link| link.person).collect()
+fn is_close<V: View>(work: &Work<'_, V>, officer: &PersonVersion, person: &PersonVersion) -> bool {
+    // A spouse or ward stays close after a death.
+    let is_tie = |it: &Link| {
+        it.person == person.person && it.ending().is_none_or(|how| how == LinkEnding::Death)
     };
-    let mut close = BTreeSet::from([officer.person]);
-    close.extend(linked(officer, |_| true));
-    // Whom death has parted is close still.
-    let widowed = officer.links.iter().filter(|link| {
-        let ended = link.ended.as_ref();
-        ended.is_some_and(|end| end.how == LinkEnding::Death)
-    });
-    close.extend(widowed.map(|link| link.person));
-    for parent in linked(officer, |tie| {
-        matches!(
-            tie,
-            RelationshipRole::Parent | RelationshipRole::AdoptiveParent
-        )
-    }) {
-        let children = |tie| {
-            matches!(
-                tie,
-                RelationshipRole::Child | RelationshipRole::AdoptedChild
-            )
-        };
-        close.extend(linked(&work.record(parent)?, children));
-    }
-    Ok(close)
+    let line = |it| Line::new(it, [], work.has(Feature::OneKinship));
+    officer.person == person.person
+        || officer.links.iter().any(is_tie)
+        || kinship(&line(officer), &line(person)).is_sibling
 }

@@ -6,7 +6,7 @@ use super::work::Work;
 use crate::persons::link::{Link, RelationshipRole};
 use crate::persons::version::PersonVersion;
 use crate::state::view::{View, ViewFault};
-use crate::values::codes::FindingCode;
+
 use crate::values::ids::PersonId;
 
 /// Two records, or one as it was and as it is to be.
@@ -36,7 +36,7 @@ pub(super) fn half_of(person: &PersonVersion, link: &Link, other: &PersonVersion
 }
 
 /// Whether a marriage of a person, as it stands now, was at the time of another one.
-fn overlaps(person: &PersonVersion, at: usize) -> bool {
+pub(super) fn overlaps(person: &PersonVersion, at: usize) -> bool {
     let this = &person.links[at];
     let others = || {
         let links = person.links.iter().enumerate();
@@ -75,7 +75,7 @@ pub(super) fn differs(before: &PersonVersion, after: &PersonVersion) -> bool {
 
 /// The records that follow that of a person, as they were and as they are to be: one version each, however many links lead there.
 #[derive(Default)]
-pub(super) struct Others(Vec<Couple>);
+pub(super) struct Others(pub(super) Vec<Couple>);
 
 impl Others {
     /// Puts another record first.
@@ -86,35 +86,6 @@ impl Others {
     /// Takes out the first record, as it is to be.
     pub(super) fn take_first(&mut self) -> PersonVersion {
         self.0.remove(0).1
-    }
-
-    /// Judges anew which marriages of these persons were at the same time, in their records and in those of their spouses. That one had ended can show that none
-    /// were; that a death is taken back, that some are.
-    pub(super) fn judge_marriages<V: View>(&mut self, work: &Work<'_, V>) -> Result<(), ViewFault> {
-        for whose in 0..self.0.len() {
-            let (before, mut after) = self.0[whose].clone();
-            for at in 0..before.links.len() {
-                let second = overlaps(&after, at);
-                if overlaps(&before, at) == second {
-                    continue;
-                }
-                let spouse = self.of(work, after.links[at].person)?;
-                let Some(there) = half_of(&after, &after.links[at], spouse) else {
-                    continue;
-                };
-                if !second && overlaps(spouse, there) {
-                    continue;
-                }
-                for link in [&mut after.links[at], &mut spouse.links[there]] {
-                    link.findings
-                        .retain(|code| *code != FindingCode::SecondSpouse);
-                    link.findings
-                        .extend(second.then_some(FindingCode::SecondSpouse));
-                }
-            }
-            self.0[whose].1 = after;
-        }
-        Ok(())
     }
 
     pub(super) fn of<V: View>(

@@ -160,7 +160,13 @@ fn change_head<V: View>(
     // Everybody keeps the place in the list.
     for member in &mut households.of(work, household)?.members {
         if let Some(named) = named.iter().find(|named| named.person == member.person) {
-            member.to_head = named.to_head.clone();
+            (member.to_head, member.entered) = (named.to_head.clone(), None);
+        } else if work.has(Feature::DerivedFamily)
+            && member.to_head != RelationToHead::HEAD
+            && before.last_head() != Some(head.person)
+        {
+            // A member who returns from the dead has no known relation to the new head.
+            (member.to_head, member.entered) = (RelationToHead::member(), None);
         }
     }
     let event = EventKind::HeadChanged;
@@ -292,7 +298,7 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decide
     data.permanent_residence = Place::default();
     // There is no home any more from which the person could be away.
     data.temporary_absence = None;
-    data.household = None;
+    version.drop_stated_household();
     let event = EventKind::ResidenceEnded;
     let mut change = Change::new(Vec::new(), Some(&current), version, event);
     change.households = households;
@@ -436,6 +442,7 @@ fn members(command: &RegisterHousehold, persons: &[PersonVersion]) -> Vec<Member
             to_head,
             gone: false,
             from_form: false,
+            entered: None,
         })
         .collect()
 }
@@ -471,7 +478,6 @@ pub(super) fn enter(
         // What stood there opens the record to the office of the old place.
         data.current_residence = place.clone();
     }
-    // What a form has told of the household is overtaken.
-    data.household = None;
     data.permanent_residence = place.clone();
+    version.drop_stated_household();
 }

@@ -1,22 +1,19 @@
 //! Voids a registration that was made in error. One officer asks, and another one decides.
 
-use std::sync::Arc;
-
 use super::change::Change;
-use super::death_links::is_taken;
 use super::households::Households;
 use super::reciprocal_links::{Others, half_of};
 use super::work::{Decided, Work, history};
-use super::{findings, kin, two_officers};
+use super::{findings, legacy, two_officers};
 use crate::attachments::AttachmentView as _;
 use crate::cards::CardView as _;
 use crate::directory::DirectoryKey;
 use crate::indexes::Term;
+use crate::internal::Feature;
 use crate::limits::NAMED_BY_MAX;
 use crate::{
-    CommandName, EventKind, Finding, FindingCode, ImportId, LinkEnd, LinkEnding, MaritalStatus,
-    Mutation, PersonVersion, Rejection, VersionNumber, View, ViewFault, VoidRecord, VoidRule,
-    VoidStep,
+    CommandName, EventKind, Finding, FindingCode, ImportId, LinkEnd, LinkEnding, Mutation,
+    PersonVersion, Rejection, VersionNumber, View, ViewFault, VoidRecord, VoidRule, VoidStep,
 };
 
 /// A request's finding names the version that made it: this prefix, then the number.
@@ -116,10 +113,14 @@ fn is_touched<V: View>(
 ) -> Result<bool, ViewFault> {
     use CommandName::{AllotPin, RegisterPerson, RequestVoid, VoidRecord, WithdrawVoid};
     let is_changed = versions.iter().any(|version| {
-        !matches!(
-            version.provenance.command,
-            RegisterPerson | AllotPin | RequestVoid | WithdrawVoid | VoidRecord
-        )
+        // An upgrade, or the correction of a relative, is no use of this record.
+        let is_derived = version.entered.iter().any(|it| it.is_derived);
+        let follows = is_derived && version.provenance.command == CommandName::CorrectPerson;
+        !follows
+            && !matches!(
+                version.provenance.command,
+                RegisterPerson | AllotPin | RequestVoid | WithdrawVoid | VoidRecord
+            )
     });
     let household = current
         .household()
@@ -132,31 +133,6 @@ fn is_touched<V: View>(
     let scans = work.view.attachments(current.person)?;
     let has_scan = scans.iter().any(|it| it.withdrawn.is_none());
     Ok(is_changed || has_scan || heads_registered || files.iter().any(|it| !it.is_removed()))
-}
-
-/// Restores the spouse whom a form named, if only the voided record's death had removed them.
-fn undo_widowhood<V: View>(
-    work: &Work<'_, V>,
-    survivor: &mut PersonVersion,
-    at: usize,
-    voided: &PersonVersion,
-) -> Result<(), ViewFault> {
-    let link = &survivor.links[at];
-    if let Some(end) = &link.ended
-        && end.how == LinkEnding::Death
-        && link.from_forms
-        && survivor.data.spouse.is_none()
-        && survivor.data.marital_status == Some(MaritalStatus::DivorcedOrWidowed)
-        && !is_taken(survivor, link)
-    {
-        // A person registered after the death has no earlier status, and only gets the task.
-        let before = VersionNumber(end.recorded.get().saturating_sub(1).max(1));
-        let before = work.version_at(survivor.person, before)?.data;
-        let data = Arc::make_mut(&mut survivor.data);
-        data.marital_status = before.marital_status;
-        data.spouse = before.spouse.clone().or_else(|| Some(kin::of(voided)));
-    }
-    Ok(())
 }
 
 /// Closes the record and detaches it from its relatives, its household and its document.
@@ -180,15 +156,19 @@ fn void<V: View>(
         let theirs = others.of(work, link.person)?;
         version.links[at].ended = Some(end(version.version));
         if let Some(there) = half_of(current, link, theirs) {
-            undo_widowhood(work, theirs, there, current)?;
+            if !work.has(Feature::DerivedFamily) {
+                legacy::kin::undo_widowhood(work, theirs, there, current)?;
+            }
             theirs.links[there].ended = Some(end(theirs.version));
         }
         // What the relative's own form says stays, and is flagged.
-        if !link.from_forms {
-            kin::forget(work, theirs, current, link.tie.reverse())?;
+        if !link.from_forms && !work.has(Feature::DerivedFamily) {
+            legacy::kin::forget(work, theirs, current, link.tie.reverse())?;
         }
     }
-    others.judge_marriages(work)?;
+    if !work.has(Feature::DerivedFamily) {
+        others.judge_marriages(work)?;
+    }
     let versions = history(work.view, current.person)?;
     let mut terms: Vec<_> = versions
         .iter()

@@ -267,6 +267,7 @@ impl<'a, V: View> Work<'a, V> {
             residence: current.residence,
             links: current.links.clone(),
             officer: current.officer.clone(),
+            entered: current.entered.clone(),
         }
     }
 
@@ -284,6 +285,7 @@ impl<'a, V: View> Work<'a, V> {
             residence: None,
             links: Vec::new(),
             officer: None,
+            entered: None,
             findings: Vec::new(),
             provenance: self.provenance(),
             intake: self.intake(),

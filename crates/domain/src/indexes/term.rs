@@ -3,10 +3,11 @@
 use std::fmt;
 
 use super::hash;
+use crate::persons::entered::as_entered;
 use crate::values::letters::lower;
 use crate::values::order::order_as_number;
 use crate::{
-    ImportId, Locality, Office, PersonData, PersonName, PersonVersion, Pin, Relation,
+    ImportId, Locality, Office, PersonData, PersonId, PersonName, PersonVersion, Pin, Relation,
     RelationshipRole, SourceDocument, fold,
 };
 
@@ -64,7 +65,7 @@ impl Term {
         if version.is_test() || version.is_closed() {
             return Vec::new();
         }
-        let data = &version.data;
+        let data = &*as_entered(version);
         let relatives = [
             (RelationshipRole::Parent, &data.father),
             (RelationshipRole::Parent, &data.mother),
@@ -86,8 +87,16 @@ impl Term {
                     .or_else(|| Self::of_members(data, &head.name)),
             });
         let import = ImportId::of(&version.provenance).filter(|_| version.version.get() == 1);
+        let listed = version.listed().iter().map(|it| it.head);
+        let is_linked = |head| {
+            version
+                .links
+                .iter()
+                .any(|it| it.person == head && it.holds() && it.from_forms)
+        };
         unlinked
             .chain(household)
+            .chain(listed.filter(|it| !is_linked(*it)).map(Self::of_listed))
             .chain(import.map(Self::of_import))
             .collect()
     }
@@ -115,6 +124,11 @@ impl Term {
     /// The records that named this PIN while they were not linked to its holder.
     pub fn of_named(pin: Pin) -> Self {
         Self(hash(&["named", pin.as_str()]))
+    }
+
+    /// The records that a list calls this head's spouse or child, while they were not linked.
+    pub(crate) fn of_listed(head: PersonId) -> Self {
+        Self(hash(&["listed", &head.get().to_string()]))
     }
 
     /// The heads with the ward and household number of `data`.

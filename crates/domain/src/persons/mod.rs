@@ -1,6 +1,7 @@
 //! A person's record: its fields, versions, number and relationships.
 
 pub(crate) mod duplicate;
+pub(crate) mod entered;
 pub(crate) mod fields;
 pub(crate) mod link;
 pub(crate) mod officer;

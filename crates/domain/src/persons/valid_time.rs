@@ -7,8 +7,10 @@ mod kin;
 
 use std::sync::Arc;
 
+use crate::persons::entered::Words;
+use crate::persons::fields::PersonField;
 use crate::persons::link::Link;
-use crate::persons::record::TemporaryStay;
+use crate::persons::record::{PersonData, TemporaryStay};
 use crate::persons::timeline::{Item, Timeline};
 use crate::persons::version::PersonVersion;
 use crate::values::date::{CalendarDate, DeathDate};
@@ -52,6 +54,15 @@ pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVe
     }
     let links = written.links_on(&last.links, day);
     kin::follow(data, versions, &links, day);
+    if let Some(entered) = &mut truth.entered {
+        // The entered household of that day tells whether an office had registered the residence.
+        let then = versions
+            .iter()
+            .rfind(|it| it.residence == truth.residence)?;
+        let mut stated = PersonData::clone(&truth.data);
+        stated.copy_field(PersonField::Household, then.stating(PersonField::Household));
+        entered.words = Words::between(&stated, &truth.data);
+    }
     Some(PersonVersion { links, ..truth })
 }
 

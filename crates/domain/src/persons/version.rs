@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::provenance::{FormKey, Principal, Provenance};
+use crate::persons::entered::{Entered, household_number};
+use crate::persons::fields::PersonField;
 use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::{Death, Finding, PersonData};
-use crate::residence::domicile::{Domicile, Locality};
+use crate::residence::domicile::{Domicile, HouseholdKey, Locality};
 use crate::residence::household::{Residence, Task, TaskKind};
 use crate::units::Units;
 use crate::values::codes::{DeathKind, FindingCode, LifeStatus};
@@ -49,6 +51,9 @@ pub struct PersonVersion {
     pub intake: Option<Timestamp>,
     /// Key of the request that made this version.
     pub key: IdempotencyKey,
+    /// The entered family facts; `None` below feature level 4. Not part of the stable API.
+    #[doc(hidden)]
+    pub entered: Option<Box<Entered>>,
 }
 
 impl PersonVersion {
@@ -128,6 +133,7 @@ impl PersonVersion {
     pub(crate) fn is_indexed_like(&self, other: &Self) -> bool {
         self.data == other.data
             && self.pin == other.pin
+            && household_number(self) == household_number(other)
             && self.death == other.death
             && self.findings == other.findings
             && self.is_emigrant() == other.is_emigrant()
@@ -141,7 +147,12 @@ impl PersonVersion {
     /// From feature level 4, a person whose residence has ended is listed under no unit instead.
     #[must_use]
     pub fn domicile(&self) -> Option<Domicile> {
-        self.is_resident().then(|| Domicile::of(&self.data))
+        self.is_resident().then(|| Domicile {
+            household: household_number(self)
+                .map(HouseholdKey::of)
+                .unwrap_or_default(),
+            ..Domicile::of(&self.data)
+        })
     }
 
     /// Whether [`residence`](Self::residence) follows from a form, and no office has registered it.
@@ -149,7 +160,9 @@ impl PersonVersion {
     #[must_use]
     pub fn has_residence_from_form(&self) -> bool {
         match self.residence {
-            Some(Residence::Registered { .. }) => self.data.household.is_some(),
+            Some(Residence::Registered { .. }) => {
+                self.stating(PersonField::Household).household.is_some()
+            }
             Some(Residence::Emigrated { .. }) => !self.data.permanent_residence.is_empty(),
             _ => false,
         }

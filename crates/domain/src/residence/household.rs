@@ -5,8 +5,8 @@
 
 use std::fmt;
 
-use crate::limits::RELATION_TEXT_CHARS_MAX;
-use crate::persons::record::Household;
+use crate::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
+use crate::persons::record::{Household, RelatedPerson};
 use crate::reasons;
 use crate::residence::domicile::Locality;
 use crate::values::codes::{Relation, coded};
@@ -36,6 +36,47 @@ impl RelationToHead {
             relation: Relation::Other,
             words: Text::new("former head").ok(),
         }
+    }
+
+    /// A spouse of the head whose marriage has ended.
+    pub(crate) fn former_spouse() -> Self {
+        Self {
+            relation: Relation::Other,
+            words: Text::new("vợ/chồng cũ").ok(),
+        }
+    }
+
+    /// A member whose entered relation no longer holds.
+    pub(crate) fn member() -> Self {
+        Self {
+            relation: Relation::Other,
+            words: Text::new("thành viên hộ").ok(),
+        }
+    }
+
+    /// A relation that needs no words.
+    pub(crate) const fn listed(relation: Relation) -> Self {
+        Self {
+            relation,
+            words: None,
+        }
+    }
+
+    /// Returns the household as the record of a member with this relation shows it.
+    pub(crate) fn in_household(
+        &self,
+        number: Option<&Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
+        head: Option<RelatedPerson>,
+        members: Vec<RelatedPerson>,
+    ) -> Option<Household> {
+        Household::new(
+            number.cloned(),
+            self.relation,
+            self.words.clone(),
+            head,
+            members,
+        )
+        .ok()
     }
 
     /// The relation that a form states.
@@ -98,6 +139,14 @@ pub struct Member {
     pub gone: bool,
     /// Only the person's form says so. Their address is as the form wrote it, in the same commune.
     pub from_form: bool,
+    /// The relation that was entered, if `to_head` is derived and differs from it.
+    pub entered: Option<RelationToHead>,
+}
+
+impl Member {
+    pub(crate) fn entered(&self) -> &RelationToHead {
+        self.entered.as_ref().unwrap_or(&self.to_head)
+    }
 }
 
 /// One version of a household's record. Versions are added and never changed.
@@ -131,6 +180,15 @@ impl HouseholdVersion {
             .living()
             .find(|member| member.to_head.relation == Relation::Head);
         head.map(|head| head.person)
+    }
+
+    /// The head, even if dead.
+    pub(crate) fn last_head(&self) -> Option<PersonId> {
+        let last = self
+            .members
+            .iter()
+            .rfind(|it| it.to_head == RelationToHead::HEAD);
+        self.head().or(last.map(|it| it.person))
     }
 
     /// What has to be done about it, and the member under whom that is listed.

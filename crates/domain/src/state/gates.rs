@@ -82,6 +82,11 @@ features! {
     MoveRequests: RELEASE_0_3, Enabled;
     /// Commands that can be queued keep a permanent receipt.
     Receipts: RELEASE_0_3, Enabled;
+
+    /// Links, marital status, relatives and households are derived from entered facts.
+    DerivedFamily: RELEASE_0_4, Migration;
+    /// Ancestors without a record count for adoptions and conflicts of interest.
+    OneKinship: RELEASE_0_4, Migration;
     /// Changes and counts follow their dates, and a deregistered person is in no unit.
     Timeline: RELEASE_0_4, Migration;
     /// A minor's guardianship binds no correction or appointment once the ward is 18.

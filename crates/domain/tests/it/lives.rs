@@ -16,6 +16,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::thread;
 
+use banyan_domain::internal::has_drifted;
 use banyan_domain::{CalendarDate, CommandName, PersonId, Rejection, View as _};
 
 use self::counts::{Counts, forbids_arrival};
@@ -200,6 +201,13 @@ impl History {
         if verdict.applies && !town.records.is_empty() {
             family::check(&town, verdict);
             self.entries.check(&town, verdict);
+            for person in town.open() {
+                verdict.about(person.person);
+                verdict.law(
+                    "verify finds no drift",
+                    has_drifted(view, person) == Ok(false),
+                );
+            }
             self.counts.check(view, &town, today, verdict);
             if let Some(law) = command.and_then(|it| forbids_arrival(&it, &self.town, &town, today))
             {

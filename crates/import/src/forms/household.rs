@@ -215,14 +215,7 @@ impl Households {
                 std::mem::replace(&mut head.has_spouse, true) && lacks_head && number.is_empty()
             });
         }
-        let lacks_pin = |column| is_blank(form, column, 1);
-        if relation == Ok(Relation::Spouse as i32) && is_blank(form, Column::SpouseFamilyName, 3)
-            || relation == Ok(Relation::Child as i32)
-                && lacks_pin(Column::FatherPin)
-                && lacks_pin(Column::MotherPin)
-        {
-            tally.count(reasons::COUNT_UNLINKED);
-        }
+
         let lacks_place = (self.has_supplied_place || is_blank(form, Column::PermanentProvince, 5))
             && is_blank(form, Column::DeathKind, 2);
         if !lacks_head && !lacks_place {

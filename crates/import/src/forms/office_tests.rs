@@ -549,7 +549,7 @@ fn a_list_without_numbers_or_pins_still_makes_households() {
         |data: v1::PersonData| data.father.and_then(|it| it.name).unwrap_or_default().given;
     read.has(father, &["", "Lầu"])
         .notes("households given a number");
-    read.notes("get no family link");
+
     read.has(head, &["L-38ed82e22d", "L-38ed82e22d A"]);
 }
 
@@ -637,7 +637,7 @@ fn a_blank_row_or_a_second_spouse_ends_a_household() {
             head,
             &["1", "1 A", "!Chủ hộ", "!Chủ hộ", "2", "!Chủ hộ", "2 E"],
         )
-        .notes("link no spouses or parents");
+        .notes("linked only to the head");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::sync::OnceLock;
 
+use banyan_domain::internal::household_number;
 use banyan_domain::internal::{may_be_unsettled_in, may_settle};
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
@@ -280,7 +281,7 @@ impl Scope {
                 let mut read = Ok(());
                 view.visit_residents(places, key, after.as_ref(), |place, person| {
                     // Another number may have the same key.
-                    let asked_for = number.is_none() || number == number_of_household(&person);
+                    let asked_for = number.is_none() || number == household_number(&person);
                     let shown = match asked_for && *unsettled {
                         true => may_settle(view, units, &person, *area),
                         false => Ok(asked_for),
@@ -311,11 +312,6 @@ pub(super) fn found(
             Ok(places.get_or_init(|| found))
         }
     }
-}
-
-fn number_of_household(person: &PersonVersion) -> Option<&str> {
-    let number = person.data.household.as_ref()?.number()?;
-    Some(number.as_str())
 }
 
 fn places_in(

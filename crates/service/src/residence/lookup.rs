@@ -1,5 +1,6 @@
 //! A person's residences and household, now or at an earlier time.
 
+use banyan_domain::internal::as_entered;
 use banyan_domain::policy::{Action, Denial, Fields, is_at_home};
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, HouseholdId, HouseholdVersion, PersonId, PersonRef,
@@ -192,7 +193,7 @@ impl Told {
             absence: stay(data.temporary_absence.as_ref(), sources.absence.as_ref()),
             current: place_to_wire(&data.current_residence),
             household,
-            on_form: data.household.as_ref().map(household_to_wire),
+            on_form: as_entered(&known).household.as_ref().map(household_to_wire),
             ended_by,
             ended: ended.map(date_to_wire),
             short_stays: Vec::new(),

@@ -22,6 +22,8 @@ pub fn encode_household(version: &HouseholdVersion) -> Vec<u8> {
         relation_text: words(&member.to_head),
         gone: member.gone,
         from_form: member.from_form,
+        entered: member.entered.as_ref().map_or(0, |it| it.relation().code()),
+        entered_text: member.entered.as_ref().map(words).unwrap_or_default(),
     };
     let (person, made) = version.made_by;
     StoredHousehold {
@@ -62,17 +64,24 @@ pub fn decode_household(
 
 fn read_member(member: &StoredMember) -> Result<Member, Vec<FieldFault>> {
     let mut gather = Gather::default();
-    let relation = gather.code("relation", member.relation, Relation::from_code);
-    let words = gather.value("relation_text", Text::optional(&member.relation_text));
-    let to_head = relation.zip(words).and_then(|read| match read {
-        (Relation::Head, None) => Some(RelationToHead::HEAD),
-        (relation, words) => gather.nested("", RelationToHead::new(relation, words)),
-    });
+    let mut read = |code, text: &str| {
+        let relation = gather.code("relation", code, Relation::from_code);
+        let words = gather.value("relation_text", Text::optional(text));
+        match relation.zip(words)? {
+            (Relation::Head, None) => Some(RelationToHead::HEAD),
+            (relation, words) => gather.nested("", RelationToHead::new(relation, words)),
+        }
+    };
+    let to_head = read(member.relation, &member.relation_text);
+    let entered = Some(member.entered)
+        .filter(|it| *it != 0)
+        .and_then(|it| read(it, &member.entered_text));
     gather.finish(to_head.map(|to_head| Member {
         person: PersonId(member.person_id),
         to_head,
         gone: member.gone,
         from_form: member.from_form,
+        entered,
     }))
 }
 

@@ -5,6 +5,7 @@ mod records;
 mod residence;
 mod units;
 
+use banyan_domain::internal::{Entered, LaterSpouse, Listed, Remarriage, Words};
 use banyan_domain::{
     AbsenceCase, Actor, AllotPin, AnnulDeath, AreaCode, BirthDate, BloodGroup, CalendarDate, Cmnd,
     Command, CommandHead, CommandName, Contact, CorrectPerson, CountryCode, Death, DeathKind,
@@ -291,6 +292,27 @@ pub(crate) fn head() -> BoxedStrategy<CommandHead> {
         .boxed()
 }
 
+fn entered(link: &Link, data: &PersonData) -> Box<Entered> {
+    let (former, tie) = (link.person, link.tie);
+    let later = [
+        LaterSpouse::Nobody,
+        LaterSpouse::Named(link.since),
+        LaterSpouse::Linked(PersonId(7)),
+    ];
+    Box::new(Entered {
+        words: link.pin.map(|_| Words {
+            fields: banyan_domain::FIELDS.iter().map(|it| it.field).collect(),
+            data: data.clone().into(),
+        }),
+        marriage_stated: Some(link.recorded).filter(|it| it.get() > 0),
+        listed: vec![Listed { head: former, tie }],
+        is_list_read: link.from_forms,
+        remarriages: later.map(|later| Remarriage { former, later }).into(),
+        household_number: data.household.as_ref().and_then(|it| it.number().cloned()),
+        is_derived: link.holds(),
+    })
+}
+
 pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
     let numbers = (
         any::<u64>(),
@@ -315,6 +337,7 @@ pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
                 person: PersonId(numbers.0),
                 version: VersionNumber(numbers.1),
                 since: numbers.4,
+                entered: links.first().map(|it| entered(it, &data)),
                 late_change: numbers.4.map(|_| data.clone().into()),
                 pin,
                 data: data.into(),

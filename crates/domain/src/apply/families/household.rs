@@ -4,16 +4,18 @@ use std::sync::Arc;
 
 use super::{At, Family};
 use crate::apply::change::Staged;
+use crate::apply::work::history;
 use crate::indexes::Term;
+use crate::internal::Feature;
 use crate::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
 use crate::{
-    CalendarDate, Command, EventKind, FindingCode, Household, HouseholdId, Locality, PersonData,
-    PersonVersion, Place, RelatedPerson, Relation, RelationToHead, Residence, ResidenceEnding,
-    View, ViewFault, fold,
+    CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
+    PersonData, PersonField, PersonVersion, Place, RelatedPerson, Relation, RelationToHead,
+    Residence, ResidenceEnding, View, ViewFault, fold,
 };
 
-const HEAD: &str = "household.head";
-const ADDRESS: &str = "permanent_residence";
+pub(super) const HEAD: &str = "household.head";
+pub(super) const ADDRESS: &str = "permanent_residence";
 
 /// Whether the record's form says that the person heads a household.
 pub(super) fn claims_headship(person: &PersonVersion) -> bool {
@@ -128,7 +130,12 @@ impl<V: View> Family<'_, V> {
     fn has_rival(&mut self, at: At) -> Result<bool, ViewFault> {
         let heads = self.heads_by_number(at)?;
         let lives = |at: At| !self.after(at).is_gone();
-        Ok(lives(at) && heads.into_iter().any(lives))
+        // A former head who has returned to the household is no rival.
+        let is_member = |it: At| {
+            self.work.has(Feature::DerivedFamily)
+                && self.after(it).household() == self.after(at).household()
+        };
+        Ok(lives(at) && heads.into_iter().any(|it| lives(it) && !is_member(it)))
     }
 
     /// Seats a member in the household of the head whom their form names.
@@ -182,6 +189,54 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
+    /// Seats a member again whose correction is taken back, although the head may have left since.
+    pub(super) fn return_to_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let after = self.after(at);
+        if after.residence.is_some()
+            || after.data.household.is_none()
+            || !matches!(self.work.envelope.command, Command::CorrectPerson(_))
+        {
+            return Ok(());
+        }
+        let versions = history(self.work.view, after.person)?;
+        let is_same = |it: &PersonVersion| {
+            let households = [it.stating(PersonField::Household), &it.data];
+            it.residence.is_some()
+                && households
+                    .iter()
+                    .any(|it| it.household == after.data.household)
+                && self.is_same_commune(
+                    &it.data.permanent_residence,
+                    &after.data.permanent_residence,
+                )
+        };
+        let left = versions.windows(2).find(|it| is_same(&it[1]));
+        let left = left.filter(|it| {
+            it[0].provenance.command == CommandName::CorrectPerson
+                && it[0].entered.iter().any(|it| !it.is_derived)
+        });
+        let Some((residence, id)) = left.and_then(|it| it[1].residence.zip(it[1].household()))
+        else {
+            return Ok(());
+        };
+        let household = self.change.households.of(self.work, id)?.clone();
+        if self.is_same_commune(&household.place, &self.after(at).data.permanent_residence)
+            && self.has_room(id)?
+        {
+            let after = &mut self.change.records[at].after;
+            let to_head = after.data.household.as_ref().map(RelationToHead::stated);
+            let to_head =
+                to_head.filter(|it| *it != RelationToHead::HEAD || household.head().is_none());
+            after.residence = Some(residence);
+            self.change.households.enter(
+                self.work,
+                after,
+                to_head.unwrap_or_else(RelationToHead::former_head),
+            )?;
+        }
+        Ok(())
+    }
+
     fn has_room(&mut self, household: HouseholdId) -> Result<bool, ViewFault> {
         let household = self.change.households.of(self.work, household)?;
         Ok(household.living().count() < HOUSEHOLD_MEMBERS_MAX
@@ -198,7 +253,7 @@ impl<V: View> Family<'_, V> {
         self.change.households.enter(self.work, after, to_head)
     }
 
-    fn unseat(&mut self, at: At) -> Result<(), ViewFault> {
+    pub(super) fn unseat(&mut self, at: At) -> Result<(), ViewFault> {
         let after = &mut self.change.records[at].after;
         self.change.households.leave(self.work, after)?;
         after.residence = None;
@@ -218,6 +273,9 @@ impl<V: View> Family<'_, V> {
         {
             let at = self.stage(member.person)?;
             if at != head && member.from_form && !self.after(at).is_closed() {
+                if self.work.has(Feature::DerivedFamily) && self.unlist(at, head) {
+                    self.after_mut(at).entered_mut().is_list_read = false;
+                }
                 self.unseat(at)?;
                 released.push(at);
             }
@@ -293,12 +351,25 @@ impl<V: View> Family<'_, V> {
                 household.head().cloned(),
             ))
         };
-        if !self.is_same_commune(old, &new) || !is_head && statement(before) != statement(after) {
+        let is_restated = !is_head && statement(before) != statement(after);
+        let is_derived = self.work.has(Feature::DerivedFamily);
+        if is_derived
+            && self.change.households.of(self.work, id)?.last_head() == Some(before.person)
+            && !is_restated
+            && self.work.units.province_of(&new).is_some()
+        {
+            return if *old == new {
+                Ok(())
+            } else {
+                self.readdress(id, old, &new)
+            };
+        }
+        if !self.is_same_commune(old, &new) || is_restated {
             self.release_if_head(at, before)?;
             return self.unseat(at);
         }
         let household = self.change.households.of(self.work, id)?;
-        if is_head && household.members.iter().all(|member| member.from_form) {
+        if is_head && !is_derived && household.members.iter().all(|member| member.from_form) {
             household.place = new;
         }
         Ok(())
@@ -322,7 +393,7 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    fn is_same_commune(&self, one: &Place, other: &Place) -> bool {
+    pub(super) fn is_same_commune(&self, one: &Place, other: &Place) -> bool {
         let units = |place| Locality::of(place, place);
         !other.is_empty()
             && !other.is_abroad()

@@ -1,17 +1,10 @@
 //! Flags marriages of close kin, in whatever order the marriage and the parents become known.
 
 use super::{At, Family};
-use crate::apply::link_eligibility::{is_kin_by_law, name_same_parent};
+use crate::apply::kinship::{Line, kinship, linked};
 use crate::apply::reciprocal_links::half_of;
 use crate::law::Rule;
-use crate::{FindingCode, PersonId, PersonVersion, RelationshipRole as Role, View, ViewFault};
-
-fn linked(person: &PersonVersion, tie: Role) -> impl Iterator<Item = PersonId> {
-    let links = person.links.iter();
-    links
-        .filter(move |it| it.tie == tie && it.holds())
-        .map(|it| it.person)
-}
+use crate::{FindingCode, RelationshipRole as Role, View, ViewFault};
 
 impl<V: View> Family<'_, V> {
     /// Checks the marriages of the `settled` records, and of those whose parents or grandparents
@@ -50,14 +43,13 @@ impl<V: View> Family<'_, V> {
         }
         let link = link.clone();
         let other = self.stage(link.person)?;
-        let (line, other_line) = (self.with_parents(at)?, self.with_parents(other)?);
+        let (parents, other_parents) = (self.stage_parents(at)?, self.stage_parents(other)?);
         let (ours, theirs) = (self.after(at), self.after(other));
         let is_flagged = link.findings.contains(&CODE);
-        let is_kin = line.iter().any(|one| {
-            other_line
-                .iter()
-                .any(|other| are_close(self.after(*one), self.after(*other)))
-        }) || is_flagged && is_kin_by_law(ours, theirs);
+        let line =
+            |of, parents: Vec<At>| Line::new(of, parents.iter().map(|it| self.after(*it)), true);
+        let kin = kinship(&line(ours, parents), &line(theirs, other_parents));
+        let is_kin = kin.is_by_blood || is_flagged && (kin.is_adoptive || kin.is_in_law);
         if is_kin != is_flagged {
             let there = half_of(ours, &link, theirs).map(|it| (other, it));
             for (at, place) in [(at, place)].into_iter().chain(there) {
@@ -69,18 +61,8 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    fn with_parents(&mut self, at: At) -> Result<Vec<At>, ViewFault> {
-        let persons = Vec::from_iter(and_parents(self.after(at)));
+    fn stage_parents(&mut self, at: At) -> Result<Vec<At>, ViewFault> {
+        let persons = Vec::from_iter(linked(self.after(at), Role::Parent));
         persons.into_iter().map(|it| self.stage(it)).collect()
     }
-}
-
-fn and_parents(person: &PersonVersion) -> impl Iterator<Item = PersonId> {
-    linked(person, Role::Parent).chain([person.person])
-}
-
-/// Whether two records are the same, parent and child, or siblings.
-fn are_close(one: &PersonVersion, other: &PersonVersion) -> bool {
-    and_parents(one).any(|one| and_parents(other).any(|other| one == other))
-        || name_same_parent(one, other)
 }

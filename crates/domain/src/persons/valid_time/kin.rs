@@ -1,7 +1,6 @@
 //! Whom a record names as spouse and guardian on a day. Links tell that better than the items of a record, which say how it was when they were written.
 
-use super::at;
-use crate::persons::link::{Link, RelationshipRole};
+use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::record::{PersonData, RelatedPerson};
 use crate::persons::version::PersonVersion;
 use crate::state::features::FeatureLevel;
@@ -15,6 +14,14 @@ pub(super) fn follow(
     held: &[Link],
     day: CalendarDate,
 ) {
+    if versions
+        .last()
+        .is_some_and(|it| it.death.is_none() && is_settled(it, day))
+        && versions.iter().all(|it| it.since <= Some(day))
+    {
+        // Nothing has happened since, so the stored values are those of the day.
+        return;
+    }
     let named = |tie, item| Named {
         versions,
         held,
@@ -35,6 +42,11 @@ pub(super) fn follow(
     data.legal_representative = guardian.on_the_day(data.legal_representative.take());
 }
 
+fn is_settled(version: &PersonVersion, day: CalendarDate) -> bool {
+    let mut links = version.links.iter().filter(|it| !it.is_void());
+    links.all(|it| it.since <= day && it.ended.iter().all(|end| end.date.latest() <= day))
+}
+
 /// A tie, and the item of a record that names the other one.
 struct Named<'a> {
     /// All versions that are known.
@@ -52,6 +64,7 @@ impl Named<'_> {
         let newest = self.versions.last().into_iter();
         newest
             .flat_map(|version| &version.links)
+            .filter(|link| !link.from_forms || link.ending() != Some(LinkEnding::Corrected))
             .filter(|link| link.tie == self.tie)
     }
 
@@ -60,18 +73,35 @@ impl Named<'_> {
         links.filter(|link| link.tie == self.tie && link.holds())
     }
 
-    /// How the record named the other one when the link was made.
+    /// Each way in which the record has named the other person, with its version.
+    fn names(&self, link: &Link) -> impl Iterator<Item = (&PersonVersion, &RelatedPerson)> {
+        self.versions.iter().filter_map(|version| {
+            let item = (self.item)(&version.data)?;
+            let holding = version
+                .links
+                .iter()
+                .filter(|it| it.tie == self.tie && it.holds());
+            // A derived item follows a new name or PIN.
+            let follows =
+                version.entered.is_some() && holding.map(|it| it.person).eq([link.person]);
+            (follows || version.version == link.recorded && item.pin == link.pin)
+                .then_some((version, item))
+        })
+    }
+
+    /// How the record named the other person on the day.
     fn other(&self, link: &Link) -> Option<&RelatedPerson> {
-        let made = at(self.versions, link.recorded)?;
-        (self.item)(&made.data).filter(|item| item.pin == link.pin)
+        let mut names = Vec::from_iter(self.names(link));
+        names.dedup_by_key(|it| it.1);
+        let then = names.iter().rfind(|it| it.0.since <= Some(self.day));
+        then.or(names.first()).map(|it| it.1)
     }
 
     fn means(&self, item: &RelatedPerson, link: &Link) -> bool {
+        let mut names = self.names(link).map(|it| it.1);
         match item.pin {
-            Some(_) => item.pin == link.pin,
-            None => self
-                .other(link)
-                .is_some_and(|other| other.name.matches(&item.name, FeatureLevel::LATEST)),
+            Some(_) => item.pin == link.pin || names.any(|it| it.pin == item.pin),
+            None => names.any(|it| it.name.matches(&item.name, FeatureLevel::LATEST)),
         }
     }
 

@@ -1,8 +1,9 @@
 //! Links from forms held against the forms, and voided records against what still refers to them.
 
+use banyan_domain::internal::{Feature, has_drifted};
 use banyan_domain::{PersonVersion, RelationshipRole, View as _, ViewFault};
 
-use super::{Check, IntegrityReport};
+use super::{Check, IntegrityReport, Invariant};
 use crate::state::records::Records;
 use crate::state::view::StateView;
 
@@ -20,6 +21,31 @@ impl<S: Records> StateView<S> {
         if person.is_voided() && person.links.iter().any(|link| !link.is_void()) {
             let what = "the record is voided but has a valid link";
             found.breach(Check::VoidRecordsHaveNoLinks, whose, what);
+        }
+        if let Some(id) = person.residence.and_then(|it| it.household())
+&& person.is_gone() && !person.has_residence_from_form()
+// From level 4 a household's address can be corrected, and a closed record never changes.
+&& !(person.is_closed() && Feature::DerivedFamily.is_on(self.features()?))
+&& self.household(id)?.is_some_and(|it| it.place != data.permanent_residence)
+        {
+            found.breach(
+                Invariant::HouseholdsAreWhole,
+                whose,
+                format!("household {id} is elsewhere"),
+            );
+        }
+
+        match has_drifted(self, person) {
+            Ok(false) => {}
+            Ok(true) => found.breach(
+                Check::FamiliesAreDerived,
+                whose,
+                "the stored family differs",
+            ),
+            Err(ViewFault::Unreadable(what)) => {
+                found.breach(Check::FamiliesAreDerived, whose, what)
+            }
+            Err(fault) => return Err(fault),
         }
         let links = person.links.iter();
         let spouses = links
@@ -46,6 +72,8 @@ impl<S: Records> StateView<S> {
             // One of two spouses may name the other without a PIN.
             is_named |=
                 link.tie == RelationshipRole::Spouse && data.spouse.is_some() && pins.is_empty();
+            // A household list links persons who have no PIN yet.
+            is_named |= link.pin.is_none() && items.iter().any(|it| it.is_some());
             for pin in &pins {
                 is_named = is_named || self.person_by_pin(pin)? == Some(link.person);
             }

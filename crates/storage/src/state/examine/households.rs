@@ -80,7 +80,9 @@ impl<S: Records> StateView<S> {
                             && member.gone == person.is_gone()
                             && member.from_form == is_stated
                     };
-                    (is_stated || there.place == person.data.permanent_residence)
+                    (is_stated
+                        || person.is_gone()
+                        || there.place == person.data.permanent_residence)
                         && there.members.iter().any(same)
                 });
                 if !fits {
@@ -159,7 +161,7 @@ impl Tally {
             heads += usize::from(is_head && !member.gone);
             let (id, place) = (
                 household.household,
-                Some(&household.place).filter(|_| !member.from_form),
+                Some(&household.place).filter(|_| !member.from_form && !member.gone),
             );
             self.members_of_households
                 .add_member(id, member.person, place, member.gone);

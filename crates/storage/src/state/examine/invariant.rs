@@ -87,6 +87,8 @@ pub enum Check {
     VoidRecordsHaveNoLinks,
     /// A voided record is in no household.
     VoidRecordsHaveNoHousehold,
+    /// A record's links, relatives and household are those that the entered facts give.
+    FamiliesAreDerived,
 }
 
 impl Check {
@@ -98,6 +100,7 @@ impl Check {
             Self::FormLinksAreStated => "links from forms are stated on them",
             Self::VoidRecordsHaveNoLinks => "voided records have no relatives",
             Self::VoidRecordsHaveNoHousehold => "voided records have no household",
+            Self::FamiliesAreDerived => "families follow from the entered facts",
         }
     }
 
@@ -105,7 +108,9 @@ impl Check {
     pub(super) const fn released(self) -> Invariant {
         match self {
             Self::Released(invariant) => invariant,
-            Self::FormLinksAreStated | Self::VoidRecordsHaveNoLinks => Invariant::LinksAreTwoSided,
+            Self::FamiliesAreDerived | Self::FormLinksAreStated | Self::VoidRecordsHaveNoLinks => {
+                Invariant::LinksAreTwoSided
+            }
             Self::VoidRecordsHaveNoHousehold => Invariant::HouseholdsAreWhole,
         }
     }

@@ -61,17 +61,20 @@ impl ReadView {
             known.extend((version.time <= time).then_some(version));
             true
         })?;
-        let mut then = None;
+        let (mut then, mut corrected) = (None, None);
         for version in &known {
             let (person, number) = version.made_by;
             let made = self.version_at(person, number)?;
-            // A migration corrected the place; that says nothing about the members on this day.
+            // A correction counts for the days of the version that it corrects.
             if made
                 .as_ref()
                 .is_some_and(|made| made.provenance.command == CommandName::CorrectPerson)
+                && version.version.get() > 1
             {
+                corrected.get_or_insert(version);
                 continue;
             }
+            let version = corrected.take().unwrap_or(version);
             if made
                 .and_then(|made| made.since)
                 .is_none_or(|since| since <= day)

@@ -67,6 +67,7 @@ pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
             members: members
                 .into_iter()
                 .map(|(person, to_head, [gone, from_form])| Member {
+                    entered: (gone != from_form).then(|| to_head.clone()),
                     person: PersonId(person),
                     to_head,
                     gone,

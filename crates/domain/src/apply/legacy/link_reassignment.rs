@@ -2,27 +2,21 @@
 
 use std::sync::Arc;
 
-use super::death_links::{by_death, died, is_taken};
 use super::kin;
-use super::reciprocal_links::{Others, half_of, overlap};
-use super::work::Work;
+use crate::apply::death_links::{by_death, died, is_taken};
+use crate::apply::kin::means;
+use crate::apply::merged_links::{
+    ended_before, has_moved, is_same, link_of, moved, moved_by_closing,
+};
+use crate::apply::reciprocal_links::{Others, half_of};
+use crate::apply::work::Work;
 use crate::persons::link::{Link, LinkEnd, LinkEnding, RelationshipRole};
 use crate::persons::version::PersonVersion;
 use crate::state::view::{View, ViewFault};
 use crate::values::ids::VersionNumber;
 
-/// Whether both records have the same link, and only one of them tells of its end. Papers may differ by some days in when it began.
-pub(super) fn end_differently(one: &PersonVersion, other: &PersonVersion) -> bool {
-    let ended = |link: &Link| link.ended.as_ref().map(|end| (end.how, end.date));
-    let mut valid = one.links.iter().filter(|link| !link.is_void());
-    valid.any(|ours| {
-        let mut theirs = other.links.iter().filter(|link| !link.is_void());
-        theirs.any(|theirs| is_same(ours, theirs) && ended(ours) != ended(theirs))
-    })
-}
-
 /// Makes each link of the closed record one of the record that stays, unless that has it already.
-pub(super) fn move_links<V: View>(
+pub(in crate::apply) fn move_links<V: View>(
     work: &Work<'_, V>,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
@@ -71,29 +65,8 @@ pub(super) fn move_links<V: View>(
     Ok(())
 }
 
-/// Whether two links of one person are the same: to the same other one, of the same kind, and at the same time.
-fn is_same(one: &Link, other: &Link) -> bool {
-    let alike = one.tie == other.tie && one.person == other.person;
-    alike && (one.since == other.since || overlap(one, other))
-}
-
-/// Whether the same other one is kin to the two in ways that do not go together, such as husband of the one and father of the other.
-pub(super) fn is_kin_twice(one: &PersonVersion, other: &PersonVersion) -> bool {
-    let kin = |link: &&Link| {
-        let of_care = matches!(
-            link.tie,
-            RelationshipRole::Guardian | RelationshipRole::Ward
-        );
-        !(link.is_void() || of_care || link.tie.is_of_records())
-    };
-    one.links.iter().filter(kin).any(|ours| {
-        let mut theirs = other.links.iter().filter(kin);
-        theirs.any(|theirs| theirs.person == ours.person && theirs.tie != ours.tie)
-    })
-}
-
 /// Gives the links that moved back to the record that was closed, with what has happened to them since. `merged` is the version of the other record that got them.
-pub(super) fn put_back<V: View>(
+pub(in crate::apply) fn put_back<V: View>(
     work: &Work<'_, V>,
     merged: VersionNumber,
     closed: &PersonVersion,
@@ -177,39 +150,8 @@ pub(super) fn put_back<V: View>(
     Ok(())
 }
 
-/// The links that were moved when the record was closed, each with its place; not those that a merger of the other person's records had moved before.
-fn moved_by_closing(closed: &PersonVersion) -> impl Iterator<Item = (usize, &Link)> {
-    let mut ties = closed.links.iter().rev();
-    let closing = ties.find(|link| link.tie == RelationshipRole::KeptRecord);
-    let closing = closing.map(|link| link.recorded);
-    closed.links.iter().enumerate().filter(move |(_, link)| {
-        let then = link.ended.as_ref().map(|end| end.recorded) == closing;
-        has_moved(link) && !link.tie.is_of_records() && then
-    })
-}
-
-/// Whether links that a merger has moved were moved again since: by one of another record into the same one, or of the other person's. The newest merger can always be
-/// taken back.
-pub(super) fn is_merged_later<V: View>(
-    work: &Work<'_, V>,
-    kept: &PersonVersion,
-    merged: VersionNumber,
-    closed: &PersonVersion,
-) -> Result<bool, ViewFault> {
-    let mut closed_records = kept.closed_records();
-    if closed_records.any(|link| link.recorded > merged) {
-        return Ok(true);
-    }
-    for (_, link) in moved_by_closing(closed) {
-        if work.record(link.person)?.merged_into().is_some() {
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
 /// Whoever a form had named before the merger, where that had put somebody else, and is not known to be it no more.
-pub(super) fn name_as_before<V: View>(
+pub(in crate::apply) fn name_as_before<V: View>(
     work: &Work<'_, V>,
     merged: VersionNumber,
     ours: &mut PersonVersion,
@@ -244,7 +186,7 @@ pub(super) fn name_as_before<V: View>(
         };
         let mut over = false;
         for link in links.iter().filter(|link| link.tie == tie && !link.holds()) {
-            over |= kin::means(work, named, &work.record(link.person)?)?;
+            over |= means(work, named, &work.record(link.person)?)?;
         }
         if !over {
             *item = Some(named.clone());
@@ -253,40 +195,26 @@ pub(super) fn name_as_before<V: View>(
     Ok(())
 }
 
-fn has_moved(link: &Link) -> bool {
-    let ended = link.ended.as_ref();
-    ended.is_some_and(|end| end.how == LinkEnding::Moved)
-}
-
-/// How a link had ended before it moved: links keep their places in a record.
-fn ended_before<V: View>(
+/// Patches the kept record of a parting for the links that have changed since the merge.
+pub(in crate::apply) fn follow_later_links<V: View>(
     work: &Work<'_, V>,
-    person: &PersonVersion,
-    at: usize,
-) -> Result<Option<LinkEnd>, ViewFault> {
-    let moved = person.links[at].ended.as_ref();
-    let before = moved.and_then(|end| end.recorded.get().checked_sub(1));
-    let Some(before) = before.filter(|before| *before > 0) else {
-        return Ok(None);
-    };
-    let before = work.version_at(person.person, VersionNumber(before))?;
-    Ok(before.links.get(at).and_then(|link| link.ended.clone()))
-}
-
-/// The same link of another record.
-fn link_of(link: &Link, recorded: VersionNumber) -> Link {
-    let ended = link.ended.clone();
-    Link {
-        recorded,
-        ended: ended.map(|end| LinkEnd { recorded, ..end }),
-        ..link.clone()
+    merged: VersionNumber,
+    kept: &PersonVersion,
+    ours: &mut PersonVersion,
+) -> Result<(), ViewFault> {
+    // A guardianship that has ended since the merge stays ended.
+    for link in &kept.links {
+        if link.tie == RelationshipRole::Guardian
+            && link.ended.iter().any(|end| end.recorded > merged)
+        {
+            kin::forget(work, ours, &work.record(link.person)?, link.tie)?;
+        }
     }
-}
-
-pub(super) fn moved<V: View>(work: &Work<'_, V>, version: &PersonVersion) -> LinkEnd {
-    LinkEnd {
-        how: LinkEnding::Moved,
-        date: work.today().into(),
-        recorded: version.version,
+    // What an office has registered since the merge stays with this record.
+    for link in &kept.links {
+        if link.holds() && !link.from_forms && link.recorded > merged && !link.tie.is_of_records() {
+            kin::name(ours, &work.record(link.person)?, link.tie);
+        }
     }
+    Ok(())
 }

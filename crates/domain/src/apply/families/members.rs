@@ -1,0 +1,501 @@
+//! Derives what a household says of its members: the head, relations, number and address.
+//!
+//! The work is bounded by the size of a household. Forms beyond that size get a task instead.
+
+use std::sync::Arc;
+
+use super::derive::show;
+use super::household::{ADDRESS, HEAD};
+use super::{At, Family};
+use crate::persons::entered::Listed;
+use crate::{
+    CommandName, FindingCode, Household, HouseholdId, HouseholdVersion, Link, MaritalStatus,
+    Member, PersonData, PersonId, Place, Rejection, RelatedPerson, Relation, RelationToHead,
+    RelationshipRole as Role, View, ViewFault, fold,
+};
+
+pub(super) const RELATION: &str = "household.relation";
+
+/// Returns the link to the head that a relation in a household list stands for.
+pub(in crate::apply) fn listed_tie(data: &PersonData) -> Option<Role> {
+    match data.household.as_ref()?.relation() {
+        Relation::Spouse => Some(Role::Spouse),
+        Relation::Child => Some(Role::Parent),
+        _ => None,
+    }
+}
+
+/// Whether two addresses in one commune can be the same: one may leave out words of the other.
+pub(in crate::apply) fn streets_agree(one: &Place, other: &Place) -> bool {
+    let (Some(one), Some(other)) = (&one.detail, &other.detail) else {
+        return true;
+    };
+    let words = |text: &str| {
+        let text = fold(text);
+        let words = text
+            .split(|it: char| !it.is_alphanumeric())
+            .filter(|it| !it.is_empty());
+        Vec::from_iter(words.map(|it| it.trim_start_matches('0').to_owned()))
+    };
+    let is_within = |part: &[String], whole: &[String]| {
+        let mut rest = whole.iter();
+        part.iter().all(|word| rest.any(|it| it == word))
+    };
+    one == other || {
+        let (one, other) = (words(one.as_str()), words(other.as_str()));
+        is_within(&one, &other) || is_within(&other, &one)
+    }
+}
+
+impl<V: View> Family<'_, V> {
+    fn household(&mut self, id: HouseholdId) -> Result<&mut HouseholdVersion, ViewFault> {
+        self.change.households.of(self.work, id)
+    }
+
+    /// Returns the living head of a person's household.
+    pub(super) fn head_of(&mut self, at: At) -> Result<Option<PersonId>, ViewFault> {
+        let id = self.after(at).household();
+        id.map_or(Ok(None), |id| Ok(self.household(id)?.head()))
+    }
+
+    fn member(&mut self, at: At) -> Result<Option<(HouseholdId, &mut Member)>, ViewFault> {
+        let (Some(id), person) = (self.after(at).household(), self.after(at).person) else {
+            return Ok(None);
+        };
+        let mut members = self.household(id)?.members.iter_mut();
+        Ok(members.find(|it| it.person == person).map(|it| (id, it)))
+    }
+
+    fn members(
+        &mut self,
+        id: HouseholdId,
+        fits: fn(&Member) -> bool,
+    ) -> Result<Vec<At>, ViewFault> {
+        let members = self.household(id)?.members.iter().filter(|it| fits(it));
+        let persons = Vec::from_iter(members.map(|it| it.person));
+        persons.into_iter().map(|it| self.stage(it)).collect()
+    }
+
+    /// Returns the first head of a household.
+    pub(super) fn founder(&mut self, id: HouseholdId) -> Result<Option<At>, ViewFault> {
+        let founder = match self.work.view.first_household(id)? {
+            Some(first) => first.last_head(),
+            None => self.household(id)?.last_head(),
+        };
+        founder.map(|it| self.resolve(it)).transpose()
+    }
+
+    /// Whether an office has replaced the first head of a person's household.
+    fn has_appointed_head(&mut self, at: At) -> Result<bool, ViewFault> {
+        let Some((id, head)) = self.after(at).household().zip(self.head_of(at)?) else {
+            return Ok(false);
+        };
+        Ok(self
+            .founder(id)?
+            .is_some_and(|it| self.after(it).person != head))
+    }
+
+    pub(super) fn listed_heads(&mut self, at: At, tie: Role) -> Result<Vec<At>, ViewFault> {
+        let mut heads = Vec::new();
+        for listed in self.after(at).listed().to_vec() {
+            if listed.tie == tie {
+                let head = self.resolve(listed.head)?;
+                heads.extend(Some(head).filter(|it| !self.after(*it).is_closed()));
+            }
+        }
+        Ok(heads)
+    }
+
+    /// Flags a contradicted field. A list's relation is flagged only while it can be corrected.
+    pub(super) fn contradict(&mut self, at: At, field: &str) {
+        if field != RELATION || listed_tie(&self.after(at).data).is_some() {
+            self.flag(at, FindingCode::RelativeContradicted, field);
+        }
+    }
+
+    pub(super) fn queue_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let id = self.after(at).household();
+        id.map_or(Ok(()), |id| self.queue_members(id, |_| true))
+    }
+
+    fn queue_members(
+        &mut self,
+        id: HouseholdId,
+        fits: fn(&Member) -> bool,
+    ) -> Result<(), ViewFault> {
+        self.members(id, fits)?
+            .into_iter()
+            .for_each(|at| self.queue(at));
+        Ok(())
+    }
+
+    /// Matches the pending forms with households, and queues the members of those that change.
+    pub(super) fn seat_pending(&mut self) -> Result<(), ViewFault> {
+        let mut seated = Vec::new();
+        for at in std::mem::take(&mut self.pending) {
+            if !seated.contains(&at) && !self.after(at).is_closed() && !self.after(at).is_test() {
+                seated.push(at);
+                self.clear_flags(at, &["household", HEAD, ADDRESS]);
+                self.settle_household(at)?;
+                self.queue(at);
+            }
+        }
+        let newcomer = self.change.records.first().filter(|it| it.before.is_none());
+        let newcomer = newcomer.map(|it| it.after.person);
+        for (id, left) in self.change.households.rearranged(newcomer) {
+            self.queue_members(id, |_| true)?;
+            for person in left {
+                self.strike_out(id, person)?;
+            }
+        }
+        if self.work.envelope.command.name() == CommandName::ChangeHead {
+            self.queue_household(0)?;
+        }
+        Ok(())
+    }
+
+    /// Takes a person whom an office has moved or voided off the other members' forms.
+    fn strike_out(&mut self, id: HouseholdId, person: PersonId) -> Result<(), ViewFault> {
+        let left = self.stage(person)?;
+        if self.after(left).official_residence().is_none() && !self.after(left).is_voided() {
+            return Ok(());
+        }
+        for at in self.members(id, |it| it.from_form && !it.gone)? {
+            let Some(stated) = &self.after(at).data.household else {
+                continue;
+            };
+            let mut others = Vec::new();
+            for named in stated.members() {
+                others.extend((!self.refers(named, left)?).then(|| named.clone()));
+            }
+            let to_head = RelationToHead::stated(stated);
+            let restated = to_head.in_household(stated.number(), stated.head().cloned(), others);
+            let data = &mut self.after_mut(at).data;
+            show!(data.household = restated);
+        }
+        Ok(())
+    }
+
+    /// Enters a corrected household. A form cannot undo the appointment of a head.
+    pub(super) fn enter_household(
+        &mut self,
+        shown: &PersonData,
+        asked: &PersonData,
+    ) -> Result<Result<(), Rejection>, ViewFault> {
+        if shown.household == asked.household {
+            return Ok(Ok(()));
+        }
+        let head = self.head_of(0)?.map(|it| self.stage(it)).transpose()?;
+        let keeps_head = match asked.household.as_ref().map(Household::head) {
+            Some(None) => head == Some(0),
+            named => self.referred(named.flatten(), head)?.is_some(),
+        };
+        if !keeps_head && self.has_appointed_head(0)? {
+            let field = String::from("data.household");
+            return Ok(Err(Rejection::HeldByLink { field }));
+        }
+        let before = self.change.records[0].before.iter();
+        let is_repeated = before
+            .clone()
+            .any(|it| it.data.household == asked.household);
+        let relation = |it: &PersonData| it.household.as_ref().map(RelationToHead::stated);
+        if !is_repeated && (!keeps_head || relation(shown) != relation(asked)) {
+            let is_appointed = self.has_appointed_head(0)?;
+            match head.filter(|_| is_appointed) {
+                Some(head) => drop(self.unlist(0, head)),
+                None => self.after_mut(0).entered_mut().listed.clear(),
+            }
+            self.after_mut(0).entered_mut().is_list_read = false;
+        }
+        Ok(Ok(()))
+    }
+
+    /// Gives a household the corrected address of its head, and with it the members who lived at
+    /// the `old` one.
+    pub(super) fn readdress(
+        &mut self,
+        id: HouseholdId,
+        old: &Place,
+        new: &Place,
+    ) -> Result<(), ViewFault> {
+        self.household(id)?.place.clone_from(new);
+        for at in self.members(id, |it| it.from_form)? {
+            let place = &self.after(at).data.permanent_residence;
+            if self.after(at).is_closed() || at < self.given {
+                continue;
+            }
+            if streets_agree(place, old) {
+                // A fuller street address stays if only the units were wrong.
+                let detail = if old.detail == new.detail { place } else { new }
+                    .detail
+                    .clone();
+                self.set_address(
+                    at,
+                    Place {
+                        detail,
+                        ..new.clone()
+                    },
+                );
+            } else if !self.is_same_commune(place, new) {
+                self.unseat(at)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn set_address(&mut self, at: At, place: Place) {
+        let data = &mut self.after_mut(at).data;
+        if data.current_residence == data.permanent_residence {
+            show!(data.current_residence = place.clone());
+        }
+        show!(data.permanent_residence = place);
+    }
+
+    /// Derives a member's address, and reads the relation that their form states.
+    pub(super) fn read_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let Some((
+            id,
+            &mut Member {
+                from_form, gone, ..
+            },
+        )) = self.member(at)?
+        else {
+            return Ok(());
+        };
+        if self.head_of(at)? == Some(self.after(at).person) && self.is_first_visit(at) {
+            self.queue_members(id, |it| it.entered().relation() == Relation::Spouse)?;
+        }
+        let place = self.household(id)?.place.clone();
+        if !from_form {
+            self.set_address(at, place);
+            return Ok(());
+        }
+        let is_upgraded =
+            self.open[at].stored.is_none() && self.change.records[at].before.is_some();
+        if is_upgraded && self.has_missed_correction(at, id, &place)? {
+            self.set_address(at, place.clone());
+        }
+        let is_appointment = self.work.envelope.command.name() == CommandName::ChangeHead
+            && self.after(0).household() == Some(id);
+        if !gone && (is_appointment || is_upgraded && self.has_appointed_head(at)?) {
+            self.restate(at)?;
+        }
+
+        self.clear_flags(at, &[ADDRESS]);
+        let data = Arc::clone(&self.after(at).data);
+        if !streets_agree(&data.permanent_residence, &place) {
+            self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+        } else if let Some(tie) = listed_tie(&data)
+            && !self.after_mut(at).entered_mut().is_list_read
+        {
+            let named = data.household.as_ref().and_then(Household::head);
+            let heads = self.members(id, |it| it.to_head == RelationToHead::HEAD)?;
+            let mut head = self.referred(named, heads)?;
+            if head.is_none() {
+                let founder = self.founder(id)?;
+                head = self.referred(named, founder)?;
+            }
+            if let Some(head) = head.map(|it| self.after(it).person) {
+                let (entered, listed) = (self.after_mut(at).entered_mut(), Listed { head, tie });
+                entered.listed.retain(|it| *it != listed);
+                entered.listed.push(listed);
+                entered.is_list_read = true;
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the head and the relation on a member's form with those that an office named.
+    fn restate(&mut self, at: At) -> Result<(), ViewFault> {
+        let to_head = self.member(at)?.map(|it| it.1.entered().clone());
+        let head = self.head_of(at)?.map(|it| self.stage(it)).transpose()?;
+        let data = Arc::clone(&self.after(at).data);
+        if let (Some(to_head), Some(head), Some(stated)) = (to_head, head, &data.household) {
+            let named = Some(self.present(stated.head(), head)?).filter(|_| head != at);
+            let restated = to_head.in_household(stated.number(), named, stated.members().to_vec());
+            let after = self.after_mut(at);
+            after.entered_mut().is_list_read = true;
+            Arc::make_mut(&mut after.data).household = restated;
+        }
+        Ok(())
+    }
+
+    /// Returns a member's relation to the head. Links come before what was entered.
+    fn relation(
+        &mut self,
+        at: At,
+        head: At,
+        entered: RelationToHead,
+    ) -> Result<RelationToHead, ViewFault> {
+        let stated = self
+            .after(at)
+            .data
+            .household
+            .as_ref()
+            .and_then(Household::head);
+        // The entered relation is to an earlier head.
+        let is_stale = stated.is_some() && self.referred(stated, [head])?.is_none();
+        let entered = if is_stale {
+            RelationToHead::member()
+        } else {
+            entered
+        };
+        let is_vague = [RelationToHead::member(), RelationToHead::former_head()].contains(&entered);
+        let person = self.after(head).person;
+        let of = |link: &Link| match link.tie {
+            _ if link.person != person => None,
+            Role::Spouse => Some(Relation::Spouse),
+            Role::Parent | Role::AdoptiveParent => Some(Relation::Child),
+            Role::Child | Role::AdoptedChild => Some(Relation::Parent),
+            Role::Guardian => Some(Relation::Ward),
+            Role::Ward => Some(Relation::Guardian),
+            _ => None,
+        };
+        let links = &self.after(at).links;
+        let holding = links.iter().filter(|it| it.holds());
+        if let Some((relation, from_forms)) = holding
+            .filter_map(|it| Some((of(it)?, it.from_forms)))
+            .min()
+        {
+            let is_care = matches!(relation, Relation::Ward | Relation::Guardian);
+            if is_vague
+                || [Relation::Spouse, entered.relation()].contains(&relation)
+                || !(from_forms || is_care || entered.relation() == Relation::Other)
+            {
+                return Ok(RelationToHead::listed(relation));
+            }
+        }
+        let kind = entered.relation();
+        let same = || links.iter().filter(|it| of(it) == Some(kind));
+        if same().any(Link::holds) {
+            return Ok(entered);
+        }
+        if same().any(|it| !it.is_void()) {
+            return Ok(if kind == Relation::Spouse {
+                RelationToHead::former_spouse()
+            } else {
+                RelationToHead::member()
+            });
+        }
+        let mut is_over = match kind {
+            Relation::Child => self.decided(at, Role::Parent)?.contains(&head),
+            Relation::Parent => self.decided(head, Role::Parent)?.contains(&at),
+            _ => false,
+        };
+        if kind == Relation::Spouse {
+            for at in [at, head] {
+                // Without a link between the two, any derived status is about somebody else.
+                is_over |= self.derived_marriage(at)?.is_some()
+                    || self.after(at).data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
+            }
+        }
+        Ok(if is_over {
+            RelationToHead::member()
+        } else {
+            entered
+        })
+    }
+
+    pub(super) fn show_household(
+        &mut self,
+        at: At,
+        data: &mut Arc<PersonData>,
+    ) -> Result<(), ViewFault> {
+        let Some((id, member)) = self.member(at)?.map(|(id, it)| (id, it.clone())) else {
+            self.after_mut(at).entered_mut().household_number = None;
+            return Ok(());
+        };
+        if member.gone {
+            // The record keeps the household as it last was, unless a correction restates it.
+            let mut before = self.change.records[at].before.iter();
+            if before.any(|it| it.data.household == data.household) {
+                show!(data.household = self.open[at].shown.household.clone());
+            }
+            return Ok(());
+        }
+        let head = self.head_of(at)?.map(|it| self.stage(it)).transpose()?;
+        let entered = member.entered().clone();
+        let to_head = match head {
+            Some(head) if head == at => RelationToHead::HEAD,
+            Some(head) => self.relation(at, head, entered.clone())?,
+            None => self.relation_to_last_head(at, &member),
+        };
+        if to_head != member.to_head {
+            if self.given == 0 {
+                // A household's version needs a person's version as its source.
+                self.restated.push(at);
+            }
+            if let Some((_, member)) = self.member(at)? {
+                member.entered = Some(entered).filter(|it| *it != to_head);
+                member.to_head = to_head.clone();
+            }
+        }
+
+        let first = self
+            .household(id)?
+            .members
+            .iter()
+            .find(|it| it.from_form)
+            .map(|it| it.person);
+        let first = first.map(|it| self.stage(it)).transpose()?;
+        let mut sources = head.into_iter().chain(first).chain([at]);
+        let number =
+            sources.find_map(|it| self.after(it).data.household.as_ref()?.number().cloned());
+        let stated = data.household.as_ref();
+        let household = match head.filter(|_| stated.is_some() || number.is_some()) {
+            Some(head) => {
+                let named = self.present(stated.and_then(Household::head), head)?;
+                let others = self.living(id, stated.map_or(&[], Household::members))?;
+                to_head.in_household(number.as_ref(), Some(named).filter(|_| head != at), others)
+            }
+            None => None,
+        };
+        self.after_mut(at).entered_mut().household_number = number.filter(|_| household.is_none());
+        show!(data.household = household);
+        Ok(())
+    }
+
+    /// Without a head, relations stay as they were, except that a marriage can still end.
+    fn relation_to_last_head(&self, at: At, member: &Member) -> RelationToHead {
+        let links = self.after(at).links.iter();
+        let spouses = links.filter(|it| it.tie == Role::Spouse && (it.is_ruled() || !it.is_void()));
+        let is_over = spouses.clone().next().is_some() && !spouses.clone().any(Link::is_standing);
+        match member.to_head.relation() {
+            Relation::Spouse if is_over => RelationToHead::former_spouse(),
+            _ => member.to_head.clone(),
+        }
+    }
+
+    /// Returns the members that a form lists, under their present names and without the dead.
+    fn living(
+        &mut self,
+        id: HouseholdId,
+        listed: &[RelatedPerson],
+    ) -> Result<Vec<RelatedPerson>, ViewFault> {
+        let mut shown = Vec::new();
+        if listed.is_empty() {
+            return Ok(shown);
+        }
+        let mut members = self.members(id, |_| true)?;
+        members.retain(|it| !self.after(*it).is_closed());
+        members.sort_by_key(|it| self.after(*it).is_gone());
+        for named in listed {
+            let Some(at) = self.referred(Some(named), members.iter().copied())? else {
+                shown.push(named.clone());
+                continue;
+            };
+            let person = self.after(at);
+            let is_renamed = self.has_had(at, |it| {
+                it.data.name != person.data.name || it.pin.is_some() && it.pin != person.pin
+            })?;
+            if !person.is_gone() {
+                shown.push(if is_renamed {
+                    self.present(Some(named), at)?
+                } else {
+                    named.clone()
+                });
+            }
+        }
+        Ok(shown)
+    }
+}

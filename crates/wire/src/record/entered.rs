@@ -1,0 +1,85 @@
+//! The entered family facts of a stored version.
+
+use banyan_domain::internal::{Entered, LaterSpouse, Listed, Remarriage, Words};
+use banyan_domain::{FIELDS, FieldFault, PersonId, RelationshipRole, Text, VersionNumber};
+
+use crate::gather::Gather;
+use crate::internal_v1::{StoredEntered, StoredListed, StoredRemarriage};
+use crate::person::{date_to_wire, person_data_to_wire, read_date, read_person_data};
+
+pub(super) fn write(entered: &Entered) -> StoredEntered {
+    let words = entered.words.as_ref();
+    let listed = |it: &Listed| StoredListed {
+        head: it.head.get(),
+        tie: it.tie.code(),
+    };
+    let remarriage = |it: &Remarriage| {
+        let (linked, named) = match it.later {
+            LaterSpouse::Linked(person) => (person.get(), None),
+            LaterSpouse::Named(day) => (0, Some(date_to_wire(day))),
+            LaterSpouse::Nobody => (0, None),
+        };
+        StoredRemarriage {
+            former: it.former.get(),
+            linked,
+            named,
+        }
+    };
+    let fields = words.iter().flat_map(|it| &it.fields);
+    let number = entered.household_number.as_ref();
+    StoredEntered {
+        fields: fields.map(|it| *it as u32 + 1).collect(),
+        words: words.map(|it| person_data_to_wire(&it.data)),
+        marriage_stated: entered.marriage_stated.map_or(0, VersionNumber::get),
+        listed: entered.listed.iter().map(listed).collect(),
+        is_list_read: entered.is_list_read,
+        remarriages: entered.remarriages.iter().map(remarriage).collect(),
+        household_number: number.map_or("", Text::as_str).to_owned(),
+        is_derived: entered.is_derived,
+    }
+}
+
+pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<FieldFault>> {
+    let mut gather = Gather::default();
+    let mut fields = Vec::new();
+    for number in &stored.fields {
+        match FIELDS.get(number.wrapping_sub(1) as usize) {
+            Some(info) => fields.push(info.field),
+            None => gather.missing("fields"),
+        }
+    }
+    let data = gather.maybe("words", stored.words.as_ref(), read_person_data);
+    let mut entered = Box::new(Entered {
+        words: data.map(|it| Words {
+            fields,
+            data: it.into(),
+        }),
+        marriage_stated: Some(VersionNumber(stored.marriage_stated)).filter(|it| it.get() > 0),
+        is_list_read: stored.is_list_read,
+        household_number: gather.optional("household_number", &stored.household_number, Text::new),
+        is_derived: stored.is_derived,
+        ..Entered::default()
+    });
+    for it in &stored.listed {
+        let (head, tie) = (
+            PersonId(it.head),
+            gather.code("tie", it.tie, RelationshipRole::from_code),
+        );
+        entered.listed.extend(tie.map(|tie| Listed { head, tie }));
+    }
+    for it in &stored.remarriages {
+        let later = match (
+            it.linked,
+            gather.maybe("named", it.named.as_ref(), read_date),
+        ) {
+            (0, None) => LaterSpouse::Nobody,
+            (0, Some(day)) => LaterSpouse::Named(day),
+            (person, _) => LaterSpouse::Linked(PersonId(person)),
+        };
+        entered.remarriages.push(Remarriage {
+            former: PersonId(it.former),
+            later,
+        });
+    }
+    gather.finish(Some(entered))
+}
