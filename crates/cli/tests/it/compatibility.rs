@@ -115,7 +115,7 @@ async fn released_backups_restore_to_a_point_in_the_log_archive() {
         let _cluster = fixture.restore(&format!("--until {point}")).await;
         // The release undid the later restrictions of organisations, which now stay in force.
         let check = || {
-            for recorded in release.documents("point.jsonl") {
+            for recorded in recordings(release, "point.jsonl") {
                 let mut output = rerun(&fixture.desk, &recorded);
                 let mut expected = recorded["output"].clone();
                 if let Some(entries) = output[0].get_mut("entries").and_then(Value::as_array_mut) {
@@ -292,6 +292,27 @@ fn assert_same_records(release: &Release, desk: &Desk) {
     assert_eq!(verified.answer("verify")["breaches_total"], 0);
 }
 
+/// Returns recorded commands. `card stats` lists the calendar only from the current year on, so
+/// the days of earlier years are removed from its answers.
+fn recordings(release: &Release, file: &str) -> Vec<Value> {
+    let year = (OffsetDateTime::now_utc() + time::Duration::hours(7))
+        .year()
+        .to_string();
+    let mut all = release.documents(file);
+    for answer in all
+        .iter_mut()
+        .filter_map(|it| it.pointer_mut("/output/0")?.as_object_mut())
+    {
+        for key in ["holidays", "working_days"] {
+            if let Some(Value::Array(days)) = answer.get_mut(key) {
+                days.retain(|day| day.as_str() >= Some(&year));
+            }
+        }
+        answer.retain(|key, days| key != "working_days" || days.get(0).is_some());
+    }
+    all
+}
+
 /// Level 3 ships holidays for the years in which the centre has set none.
 fn remove_shipped_holidays(old: &Value, new: &mut Value) {
     if let Some(set) = old[0]["holidays"].as_array() {
@@ -307,7 +328,7 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
         return assert_same_records(release, desk);
     }
     let mut linked = 0;
-    for recorded in release.documents("reads.jsonl") {
+    for recorded in recordings(release, "reads.jsonl") {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
@@ -367,7 +388,7 @@ fn remove_linking(old: &Value, new: &mut Value) -> usize {
 }
 
 fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
-    for recorded in release.documents(file) {
+    for recorded in recordings(release, file) {
         let output = rerun(desk, &recorded);
         let place = format!("{}: ", recorded["command"]);
         assert_same_values(&recorded["output"], &output, &place);
@@ -376,7 +397,7 @@ fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
 
 /// Runs every registry write, some failures and the operator commands, including `verify`.
 fn assert_commands_keep_their_shapes(release: &Release, desk: &Desk) {
-    for recorded in release.documents("shapes.jsonl") {
+    for recorded in recordings(release, "shapes.jsonl") {
         rerun(desk, &recorded);
     }
 }
