@@ -134,7 +134,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .codec_path("crate::bounded::BoundedCodec")
         .bytes(".")
         // A form is some 2.5 KiB as a struct. Without the box every element of a batch would be, an empty one too.
-        .boxed(".banyan.v1.Command.kind")
+        .boxed(".banyan.v1.PersonVersion.entered").boxed(".banyan.internal.v1.StoredEntered.words").boxed(".banyan.v1.Command.kind")
         .boxed(".banyan.internal.v1.CommandEnvelope.queued")
         .boxed(".banyan.v1.SubmitResponse.queued")
         .boxed(".banyan.v1.QueryPersonRequest.claimed")

@@ -75,6 +75,9 @@ pub struct Person {
     since: Option<String>,
     life_status: String,
     data: Data,
+    /// In a history, the data with the form's own words, if the derived family differs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    entered: Option<Data>,
     #[serde(skip_serializing_if = "Option::is_none")]
     death: Option<Death>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -179,6 +182,7 @@ impl Person {
             since: person.since.as_ref().map(date),
             life_status: word(person.life_status().as_str_name(), "LIFE_STATUS_"),
             data: person.data.as_ref().map(Data::of).unwrap_or_default(),
+            entered: person.entered.as_deref().map(Data::of),
             death: person
                 .death
                 .as_ref()

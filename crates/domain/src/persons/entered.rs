@@ -34,7 +34,7 @@ pub struct Entered {
     pub is_list_read: bool,
     /// What the person entered while a spouse was on record as dead.
     pub remarriages: Vec<Remarriage>,
-    /// The household's number while it has no head, because the data cannot hold it then.
+    /// The household's number if the data cannot show it: there is no head, or no form.
     pub household_number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
     /// This version only follows a change to another record, or an upgrade.
     pub is_derived: bool,

@@ -5,11 +5,13 @@
 //! about 0.1 ms, and Raft and its peers, on a runtime of their own, not at all. What is bounded in size is read so (one
 //! person, at most 100 versions of one person); what is longer runs on a thread of storage (`batch_get`).
 
+use banyan_domain::internal::as_entered;
 use banyan_domain::limits::HISTORY_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{CalendarDate, Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber};
 use banyan_storage::ReadView;
 use banyan_wire::person;
+use banyan_wire::person::person_data_to_wire;
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{
     self, ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
@@ -153,7 +155,10 @@ pub(crate) async fn get_history(
         persons.push(person);
         let mut room = ResponseBudget::default();
         let visit = |version: PersonVersion| {
-            let version = with_fields(&version, fields);
+            let entered = Some(as_entered(&version))
+                .filter(|it| fields == Fields::All && *it != version.data);
+            let mut version = with_fields(&version, fields);
+            version.entered = entered.map(|it| person_data_to_wire(&it).into());
             more = versions.len() == limit || !room.takes(&version);
             if !more {
                 versions.push(version);

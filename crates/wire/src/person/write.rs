@@ -154,6 +154,7 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         provenance: Some(provenance_to_wire(&version.provenance).with_intake(version.intake)),
         withheld: Vec::new(),
         marriage_ended: 0,
+        entered: None,
         since: version.since.map(date_to_wire),
         officer: officer_to_wire(version),
         place_dates: Vec::new(),

@@ -29,7 +29,7 @@ pub(super) fn write(entered: &Entered) -> StoredEntered {
     let number = entered.household_number.as_ref();
     StoredEntered {
         fields: fields.map(|it| *it as u32 + 1).collect(),
-        words: words.map(|it| person_data_to_wire(&it.data)),
+        words: words.map(|it| person_data_to_wire(&it.data).into()),
         marriage_stated: entered.marriage_stated.map_or(0, VersionNumber::get),
         listed: entered.listed.iter().map(listed).collect(),
         is_list_read: entered.is_list_read,
@@ -48,7 +48,7 @@ pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<FieldFaul
             None => gather.missing("fields"),
         }
     }
-    let data = gather.maybe("words", stored.words.as_ref(), read_person_data);
+    let data = gather.maybe("words", stored.words.as_deref(), read_person_data);
     let mut entered = Box::new(Entered {
         words: data.map(|it| Words {
             fields,

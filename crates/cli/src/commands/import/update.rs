@@ -352,7 +352,19 @@ impl Run<'_> {
             .iter()
             .filter(|info| !self.defaulted.contains(&info.field))
         {
-            overlay(slot(&mut data, info.field), slot(&mut row, info.field));
+            // A row that repeats the form's words does not correct what was derived from them.
+            let repeats = |entered: &v1::PersonData| {
+                let (mut updated, mut row) = (entered.clone(), row.clone());
+                overlay(slot(&mut updated, info.field), slot(&mut row, info.field));
+                updated == *entered
+            };
+            if !history
+                .last()
+                .and_then(|it| it.entered.as_deref())
+                .is_some_and(repeats)
+            {
+                overlay(slot(&mut data, info.field), slot(&mut row, info.field));
+            }
         }
         // Compare the values as the registry would store them.
         let read =

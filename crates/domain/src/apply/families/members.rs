@@ -442,7 +442,7 @@ impl<V: View> Family<'_, V> {
         let number =
             sources.find_map(|it| self.after(it).data.household.as_ref()?.number().cloned());
         let stated = data.household.as_ref();
-        let household = match head.filter(|_| stated.is_some() || number.is_some()) {
+        let household = match head.filter(|_| stated.is_some()) {
             Some(head) => {
                 let named = self.present(stated.and_then(Household::head), head)?;
                 let others = self.living(id, stated.map_or(&[], Household::members))?;

@@ -112,7 +112,11 @@ fn check_marriage(town: &Town, person: &PersonVersion, verdict: &mut Verdict) {
         );
         if ended_by(link, LinkEnding::Remarriage) {
             let has_remarried = |it: &PersonVersion| {
-                it.data.spouse.is_some() || links(it, Spouse).filter(|it| !it.is_void()).count() > 1
+                it.data.spouse.is_some()
+                    || it
+                        .all_records()
+                        .any(|it| town.married_unlinked.contains(&it))
+                    || links(it, Spouse).filter(|it| !it.is_void()).count() > 1
             };
             verdict.law(
                 "an annulled remarriage ends no marriage",

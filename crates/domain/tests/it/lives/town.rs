@@ -27,6 +27,8 @@ pub(crate) struct Town {
     pub(crate) cards: Vec<Card>,
     pub(crate) tasks: BTreeSet<(Task, PersonId)>,
     pub(crate) wards_merged: bool,
+    /// The records that have ever named a spouse without a PIN.
+    pub(crate) married_unlinked: BTreeSet<PersonId>,
     /// The record to which each PIN was issued.
     pins: BTreeMap<Pin, PersonId>,
 }
@@ -45,12 +47,16 @@ impl Town {
             tasks: view.tasks().clone(),
             wards_merged: changes.any(|it| it.heir_of.len() > 1),
             pins: self.pins.clone(),
+            married_unlinked: self.married_unlinked.clone(),
         };
         for version in view.versions() {
             match town.records.get_mut(version.person.0 as usize - 1) {
                 Some(known) if known.version >= version.version => continue,
                 Some(known) => *known = version.clone().into(),
                 None => town.records.push(version.clone().into()),
+            }
+            if version.data.spouse.iter().any(|it| it.pin.is_none()) {
+                town.married_unlinked.insert(version.person);
             }
             town.pins
                 .extend(version.pin.map(|pin| (pin, version.person)));
