@@ -188,7 +188,8 @@ impl Run<'_> {
                 let differs = correction
                     .as_ref()
                     .is_ok_and(|(_, changes)| !changes.is_empty());
-                if differs && record.person.as_ref().is_some_and(|it| it.version > 1) {
+                let is_readable = record.person.iter().any(|it| it.withheld.is_empty());
+                if differs || correction.is_err() && is_readable {
                     let history = self.history(&update.person.pin).await?;
                     correction = self.correction(&update, record.person.as_ref(), &history);
                 }
