@@ -55,7 +55,7 @@ pub(crate) async fn get_residence(
     let newest = reading.read(|view| view.get_by(&whose))?;
     let (day, actor) = (reading.day(), context.actor());
     let judged = newest.map(|newest| {
-        let fields = judge_look_up(reading, actor, Action::ReadPerson, &newest)?;
+        let fields = judge_look_up(&reading, actor, Action::ReadPerson, &newest)?;
         Ok::<_, ErrorDetail>((newest, fields))
     });
     let found = judged.transpose()?;
