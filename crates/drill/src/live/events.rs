@@ -292,7 +292,7 @@ impl Village {
             facts.version += 1;
             facts.marital_status = v1::MaritalStatus::DivorcedOrWidowed.into();
         }
-        self.gone(dead, true);
+        self.gone(dead, true, widowed);
         let mistaken = self.rng.random_bool(MISTAKEN);
         let at_once = self.rng.random_bool(0.5);
         if mistaken && at_once {
@@ -331,24 +331,29 @@ impl Village {
             facts.version += 1;
             facts.marital_status = v1::MaritalStatus::Married.into();
         }
-        self.gone(person, false);
+        self.gone(person, false, widowed);
         Ok(())
     }
 
     /// Marks a member of a household as dead, or as back: then somebody else may be the head.
-    fn gone(&mut self, person: usize, gone: bool) {
+    fn gone(&mut self, person: usize, gone: bool, spouse: Option<usize>) {
         let Some(home) = self.people[person].home else {
             return;
         };
-        let mut others = self.homes[home].iter();
-        let has_head = others.any(|one| !one.gone && one.relation == v1::Relation::Head);
-        for member in &mut self.homes[home] {
-            if member.person == person {
-                member.gone = gone;
-                if !gone && has_head && member.relation == v1::Relation::Head {
-                    member.relation = v1::Relation::Other;
-                }
+        let head = self.head(home);
+        let relation = head
+            .filter(|_| !gone)
+            .map(|head| self.relation(head, person));
+        for member in self.homes[home].iter_mut().filter(|it| it.person == person) {
+            member.gone = gone;
+            if let Some(relation) = relation
+                && member.relation == v1::Relation::Head
+            {
+                member.relation = relation;
             }
+        }
+        if self.head(home) != head {
+            self.head_changed(home, &[Some(person), spouse]);
         }
     }
 

@@ -199,6 +199,7 @@ impl Village {
                 person,
                 relation,
                 gone: false,
+                from_form: true,
             });
         }
         Ok(true)

@@ -41,6 +41,7 @@ impl Village {
                 person,
                 relation,
                 gone: false,
+                from_form: false,
             })
             .collect();
         let registered = Kind::RegisterHousehold(Box::new(v1::RegisterHousehold {
@@ -71,7 +72,7 @@ impl Village {
             *home = members;
         }
         for home in left {
-            self.choose_head(offices, home).await?;
+            self.follow_departure(offices, home).await?;
         }
         Ok(())
     }
@@ -93,11 +94,9 @@ impl Village {
         if !newborn {
             self.let_go(offices, person, province).await?;
         }
-        let mut members = self.homes[home].iter();
-        let head = members.find(|one| !one.gone && one.relation == v1::Relation::Head);
-        let relation = head.map_or(v1::Relation::Other, |head| {
-            self.relation(head.person, person)
-        });
+        let relation = self
+            .head(home)
+            .map_or(v1::Relation::Other, |head| self.relation(head, person));
         let joined = Kind::JoinHousehold(Box::new(v1::JoinHousehold {
             pin: self.pin(person),
             other_pin: self.pin(with),
@@ -122,9 +121,10 @@ impl Village {
             person,
             relation,
             gone: false,
+            from_form: false,
         });
         match left {
-            Some(left) => self.choose_head(offices, left).await,
+            Some(left) => self.follow_departure(offices, left).await,
             None => Ok(()),
         }
     }
@@ -190,6 +190,33 @@ impl Village {
         (person.home, person.province) = (Some(home), province);
     }
 
+    pub(super) fn head(&self, home: usize) -> Option<usize> {
+        let mut members = self.homes[home].iter();
+        members
+            .find(|one| !one.gone && one.relation == v1::Relation::Head)
+            .map(|one| one.person)
+    }
+
+    /// Counts a version of each record that names the head, except those `counted` for the command.
+    pub(super) fn head_changed(&mut self, home: usize, counted: &[Option<usize>]) {
+        for one in &self.homes[home] {
+            if one.from_form && !one.gone && !counted.contains(&Some(one.person)) {
+                self.people[one.person].facts.version += 1;
+            }
+        }
+    }
+
+    pub(super) async fn follow_departure(
+        &mut self,
+        offices: &Offices,
+        home: usize,
+    ) -> Result<(), LiveError> {
+        if self.head(home).is_none() {
+            self.head_changed(home, &[]);
+        }
+        self.choose_head(offices, home).await
+    }
+
     /// Where the head has died or left, the eldest is the next one.
     pub(super) async fn choose_head(
         &mut self,
@@ -197,9 +224,7 @@ impl Village {
         home: usize,
     ) -> Result<(), LiveError> {
         let mut living = self.household(home);
-        let has_head = self.homes[home]
-            .iter()
-            .any(|member| !member.gone && member.relation == v1::Relation::Head);
+        let has_head = self.head(home).is_some();
         living.sort_by_key(|&person| self.people[person].born);
         let Some(&head) = living.first().filter(|_| !has_head) else {
             return Ok(());
@@ -213,6 +238,7 @@ impl Village {
                     false => self.relation(head, person),
                 },
                 gone: false,
+                from_form: false,
             })
             .collect();
         let changed = Kind::RegisterHousehold(Box::new(v1::RegisterHousehold {
@@ -224,6 +250,7 @@ impl Village {
         let by = self.office_of(head);
         if self.write(offices, by, RESIDENCE, changed).await?.is_some() {
             self.people[head].facts.version += 1;
+            self.head_changed(home, &[Some(head)]);
             for member in &mut self.homes[home] {
                 let same = chosen.iter().find(|one| one.person == member.person);
                 if let Some(same) = same {
@@ -249,7 +276,7 @@ impl Village {
     }
 
     /// What somebody is to a head.
-    fn relation(&self, head: usize, person: usize) -> v1::Relation {
+    pub(super) fn relation(&self, head: usize, person: usize) -> v1::Relation {
         let record = self.people[person].record;
         let ties = &self.people[head].facts.ties;
         let bond = ties

@@ -144,7 +144,7 @@ impl Village {
         match left {
             Some(left) => {
                 self.homes[left].retain(|member| member.person != person);
-                self.choose_head(offices, left).await
+                self.follow_departure(offices, left).await
             }
             None => Ok(()),
         }

@@ -46,6 +46,8 @@ pub(super) struct Member {
     pub(super) relation: v1::Relation,
     /// Dead, and kept in place in case it was another who died.
     pub(super) gone: bool,
+    /// Seated by a form, so the record names the head.
+    pub(super) from_form: bool,
 }
 
 pub(super) struct Village {
