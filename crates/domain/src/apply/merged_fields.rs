@@ -283,8 +283,10 @@ fn take_back<V: View>(
     };
     let is_filled =
         |fields: &[PersonField]| same(kept, &then, fields) && !same(&before, &then, fields);
-    let took_home =
-        !same(&before, &then, &HOME) || before.official_residence() != then.official_residence();
+    let is_derived = work.has(Feature::DerivedFamily);
+    let took_home = is_derived && before.household() != then.household()
+        || !same(&before, &then, &HOME)
+        || before.official_residence() != then.official_residence();
     let returns = took_home
         && same(kept, &then, &HOME)
         && kept.official_residence() == then.official_residence();
@@ -305,14 +307,15 @@ fn take_back<V: View>(
     // The seat from the record's own form. If it is taken, the form is matched anew.
     if let (true, Some(id), Some(stated)) = (returns, before.household(), &before.data.household) {
         let (household, to_head) = (households.of(work, id)?, RelationToHead::stated(stated));
-        if household.head().is_none() == (to_head == RelationToHead::HEAD)
+        let is_head = to_head == RelationToHead::HEAD;
+        if (household.head().is_none() == is_head || is_derived && !is_head)
             && household.members.len() < HOUSEHOLD_MEMBERS_MAX
         {
             ours.residence = before.residence;
             households.enter(work, ours, to_head)?;
         }
     }
-    if work.has(Feature::DerivedFamily) {
+    if is_derived {
         let entered = ours.entered_mut();
         entered
             .listed

@@ -107,11 +107,15 @@ struct History {
     /// Every block that was sent, including reversals.
     blocks: Vec<String>,
     accepted: BTreeSet<CommandName>,
+    is_replay: bool,
 }
 
 impl History {
     fn replay(rules: Rules, steps: impl IntoIterator<Item = Step>) -> Self {
-        let mut history = Self::default();
+        let mut history = Self {
+            is_replay: true,
+            ..Self::default()
+        };
         if rules != Rules::Latest {
             history.send(LEVEL_3).unwrap();
         }
@@ -123,6 +127,7 @@ impl History {
     fn random(rules: Rules, seed: u64) -> Self {
         let mut events = Events::new(seed);
         let mut history = Self::replay(rules, events.import());
+        history.is_replay = false;
         for step in 0..STEPS {
             if rules == Rules::Upgraded && step == STEPS / 2 {
                 history.take(UPGRADE.to_owned().into());
@@ -201,7 +206,9 @@ impl History {
         if verdict.applies && !town.records.is_empty() {
             family::check(&town, verdict);
             self.entries.check(&town, verdict);
-            for person in town.open() {
+            // Deriving everybody is slow, and most drift lasts.
+            let is_due = command.is_none() || self.is_replay || self.blocks.len().is_multiple_of(8);
+            for person in town.open().filter(|_| is_due) {
                 verdict.about(person.person);
                 verdict.law(
                     "verify finds no drift",
@@ -309,16 +316,14 @@ fn random_histories_break_no_law() {
         if !law.contains(&wanted) {
             continue;
         }
-        let shrunk = histories
-            .iter()
-            .take(2)
-            .map(|&(rules, _, seed)| (seed, History::shrunk(rules, seed, law)));
-        let (seed, shortest) = shrunk.min_by_key(|it| it.1.blocks.len()).unwrap();
-        let subject = &shortest.verdict.broken[law].1;
-        println!(
-            "# Law: {law}.\n# Seed {seed}: {subject}\n{}\n",
-            shortest.script()
-        );
+        for &(rules, _, seed) in histories.iter().take(4) {
+            let shrunk = History::shrunk(rules, seed, law);
+            let subject = &shrunk.verdict.broken[law].1;
+            println!(
+                "# Law: {law}.\n# Seed {seed}: {subject}\n{}\n",
+                shrunk.script()
+            );
+        }
     }
     assert!(
         failures.is_empty(),

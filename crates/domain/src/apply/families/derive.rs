@@ -75,6 +75,9 @@ impl<V: View> Family<'_, V> {
                 if at > 0 || !matches!(event, EventKind::RecordsMerged | EventKind::RecordsParted) {
                     entry::open_successor(before, &shown, after);
                 }
+                if before.household() != after.household() {
+                    after.entered_mut().household_number = None;
+                }
             }
         }
         self.open.push(Open {

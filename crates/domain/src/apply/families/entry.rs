@@ -99,6 +99,7 @@ impl<V: View> Family<'_, V> {
             Command::EndNamedMarriage(it) if it.how == LinkEnding::Annulment => {
                 self.withdraw_remarriage();
             }
+            Command::RegisterHousehold(it) if it.place.is_none() => self.enter_appointment()?,
             Command::CorrectPerson(_) => return self.enter_correction(asked),
             _ => {}
         }

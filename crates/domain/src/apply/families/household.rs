@@ -140,10 +140,15 @@ impl<V: View> Family<'_, V> {
 
     /// Seats a member in the household of the head whom their form names.
     fn join_head(&mut self, at: At, named: &RelatedPerson) -> Result<(), ViewFault> {
-        let candidates = match named.pin {
+        let mut candidates = match named.pin {
             Some(_) => Vec::from_iter(self.named(named)?),
             None => self.heads_by_number(at)?,
         };
+        if self.work.has(Feature::DerivedFamily) {
+            // Of two heads with one name and number, the one who was matched first comes first.
+            let is_other = |head| self.after(at).listed().iter().all(|it| it.head != head);
+            candidates.sort_by_key(|it| (is_other(self.after(*it).person), self.after(*it).person));
+        }
         let mut head = None;
         for candidate in candidates.iter().copied() {
             if head.is_none() && self.describes(named, candidate)? {
@@ -151,7 +156,7 @@ impl<V: View> Family<'_, V> {
             }
         }
         let Some(head) = head else {
-            if !candidates.is_empty() {
+            if !candidates.is_empty() || self.names_former_head(at, named)? {
                 self.flag(at, FindingCode::RelativeContradicted, HEAD);
             }
             return Ok(());
@@ -187,6 +192,22 @@ impl<V: View> Family<'_, V> {
             self.flag(at, FindingCode::RelativeContradicted, HEAD);
         }
         Ok(())
+    }
+
+    /// Whether a form names a person who once headed the household with its ward and number.
+    fn names_former_head(&mut self, at: At, named: &RelatedPerson) -> Result<bool, ViewFault> {
+        if self.work.has(Feature::DerivedFamily)
+            && named.pin.is_none()
+            && let Some(term) = Term::of_heads(&self.after(at).data)
+        {
+            for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+                let head = self.resolve(person)?;
+                if !claims_headship(self.after(head)) && self.describes(named, head)? {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     /// Seats a member again whose correction is taken back, although the head may have left since.
@@ -273,8 +294,8 @@ impl<V: View> Family<'_, V> {
         {
             let at = self.stage(member.person)?;
             if at != head && member.from_form && !self.after(at).is_closed() {
-                if self.work.has(Feature::DerivedFamily) && self.unlist(at, head) {
-                    self.after_mut(at).entered_mut().is_list_read = false;
+                if self.work.has(Feature::DerivedFamily) {
+                    self.release_listed(at, head)?;
                 }
                 self.unseat(at)?;
                 released.push(at);
@@ -353,16 +374,16 @@ impl<V: View> Family<'_, V> {
         };
         let is_restated = !is_head && statement(before) != statement(after);
         let is_derived = self.work.has(Feature::DerivedFamily);
-        if is_derived
-            && self.change.households.of(self.work, id)?.last_head() == Some(before.person)
-            && !is_restated
-            && self.work.units.province_of(&new).is_some()
-        {
-            return if *old == new {
-                Ok(())
-            } else {
-                self.readdress(id, old, &new)
-            };
+        if is_derived && !is_restated && self.work.units.province_of(&new).is_some() {
+            let household = self.change.households.of(self.work, id)?;
+            let is_owner = household.last_head() == Some(before.person)
+                && super::streets_agree(old, &household.place);
+            if is_owner && *old != new {
+                self.readdress(id, old, &new)?;
+            } else if !self.is_same_commune(old, &new) {
+                self.unseat(at)?;
+            }
+            return Ok(());
         }
         if !self.is_same_commune(old, &new) || is_restated {
             self.release_if_head(at, before)?;

@@ -197,6 +197,14 @@ impl<V: View> Family<'_, V> {
             .iter()
             .any(|it| is_valid(it) && it.person == this.person);
         days.retain(|day| is_first || this.since < *day);
+        let again = all[link.0 + 1..]
+            .iter()
+            .filter(|it| is_valid(it) && it.person == this.person);
+        days.extend(
+            again
+                .filter(|it| !this.holds() && !it.from_forms)
+                .map(|it| it.since),
+        );
         let death = self.end_by_death(at, link);
         let day = days.into_iter().min();
         let day = day.filter(|day| death.is_none_or(|it| it.1.certainly_after(*day)));

@@ -9,9 +9,9 @@ use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::persons::entered::Listed;
 use crate::{
-    CommandName, FindingCode, Household, HouseholdId, HouseholdVersion, Link, MaritalStatus,
-    Member, PersonData, PersonId, Place, Rejection, RelatedPerson, Relation, RelationToHead,
-    RelationshipRole as Role, View, ViewFault, fold,
+    Command, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, Link, LinkEnding,
+    MaritalStatus, Member, PersonData, PersonId, Place, Rejection, RelatedPerson, Relation,
+    RelationToHead, RelationshipRole as Role, View, ViewFault, fold,
 };
 
 pub(super) const RELATION: &str = "household.relation";
@@ -148,9 +148,7 @@ impl<V: View> Family<'_, V> {
                 self.strike_out(id, person)?;
             }
         }
-        if self.work.envelope.command.name() == CommandName::ChangeHead {
-            self.queue_household(0)?;
-        }
+
         Ok(())
     }
 
@@ -172,6 +170,24 @@ impl<V: View> Family<'_, V> {
             let restated = to_head.in_household(stated.number(), stated.head().cloned(), others);
             let data = &mut self.after_mut(at).data;
             show!(data.household = restated);
+        }
+        Ok(())
+    }
+
+    /// Withdraws what a list said of a released member. A merge or a parting does so only if the
+    /// member's form now leads to another person.
+    pub(super) fn release_listed(&mut self, at: At, head: At) -> Result<(), ViewFault> {
+        let kept = self.resolve(self.after(head).person)?;
+        let named = self
+            .after(at)
+            .data
+            .household
+            .as_ref()
+            .and_then(Household::head);
+        let stays = matches!(self.work.envelope.command, Command::Duplicate(_))
+            && self.referred(named, [kept])?.is_some();
+        if !stays && self.unlist(at, head) {
+            self.after_mut(at).entered_mut().is_list_read = false;
         }
         Ok(())
     }
@@ -272,12 +288,13 @@ impl<V: View> Family<'_, V> {
         }
         let is_upgraded =
             self.open[at].stored.is_none() && self.change.records[at].before.is_some();
-        if is_upgraded && self.has_missed_correction(at, id, &place)? {
+        // A merged record does not follow corrections until it is parted.
+        let is_behind = self.change.records[at].event == EventKind::RecordsParted
+            && !self.is_same_commune(&self.after(at).data.permanent_residence, &place);
+        if is_behind || is_upgraded && self.has_missed_correction(at, id, &place)? {
             self.set_address(at, place.clone());
         }
-        let is_appointment = self.work.envelope.command.name() == CommandName::ChangeHead
-            && self.after(0).household() == Some(id);
-        if !gone && (is_appointment || is_upgraded && self.has_appointed_head(at)?) {
+        if !gone && is_upgraded && self.has_appointed_head(at)? {
             self.restate(at)?;
         }
 
@@ -303,6 +320,17 @@ impl<V: View> Family<'_, V> {
             }
         }
         Ok(())
+    }
+
+    /// Enters the appointment of the command's subject as head.
+    pub(super) fn enter_appointment(&mut self) -> Result<(), ViewFault> {
+        if let Some(id) = self.after(0).household() {
+            for at in self.members(id, |it| it.from_form && !it.gone)? {
+                self.restate(at)?;
+                self.introduce(at)?;
+            }
+        }
+        self.queue_household(0)
     }
 
     /// Replaces the head and the relation on a member's form with those that an office named.
@@ -378,6 +406,7 @@ impl<V: View> Family<'_, V> {
             });
         }
         let mut is_over = match kind {
+            Relation::Spouse => self.decided(at, Role::Spouse)?.contains(&head),
             Relation::Child => self.decided(at, Role::Parent)?.contains(&head),
             Relation::Parent => self.decided(head, Role::Parent)?.contains(&at),
             _ => false,
@@ -418,7 +447,7 @@ impl<V: View> Family<'_, V> {
         let to_head = match head {
             Some(head) if head == at => RelationToHead::HEAD,
             Some(head) => self.relation(at, head, entered.clone())?,
-            None => self.relation_to_last_head(at, &member),
+            None => self.relation_to_last_head(at, &member)?,
         };
         if to_head != member.to_head {
             if self.given == 0 {
@@ -441,6 +470,11 @@ impl<V: View> Family<'_, V> {
         let mut sources = head.into_iter().chain(first).chain([at]);
         let number =
             sources.find_map(|it| self.after(it).data.household.as_ref()?.number().cloned());
+        // The number outlasts the members whose forms gave it.
+        let mut others = head.into_iter().chain([at]).filter(|_| first.is_none());
+        let number = number.or_else(|| {
+            others.find_map(|it| self.after(it).entered.as_ref()?.household_number.clone())
+        });
         let stated = data.household.as_ref();
         let household = match head.filter(|_| stated.is_some()) {
             Some(head) => {
@@ -455,14 +489,36 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Without a head, relations stay as they were, except that a marriage can still end.
-    fn relation_to_last_head(&self, at: At, member: &Member) -> RelationToHead {
-        let links = self.after(at).links.iter();
-        let spouses = links.filter(|it| it.tie == Role::Spouse && (it.is_ruled() || !it.is_void()));
-        let is_over = spouses.clone().next().is_some() && !spouses.clone().any(Link::is_standing);
-        match member.to_head.relation() {
-            Relation::Spouse if is_over => RelationToHead::former_spouse(),
-            _ => member.to_head.clone(),
+    /// Without a head, relations are to the last one, and a widow stays the spouse.
+    fn relation_to_last_head(
+        &mut self,
+        at: At,
+        member: &Member,
+    ) -> Result<RelationToHead, ViewFault> {
+        let links = self.links(at, |it| {
+            !it.tie.is_of_records() && (it.is_ruled() || !it.is_void())
+        })?;
+        let person = self.after(at);
+        let stated = person.data.household.as_ref().and_then(Household::head);
+        let head = self.referred(stated, links.iter().map(|it| it.1))?;
+        let spouses = links
+            .iter()
+            .filter(|it| head.is_none_or(|head| it.1 == head));
+        let spouses = spouses
+            .map(|it| &person.links[it.0])
+            .filter(|it| it.tie == Role::Spouse);
+        let lasted = |it: &Link| it.ending().is_none_or(|how| how == LinkEnding::Death);
+        let is_restored = member.to_head == RelationToHead::former_spouse()
+            && spouses.clone().all(|it| it.is_void() || lasted(it));
+        match (head, spouses.map(lasted).max()) {
+            (_, Some(true)) if head.is_some() || is_restored => {
+                Ok(RelationToHead::listed(Relation::Spouse))
+            }
+            (Some(head), _) => self.relation(at, head, member.entered().clone()),
+            (None, Some(false)) if member.to_head.relation() == Relation::Spouse => {
+                Ok(RelationToHead::former_spouse())
+            }
+            _ => Ok(member.to_head.clone()),
         }
     }
 

@@ -8,7 +8,7 @@ use crate::apply::change::Change;
 use crate::apply::indexer::Indexer;
 use crate::apply::statistics::Deltas;
 use crate::apply::work::history;
-use crate::apply::{dated_change, findings};
+use crate::apply::{dated_change, families, findings};
 use crate::cards::CardView as _;
 use crate::internal::{Census, Feature};
 use crate::persons::timeline::{Item, Span, Value};
@@ -76,7 +76,9 @@ pub(super) fn migrate(
     let mut view = OverlayView::new(view);
     view.absorb(mutations.clone());
     for (ordinal, history) in (0..).zip(disordered) {
-        let current = &history[0];
+        // Restoring a relative's name may have added a version.
+        let newest = view.version(history[0].person)?;
+        let current = newest.as_ref().unwrap_or(&history[0]);
         let envelope = envelope(current, view.counters()?.last_time, features, REASON)?;
         let work = &work(&view, &envelope, position, features)?;
         let mut version = work.successor(current);
@@ -87,7 +89,10 @@ pub(super) fn migrate(
         version
             .findings
             .extend(findings::due(work.units, current, &version.data));
-        let change = Change::new(Vec::new(), Some(current), version, EventKind::PersonChanged);
+        let mut change = Change::new(Vec::new(), Some(current), version, EventKind::PersonChanged);
+        // Only a change to a relative or a household can be refused.
+        families::follow(work, &mut change)?
+            .map_err(|it| ViewFault::Unreadable(it.name().to_owned()))?;
         let made = commit(work, ordinal, change, current.person)?;
         view.absorb(made.clone());
         mutations.extend(made);

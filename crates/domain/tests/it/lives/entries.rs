@@ -107,6 +107,13 @@ impl Entries {
                     });
                 }
             }
+            (Command::RegisterHousehold(_), _) => {
+                // The office has stated every relation again.
+                let household = new.residence.and_then(|it| it.household());
+                self.listed.retain(|it| {
+                    town.record(it.0).residence.and_then(|it| it.household()) != household
+                });
+            }
             (Command::Card(card), _) => {
                 let files = |state| {
                     town.cards_of(id)
