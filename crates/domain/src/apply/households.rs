@@ -26,6 +26,7 @@ impl Households {
             version: VersionNumber(1),
             place,
             members: Vec::new(),
+            former_head: None,
             // Set by `changed`.
             made_by: (PersonId(0), VersionNumber(0)),
             time: work.time,
@@ -115,6 +116,14 @@ impl Households {
             }
         }
         Ok(())
+    }
+
+    /// Notes the head of each household that loses one.
+    pub(super) fn note_former_heads(&mut self) {
+        for (before, after) in &mut self.changed {
+            let former = before.as_ref().and_then(|it| it.head().or(it.former_head));
+            after.former_head = former.filter(|_| after.head().is_none());
+        }
     }
 
     /// Returns the households that change by more than a living `newcomer`, each with the persons

@@ -106,6 +106,23 @@ pub(super) fn put_back<V: View>(
     theirs: &mut PersonVersion,
     others: &mut Others,
 ) -> Result<(), ViewFault> {
+    // Links from forms that gave way to the closed record's are derived again.
+    for at in 0..ours.links.len() {
+        let link = &ours.links[at];
+        let gave_way = |end: &LinkEnd| end.how == LinkEnding::Corrected && end.recorded == merged;
+        let has_returned = |it: &Link| {
+            it.from_forms && !it.is_void() && (it.tie, it.person) == (link.tie, link.person)
+        };
+        if link.recorded < merged
+            && link.ended.iter().any(gave_way)
+            && !ours.links.iter().any(has_returned)
+        {
+            let third = others.of(work, link.person)?;
+            if let Some(there) = half_of(ours, link, third).filter(|_| !third.is_closed()) {
+                (ours.links[at].ended, third.links[there].ended) = (None, None);
+            }
+        }
+    }
     for (at, link) in moved_by_closing(closed) {
         let third = others.of(work, link.person)?;
         let is_half = |it: &Link| {

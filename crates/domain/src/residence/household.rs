@@ -161,6 +161,8 @@ pub struct HouseholdVersion {
     /// In the order in which they came. Of those who live there are at most [`HOUSEHOLD_MEMBERS_MAX`](crate::limits::HOUSEHOLD_MEMBERS_MAX), and nobody once
     /// all have left.
     pub members: Vec<Member>,
+    /// While there is no head, the one who died or left. Unknown if that was below feature level 4.
+    pub former_head: Option<PersonId>,
     /// The version of a person that the same command made: it tells who changed the household, and from which paper.
     pub made_by: (PersonId, VersionNumber),
     /// Replicated time of the decision.
@@ -182,13 +184,15 @@ impl HouseholdVersion {
         head.map(|head| head.person)
     }
 
-    /// The head, even if dead.
+    /// The head, or else the one who died or left.
     pub(crate) fn last_head(&self) -> Option<PersonId> {
         let last = self
             .members
             .iter()
             .rfind(|it| it.to_head == RelationToHead::HEAD);
-        self.head().or(last.map(|it| it.person))
+        self.head()
+            .or(self.former_head)
+            .or(last.map(|it| it.person))
     }
 
     /// What has to be done about it, and the member under whom that is listed.

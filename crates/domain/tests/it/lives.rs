@@ -17,7 +17,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::thread;
 
 use banyan_domain::internal::has_drifted;
-use banyan_domain::{CalendarDate, CommandName, PersonId, Rejection, View as _};
+use banyan_domain::{CalendarDate, CommandName, PersonId, PersonVersion, Rejection, View as _};
 
 use self::counts::{Counts, forbids_arrival};
 use self::entries::{Entries, facts};
@@ -166,6 +166,16 @@ impl History {
                     .verdict
                     .law(&format!("{names} can be taken back"), false);
             }
+        }
+        // A reform changes no record, so a form that fits its head only since the wards merged
+        // joins the household with the next change, and stays.
+        let was_waiting = |it: &PersonVersion| {
+            let joined = self.town.household(self.town.record(it.person));
+            it.residence.is_none()
+                && joined.is_some_and(|to| to.place.ward != it.data.permanent_residence.ward)
+        };
+        if before.wards_merged && before.open().any(was_waiting) {
+            return;
         }
         let [old, new] = [&before, &self.town].map(|town| {
             let mut facts = facts(town);
@@ -316,7 +326,7 @@ fn random_histories_break_no_law() {
         if !law.contains(&wanted) {
             continue;
         }
-        for &(rules, _, seed) in histories.iter().take(4) {
+        for &(rules, _, seed) in histories.iter().take(3) {
             let shrunk = History::shrunk(rules, seed, law);
             let subject = &shrunk.verdict.broken[law].1;
             println!(

@@ -30,6 +30,7 @@ pub fn encode_household(version: &HouseholdVersion) -> Vec<u8> {
         place: place_to_wire(&version.place),
         members: version.members.iter().map(member).collect(),
         person_id: person.get(),
+        former_head: version.former_head.map_or(0, PersonId::get),
         version: made.get(),
         time_ms: version.time.get(),
     }
@@ -56,6 +57,7 @@ pub fn decode_household(
             version,
             place,
             members,
+            former_head: Some(PersonId(stored.former_head)).filter(|it| it.get() > 0),
             made_by: (PersonId(stored.person_id), VersionNumber(stored.version)),
             time: Timestamp(stored.time_ms),
         }))

@@ -336,22 +336,36 @@ impl<V: View> Family<'_, V> {
     /// Returns a relative as the record last showed them. An ended link carries no later changes.
     pub(super) fn last_shown(
         &self,
-        shown: Option<&RelatedPerson>,
         at: At,
+        field: fn(&PersonData) -> Option<&RelatedPerson>,
+        other: At,
     ) -> Result<RelatedPerson, ViewFault> {
-        let shown = self.referred(shown, [at])?.and(shown).cloned();
-        Ok(shown.unwrap_or_else(|| kin::of(self.after(at))))
+        let versions = history(self.work.view, self.after(at).person)?;
+        for named in versions.iter().filter_map(|it| field(&it.data)) {
+            if self.refers(named, other)? {
+                return Ok(named.clone());
+            }
+        }
+        self.present(field(&self.after(at).data), other)
     }
 
     /// Whether forms may add a link between the two.
-    pub(super) fn has_room_for_link(&self, at: At, other: At) -> bool {
+    pub(super) fn has_room_for_link(&self, at: At, tie: Role, other: At) -> bool {
         let (ours, theirs) = (self.after(at), self.after(other));
         let is_kin = |it: &Link| {
             let is_care = matches!(it.tie, Role::Guardian | Role::Ward);
             it.person == theirs.person && !(it.is_void() || is_care || it.tie.is_of_records())
         };
         let is_free = |it: &PersonVersion| it.links.len() < LINKS_MAX && !it.is_closed();
-        at != other && is_free(ours) && is_free(theirs) && !ours.links.iter().any(is_kin)
+        // A parent whom a wrong entry displaced returns, whatever else links the two.
+        let was_parent = |it: &Link| {
+            it.person == theirs.person && matches!(it.tie, Role::Parent | Role::AdoptiveParent)
+        };
+        let returns = tie == Role::Parent && ours.links.iter().any(was_parent);
+        at != other
+            && is_free(ours)
+            && is_free(theirs)
+            && (returns || !ours.links.iter().any(is_kin))
     }
 
     /// Returns the half of a link from forms that the record `at` would hold.

@@ -202,7 +202,9 @@ impl<V: View> Family<'_, V> {
         {
             for person in self.work.by_term(&term, NAMED_BY_MAX)? {
                 let head = self.resolve(person)?;
-                if !claims_headship(self.after(head)) && self.describes(named, head)? {
+                let stays = claims_headship(self.after(head))
+                    && Term::of_heads(&self.after(head).data) == Some(term);
+                if !stays && self.describes(named, head)? {
                     return Ok(true);
                 }
             }

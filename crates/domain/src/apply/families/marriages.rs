@@ -68,7 +68,7 @@ impl<V: View> Family<'_, V> {
             let claim = self.claim(at, other)?;
             let is_possible = claim > Claim::Denies
                 && self.after(at).data.sex != self.after(other).data.sex
-                && self.has_room_for_link(at, other)
+                && self.has_room_for_link(at, Role::Spouse, other)
                 && self.is_free(at, claim, &link);
             if is_possible
                 && self.is_free(other, self.claim(other, at)?, &link)
@@ -266,10 +266,17 @@ impl<V: View> Family<'_, V> {
         if self.after(at).data.spouse.is_some() {
             return self.referred(self.after(at).data.spouse.as_ref(), known);
         }
+        // The form names nobody, but a household list may have.
         for other in known {
-            if self.listed_heads(at, Role::Spouse)?.contains(&other)
-                || self.listed_heads(other, Role::Spouse)?.contains(&at)
-            {
+            let is_listed = |it: &Link| {
+                it.tie == Role::Spouse
+                    && it.from_forms
+                    && self
+                        .after(other)
+                        .all_records()
+                        .any(|record| record == it.person)
+            };
+            if self.has_had(at, |it| it.links.iter().any(is_listed))? {
                 return Ok(Some(other));
             }
         }
@@ -296,9 +303,7 @@ impl<V: View> Family<'_, V> {
         let lasting = links.iter().filter(|it| self.lasts(at, **it));
         if let Some(&(_, spouse)) = lasting.min_by_key(|it| person.links[it.0].from_forms) {
             let named = match died(person) {
-                Some(_) => {
-                    self.last_shown(self.open[at].shown.spouse.as_ref().or(stated), spouse)?
-                }
+                Some(_) => self.last_shown(at, |it| it.spouse.as_ref(), spouse)?,
                 None => self.present(stated, spouse)?,
             };
             self.fill_pins(at, spouse);

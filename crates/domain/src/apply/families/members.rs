@@ -140,6 +140,7 @@ impl<V: View> Family<'_, V> {
                 self.queue(at);
             }
         }
+        self.change.households.note_former_heads();
         let newcomer = self.change.records.first().filter(|it| it.before.is_none());
         let newcomer = newcomer.map(|it| it.after.person);
         for (id, left) in self.change.households.rearranged(newcomer) {
@@ -348,13 +349,14 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Returns a member's relation to the head. Links come before what was entered.
+    /// Returns a member's relation to the present or last head. Links come before what was entered.
     fn relation(
         &mut self,
         at: At,
         head: At,
         entered: RelationToHead,
     ) -> Result<RelationToHead, ViewFault> {
+        let is_present = self.head_of(at)?.is_some();
         let stated = self
             .after(at)
             .data
@@ -362,7 +364,7 @@ impl<V: View> Family<'_, V> {
             .as_ref()
             .and_then(Household::head);
         // The entered relation is to an earlier head.
-        let is_stale = stated.is_some() && self.referred(stated, [head])?.is_none();
+        let is_stale = is_present && stated.is_some() && self.referred(stated, [head])?.is_none();
         let entered = if is_stale {
             RelationToHead::member()
         } else {
@@ -380,7 +382,8 @@ impl<V: View> Family<'_, V> {
             _ => None,
         };
         let links = &self.after(at).links;
-        let holding = links.iter().filter(|it| it.holds());
+        let lasted = |it: &Link| it.ending().is_none_or(|how| how == LinkEnding::Death);
+        let holding = links.iter().filter(|it| lasted(it));
         if let Some((relation, from_forms)) = holding
             .filter_map(|it| Some((of(it)?, it.from_forms)))
             .min()
@@ -395,7 +398,7 @@ impl<V: View> Family<'_, V> {
         }
         let kind = entered.relation();
         let same = || links.iter().filter(|it| of(it) == Some(kind));
-        if same().any(Link::holds) {
+        if same().any(lasted) {
             return Ok(entered);
         }
         if same().any(|it| !it.is_void()) {
@@ -412,7 +415,7 @@ impl<V: View> Family<'_, V> {
             _ => false,
         };
         if kind == Relation::Spouse {
-            for at in [at, head] {
+            for at in [at].into_iter().chain(is_present.then_some(head)) {
                 // Without a link between the two, any derived status is about somebody else.
                 is_over |= self.derived_marriage(at)?.is_some()
                     || self.after(at).data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
@@ -444,10 +447,13 @@ impl<V: View> Family<'_, V> {
         }
         let head = self.head_of(at)?.map(|it| self.stage(it)).transpose()?;
         let entered = member.entered().clone();
-        let to_head = match head {
-            Some(head) if head == at => RelationToHead::HEAD,
-            Some(head) => self.relation(at, head, entered.clone())?,
-            None => self.relation_to_last_head(at, &member)?,
+        let last = match self.household(id)?.last_head() {
+            Some(last) => Some(self.resolve(last)?),
+            None => self.founder(id)?,
+        };
+        let to_head = match last.filter(|it| *it != at) {
+            Some(last) => self.relation(at, last, entered.clone())?,
+            None => entered.clone(),
         };
         if to_head != member.to_head {
             if self.given == 0 {
@@ -487,39 +493,6 @@ impl<V: View> Family<'_, V> {
         self.after_mut(at).entered_mut().household_number = number.filter(|_| household.is_none());
         show!(data.household = household);
         Ok(())
-    }
-
-    /// Without a head, relations are to the last one, and a widow stays the spouse.
-    fn relation_to_last_head(
-        &mut self,
-        at: At,
-        member: &Member,
-    ) -> Result<RelationToHead, ViewFault> {
-        let links = self.links(at, |it| {
-            !it.tie.is_of_records() && (it.is_ruled() || !it.is_void())
-        })?;
-        let person = self.after(at);
-        let stated = person.data.household.as_ref().and_then(Household::head);
-        let head = self.referred(stated, links.iter().map(|it| it.1))?;
-        let spouses = links
-            .iter()
-            .filter(|it| head.is_none_or(|head| it.1 == head));
-        let spouses = spouses
-            .map(|it| &person.links[it.0])
-            .filter(|it| it.tie == Role::Spouse);
-        let lasted = |it: &Link| it.ending().is_none_or(|how| how == LinkEnding::Death);
-        let is_restored = member.to_head == RelationToHead::former_spouse()
-            && spouses.clone().all(|it| it.is_void() || lasted(it));
-        match (head, spouses.map(lasted).max()) {
-            (_, Some(true)) if head.is_some() || is_restored => {
-                Ok(RelationToHead::listed(Relation::Spouse))
-            }
-            (Some(head), _) => self.relation(at, head, member.entered().clone()),
-            (None, Some(false)) if member.to_head.relation() == Relation::Spouse => {
-                Ok(RelationToHead::former_spouse())
-            }
-            _ => Ok(member.to_head.clone()),
-        }
     }
 
     /// Returns the members that a form lists, under their present names and without the dead.

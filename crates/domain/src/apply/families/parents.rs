@@ -59,7 +59,7 @@ impl<V: View> Family<'_, V> {
                     // The form names another parent, so the head is a step-parent or an in-law.
                     continue;
                 };
-                if fits && (is_known || self.has_room_for_link(at, parent)) {
+                if fits && (is_known || self.has_room_for_link(at, Role::Parent, parent)) {
                     wanted.push((parent, SIDES[side].0));
                     break;
                 }
@@ -175,7 +175,9 @@ impl<V: View> Family<'_, V> {
         let stated = data.legal_representative.as_ref();
         let shown = self.open[at].shown.legal_representative.as_ref();
         let named = match links.iter().rfind(|it| self.lasts(at, **it)) {
-            Some(&(_, guardian)) if died(ward).is_some() => Some(self.last_shown(shown, guardian)?),
+            Some(&(_, guardian)) if died(ward).is_some() => {
+                Some(self.last_shown(at, |it| it.legal_representative.as_ref(), guardian)?)
+            }
             Some(&(_, guardian)) => Some(self.present(stated, guardian)?),
             None => {
                 let mut former = Vec::new();

@@ -24,6 +24,8 @@ pub(super) struct Entries {
     listed: Vec<(PersonId, RelationshipRole, PersonName)>,
     /// The date of each person's latest change of name.
     renamed: BTreeMap<PersonId, CalendarDate>,
+    /// The date of the change that was entered last, which level 3 shows.
+    renamed_last: BTreeMap<PersonId, CalendarDate>,
     lost: BTreeSet<CardId>,
     held: BTreeSet<CardId>,
 }
@@ -114,6 +116,9 @@ impl Entries {
                     town.record(it.0).residence.and_then(|it| it.household()) != household
                 });
             }
+            (Command::NameForeigner(it), _) if it.parent.is_some() => {
+                self.listed.retain(|it| it.0 != id)
+            }
             (Command::Card(card), _) => {
                 let files = |state| {
                     town.cards_of(id)
@@ -150,6 +155,11 @@ impl Entries {
                 expected = &old.data.name;
             }
             *latest = since.max(*latest);
+            self.renamed_last.insert(old.person, since);
+        } else if !verdict.applies && *expected != old.data.name {
+            // The officer has stated today's name, as a correction of the change that was shown.
+            self.renamed
+                .extend(self.renamed_last.get_key_value(&old.person));
         }
         verdict.law(
             "a person has the name with the latest date",

@@ -61,6 +61,7 @@ pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
     let numbers = (any::<u64>(), any::<u32>(), any::<u64>(), any::<u32>());
     (numbers, place(), vec(member, 0..5), any::<i64>())
         .prop_map(|(numbers, place, members, time)| HouseholdVersion {
+            former_head: Some(PersonId(3)),
             household: HouseholdId(numbers.0),
             version: VersionNumber(numbers.1),
             place,
