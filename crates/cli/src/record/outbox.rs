@@ -95,7 +95,9 @@ fn entered(rows: &mut Rows<'_>, command: v1::Command) {
     rows.row("document", &command.document.unwrap_or_default().number);
     let period = |from, until| format!("{from} to {}", day(until));
     let (pin, place, when) = match command.kind {
-        Some(Kind::RegisterBirth(it)) => return field_rows(rows, birth_data(*it)),
+        Some(Kind::RegisterBirth(it)) => {
+            return field_rows(rows, birth_data(*it), v1::LinkEnding::Unspecified);
+        }
         Some(Kind::RecordDeath(it)) => {
             let death = it.death.unwrap_or_default();
             (it.pin, death.place, day(death.date))
