@@ -78,7 +78,7 @@ pub(crate) fn rows(page: &Page, command: &v1::Command) -> Vec<Row> {
     let own = match &command.kind {
         Some(Kind::RegisterBirth(it)) => {
             rows = [person::personal, person::family]
-                .map(|of| of(page, &birth_data((**it).clone())))
+                .map(|of| of(page, &Default::default(), &birth_data((**it).clone())))
                 .concat();
             Vec::new()
         }
