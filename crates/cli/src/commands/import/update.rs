@@ -315,6 +315,11 @@ impl Run<'_> {
         history: &[v1::PersonVersion],
     ) -> Result<(v1::Command, Vec<Change>), (&'static str, String)> {
         let record = record.ok_or(("pin", "is not registered".to_owned()))?;
+        // Compare with what is stored: a look-up omits a guardian whose ward has come of age.
+        let record = history
+            .last()
+            .filter(|it| it.version == record.version)
+            .unwrap_or(record);
         if record.life_status() == v1::LifeStatus::Voided {
             return Err(("pin", "is of a voided record".to_owned()));
         }
@@ -387,11 +392,6 @@ impl Run<'_> {
             // An exported list shows the household that an office has registered.
             data.household = None;
         }
-        // The changes are those of the stored marital status.
-        let record = &v1::PersonVersion {
-            marriage_ended: 0,
-            ..record.clone()
-        };
         let after = v1::PersonVersion {
             data: Some(person_data_to_wire(&data)),
             ..record.clone()
