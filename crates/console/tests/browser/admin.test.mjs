@@ -28,7 +28,7 @@ async function startReceiver(t, cluster) {
 }
 
 test("administration", async (t) => {
-  const cluster = await startCluster(t);
+  const cluster = await startCluster(t, { reformed: false });
   const { server, url } = await startReceiver(t, cluster);
   await cluster.banyan("pki", "issue", "hoa@tax", "--role", "agency", "--dir", "cluster/pki");
   cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki", "contexts.toml");

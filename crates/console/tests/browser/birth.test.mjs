@@ -14,7 +14,7 @@ test("a birth is written once, markup stays text, and other roles are refused", 
     name: "Lê Thị Mẫu",
     birth_date: "31/02/2024",
     "native_place.province": "Nghệ An",
-    "native_place.ward": "Phường Hưng Bình",
+    "native_place.ward": "Phường Thành Vinh",
     "native_place.detail": MARKUP,
     "document.number": "KS-1",
   });
@@ -43,7 +43,7 @@ test("a birth is written once, markup stays text, and other roles are refused", 
   assert.deepEqual((await find()).map((person) => person.pin), [pin]);
 
   await follow(page, "Open the record");
-  assert.ok((await page.innerText("main")).includes(`${MARKUP}, Phường Hưng Bình`));
+  assert.ok((await page.innerText("main")).includes(`${MARKUP}, Phường Thành Vinh`));
   assert.equal(await page.locator("main img").count(), 0);
   await inspect(page, "newborn");
 

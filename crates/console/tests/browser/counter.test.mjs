@@ -144,13 +144,13 @@ test("the counter", async (t) => {
     const child = await page.innerText(".person-header strong");
     await follow(page, "Trần Văn Mẫu");
     await follow(page, "Move to a new address");
-    await fill(page, { ...place("Phường Trúc Bạch"), "place.detail": "12 Ngũ Xã" });
+    await fill(page, { ...place("Phường Ba Đình"), "place.detail": "12 Ngũ Xã" });
     await follow(page, "Add a member");
     await fill(page, { "members[0].pin": WIFE, "members[0].relation": "Spouse" });
     await inspectBoth(page, "household");
     await save({ consented: true });
     await register("join", { pin: child, other_pin: WIFE, relation: "Child", consented: true });
-    await shows(page, /12 Ngũ Xã, Phường Trúc Bạch[^]*Lê Thị Hòa\s+Spouse/);
+    await shows(page, /12 Ngũ Xã, Phường Ba Đình[^]*Lê Thị Hòa\s+Spouse/);
   });
 
   await t.test("corrects one item, shows it in the history and answers the request", async () => {
@@ -185,17 +185,17 @@ test("the counter", async (t) => {
 
   await t.test("registers and ends residences on a phone", async () => {
     await page.setViewportSize({ width: 375, height: 700 });
-    const away = { pin: LODGER, ...place("Phường Cống Vị"), until: inDays(400) };
+    const away = { pin: LODGER, ...place("Phường Ngọc Hà"), until: inDays(400) };
     await register("stay", away);
-    await shows(page, /Temporary residence\s+Phường Cống Vị/);
+    await shows(page, /Temporary residence\s+Phường Ngọc Hà/);
     await register("end-stay", { pin: LODGER });
     await register("absence", { ...away, absence: "Moving to another area" });
-    await shows(page, /Declared absence\s+Phường Cống Vị/);
+    await shows(page, /Declared absence\s+Phường Ngọc Hà/);
     await inspect(page, "person-phone");
     await register("end-absence", { pin: LODGER });
     await register("end-residence", { pin: LODGER, how: "Settled abroad" });
     await shows(page, /Settled abroad/);
-    assert.doesNotMatch(await page.innerText("main"), /Cống Vị/);
+    assert.doesNotMatch(await page.innerText("main"), /Ngọc Hà/);
   });
 
   await t.test("records a divorce, a death and the household's new head", async () => {

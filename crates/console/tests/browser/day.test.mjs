@@ -66,7 +66,7 @@ test("a ward's day", async (t) => {
       "father.pin": FATHER,
     });
     const pin = await ward.innerText(".panel strong");
-    for (const part of [pin, "Trần Bảo Ngọc", today, "Phường Quang Trung", "lan@ward"]) {
+    for (const part of [pin, "Trần Bảo Ngọc", today, "Phường Thành Vinh", "lan@ward"]) {
       assert.ok(papers.notice.text.includes(part), `the notice lacks ${part}`);
     }
     await inspect(ward, "day-birth");
@@ -108,7 +108,7 @@ test("a ward's day", async (t) => {
     await follow(ward, "Xác nhận và lưu");
     await newWard.reload();
     await follow(newWard, "Hồ Văn Bé");
-    await shows(newWard, /12 Ngũ Xã, Phường Trúc Bạch/);
+    await shows(newWard, /12 Ngũ Xã, Phường Ba Đình/);
   });
 
   await t.test("a card is reported lost, and then refused at the counter", async () => {
@@ -142,10 +142,10 @@ test("a ward's day", async (t) => {
     await inspect(ward, "day-start");
     await follow(ward, "Báo cáo");
     // Opening count, births, deaths, moves in, moves out, closing count.
-    await shows(ward, /Phường Quang Trung\s+7\s+1\s+1\s+0\s+3\s+4\s/);
+    await shows(ward, /Phường Thành Vinh\s+7\s+1\s+1\s+0\s+3\s+4\s/);
     await inspect(ward, "day-report");
     await start(newWard, "Báo cáo");
-    await shows(newWard, /Phường Trúc Bạch\s+0\s+0\s+0\s+3\s+0\s+3\s/);
+    await shows(newWard, /Phường Ba Đình\s+0\s+0\s+0\s+3\s+0\s+3\s/);
   });
 
   await t.test("an outsider verifies both notices without an account", async () => {

@@ -117,7 +117,7 @@ test("a family", async (t) => {
     await ward.reload();
     await shows(ward, /Closed\s+\d[^\n]* · \S/);
     await follow(ward, "Trần Văn Bé");
-    await shows(ward, /12 Ngũ Xã, Phường Trúc Bạch[^]*Lê Thị Hòa\s+Spouse/);
+    await shows(ward, /12 Ngũ Xã, Phường Ba Đình[^]*Lê Thị Hòa\s+Spouse/);
   });
 
   await t.test("lapses with a death, is withdrawn, and serves a visitor", async () => {
@@ -138,7 +138,7 @@ test("a family", async (t) => {
     await send({ pin: GUEST, until: inDays(90) });
     await run(`--as centre@central move confirm ${GUEST} --number 5 --office C --document 1`);
     await ward.goto(await pathOf(GUEST));
-    await shows(ward, /Temporary residence\s+Phường Trúc Bạch/);
+    await shows(ward, /Temporary residence\s+Phường Ba Đình/);
     const { moves } = await cluster.read("move", "list", "answered");
     const states = moves.map((it) => it.state).join(" ");
     assert.equal(states, "completed withdrawn lapsed completed refused");

@@ -27,7 +27,7 @@ test("Back and reload lose nothing and save nothing, and pickers search by name"
   await fill(page, { name });
   await pick("ethnicity", "kho mu", /Khơ.mú/i);
   await pick("native_place.province", "nghe an", /Nghệ An/);
-  await pick("native_place.ward", "quang trung", /Phường Quang Trung/);
+  await pick("native_place.ward", "thanh vinh", /Phường Thành Vinh/);
   await pick("birth_place.province", "outside", /Outside/);
   await pick("birth_place.country", "lao", /Laos/);
   await page.getByText("Kept as a draft", { exact: true }).waitFor();

@@ -219,12 +219,16 @@ class Cluster {
 }
 
 /**
- * Starts a cluster that stops with the test. `registrar@central` serves Hà Nội.
+ * Starts a cluster that stops with the test. `registrar@central` serves Hà Nội. The reform of July
+ * 2025 is in force, unless the journey enters it itself.
  * @param {import("node:test").TestContext} t
- * @param {{ nodes?: 1 | 3 | 4, persons?: number, abis?: boolean }} [options]
+ * @param {{ nodes?: 1 | 3 | 4, persons?: number, abis?: boolean, reformed?: boolean }} [options]
  * @returns {Promise<Cluster>}
  */
-export async function startCluster(t, { nodes = 1, persons = 0, abis = false } = {}) {
+export async function startCluster(
+  t,
+  { nodes = 1, persons = 0, abis = false, reformed = true } = {},
+) {
   const cluster = new Cluster(await mkdtemp(join(tmpdir(), "banyan-browser-")));
   t.after(() => cluster.stop());
   for (const signal of ["SIGINT", "SIGTERM"]) {
@@ -236,6 +240,10 @@ export async function startCluster(t, { nodes = 1, persons = 0, abis = false } =
   if (persons > 0) {
     await cluster.banyan("synth", "--citizens", `${persons}`, "--dirt", "0", "--out", "forms.csv");
     await cluster.banyan("--as", "centre@central", "import", "forms.csv");
+  }
+  if (reformed) {
+    const reform = "unit reform builtin:2025-07 --since 2025-07-01 --office C06 --document NQ-2025";
+    await cluster.banyan("--as", "centre@central", ...reform.split(" "));
   }
   return cluster;
 }

@@ -33,7 +33,7 @@ test("the counter's less frequent jobs", async (t) => {
   const cluster = await startCluster(t);
   await writeFile(join(cluster.scratch, "forms.csv"), FORMS);
   await cluster.banyan("--as", "centre@central", "import", "forms.csv", "--pin-later");
-  await cluster.banyan("pki", "issue", "lan@ward", "--area", "00001", "--dir", "cluster/pki");
+  await cluster.banyan("pki", "issue", "lan@ward", "--area", "00097", "--dir", "cluster/pki");
   cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki", "contexts.toml");
   const ward = await cluster.open("lan@ward");
   const province = await cluster.open("registrar@central");

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { fill, follow, inspect, inspectBoth, shows, startCluster } from "./harness.mjs";
 
 test("the map shows the command line's figures for the units in force", async (t) => {
-  const cluster = await startCluster(t, { persons: 1500 });
+  const cluster = await startCluster(t, { persons: 1500, reformed: false });
   /** @type {(command: string) => Promise<string>} */
   const centre = (command) => cluster.banyan("--as", "centre@central", ...command.split(" "));
   const paper = "--office C06 --document";

@@ -31,7 +31,7 @@ test("a cut-off province queues applications", async (t) => {
     birth_date: inDays(-9),
     sex: "Female",
     "mother.name": mother,
-    ...place("birth_registration_place", "Phường Hưng Bình"),
+    ...place("birth_registration_place", "Phường Thành Vinh"),
   });
   // A busy machine delays some requests, but a page that waits for a leader is slow every time.
   const isPrompt = async () => {
@@ -66,7 +66,7 @@ test("a cut-off province queues applications", async (t) => {
   };
   const verify = (...flags) => cluster.banyan("document", "verify", slip.file, ...flags);
   const adult = async (name) => {
-    const places = ["permanent_residence", "birth_registration_place"].map((it) => place(it, "Phường Hưng Bình"));
+    const places = ["permanent_residence", "birth_registration_place"].map((it) => place(it, "Phường Thành Vinh"));
     await enter(page, "register", Object.assign({ name, birth_date: "1950", sex: "Male" }, ...places));
     await save(page);
     return page.innerText(".panel strong");
@@ -130,7 +130,7 @@ test("a cut-off province queues applications", async (t) => {
   });
 
   await t.test("each kind of form comes back with its answers, to be corrected", async () => {
-    const stay = { pin: guest, ...place("place", "Phường Lê Lợi"), "place.detail": MARKUP };
+    const stay = { pin: guest, ...place("place", "Phường Trường Vinh"), "place.detail": MARKUP };
     for (const [job, values, changes] of [
       ["birth", child("Mai Thị Sai", "Lữ Thị Dụ"), { name: "Mai Thị Bốn" }],
       ["short-stay", { ...stay, until: inDays(3), reason: "Thăm con" }, { until: inDays(4) }],
@@ -223,7 +223,7 @@ test("a cut-off province queues applications", async (t) => {
     await shows(page, /Received .*\d\d:\d\d/);
     await inspectBoth(page, "outbox-history");
     await find(items.stay);
-    assert.match((await print(page, "residence")).text, /Lê Lợi/);
+    assert.match((await print(page, "residence")).text, /Trường Vinh/);
     await find(items["short-stay"]);
     await shows(page, /^Registered$/m);
 

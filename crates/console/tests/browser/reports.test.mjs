@@ -111,7 +111,7 @@ test("offices list, print and download, and an auditor sees it", async (t) => {
 
   await t.test("the centre opens every list, and guests follow a reform", async () => {
     const page = await cluster.open("centre@central");
-    await file("unit reform builtin:2025-07 --since 2025-07-01");
+    await file("unit merge 00008 --into 00004 --since 2025-08-01");
     for (const unit of ["", "01"]) {
       await page.goto(`/console/lists/residents?unit=${unit}`);
       const tabs = await page.locator("nav.tabs a").evaluateAll((all) => all.map((it) => it.href));
