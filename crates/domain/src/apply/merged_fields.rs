@@ -304,11 +304,17 @@ fn take_back<V: View>(
             Arc::make_mut(&mut ours.data).copy_field(field, &before.data);
         }
     }
-    // The seat from the record's own form. If it is taken, the form is matched anew.
+    // The seat from the record's own form. Level 3 matches the form again if it is taken.
     if let (true, Some(id), Some(stated)) = (returns, before.household(), &before.data.household) {
         let (household, to_head) = (households.of(work, id)?, RelationToHead::stated(stated));
         let is_head = to_head == RelationToHead::HEAD;
-        if (household.head().is_none() == is_head || is_derived && !is_head)
+        let is_replaced = is_head && household.head().is_some();
+        let to_head = if is_replaced {
+            RelationToHead::former_head()
+        } else {
+            to_head
+        };
+        if (is_derived || household.head().is_none() == is_head)
             && household.members.len() < HOUSEHOLD_MEMBERS_MAX
         {
             ours.residence = before.residence;

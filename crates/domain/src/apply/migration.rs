@@ -238,6 +238,7 @@ fn has_family(record: &PersonVersion) -> bool {
         && (record.version.get() > 1
             || !record.links.is_empty()
             || record.residence.is_some()
+            || data.household.is_some()
             || named.any(|it| it.pin.is_some()))
 }
 

@@ -11,8 +11,9 @@ use crate::apply::kin;
 use crate::apply::reciprocal_links::{differs, half_of};
 use crate::apply::work::history;
 use crate::indexes::Term;
+use crate::internal::Feature;
 use crate::limits::{LINKS_MAX, NAMED_BY_MAX};
-use crate::persons::entered::{Entered, Words};
+use crate::persons::entered::{Entered, Listed, Words};
 use crate::{
     CalendarDate, Command, DeathDate, EventKind, Link, LinkEnd, LinkEnding, PersonData, PersonId,
     PersonVersion, Place, Rejection, RelatedPerson, RelationshipRole as Role, View, ViewFault,
@@ -26,6 +27,8 @@ pub(super) struct Open {
     /// The stored data, or the entered data of a new record.
     pub(super) shown: Arc<PersonData>,
     pub(super) stored: Option<Box<Entered>>,
+    /// The upgrade has passed the record, so its form names any appointed head.
+    pub(super) is_current: bool,
     visits: u8,
 }
 
@@ -48,9 +51,17 @@ impl<V: View> Family<'_, V> {
         Ok(Ok(()))
     }
 
-    /// Derives one stored record. Whatever stays in the change had drifted.
+    /// Derives one stored record. Whatever stays in the change had drifted. An upgrade also
+    /// matches its form with a household again.
     pub(super) fn follow_record(mut self, person: PersonId) -> Result<(), ViewFault> {
         let at = self.stage(person)?;
+        if self.work.features.migration.is_some() && self.after(at).data.household.is_some() {
+            if self.has_appointed_head(at)? {
+                self.enter_appointment()?;
+            } else if self.after(at).residence.is_none() || !self.after(at).findings.is_empty() {
+                self.pending.push(at);
+            }
+        }
         self.queue(at);
         self.derive()?;
         self.recheck_kinship(Vec::new())?;
@@ -80,7 +91,9 @@ impl<V: View> Family<'_, V> {
                 }
             }
         }
+        let is_current = Feature::DerivedFamily.indexes(self.work.features, after.person);
         self.open.push(Open {
+            is_current,
             shown,
             stored,
             visits: 0,
@@ -195,7 +208,10 @@ impl<V: View> Family<'_, V> {
         let shown = shown.unwrap_or_else(|| Arc::clone(&open.shown));
         if let Some(before) = before {
             let number = |it: &PersonVersion| it.entered.as_ref()?.household_number.clone();
-            if before.data != after.data
+            // Only a stored version can be indexed under a head whom it waits for.
+            let waits = |it: &Listed| after.links.iter().all(|link| link.person != it.head);
+            if open.stored.is_none() && open.visits > 0 && after.listed().iter().any(waits)
+                || before.data != after.data
                 || before.listed() != after.listed()
                 || number(before) != number(after)
             {

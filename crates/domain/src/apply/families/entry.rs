@@ -100,6 +100,7 @@ impl<V: View> Family<'_, V> {
                 self.withdraw_remarriage();
             }
             Command::RegisterHousehold(it) if it.place.is_none() => self.enter_appointment()?,
+            Command::Duplicate(it) if it.step == DuplicateStep::Part => self.release_parted()?,
             Command::CorrectPerson(_) => return self.enter_correction(asked),
             _ => {}
         }

@@ -34,6 +34,11 @@ pub(super) struct Head {
     only_at: Option<String>,
 }
 
+fn has_short_number(data: &PersonData) -> bool {
+    let number = data.household.as_ref().and_then(Household::number);
+    number.is_some_and(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000))
+}
+
 fn folded_address(data: &PersonData) -> Option<String> {
     Some(fold(data.permanent_residence.detail.as_ref()?.as_str()))
 }
@@ -110,7 +115,7 @@ impl<V: View> Family<'_, V> {
 
     fn read_heads(&mut self, term: Term) -> Result<Vec<Head>, ViewFault> {
         // The index does not have this command's records yet.
-        let mut heads = Vec::from_iter(0..self.given);
+        let mut heads = Vec::from_iter(0..self.given.max(self.open.len()));
         for person in self.work.by_term(&term, NAMED_BY_MAX)? {
             heads.push(self.stage(person)?);
         }
@@ -119,9 +124,9 @@ impl<V: View> Family<'_, V> {
         });
         let head = |at| {
             let data = &self.after(at).data;
-            let number = data.household.as_ref().and_then(Household::number);
-            let short = number.filter(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000));
-            let only_at = short.and_then(|_| folded_address(data));
+            let only_at = has_short_number(data)
+                .then(|| folded_address(data))
+                .flatten();
             Head { at, only_at }
         };
         Ok(heads.into_iter().map(head).collect())
@@ -194,7 +199,7 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Whether a form names a person who once headed the household with its ward and number.
+    /// Whether the household with a form's ward and number once had a head from forms.
     fn names_former_head(&mut self, at: At, named: &RelatedPerson) -> Result<bool, ViewFault> {
         if self.work.has(Feature::DerivedFamily)
             && named.pin.is_none()
@@ -202,9 +207,19 @@ impl<V: View> Family<'_, V> {
         {
             for person in self.work.by_term(&term, NAMED_BY_MAX)? {
                 let head = self.resolve(person)?;
-                let stays = claims_headship(self.after(head))
+                let stays = !self.after(head).is_closed()
+                    && claims_headship(self.after(head))
                     && Term::of_heads(&self.after(head).data) == Some(term);
-                if !stays && self.describes(named, head)? {
+                // A wrong correction may have put the head there for a moment.
+                let was_there = |it: &PersonVersion| {
+                    it.provenance.command != CommandName::CorrectPerson
+                        && Term::of_heads(&it.data) == Some(term)
+                };
+                if !stays
+                    && history(self.work.view, person)?.iter().any(was_there)
+                    && (!has_short_number(&self.after(at).data)
+                        || self.has_had_name(&named.name, head)?)
+                {
                     return Ok(true);
                 }
             }
@@ -214,17 +229,23 @@ impl<V: View> Family<'_, V> {
 
     /// Seats a member again whose correction is taken back, although the head may have left since.
     pub(super) fn return_to_household(&mut self, at: At) -> Result<(), ViewFault> {
-        let after = self.after(at);
-        if after.residence.is_some()
-            || after.data.household.is_none()
+        if self.after(at).data.household.is_none()
             || !matches!(self.work.envelope.command, Command::CorrectPerson(_))
         {
             return Ok(());
         }
+        // The wrong correction may have given a former head a household of their own.
+        if let Some(own) = self.after(at).household()
+            && self.change.households.of(self.work, own)?.members.len() > 1
+        {
+            return Ok(());
+        }
+        let after = self.after(at);
         let versions = history(self.work.view, after.person)?;
         let is_same = |it: &PersonVersion| {
             let households = [it.stating(PersonField::Household), &it.data];
             it.residence.is_some()
+                && it.household() != after.household()
                 && households
                     .iter()
                     .any(|it| it.household == after.data.household)
@@ -246,10 +267,12 @@ impl<V: View> Family<'_, V> {
         if self.is_same_commune(&household.place, &self.after(at).data.permanent_residence)
             && self.has_room(id)?
         {
+            self.unseat(at)?;
             let after = &mut self.change.records[at].after;
             let to_head = after.data.household.as_ref().map(RelationToHead::stated);
-            let to_head =
-                to_head.filter(|it| *it != RelationToHead::HEAD || household.head().is_none());
+            let to_head = to_head.filter(|it| {
+                *it != RelationToHead::HEAD || household.last_head() == Some(after.person)
+            });
             after.residence = Some(residence);
             self.change.households.enter(
                 self.work,
@@ -347,6 +370,14 @@ impl<V: View> Family<'_, V> {
         };
         let head = self.change.households.of(self.work, id)?.head();
         if head.is_some_and(|head| head != seated.person) {
+            return Ok(Vec::new());
+        }
+        if self.work.has(Feature::DerivedFamily)
+            && let Some(last) = self.change.households.of(self.work, id)?.last_head()
+            && self.stage(last)? >= self.given
+            && self.resolve(last)? != at
+        {
+            // An office has appointed another head since.
             return Ok(Vec::new());
         }
         self.release(at, id)

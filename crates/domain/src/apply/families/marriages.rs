@@ -24,6 +24,9 @@ enum Claim {
     ByPin,
 }
 
+/// A marital status and a spouse.
+type Marriage = (Option<MaritalStatus>, Option<RelatedPerson>);
+
 fn is_valid(link: &Link) -> bool {
     link.tie == Role::Spouse && !link.is_void()
 }
@@ -276,7 +279,12 @@ impl<V: View> Family<'_, V> {
                         .all_records()
                         .any(|record| record == it.person)
             };
-            if self.has_had(at, |it| it.links.iter().any(is_listed))? {
+            let was_listed = |(then, now): (&Link, &Link)| {
+                is_listed(then) && now.ending() != Some(LinkEnding::Moved)
+            };
+            if self.has_had(at, |it| {
+                it.links.iter().zip(&self.after(at).links).any(was_listed)
+            })? {
                 return Ok(Some(other));
             }
         }
@@ -293,10 +301,7 @@ impl<V: View> Family<'_, V> {
     }
 
     /// Returns the marital status and the spouse, unless they are the entered ones.
-    pub(super) fn derived_marriage(
-        &mut self,
-        at: At,
-    ) -> Result<Option<(Option<MaritalStatus>, Option<RelatedPerson>)>, ViewFault> {
+    pub(super) fn derived_marriage(&mut self, at: At) -> Result<Option<Marriage>, ViewFault> {
         let links = self.links(at, is_valid)?;
         let person = self.after(at);
         let (status, stated) = (person.data.marital_status, person.data.spouse.as_ref());

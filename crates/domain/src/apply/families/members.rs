@@ -86,7 +86,7 @@ impl<V: View> Family<'_, V> {
     }
 
     /// Whether an office has replaced the first head of a person's household.
-    fn has_appointed_head(&mut self, at: At) -> Result<bool, ViewFault> {
+    pub(super) fn has_appointed_head(&mut self, at: At) -> Result<bool, ViewFault> {
         let Some((id, head)) = self.after(at).household().zip(self.head_of(at)?) else {
             return Ok(false);
         };
@@ -193,6 +193,30 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
+    /// Releases the members of the kept record's household whose forms name the parted one as head.
+    pub(super) fn release_parted(&mut self) -> Result<(), ViewFault> {
+        let Some(id) = self
+            .after(0)
+            .household()
+            .filter(|it| Some(*it) != self.after(1).household())
+        else {
+            return Ok(());
+        };
+        for at in self.members(id, |it| it.from_form)? {
+            let member = self.after(at);
+            let named = member.data.household.as_ref().and_then(Household::head);
+            if at >= self.given
+                && !member.is_closed()
+                && self.referred(named, [0, 1])? == Some(1)
+                && self.head_of(at)? == Some(self.after(0).person)
+            {
+                self.release_listed(at, 0)?;
+                self.unseat(at)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Enters a corrected household. A form cannot undo the appointment of a head.
     pub(super) fn enter_household(
         &mut self,
@@ -270,13 +294,7 @@ impl<V: View> Family<'_, V> {
 
     /// Derives a member's address, and reads the relation that their form states.
     pub(super) fn read_household(&mut self, at: At) -> Result<(), ViewFault> {
-        let Some((
-            id,
-            &mut Member {
-                from_form, gone, ..
-            },
-        )) = self.member(at)?
-        else {
+        let Some((id, &mut Member { from_form, .. })) = self.member(at)? else {
             return Ok(());
         };
         if self.head_of(at)? == Some(self.after(at).person) && self.is_first_visit(at) {
@@ -294,9 +312,6 @@ impl<V: View> Family<'_, V> {
             && !self.is_same_commune(&self.after(at).data.permanent_residence, &place);
         if is_behind || is_upgraded && self.has_missed_correction(at, id, &place)? {
             self.set_address(at, place.clone());
-        }
-        if !gone && is_upgraded && self.has_appointed_head(at)? {
-            self.restate(at)?;
         }
 
         self.clear_flags(at, &[ADDRESS]);
@@ -323,7 +338,7 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Enters the appointment of the command's subject as head.
+    /// Enters the appointed head of the first record's household on its members' forms.
     pub(super) fn enter_appointment(&mut self) -> Result<(), ViewFault> {
         if let Some(id) = self.after(0).household() {
             for at in self.members(id, |it| it.from_form && !it.gone)? {
@@ -364,7 +379,10 @@ impl<V: View> Family<'_, V> {
             .as_ref()
             .and_then(Household::head);
         // The entered relation is to an earlier head.
-        let is_stale = is_present && stated.is_some() && self.referred(stated, [head])?.is_none();
+        let is_stale = is_present
+            && self.open[at].is_current
+            && stated.is_some()
+            && self.referred(stated, [head])?.is_none();
         let entered = if is_stale {
             RelationToHead::member()
         } else {
