@@ -14,6 +14,7 @@ use crate::law::Rule;
 use crate::limits::LINKS_MAX;
 use crate::persons::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
 use crate::persons::pin::Pin;
+use crate::persons::reading::guardianship;
 use crate::persons::record::Finding;
 use crate::persons::version::PersonVersion;
 use crate::policy::Resource;
@@ -37,13 +38,16 @@ pub(super) fn make<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> Decide
         return Ok(Err(Rejection::DateInFuture { field }));
     }
     let confirmed = confirmed(command, &one, &other);
-    let [judged, judged_other] = [(&one, 0), (&other, 1)].map(|(person, side)| {
+    let [mut judged, judged_other] = [(&one, 0), (&other, 1)].map(|(person, side)| {
         let mut person = person.clone();
         if let Some(places) = confirmed {
             person.links.remove(places[side]);
         }
         person
     });
+    if work.has(Feature::GuardianshipLapses) && command.bond == RelationshipKind::Guardianship {
+        guardianship::lapse(work.view, &mut judged, command.date)?;
+    }
     let findings = match link_eligibility::judge(work, command, &judged, &judged_other)? {
         Ok(findings) => findings,
         Err(rules) => return Ok(Err(Rejection::LinkRefused { rules })),
@@ -121,7 +125,12 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
         return Ok(Err(Rejection::DateInFuture { field }));
     }
     let tie = command.bond.tie();
-    let Some(at) = endable(command, &one, &other) else {
+    // A guardian's later appointment for the adult is ended before the one that has lapsed.
+    let mut current = one.clone();
+    if work.has(Feature::GuardianshipLapses) && command.bond == RelationshipKind::Guardianship {
+        guardianship::lapse(work.view, &mut current, command.date)?;
+    }
+    let Some(at) = holding(&current, tie, &other).or_else(|| endable(command, &one, &other)) else {
         return Ok(Err(Rejection::NotLinked));
     };
     let there = half_of(&one, &one.links[at], &other);

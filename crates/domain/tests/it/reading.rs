@@ -127,6 +127,31 @@ fn a_courts_guardianship_of_an_adult_goes_on() {
 }
 
 #[test]
+fn a_court_can_give_the_adult_the_same_guardian_or_another() {
+    for is_same in [true, false] {
+        let mut registry = Registry::at(FeatureLevel::LATEST);
+        let [ward, mut guardian] = registry.childhood();
+        if !is_same {
+            guardian = registry.form(man("Lã Văn Hộ", "1971-02-15"));
+        }
+        registry.link(RelationshipKind::Guardianship, ward, guardian, "2021-05-01");
+        assert_eq!(
+            registry.representative(ward, today()).unwrap().pin,
+            Some(guardian)
+        );
+        let end = EndLink {
+            bond: RelationshipKind::Guardianship,
+            pin: ward,
+            other: guardian,
+            how: LinkEnding::Termination,
+            date: day("2022-05-01"),
+        };
+        registry.send(Command::EndLink(end.into()), today());
+        assert_eq!(registry.representative(ward, today()), None);
+    }
+}
+
+#[test]
 fn a_representative_on_a_form_lapses_only_if_the_form_was_a_minors() {
     for (born, stays) in [("2002-01-14", false), ("2002", false), ("1990-01-14", true)] {
         let mut registry = Registry::at(FeatureLevel::LATEST);

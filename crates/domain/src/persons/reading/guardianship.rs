@@ -72,7 +72,8 @@ pub(crate) fn lapse(
             .iter()
             .filter(|it| it.tie == Guardian && !it.is_void())
     };
-    let of_adult = |link: &&Link| link.since >= birthday;
+    let of_adult =
+        |link: &&Link| link.since >= birthday && (link.holds() || record.death.is_some());
     if guardians().filter(of_adult).any(|it| Some(it.person) == id) {
         return Ok(());
     }
