@@ -51,7 +51,7 @@ test("every reader keeps recorded names, and a successor settles a split ward", 
   }
   assert.match(await run(`person get ${WIFE}`), /Bình Định[^]*Ngọc Khánh.*or in/);
 
-  const id = ward.url().split("/").at(-1);
+  const id = new URL(ward.url()).pathname.split("/").at(-1);
   await ward.goto(await ward.getAttribute(".next-step a", "href"));
   await save(ward, { "document.number": "CT-1" });
   const settled = await run(`document issue residence ${WIFE} --out home.pdf --json`);
