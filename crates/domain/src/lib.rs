@@ -116,4 +116,5 @@ pub mod internal {
     pub use crate::state::gates::Feature;
     pub use crate::statistics::census::Census;
     pub use crate::units::{NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
+    pub use crate::values::address::addresses_agree;
 }

@@ -7,9 +7,9 @@ use banyan_wire::v1;
 
 use crate::Source;
 
-/// Members by household id, each household read once.
+/// Members and numbers by household id, each household read once.
 #[derive(Default)]
-pub struct Households(HashMap<u64, Vec<v1::HouseholdMember>>);
+pub struct Households(HashMap<u64, Vec<v1::HouseholdMember>>, HashMap<u64, String>);
 
 impl Households {
     /// The registry's id of a person's household, or 0.
@@ -39,13 +39,14 @@ impl Households {
                 purpose: scan.purpose.clone(),
                 ..Default::default()
             };
-            let household = source
+            let residence = source
                 .residence(request)
                 .await?
                 .residence
-                .and_then(|it| it.household);
+                .unwrap_or_default();
             self.0
-                .extend(household.map(|it| (it.household_id, it.members)));
+                .extend(residence.household.map(|it| (it.household_id, it.members)));
+            self.1.extend(residence.on_form.map(|it| (id, it.number)));
         }
         Ok(())
     }
@@ -60,7 +61,14 @@ impl Households {
         let Some(own) = own else {
             return data.household.clone();
         };
-        let stated = data.household.clone().unwrap_or_default();
+        let stated = data.household.clone().unwrap_or_else(|| v1::Household {
+            number: self
+                .1
+                .get(&Self::id_of(person))
+                .cloned()
+                .unwrap_or_default(),
+            ..Default::default()
+        });
         let head = members
             .iter()
             .find(|it| it.relation() == v1::Relation::Head && *it != own);

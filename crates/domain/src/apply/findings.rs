@@ -88,8 +88,17 @@ pub(super) fn of<V: View>(
         });
         findings.extend(unlinked.cloned());
     }
+    let is_derived = work.has(Feature::DerivedFamily);
+    if let Some(before) = before.filter(|_| is_derived && event == EventKind::KinChanged) {
+        // A relative's event settles no conflict, unless it changes that field.
+        let changed = Vec::from_iter(crate::differing(&before.data, &version.data));
+        let is_open = |it: &&Finding| {
+            it.code == FindingCode::MergeConflict && !changed.contains(&it.field.as_str())
+        };
+        findings.extend(before.findings.iter().filter(is_open).cloned());
+    }
     for link in &version.links {
-        findings.extend(of_link(link));
+        findings.extend(of_link(link).filter(|_| !(is_derived && link.is_void())));
         units.findings(&link.place, "links.place", &mut findings);
     }
     findings.extend(version.data.findings(units));

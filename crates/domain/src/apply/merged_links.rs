@@ -48,12 +48,11 @@ pub(super) fn take_entered<V: View>(
         }
     }
     let entered = ours.entered_mut();
-    entered.listed.extend(
-        closed
-            .listed()
-            .iter()
-            .filter(|it| !kept.listed().contains(it)),
-    );
+    let listed = closed
+        .listed()
+        .iter()
+        .filter(|it| !kept.listed().contains(it));
+    entered.listed.splice(..0, listed.copied());
     entered.remarriages.extend(closed.remarriages());
     Ok(())
 }

@@ -194,6 +194,9 @@ fn recorded_doubts(record: &PersonVersion) -> Vec<Doubt> {
         let (cause, only) = match finding.code {
             FindingCode::VoidRequested => (DoubtCause::VoidRequested, None),
             FindingCode::PersonUnidentified => (DoubtCause::Unidentified, None),
+            FindingCode::HouseholdAddressDiffers if record.residence.is_some() => {
+                (DoubtCause::Contradicted, Some("permanent_residence"))
+            }
             FindingCode::PinReestablishmentDue => (DoubtCause::PinDue, Some("pin")),
             FindingCode::MergeConflict
             | FindingCode::RelativeContradicted

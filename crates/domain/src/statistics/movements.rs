@@ -5,10 +5,11 @@
 
 use super::{Cell, Census, Fact};
 use crate::persons::timeline::Timeline;
+use crate::units::may_be_unsettled_in;
 use crate::values::codes::coded;
 use crate::{
-    CalendarDate, LifeStatus, Locality, PersonVersion, Place, ReformNumber, UnitsOn, View,
-    ViewFault,
+    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Place, ReformNumber, UnitsOn,
+    View, ViewFault,
 };
 
 coded! {
@@ -88,8 +89,11 @@ pub(super) fn facts(
         if let Some(((_, here), before)) = path.last_mut().zip(spans[..at].last())
             && (*here == locality
                 || before.value.is_unknown() && address.names_unit()
-                || units_known_to(view, span.source)?
-                    .is_same_commune(before.value.place, address.place))
+                || stays(
+                    units_known_to(view, span.source)?,
+                    before.value.place,
+                    address.place,
+                ))
         {
             *here = locality;
         } else {
@@ -118,6 +122,13 @@ pub(super) fn facts(
         facts.extend(Fact::event(last, day.year(), Cell::Deaths));
     }
     Ok(facts)
+}
+
+/// Whether a new address is in the same commune, or is the same house in a successor of a split one.
+fn stays(units: UnitsOn<'_>, old: &Place, new: &Place) -> bool {
+    let is_successor = |ward| may_be_unsettled_in(units, old, AreaCode::Ward(ward));
+    units.is_same_commune(old, new)
+        || old.detail.is_some() && old.detail == new.detail && new.ward.is_some_and(is_successor)
 }
 
 /// The units in force when a version was written. A reform that was entered later is left out,

@@ -1,5 +1,6 @@
 //! Validated value types: text, names, dates, places and identifiers.
 
+pub(crate) mod address;
 pub(crate) mod codes;
 pub(crate) mod contact;
 pub(crate) mod date;

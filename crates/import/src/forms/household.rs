@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::io;
 
-use banyan_domain::fold;
+use banyan_domain::internal::addresses_agree;
 use banyan_wire::v1::Relation;
 
 use super::layout::Layout;
@@ -53,10 +53,9 @@ impl Head {
     /// Whether a form gives another address than the head's. One that says less or more agrees.
     fn lives_apart(&self, form: &Form) -> bool {
         let own: [String; 5] = block(form, Column::PermanentProvince);
-        own.iter().zip(&self.place).any(|(own, of_head)| {
-            let [own, of_head] = [own, of_head].map(|it| address_words(it));
-            !own.contains(&of_head) && !of_head.contains(&own)
-        })
+        own.iter()
+            .zip(&self.place)
+            .any(|(own, of_head)| !addresses_agree(own, of_head))
     }
 
     /// Whether the head that a form names, if any, is this one.
@@ -66,17 +65,6 @@ impl Head {
         (name.trim().is_empty() || same_words(&name, &self.name.join(" ")))
             && (pin.is_empty() || self.pin.is_empty() || pin == values::compact(&self.pin))
     }
-}
-
-/// Each word between spaces, without case, diacritics, punctuation or leading zeros.
-fn address_words(text: &str) -> String {
-    let text = fold(text);
-    let words = text
-        .split(|it: char| !it.is_alphanumeric() && it != '/')
-        .filter(|it| !it.is_empty());
-    words
-        .flat_map(|it| [" ", it.trim_start_matches('0'), " "])
-        .collect()
 }
 
 fn block<const N: usize>(form: &Form, first: Column) -> [String; N] {

@@ -1,31 +1,32 @@
 //! Keeps a document valid when an upgrade has only added to what it states.
 
 use banyan_document::Kind;
-use banyan_domain::{
-    PersonData, PersonId, RelatedPerson, Timestamp, VersionNumber, ViewFault, fold,
-};
+use banyan_domain::{PersonData, PersonId, RelatedPerson, VersionNumber, ViewFault, fold};
 use banyan_storage::ReadView;
 use banyan_wire::v1::DocumentFact;
 
 /// The author of the versions that a migration makes.
 const UPGRADE_PRINCIPAL: &str = "upgrade";
+const OVER: &str = "divorced_or_widowed";
 
-/// Takes out of `facts` the family details that an upgrade has filled in or respelled since
-/// `issued`. A value that it replaced was wrong, and still outdates the document.
+/// Takes out of `facts` the family details that an upgrade has filled in, respelled or refined.
+/// A value that it replaced was wrong, and still outdates the document.
 pub(super) fn undo_additions(
     view: &ReadView,
     kind: &Kind,
     person: PersonId,
-    issued: Timestamp,
+
     facts: &mut Vec<DocumentFact>,
 ) -> Result<(), ViewFault> {
     let (mut before, mut changes) = (None, Vec::new());
+    let mut is_refined = false;
     view.visit_history(person, VersionNumber(0), |version| {
         let from = &version.provenance;
         if let Some(before) = before.replace(family(&version.data))
-            && from.time >= issued
             && from.actor.principal.as_str() == UPGRADE_PRINCIPAL
         {
+            let mut ends = version.links.iter().filter_map(|it| it.ended.as_ref());
+            is_refined |= before[3].1 == OVER && ends.any(|it| it.recorded == version.version);
             changes.extend(before.into_iter().zip(family(&version.data)));
         }
         true
@@ -38,6 +39,14 @@ pub(super) fn undo_additions(
         {
             fact.value = old;
         }
+    }
+    if is_refined
+        && let Some(status) = facts
+            .iter_mut()
+            .find(|it| it.name == "marital_status" && it.value == "widowed")
+    {
+        status.value = OVER.into();
+        facts.retain(|it| it.name != "marriage_end_date");
     }
     facts.retain(|it| {
         !it.value.is_empty() || !kind.facts().any(|fact| fact == (it.name.as_str(), true))

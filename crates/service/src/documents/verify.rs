@@ -236,7 +236,7 @@ pub(crate) fn assess(
             }
             // An extract that names no adoptive parents is still true.
             now.facts.retain(|it| it.name != "adoptive_parents");
-            undo_additions(view, kind, person.person, claims.issued(), &mut now.facts)?;
+            undo_additions(view, kind, person.person, &mut now.facts)?;
             Ok(confirm(&now))
         })?;
     }

@@ -189,7 +189,10 @@ impl Run<'_> {
                     .as_ref()
                     .is_ok_and(|(_, changes)| !changes.is_empty());
                 let is_readable = record.person.iter().any(|it| it.withheld.is_empty());
-                if differs || correction.is_err() && is_readable {
+                let may_lack_head = record.person.iter().any(|it| {
+                    it.residence.is_some() && it.data.iter().all(|it| it.household.is_none())
+                });
+                if differs || may_lack_head || correction.is_err() && is_readable {
                     let history = self.history(&update.person.pin).await?;
                     correction = self.correction(&update, record.person.as_ref(), &history);
                 }
@@ -354,21 +357,23 @@ impl Run<'_> {
         if row.sex() == v1::Sex::Unknown {
             row.sex = data.sex;
         }
+        let replaced = replaced(history);
         for info in FIELDS
             .iter()
             .filter(|info| !self.defaulted.contains(&info.field))
         {
-            // A row that repeats the form's words does not correct what was derived from them.
+            // A row that repeats the form's words, or a value from before an event, is out of date.
             let repeats = |entered: &v1::PersonData| {
                 let (mut updated, mut row) = (entered.clone(), row.clone());
                 overlay(slot(&mut updated, info.field), slot(&mut row, info.field));
                 updated == *entered
             };
-            if !history
-                .last()
-                .and_then(|it| it.entered.as_deref())
-                .is_some_and(repeats)
-            {
+            let entered = history.last().and_then(|it| it.entered.as_deref());
+            let replaced = replaced
+                .iter()
+                .filter(|it| it.0 == info.field)
+                .map(|it| it.1);
+            if !replaced.chain(entered).any(repeats) {
                 overlay(slot(&mut data, info.field), slot(&mut row, info.field));
             }
         }
@@ -380,15 +385,19 @@ impl Run<'_> {
             .data
             .as_ref()
             .map_or_else(|| Ok(data.clone()), read)?;
-        for field in outdated(&data, history) {
-            data.copy_field(field, &stored);
-        }
+
         if let Some(column) = other_relative(&stored, &data, update.person.data.as_ref()) {
             let cause = "must be given (or the CMND, if only that is stored), because the record \
                          has another name for this relative";
             return Err((column, cause.to_owned()));
         }
         if record.residence.is_some() && stored.household.is_none() {
+            let entered = history.last().and_then(|it| it.entered.as_ref());
+            if data.household.is_some() && entered.is_some_and(|it| it.household.is_some()) {
+                let cause =
+                    "cannot change while the household has no head: use `banyan household head`";
+                return Err(("household_relation", cause.to_owned()));
+            }
             // An exported list shows the household that an office has registered.
             data.household = None;
         }
@@ -477,19 +486,22 @@ fn other_relative(
     })
 }
 
-/// The fields in which a row has a value that an event, such as a divorce or a move, has replaced.
-fn outdated(row: &PersonData, history: &[v1::PersonVersion]) -> Vec<PersonField> {
+/// The fields that an event or a relative's correction has changed, each with the data before it.
+fn replaced(history: &[v1::PersonVersion]) -> Vec<(PersonField, &v1::PersonData)> {
     let data = |it: &v1::PersonVersion| person_data_from_wire(it.data.as_ref()?, "").ok();
     let mut fields = Vec::new();
     for (before, after) in history.iter().zip(history.iter().skip(1)) {
+        // Only the corrected record has the reason.
         let is_correction = after.provenance.iter().any(|it| {
-            it.command == CommandName::CorrectPerson.label() && it.principal != "upgrade"
+            it.command == CommandName::CorrectPerson.label()
+                && it.principal != "upgrade"
+                && !it.reason.is_empty()
         });
-        if let (false, Some(before), Some(after)) = (is_correction, data(before), data(after)) {
-            fields.extend(FIELDS.iter().map(|info| info.field).filter(|field| {
-                let old = before.value(*field);
-                old == row.value(*field) && old != after.value(*field)
-            }));
+        if let (false, Some(old), Some(new)) = (is_correction, data(before), data(after)) {
+            let changed = FIELDS
+                .iter()
+                .filter(|it| old.value(it.field) != new.value(it.field));
+            fields.extend(changed.filter_map(|it| Some((it.field, before.data.as_ref()?))));
         }
     }
     fields

@@ -329,7 +329,9 @@ impl<V: View> Family<'_, V> {
         let day = self.marriage_stated_on(at)?;
         let is_overtaken =
             spouses().any(|it| !it.is_void() && it.recorded > number && it.since >= day);
-        let stands = is_newest && status == Some(MaritalStatus::DivorcedOrWidowed)
+        let stands = is_newest
+            && status == Some(MaritalStatus::DivorcedOrWidowed)
+            && self.stated_spouse(at)?.is_none()
             || !is_overtaken && self.states_another(at)?;
         Ok((!stands).then_some((Some(MaritalStatus::DivorcedOrWidowed), None)))
     }

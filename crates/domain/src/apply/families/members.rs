@@ -8,10 +8,11 @@ use super::derive::show;
 use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::persons::entered::Listed;
+use crate::values::address::addresses_agree;
 use crate::{
-    Command, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, Link, LinkEnding,
+    EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, Link, LinkEnding,
     MaritalStatus, Member, PersonData, PersonId, Place, Rejection, RelatedPerson, Relation,
-    RelationToHead, RelationshipRole as Role, View, ViewFault, fold,
+    RelationToHead, RelationshipRole as Role, View, ViewFault,
 };
 
 pub(super) const RELATION: &str = "household.relation";
@@ -25,26 +26,10 @@ pub(in crate::apply) fn listed_tie(data: &PersonData) -> Option<Role> {
     }
 }
 
-/// Whether two addresses in one commune can be the same: one may leave out words of the other.
+/// Whether two addresses in one commune can be the same.
 pub(in crate::apply) fn streets_agree(one: &Place, other: &Place) -> bool {
-    let (Some(one), Some(other)) = (&one.detail, &other.detail) else {
-        return true;
-    };
-    let words = |text: &str| {
-        let text = fold(text);
-        let words = text
-            .split(|it: char| !it.is_alphanumeric())
-            .filter(|it| !it.is_empty());
-        Vec::from_iter(words.map(|it| it.trim_start_matches('0').to_owned()))
-    };
-    let is_within = |part: &[String], whole: &[String]| {
-        let mut rest = whole.iter();
-        part.iter().all(|word| rest.any(|it| it == word))
-    };
-    one == other || {
-        let (one, other) = (words(one.as_str()), words(other.as_str()));
-        is_within(&one, &other) || is_within(&other, &one)
-    }
+    let streets = one.detail.as_ref().zip(other.detail.as_ref());
+    streets.is_none_or(|(one, other)| addresses_agree(one.as_str(), other.as_str()))
 }
 
 impl<V: View> Family<'_, V> {
@@ -95,9 +80,10 @@ impl<V: View> Family<'_, V> {
             .is_some_and(|it| self.after(it).person != head))
     }
 
+    /// Returns the heads whose spouse or child lists say the person is, newest first.
     pub(super) fn listed_heads(&mut self, at: At, tie: Role) -> Result<Vec<At>, ViewFault> {
         let mut heads = Vec::new();
-        for listed in self.after(at).listed().to_vec() {
+        for listed in self.after(at).listed().to_vec().into_iter().rev() {
             if listed.tie == tie {
                 let head = self.resolve(listed.head)?;
                 heads.extend(Some(head).filter(|it| !self.after(*it).is_closed()));
@@ -175,8 +161,7 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Withdraws what a list said of a released member. A merge or a parting does so only if the
-    /// member's form now leads to another person.
+    /// Withdraws what a list said of a released member if the form no longer leads to that head.
     pub(super) fn release_listed(&mut self, at: At, head: At) -> Result<(), ViewFault> {
         let kept = self.resolve(self.after(head).person)?;
         let named = self
@@ -185,8 +170,7 @@ impl<V: View> Family<'_, V> {
             .household
             .as_ref()
             .and_then(Household::head);
-        let stays = matches!(self.work.envelope.command, Command::Duplicate(_))
-            && self.referred(named, [kept])?.is_some();
+        let stays = !self.after(kept).is_voided() && self.referred(named, [kept])?.is_some();
         if !stays && self.unlist(at, head) {
             self.after_mut(at).entered_mut().is_list_read = false;
         }
@@ -241,14 +225,36 @@ impl<V: View> Family<'_, V> {
             .any(|it| it.data.household == asked.household);
         let relation = |it: &PersonData| it.household.as_ref().map(RelationToHead::stated);
         if !is_repeated && (!keeps_head || relation(shown) != relation(asked)) {
-            let is_appointed = self.has_appointed_head(0)?;
-            match head.filter(|_| is_appointed) {
-                Some(head) => drop(self.unlist(0, head)),
-                None => self.after_mut(0).entered_mut().listed.clear(),
-            }
+            self.correct_listed(shown, asked)?;
             self.after_mut(0).entered_mut().is_list_read = false;
         }
         Ok(Ok(()))
+    }
+
+    /// Withdraws what a list said of the subject, unless the household has only changed its head.
+    fn correct_listed(&mut self, shown: &PersonData, asked: &PersonData) -> Result<(), ViewFault> {
+        let (old, new) = (shown.household.as_ref(), asked.household.as_ref());
+        let (number, named) = (
+            new.and_then(Household::number),
+            new.and_then(Household::head),
+        );
+        for listed in self.after(0).listed().to_vec() {
+            let head = self.resolve(listed.head)?;
+            let stays = if self.referred(named, [head])?.is_some() {
+                listed_tie(asked) == Some(listed.tie)
+            } else {
+                let family = self.links(head, |it| !it.is_void() && !it.tie.is_of_records())?;
+                new.is_some() && named.is_none()
+                    || number.is_some() && number == old.and_then(Household::number)
+                    || self
+                        .referred(named, family.iter().map(|it| it.1))?
+                        .is_some()
+            };
+            if !stays {
+                self.unlist(0, head);
+            }
+        }
+        Ok(())
     }
 
     /// Gives a household the corrected address of its head, and with it the members who lived at
@@ -261,11 +267,15 @@ impl<V: View> Family<'_, V> {
     ) -> Result<(), ViewFault> {
         self.household(id)?.place.clone_from(new);
         for at in self.members(id, |it| it.from_form)? {
+            // An ended marriage carries no new address to the other person.
+            let is_former = self
+                .member(at)?
+                .is_some_and(|it| it.1.to_head == RelationToHead::former_spouse());
             let place = &self.after(at).data.permanent_residence;
             if self.after(at).is_closed() || at < self.given {
                 continue;
             }
-            if streets_agree(place, old) {
+            if !is_former && streets_agree(place, old) {
                 // A fuller street address stays if only the units were wrong.
                 let detail = if old.detail == new.detail { place } else { new }
                     .detail
@@ -344,6 +354,16 @@ impl<V: View> Family<'_, V> {
             for at in self.members(id, |it| it.from_form && !it.gone)? {
                 self.restate(at)?;
                 self.introduce(at)?;
+            }
+            // A head who is left alone with another address gives it to the household.
+            let place = self.after(0).data.permanent_residence.clone();
+            let household = self.change.households.of(self.work, id)?;
+            if self.given > 0
+                && household.living().count() == 1
+                && household.members.iter().all(|it| it.from_form)
+                && !streets_agree(&household.place, &place)
+            {
+                household.place = place;
             }
         }
         self.queue_household(0)
@@ -432,6 +452,12 @@ impl<V: View> Family<'_, V> {
             Relation::Parent => self.decided(head, Role::Parent)?.contains(&at),
             _ => false,
         };
+        // A list's spouse or child who got a task instead of a link is not certified as one.
+        let is_queried = |it: &crate::Finding| {
+            it.code.is_of_family() && [RELATION, ADDRESS].contains(&it.field.as_str())
+        };
+        is_over |= matches!(kind, Relation::Spouse | Relation::Child)
+            && self.after(at).findings.iter().any(is_queried);
         if kind == Relation::Spouse {
             for at in [at].into_iter().chain(is_present.then_some(head)) {
                 // Without a link between the two, any derived status is about somebody else.
@@ -453,7 +479,7 @@ impl<V: View> Family<'_, V> {
     ) -> Result<(), ViewFault> {
         let Some((id, member)) = self.member(at)?.map(|(id, it)| (id, it.clone())) else {
             self.after_mut(at).entered_mut().household_number = None;
-            return Ok(());
+            return self.show_waiting(at, data);
         };
         if member.gone {
             // The record keeps the household as it last was, unless a correction restates it.
@@ -509,6 +535,35 @@ impl<V: View> Family<'_, V> {
             None => None,
         };
         self.after_mut(at).entered_mut().household_number = number.filter(|_| household.is_none());
+        show!(data.household = household);
+        Ok(())
+    }
+
+    /// A form that waits for a household keeps its words, unless its head is a linked relative.
+    fn show_waiting(&mut self, at: At, data: &mut Arc<PersonData>) -> Result<(), ViewFault> {
+        let Some(stated) = data
+            .household
+            .as_ref()
+            .filter(|_| !self.after(at).is_gone())
+        else {
+            return Ok(());
+        };
+        let links = self.links(at, |it| {
+            !it.tie.is_of_records() && (it.is_ruled() || !it.is_void())
+        })?;
+        let Some(head) = self.referred(stated.head(), links.iter().map(|it| it.1))? else {
+            return Ok(());
+        };
+        let holds = |it: &(usize, At)| it.1 == head && self.after(at).links[it.0].holds();
+        let mut household = None;
+        if links.iter().any(holds) && !self.after(head).is_gone() {
+            let named = Some(self.present(stated.head(), head)?);
+            household = RelationToHead::stated(stated).in_household(
+                stated.number(),
+                named,
+                stated.members().to_vec(),
+            );
+        }
         show!(data.household = household);
         Ok(())
     }

@@ -84,7 +84,10 @@ impl<V: View> Family<'_, V> {
             self.add_link(at, parent, self.half(at, Role::Parent, parent, since));
             let findings = &mut self.after_mut(at).findings;
             findings.retain(|it| it.code != FindingCode::ParentNotLinked || it.field != field);
-            if self.head_of(parent)? == Some(self.after(at).person) {
+            if self
+                .head_of(parent)?
+                .is_none_or(|it| it == self.after(at).person)
+            {
                 self.queue(parent);
             }
         }

@@ -2,8 +2,8 @@
 
 use crate::indexes::Term;
 use crate::{
-    FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, PersonVersion, RelationshipRole,
-    VersionNumber, View, ViewFault,
+    FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, Member, PersonVersion, Relation,
+    RelationToHead, RelationshipRole, VersionNumber, View, ViewFault,
 };
 
 /// The most records that are checked for naming a person as their spouse.
@@ -56,7 +56,7 @@ pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bo
             FindingCode::MergeConflict | FindingCode::RelativeContradicted
         ) && ["marital_status", "spouse"].contains(&it.field.as_str())
     });
-    if is_flagged {
+    if is_flagged || is_queried_spouse(view, person)? {
         return Ok(true);
     }
     let named = |it: &PersonVersion| it.data.spouse.as_ref().and_then(|it| it.pin);
@@ -89,4 +89,41 @@ pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bo
     }
     let never_married = person.data.marital_status == Some(MaritalStatus::NeverMarried);
     Ok(never_married && (person.data.spouse.is_some() || latest(person).is_some()))
+}
+
+/// Whether a household list calls the person and another one a couple, but gave a task instead of
+/// a link. That is no doubt while both are alive and say that they are married.
+fn is_queried_spouse(view: &impl View, person: &PersonVersion) -> Result<bool, ViewFault> {
+    let Some(household) = person
+        .household()
+        .map_or(Ok(None), |it| view.household(it))?
+    else {
+        return Ok(false);
+    };
+    let is_queried = |it: &&Member| {
+        it.from_form
+            && it.entered().relation() == Relation::Spouse
+            && it.to_head == RelationToHead::member()
+    };
+    for member in household.members.iter().filter(is_queried) {
+        let pair = [Some(member.person), household.last_head()];
+        if !pair.contains(&Some(person.person)) {
+            continue;
+        }
+        let (mut has_task, mut agree) = (false, true);
+        for id in pair.into_iter().flatten() {
+            let record = view.version(id)?;
+            has_task |= record
+                .iter()
+                .flat_map(|it| &it.findings)
+                .any(|it| it.code.is_of_family());
+            agree &= record.is_some_and(|it| {
+                !it.is_gone() && it.data.marital_status == Some(MaritalStatus::Married)
+            });
+        }
+        if has_task && !agree {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }

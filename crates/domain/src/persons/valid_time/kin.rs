@@ -14,9 +14,7 @@ pub(super) fn follow(
     held: &[Link],
     day: CalendarDate,
 ) {
-    if versions
-        .last()
-        .is_some_and(|it| it.death.is_none() && is_settled(it, day))
+    if versions.last().is_some_and(|it| is_settled(it, day))
         && versions.iter().all(|it| it.since <= Some(day))
     {
         // Nothing has happened since, so the stored values are those of the day.
