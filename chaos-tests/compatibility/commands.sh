@@ -133,6 +133,7 @@ cards() {
   record "banyan --as centre@central import holders$n.csv --json"
   registrar "household register $holder --member $loser:child --place '16681:Số 1$n'" \
     "--date 2024-01-02"
+  registrar "household register $third --place '16681:Số 9$n' --date 2024-01-02"
   centre "card holidays 202$n 202$n-09-02,202$n-04-30"
   centre "card target 40=${n}0"
 

@@ -398,6 +398,18 @@ fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
 /// Runs every registry write, some failures and the operator commands, including `verify`.
 fn assert_commands_keep_their_shapes(release: &Release, desk: &Desk) {
     for recorded in recordings(release, "shapes.jsonl") {
+        // From level 4 a card needs an address, which this applicant's form lacks.
+        if recorded["command"]
+            .as_str()
+            .unwrap()
+            .contains("card apply 040052930013 --office")
+            && crate::upgrade::status(desk, 0)["level"].as_u64() >= Some(4)
+        {
+            let home =
+                "household register 040052930013 --place '16681:Số 99' --office CA.40 --document 9";
+            desk.types(&format!("banyan --as registrar@central {home}"))
+                .ends_with(0);
+        }
         rerun(desk, &recorded);
     }
 }
