@@ -14,8 +14,8 @@ test("the map shows the command line's figures for the units in force", async (t
   const born = "--name An --birth-date 1990-05-17 --sex female --birth-registration-place 40";
   const birth = `birth register ${born} --office C06 --certificate B-1 --json`;
   const { pin } = JSON.parse(await centre(birth));
-  for (const ward of ["16681", "00004"]) {
-    await centre(`household register ${pin} --place ${ward}:3 ${paper} H-${ward}`);
+  for (const [ward, since] of [["16681", " --date 2021-01-05"], ["00004", ""]]) {
+    await centre(`household register ${pin} --place ${ward}:3 ${paper} H-${ward}${since}`);
   }
 
   const page = await cluster.open("centre@central");
