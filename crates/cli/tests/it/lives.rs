@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use banyan_client::{Client, Contexts, SubmitOptions, new_key};
 use banyan_domain::internal::migrate_to;
-use banyan_domain::{CommandName, FeatureLevel, Pin, Position, Timestamp, View as _};
+use banyan_domain::{Command, CommandName, FeatureLevel, Pin, Position, Timestamp, View as _};
 use banyan_drill::cluster::LocalCluster;
 use banyan_wire::command::command_to_wire;
 
@@ -109,6 +109,10 @@ impl History<'_> {
     async fn send(&mut self, block: &str) -> bool {
         println!("{block}");
         let (_, mut envelope) = self.model.next(&Given(&fields(block)));
+        // Only a batch carries the id of an import.
+        if let Command::ImportPerson(form, _) = &envelope.command {
+            envelope.command = Command::RegisterPerson(form.clone());
+        }
         let who = envelope.actor.principal.as_str();
         let client = self.clients.entry(who.to_owned()).or_insert_with(|| {
             if let Some(area) = who.strip_prefix("registrar@") {

@@ -329,7 +329,7 @@ impl Readers {
             ) else {
                 continue;
             };
-            let facts = of_document(&issued["document"]);
+            let mut facts = of_document(&issued["document"]);
             self.compare(kind, town, person, &facts);
             let is_widowed = items(&issued["document"]["facts"]).any(|it| it["value"] == "widowed");
             let has_lost =
@@ -340,6 +340,13 @@ impl Readers {
                 person.person,
                 "widowed by the living",
             );
+            // These blanks can be filled without outdating the document.
+            facts.retain(|fact, value| {
+                !matches!(
+                    (kind, *fact, value.as_str()),
+                    ("pin-notice", "house", "") | ("birth-extract", "father" | "mother", "")
+                )
+            });
             self.documents
                 .push((person.person, facts, issued["code"].clone()));
         }
@@ -416,11 +423,14 @@ impl Readers {
     fn check_portal(&mut self, town: &Town, person: &PersonVersion) {
         let id = person.person;
         let citizen = self.citizens.entry(id).or_insert_with(|| {
-            self.desk
-                .types(&format!(
-                    "banyan pki issue citizen-{id} --role citizen --dir cluster/pki"
-                ))
-                .ends_with(0);
+            // A development cluster comes with the first citizen's certificate.
+            if id != PersonId(1) {
+                self.desk
+                    .types(&format!(
+                        "banyan pki issue citizen-{id} --role citizen --dir cluster/pki"
+                    ))
+                    .ends_with(0);
+            }
             http::client(&self.desk, &format!("citizen-{id}"))
         });
         let (status, _, page) = http::send(citizen.get(format!("{}/console/me", self.url)));
