@@ -118,6 +118,7 @@ async fn released_backups_restore_to_a_point_in_the_log_archive() {
             for recorded in recordings(release, "point.jsonl") {
                 let mut output = rerun(&fixture.desk, &recorded);
                 let mut expected = recorded["output"].clone();
+                remove_linking(&expected, &mut output);
                 if let Some(entries) = output[0].get_mut("entries").and_then(Value::as_array_mut) {
                     let added = entries.iter().position(|it| it["entry"]["id"] == "other2");
                     assert_eq!(entries.remove(added.unwrap())["entry"]["suspended"], true);
@@ -324,9 +325,7 @@ fn remove_shipped_holidays(old: &Value, new: &mut Value) {
 
 /// Like [`assert_same_records`], after the migration has added versions that link families.
 fn assert_same_records_with_families(release: &Release, desk: &Desk) {
-    if release.0 >= "format-13" {
-        return assert_same_records(release, desk);
-    }
+    let counts_emigrants = release.0 < "format-13";
     let mut linked = 0;
     for recorded in recordings(release, "reads.jsonl") {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
@@ -335,13 +334,30 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
         linked += remove_linking(&recorded["output"], &mut output);
         let old = &recorded["output"];
         remove_shipped_holidays(old, &mut output);
-        if command.contains("unit count --consistency") {
+        if counts_emigrants && command.contains("unit count --consistency") {
             // Two emigrants leave the population of Nghệ An.
             let residents = |it: &Value| it[0]["parts"][26]["residents"].as_u64().unwrap();
             assert_eq!(residents(&output), residents(old) - 2);
-        } else if ["quality report", "stats 40 ", "subscription "]
-            .iter()
-            .any(|it| command.contains(it))
+        } else if command.contains("stats 40 --month") {
+            // Two persons came and left on one day, and two joined a household only after their death.
+            let mut expected = old.clone();
+            for (path, population) in [("/0/total", 39), ("/0/parts/0", 18), ("/0/parts/20", 21)] {
+                let row = expected.pointer_mut(path).unwrap();
+                for (key, value) in [
+                    ("moved_in", 0),
+                    ("moved_out", 0),
+                    ("opening", population),
+                    ("closing", population),
+                ] {
+                    row[key] = value.into();
+                }
+            }
+            assert_same_values(&expected, &output, command);
+        } else if command.contains("subscription ")
+            || counts_emigrants
+                && ["quality report", "stats 40 "]
+                    .iter()
+                    .any(|it| command.contains(it))
         {
             // These count the emigrants, or the migration's events. `verify` recomputes the counts.
             rerun(desk, &recorded);
@@ -356,14 +372,20 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
 /// Takes the migration's additions out of `new`, and returns how many records had any. Fields,
 /// earlier versions and earlier links stay to be compared.
 fn remove_linking(old: &Value, new: &mut Value) -> usize {
-    let is_linking = |it: &Value| it["provenance"]["document"]["number"] == "feature level 3";
+    let is_linking = |it: &Value| {
+        ["feature level 3", "feature level 4"]
+            .iter()
+            .any(|level| it["provenance"]["document"]["number"] == *level)
+    };
     if let Some(versions) = new.get_mut("versions").and_then(Value::as_array_mut) {
         versions.retain(|it| !is_linking(it));
     }
     if old.get("data").is_some() && new["version"].as_u64() > old["version"].as_u64() {
         assert!(is_linking(new) || new.get("provenance").is_none(), "{new}");
         if let Some(links) = new.get_mut("links").and_then(Value::as_array_mut) {
-            links.retain(|it| it["from_forms"] != true);
+            links.retain(|it| {
+                it["from_forms"] != true || it["version"].as_u64() <= old["version"].as_u64()
+            });
         }
         if let Some(findings) = new.get_mut("findings").and_then(Value::as_array_mut) {
             findings.retain(|it| it["code"] != "SPOUSE_ONE_SIDED");
@@ -418,14 +440,18 @@ fn assert_commands_keep_their_shapes(release: &Release, desk: &Desk) {
 fn rerun(desk: &Desk, recorded: &Value) -> Value {
     let command = recorded["command"].as_str().unwrap();
     let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
-    let old = &recorded["output"];
     let new = Value::from(parse_documents(&run(desk, command, exit)));
-    let lost = &shape(old, "") - &shape(&new, "");
+    assert_same_shape(recorded, &new);
+    new
+}
+
+fn assert_same_shape(recorded: &Value, new: &Value) {
+    let (command, old) = (&recorded["command"], &recorded["output"]);
+    let lost = &shape(old, "") - &shape(new, "");
     assert!(lost.is_empty(), "{command}: {lost:#?} missing from {new}");
     if let Some(code) = old[0]["error"].get("code") {
         assert_eq!(&new[0]["error"]["code"], code, "{command}");
     }
-    new
 }
 
 fn run(desk: &Desk, command: &str, exit: i32) -> String {

@@ -7,8 +7,11 @@ use std::fs;
 use serde_json::Value;
 use time::OffsetDateTime;
 
-use super::release::Release;
-use super::{Fixture, LocalCluster, Options, PortPolicy, assert_same_values, rerun};
+use super::release::{Release, parse_documents};
+use super::{
+    Fixture, LocalCluster, Options, PortPolicy, assert_same_shape, assert_same_values,
+    remove_linking,
+};
 use crate::desk::{Desk, Said};
 
 const RELEASE: Release = Release("format-13/cut-off");
@@ -96,9 +99,14 @@ fn run(desk: &Desk, line: &str) -> Said {
 }
 
 fn assert_same_reads(desk: &Desk) {
-    for mut recorded in RELEASE.documents("reads.jsonl") {
+    for recorded in RELEASE.documents("reads.jsonl") {
         let command = recorded["command"].as_str().unwrap().to_owned();
-        recorded["command"] = format!("{CLOCK} {command}").into();
-        assert_same_values(&recorded["output"], &rerun(desk, &recorded), &command);
+
+        let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
+        let said = super::run(desk, &format!("{CLOCK} {command}"), exit);
+        let mut output = Value::from(parse_documents(&said));
+        remove_linking(&recorded["output"], &mut output);
+        assert_same_shape(&recorded, &output);
+        assert_same_values(&recorded["output"], &output, &command);
     }
 }
