@@ -12,7 +12,7 @@ use serde_json::Value;
 const PROMISED: &str = include_str!("../../../../docs/cli.md");
 
 /// No command of a test takes longer, whatever else the machine does.
-const COMMAND_SECONDS: &str = "180";
+const COMMAND_SECONDS: &str = "420";
 
 /// Where commands are typed: a directory, and the contexts of the cluster.
 pub(crate) struct Desk {

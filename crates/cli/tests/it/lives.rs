@@ -1,6 +1,8 @@
 //! The domain's random life histories on real nodes. Every command also goes to a registry in
 //! memory, and every reader must agree with that registry's records.
 
+#![expect(clippy::print_stdout, reason = "a failure shows the steps before it")]
+
 #[path = "../../../domain/tests/it/lives/events.rs"]
 mod events;
 mod readers;

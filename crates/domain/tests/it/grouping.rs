@@ -186,7 +186,16 @@ fn domiciles_agree_with_records(view: &MemoryView) {
         .values()
         .filter(|newest| newest.life_status() != LifeStatus::Deceased && !newest.is_closed())
         .filter(|newest| !newest.is_emigrant())
-        .map(|newest| (Domicile::of(&newest.data), newest.person))
+        .map(|newest| {
+            let mut domicile = Domicile::of(&newest.data);
+            // From level 4, a person whose residence has ended is in no unit.
+            if view.features().unwrap().level.0 >= 4
+                && newest.residence.is_some_and(|it| it.ending().is_some())
+            {
+                domicile.locality = Default::default();
+            }
+            (domicile, newest.person)
+        })
         .collect();
     assert!(view.domiciles().eq(&domiciles));
     let everywhere = view.versions().map(|version| Domicile::of(&version.data));
