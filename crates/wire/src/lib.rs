@@ -47,9 +47,3 @@ pub const LOAD_FRAME_BYTES_MAX: usize = 64 << 20;
 pub use generated::FILE_DESCRIPTOR_SET;
 pub use generated::banyan::internal::v1 as internal_v1;
 pub use generated::banyan::v1;
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::record::reform::decode_reform_index;
-}

@@ -19,7 +19,7 @@ mod link;
 pub mod outbox;
 mod outcome;
 mod receipt;
-pub(crate) mod reform;
+mod reform;
 mod rejection;
 mod short_stay;
 mod transcode;
@@ -57,6 +57,12 @@ pub use receipt::decode_receipt;
 pub use reform::{decode_reform, encode_reform};
 pub use short_stay::{decode_short_stay, encode_short_stay, short_stay_to_wire};
 pub use transcode::{VersionAddresses, VersionParts, transcode_version};
+
+/// Items for Banyan's own crates. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use super::reform::decode_reform_index;
+}
 
 /// Why a stored value is not a record.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -209,7 +209,16 @@ impl<'a, V: View> Family<'a, V> {
     }
 
     fn has_had_name(&self, name: &PersonName, at: At) -> Result<bool, ViewFault> {
+        let compared = std::cell::RefCell::new(None);
         self.has_had(at, |version| {
+            // Most versions repeat the name, and comparing spellings is slow.
+            if compared.borrow().as_ref() == Some(&version.data.name) {
+                return false;
+            }
+            if *name == version.data.name {
+                return true;
+            }
+            compared.replace(Some(version.data.name.clone()));
             let (one, other) = (name, &version.data.name);
             kin::names_agree(one, other)
                 || without_title(one).is_some_and(|one| kin::names_agree(&one, other))
@@ -220,7 +229,8 @@ impl<'a, V: View> Family<'a, V> {
     /// Whether the new version of a record, or any stored one, fits.
     fn has_had(&self, at: At, fits: impl Fn(&PersonVersion) -> bool) -> Result<bool, ViewFault> {
         let person = self.after(at);
-        Ok(fits(person) || history(self.work.view, person.person)?.iter().any(fits))
+        Ok(fits(person)
+            || person.version.get() > 1 && history(self.work.view, person.person)?.iter().any(fits))
     }
 
     /// The date of the earliest document since which the record has said what it says now.

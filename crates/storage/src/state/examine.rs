@@ -30,8 +30,8 @@ use banyan_domain::indexes::Term;
 use banyan_domain::internal::Census;
 use banyan_domain::statistics::Fact;
 use banyan_domain::{
-    CommandName, FeatureLevel, LifeStatus, Link, Locality, PersonId, PersonVersion, Pin, Residence,
-    Units, VersionNumber, View as _, ViewFault,
+    CommandName, FeatureLevel, LifeStatus, Link, Locality, OverlayView, PersonId, PersonVersion,
+    Pin, Residence, Units, VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use serde::{Deserialize, Serialize};
@@ -292,6 +292,8 @@ impl<S: Records + Sync> StateView<S> {
             mut tally,
             mut found,
         } = Part::default();
+        // Relatives have nearby keys, so this decodes each of their versions about once.
+        let cached = OverlayView::new(self);
         self.visit_whole_of(persons, |whole| {
             let person = whole.newest.person.get();
             let rank = reserved.used_through(person);
@@ -307,7 +309,7 @@ impl<S: Records + Sync> StateView<S> {
             for fact in Census(level).facts(self, &versions)? {
                 tally.count(fact);
             }
-            self.examine_family(&whole.newest, &mut found)?;
+            self.examine_family(&cached, &whole.newest, &mut found)?;
             Ok(!stopped.load(Ordering::Relaxed))
         })?;
         Ok(Part { ends, tally, found })

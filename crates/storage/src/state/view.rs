@@ -36,8 +36,8 @@ use banyan_domain::{
     PersonVersion, Pin, PinBucket, PinPage, Position, Principal, ReformNumber, ShortStay, StayId,
     StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
 };
-use banyan_wire::internal::decode_reform_index;
 use banyan_wire::record;
+use banyan_wire::record::internal::decode_reform_index;
 use bytes::Bytes;
 
 use super::digest;

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use super::members::{NUMBER, RELATION};
 use super::{At, Family, entry, is_changed};
 use crate::apply::change::Staged;
 use crate::apply::kin;
@@ -174,10 +175,7 @@ impl<V: View> Family<'_, V> {
                 continue;
             }
             self.open[at].visits += 1;
-            self.clear_flags(
-                at,
-                &["father", "mother", "spouse", super::members::RELATION],
-            );
+            self.clear_flags(at, &["father", "mother", "spouse", RELATION, NUMBER]);
             self.read_household(at)?;
             self.derive_parents(at)?;
             self.derive_guardians(at)?;

@@ -318,6 +318,20 @@ impl<V: View> Family<'_, V> {
             .clone()
         {
             let at = self.stage(member.person)?;
+            // A parting leaves those whose forms name an earlier head where they are.
+            let named = self
+                .after(at)
+                .data
+                .household
+                .as_ref()
+                .and_then(Household::head);
+            if self.work.has(Feature::DerivedFamily)
+                && self.change.records[0].event == EventKind::RecordsParted
+                && self.after(head).household() == Some(household)
+                && self.referred(named, [0, 1])?.is_none()
+            {
+                continue;
+            }
             if at != head && member.from_form && !self.after(at).is_closed() {
                 if self.work.has(Feature::DerivedFamily) {
                     self.release_listed(at, head)?;
@@ -374,7 +388,7 @@ impl<V: View> Family<'_, V> {
         }
         if self.work.has(Feature::DerivedFamily)
             && let Some(last) = self.change.households.of(self.work, id)?.last_head()
-            && self.stage(last)? >= self.given
+            && self.stage(last)? >= self.given.min(2)
             && self.resolve(last)? != at
         {
             // An office has appointed another head since.

@@ -11,11 +11,12 @@ use crate::persons::entered::Listed;
 use crate::values::address::addresses_agree;
 use crate::{
     EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, Link, LinkEnding,
-    MaritalStatus, Member, PersonData, PersonId, Place, Rejection, RelatedPerson, Relation,
-    RelationToHead, RelationshipRole as Role, View, ViewFault,
+    MaritalStatus, Member, PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson,
+    Relation, RelationToHead, RelationshipRole as Role, View, ViewFault,
 };
 
 pub(super) const RELATION: &str = "household.relation";
+pub(super) const NUMBER: &str = "household.number";
 
 /// Returns the link to the head that a relation in a household list stands for.
 pub(in crate::apply) fn listed_tie(data: &PersonData) -> Option<Role> {
@@ -307,7 +308,9 @@ impl<V: View> Family<'_, V> {
         let Some((id, &mut Member { from_form, .. })) = self.member(at)? else {
             return Ok(());
         };
-        if self.head_of(at)? == Some(self.after(at).person) && self.is_first_visit(at) {
+        // Verification derives each member in turn, and changes nothing.
+        let writes = self.given > 0 || self.work.features.migration.is_some();
+        if writes && self.head_of(at)? == Some(self.after(at).person) && self.is_first_visit(at) {
             self.queue_members(id, |it| it.entered().relation() == Relation::Spouse)?;
         }
         let place = self.household(id)?.place.clone();
@@ -557,6 +560,16 @@ impl<V: View> Family<'_, V> {
         let holds = |it: &(usize, At)| it.1 == head && self.after(at).links[it.0].holds();
         let mut household = None;
         if links.iter().any(holds) && !self.after(head).is_gone() {
+            // The ward and number do not lead to this relative, and no other finding says so.
+            let person = self.after(at);
+            let is_told = |it: &crate::Finding| {
+                it.code.is_of_family() && [HEAD, ADDRESS].contains(&it.field.as_str())
+            };
+            let by_number =
+                stated.number().is_some() && stated.head().is_some_and(|it| it.pin.is_none());
+            if by_number && person.residence.is_none() && !person.findings.iter().any(is_told) {
+                self.contradict(at, NUMBER);
+            }
             let named = Some(self.present(stated.head(), head)?);
             household = RelationToHead::stated(stated).in_household(
                 stated.number(),
@@ -582,7 +595,15 @@ impl<V: View> Family<'_, V> {
         members.retain(|it| !self.after(*it).is_closed());
         members.sort_by_key(|it| self.after(*it).is_gone());
         for named in listed {
-            let Some(at) = self.referred(Some(named), members.iter().copied())? else {
+            // The usual case needs no history.
+            let is_current = |it: &PersonVersion| {
+                !it.is_gone()
+                    && it.data.name == named.name
+                    && named.pin.is_none_or(|pin| it.pin == Some(pin))
+            };
+            let is_changed = !members.iter().any(|it| is_current(self.after(*it)));
+            let Some(at) = self.referred(is_changed.then_some(named), members.iter().copied())?
+            else {
                 shown.push(named.clone());
                 continue;
             };

@@ -104,7 +104,12 @@ impl<V: View> Family<'_, V> {
         for (_, parent) in self.links(at, |it| it.tie == Role::Parent && it.holds() && fits(it))? {
             let sex = self.after(parent).data.sex;
             let mut side = SIDES.iter().position(|it| it.1 == sex);
-            for data in [&self.open[at].shown, &self.after(at).data] {
+            let named = side.and_then(|it| parents(&self.after(at).data)[it]);
+            let is_named = named.is_some_and(|it| it.name == self.after(parent).data.name);
+            for data in [&self.open[at].shown, &self.after(at).data]
+                .into_iter()
+                .filter(|_| !is_named)
+            {
                 let [father, mother] = parents(data).map(|it| self.referred(it, [parent]));
                 match (father?, mother?) {
                     (Some(_), None) if self.has_had_sex(parent, Sex::Male)? => side = Some(0),

@@ -1,7 +1,7 @@
 //! Links from forms held against the forms, and voided records against what still refers to them.
 
 use banyan_domain::internal::{Feature, has_drifted};
-use banyan_domain::{PersonVersion, RelationshipRole, View as _, ViewFault};
+use banyan_domain::{OverlayView, PersonVersion, RelationshipRole, View as _, ViewFault};
 
 use super::{Check, IntegrityReport, Invariant};
 use crate::state::records::Records;
@@ -10,6 +10,7 @@ use crate::state::view::StateView;
 impl<S: Records> StateView<S> {
     pub(super) fn examine_family(
         &self,
+        cached: &OverlayView<'_, Self>,
         person: &PersonVersion,
         found: &mut IntegrityReport,
     ) -> Result<(), ViewFault> {
@@ -35,7 +36,7 @@ impl<S: Records> StateView<S> {
             );
         }
 
-        match has_drifted(self, person) {
+        match has_drifted(cached, person) {
             Ok(false) => {}
             Ok(true) => found.breach(
                 Check::FamiliesAreDerived,
