@@ -38,7 +38,9 @@ fn the_table_lists_the_members_of_the_messages() {
     shown.retain(|name| !Fields::Identity.withheld().contains(&name.as_str()));
     assert_eq!(
         shown.join(" "),
-        "person_id version pin data life_status withheld name birth_date sex nationalities"
+        // The three after `withheld` are not stored. The service adds them only to a whole record.
+        "person_id version pin data life_status withheld place_dates marriage_ended entered \
+         name birth_date sex nationalities"
     );
 }
 
