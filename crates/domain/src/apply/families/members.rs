@@ -557,6 +557,12 @@ impl<V: View> Family<'_, V> {
         let Some(head) = self.referred(stated.head(), links.iter().map(|it| it.1))? else {
             return Ok(());
         };
+        if let Some(pin) = stated.head().and_then(|it| it.pin)
+            && self.holder(pin)?.is_none()
+        {
+            // The head is not registered yet, and this relative is only a namesake.
+            return Ok(());
+        }
         let holds = |it: &(usize, At)| it.1 == head && self.after(at).links[it.0].holds();
         let mut household = None;
         if links.iter().any(holds) && !self.after(head).is_gone() {
