@@ -81,7 +81,7 @@ impl PlaceOf {
                 }
             }
         }
-        // Whoever joins a household gets a copy of its address, however old that is.
+        // A new member gets a copy of the household's address, however old that is.
         if let Some(joined) = source.as_ref().filter(|it| self.is_home_in(it))
             && joined.version.get() > 1
             && joined.provenance.command != CommandName::CorrectPerson

@@ -513,7 +513,7 @@ impl Readers {
         }
         for person in town.open() {
             let Some(pin) = &person.pin else { continue };
-            // Whoever has never had an address is listed at the place of birth registration.
+            // A person who never had an address is listed at the place of birth registration.
             let birthplace = person
                 .data
                 .birth_registration_place

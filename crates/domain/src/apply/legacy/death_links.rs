@@ -46,9 +46,9 @@ pub(in crate::apply) fn end_with_life<V: View>(
     Ok(others.changed())
 }
 
-/// Whoever turns out to live is married again, unless one of the two has married since (Law 52/2014/QH13 Art. 67), and guards or is under guardianship
-/// again, unless somebody else has taken that over. `dead` is the record that told of the death. Gives the records of the others, as they were and as they
-/// are to be.
+/// Restores a marriage unless either spouse has remarried (Law 52/2014/QH13 Art. 67), and a
+/// guardianship unless another guardian has taken over. `dead` is the version with the death.
+/// Returns the old and new versions of the other records.
 pub(in crate::apply) fn restore<V: View>(
     work: &Work<'_, V>,
     dead: &PersonVersion,
@@ -101,8 +101,7 @@ pub(in crate::apply) fn restore<V: View>(
 }
 
 impl Others {
-    /// Judges anew which marriages of these persons were at the same time, in their records and in those of their spouses. That one had ended can show that none
-    /// were; that a death is taken back, that some are.
+    /// Rechecks which of these persons' marriages overlap, and updates the finding in both records.
     pub(in crate::apply) fn judge_marriages<V: View>(
         &mut self,
         work: &Work<'_, V>,

@@ -94,7 +94,7 @@ fn check_marriage(town: &Town, person: &PersonVersion, verdict: &mut Verdict) {
                 "a marriage of close kin has a finding",
                 !are_kin || has(FindingCode::MarriedCloseKin) || is_told,
             );
-            verdict.law("whoever has a spouse is married", is_married || is_told);
+            verdict.law("a person with a spouse is married", is_married || is_told);
             let is_named = kin(person, Spouse).any(|it| {
                 data.spouse
                     .iter()
