@@ -108,11 +108,13 @@ pub mod internal {
     pub use crate::apply::has_drifted;
     pub use crate::apply::migrate_to;
     pub use crate::persons::entered::{
-        Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, household_number,
+        Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
     };
     pub use crate::persons::reading::{
         Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
     };
+    pub use crate::persons::timeline::all_data;
+    pub use crate::persons::valid_time::past::Past;
     pub use crate::state::gates::Feature;
     pub use crate::statistics::census::Census;
     pub use crate::units::{NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};

@@ -1,9 +1,10 @@
 //! Places and offices in the words of documents and cards. [`NamedPlace`] resolves them.
 
-use banyan_domain::internal::{NamedPlace, PlaceOf};
+use banyan_domain::cards::Card;
+use banyan_domain::internal::{Feature, NamedPlace, PlaceOf, card_residence};
 use banyan_domain::{
     AreaCode, CalendarDate, FIELDS, PersonField, PersonId, PersonVersion, Place, Text, UnitsOn,
-    VersionNumber, ViewFault,
+    VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::date_to_wire;
@@ -45,10 +46,39 @@ impl<'a> Places<'a> {
             .map(|it| it.concat())
     }
 
-    /// As a card prints it, which has no room for the successors of a split ward.
-    pub(crate) fn printed(self, field: PersonField) -> Result<String, ViewFault> {
-        self.words(PlaceOf::Field(field), |code| code)
-            .map(|[text, _]| text)
+    /// The native place, residence and place of birth registration on a card, which has no room for
+    /// the successors of a split ward. A `printed` card keeps the wording of its feature level.
+    pub(crate) fn on_card(
+        self,
+        issued: CalendarDate,
+        printed: Option<&Card>,
+    ) -> Result<[String; 3], ViewFault> {
+        let (data, features) = (&self.person.data, self.view.features()?);
+        if !printed.map_or(Feature::DatedCardPlaces.is_on(features), |it| {
+            it.has_dated_places
+        }) {
+            let places = [
+                &data.native_place,
+                &data.permanent_residence,
+                &data.birth_registration_place,
+            ];
+            return Ok(places.map(|place| {
+                let units = self
+                    .units
+                    .of(place)
+                    .filter_map(|it| Some((it, self.units.name(it)?)));
+                join(place, &Vec::from_iter(units), |code| code)
+            }));
+        }
+        let words = |field| {
+            self.words(PlaceOf::Field(field), |code| code)
+                .map(|[text, _]| text)
+        };
+        Ok([
+            words(PersonField::NativePlace)?,
+            card_residence(data, issued).map_or(Ok(String::new()), |it| words(it.0))?,
+            words(PersonField::BirthRegistrationPlace)?,
+        ])
     }
 
     /// The place, and a note if it is unsettled. Only residences follow reforms.

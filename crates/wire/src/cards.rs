@@ -198,6 +198,7 @@ pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fie
             outdated: card.outdated,
             imported: card.imported,
             checks,
+            has_dated_places: false,
         })
     };
     let card = read();

@@ -265,6 +265,7 @@ fn new_file<V: View>(
         outdated: false,
         checks: Checks::default(),
         imported: false,
+        has_dated_places: false,
     })
 }
 
@@ -325,6 +326,7 @@ fn advance<V: View>(
             )?;
             require(card.prints < Serial::PRINTS_MAX, CardRule::PrintsExhausted)?;
             card.prints += 1;
+            card.has_dated_places = work.has(Feature::DatedCardPlaces);
             card.lease_until = Some(Timestamp(
                 work.time.0.saturating_add(i64::from(*seconds) * 1_000),
             ));

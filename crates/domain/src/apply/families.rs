@@ -146,6 +146,22 @@ impl<'a, V: View> Family<'a, V> {
             terms.extend(Term::of_heads(&version.data));
             terms.extend(Term::of_members(&version.data, &version.data.name));
         }
+        if self.is_open
+            && before
+                .iter()
+                .any(|it| household::claims_headship(it) || household::claims_headship(after))
+        {
+            // A form may name its head by a former name.
+            let mut versions = history(self.work.view, after.person)?;
+            versions.dedup_by(|one, other| one.data.name == other.data.name);
+            for home in before.iter().chain([after]) {
+                terms.extend(
+                    versions
+                        .iter()
+                        .filter_map(|it| Term::of_members(&home.data, &it.data.name)),
+                );
+            }
+        }
         terms.sort_unstable();
         terms.dedup();
         for term in terms {

@@ -94,6 +94,43 @@ impl Households {
         Ok(())
     }
 
+    /// Gives a person back their place from a form. Its relation holds only under the same head.
+    pub(super) fn reenter<V: View>(
+        &mut self,
+        work: &Work<'_, V>,
+        person: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let Some(id) = person.household() else {
+            return Ok(());
+        };
+        let now = self.of(work, id)?;
+        let mut to_head = RelationToHead::member();
+        for number in (1..now.version.get()).rev() {
+            let Some(then) = work.view.household_at(id, VersionNumber(number))? else {
+                break;
+            };
+            if let Some(seat) = then
+                .members
+                .iter()
+                .find(|it| it.person == person.person && it.from_form)
+            {
+                let is_head = *seat.entered() == RelationToHead::HEAD;
+                let head = if is_head {
+                    Some(person.person)
+                } else {
+                    then.last_head()
+                };
+                if now.last_head().is_none_or(|it| Some(it) == head) {
+                    to_head = seat.entered().clone();
+                } else if is_head {
+                    to_head = RelationToHead::former_head();
+                }
+                break;
+            }
+        }
+        self.enter(work, person, to_head)
+    }
+
     /// Who has died or is missing is registered no more, and whoever turns out to live is again, unless somebody else is the head by now: then that one has to say
     /// what the returned is to him.
     pub(super) fn follow_life<V: View>(

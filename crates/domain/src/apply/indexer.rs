@@ -6,7 +6,7 @@ use std::collections::btree_map::Entry;
 use super::work::history;
 use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::indexes::{QualityCounts, SearchKey, Term};
-use crate::internal::Census;
+use crate::internal::{Census, all_data};
 use crate::{ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.
@@ -63,8 +63,15 @@ impl<'a, V: View> Indexer<'a, V> {
         if after.is_test() || before.is_indexed_like(after) {
             return Ok(());
         }
-        if before.data != after.data || before.is_closed() != after.is_closed() {
+        let (old, new) = (&before.data, &after.data);
+        let is_found_alike = (&old.name, old.birth_date, old.places(), before.is_closed())
+            == (&new.name, new.birth_date, new.places(), after.is_closed());
+        let parents =
+            [old, new].map(|it| it.mother.as_ref().or(it.father.as_ref()).map(|it| &it.name));
+        if !is_found_alike || parents[0] != parents[1] {
             self.add_identity(after)?;
+        }
+        if !is_found_alike || after.late_change.is_some() {
             self.update_search(before, after)?;
         }
         if census.quality(before) != census.quality(after) {
@@ -111,7 +118,8 @@ impl<'a, V: View> Indexer<'a, V> {
         before: &PersonVersion,
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
-        let keeps_former_names = before.data.name == after.data.name
+        let keeps_former_names = after.late_change.is_none()
+            && before.data.name == after.data.name
             && before.data.birth_date == after.data.birth_date
             && before.is_closed() == after.is_closed();
         let earlier = if keeps_former_names {
@@ -119,8 +127,9 @@ impl<'a, V: View> Indexer<'a, V> {
         } else {
             history(self.view, after.person)?
         };
-        let [mut old, new] = [before, after]
-            .map(|version| SearchKey::entries(version, earlier.iter().map(|it| &*it.data)));
+        let [mut old, new] = [before, after].map(|version| {
+            SearchKey::entries(version, earlier.iter().chain([version]).flat_map(all_data))
+        });
         for (key, value) in new {
             if old.remove(&key).as_ref() != Some(&value) {
                 self.mutations

@@ -14,7 +14,7 @@ pub(super) fn parent(data: &mut PersonData, sex: Sex) -> Option<&mut Option<Rela
 }
 
 /// A person as another record names it.
-pub(super) fn of(person: &PersonVersion) -> RelatedPerson {
+pub(crate) fn of(person: &PersonVersion) -> RelatedPerson {
     let data = &person.data;
     RelatedPerson {
         name: data.name.clone(),

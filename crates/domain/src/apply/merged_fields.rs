@@ -158,12 +158,23 @@ pub(super) fn fill<V: View>(
         merged_links::take_entered(work, closed, ours, takes, |it| choice(command, it))?;
     }
     if moves {
+        let head = closed
+            .household()
+            .map(|it| work.household(it))
+            .transpose()?
+            .and_then(|it| it.head());
+        let stays_head = work.has(Feature::DerivedFamily) && head == Some(kept.person);
         households.leave(work, &kept)?;
         ours.residence = closed.residence;
         if let Some(household) = closed.household() {
             let members = &households.of(work, household)?.members;
             let seat = members.iter().find(|member| member.person == closed.person);
             if let Some(to_head) = seat.map(|member| member.entered().clone()) {
+                let to_head = if stays_head {
+                    RelationToHead::HEAD
+                } else {
+                    to_head
+                };
                 households.enter(work, ours, to_head)?;
             }
         }
@@ -308,15 +319,11 @@ fn take_back<V: View>(
     if let (true, Some(id), Some(stated)) = (returns, before.household(), &before.data.household) {
         let (household, to_head) = (households.of(work, id)?, RelationToHead::stated(stated));
         let is_head = to_head == RelationToHead::HEAD;
-        let is_replaced = is_head && household.head().is_some();
-        let to_head = if is_replaced {
-            RelationToHead::former_head()
-        } else {
-            to_head
-        };
-        if (is_derived || household.head().is_none() == is_head)
-            && household.members.len() < HOUSEHOLD_MEMBERS_MAX
-        {
+        let has_room = household.members.len() < HOUSEHOLD_MEMBERS_MAX;
+        if has_room && is_derived {
+            ours.residence = before.residence;
+            households.reenter(work, ours)?;
+        } else if has_room && household.head().is_none() == is_head {
             ours.residence = before.residence;
             households.enter(work, ours, to_head)?;
         }

@@ -28,7 +28,7 @@ mod families;
 mod findings;
 mod households;
 mod indexer;
-mod kin;
+pub(crate) mod kin;
 mod kinship;
 mod legacy;
 mod link;

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::change::Change;
 use super::households::Households;
-use super::work::{Decided, Work};
+use super::work::{Decided, Work, history};
+use crate::CommandName;
 use crate::command::rejection::Rejection;
 use crate::command::{EndResidence, JoinHousehold, RegisterHousehold};
 use crate::internal::Feature;
@@ -149,6 +150,20 @@ fn change_head<V: View>(
     if all {
         everybody(&mut held, persons, work.today());
         head_is_of_age(&mut held, persons);
+        if work.has(Feature::Timeline) {
+            let earlier = before
+                .last_head()
+                .map_or(Ok(Vec::new()), |it| history(work.view, it))?;
+            let is_later = |it: &PersonVersion| {
+                it.provenance.command == CommandName::ChangeHead
+                    && it.household() == Some(household)
+                    && it.since > Some(command.date)
+            };
+            held.to(
+                Rule::EndsAfterBeginning,
+                is_newest(head, command.date) && !earlier.iter().any(is_later),
+            );
+        }
     }
     if !held.broken.is_empty() {
         let rules = held.broken;

@@ -107,7 +107,7 @@ impl<'a, V: View> Work<'a, V> {
 
     /// Whether the command settles this person's home after a split, which every successor may do.
     pub(super) fn settles(&self, person: &PersonVersion) -> Result<bool, ViewFault> {
-        crate::policy::settles(self.view, self.units, self.envelope, person)
+        crate::policy::settles(self.view, self.units, self.envelope, person, self.today())
     }
 
     /// Refuses a citizen's command about anybody else, without revealing whether they exist.

@@ -190,6 +190,8 @@ pub struct Card {
     /// The card was issued before the registry. It has no capture or package, its serial is not
     /// printed on it, and `applied` and `due` are its issue date.
     pub imported: bool,
+    /// The latest print names places by the dates of their entry, as from feature level 4.
+    pub has_dated_places: bool,
 }
 
 impl Card {

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use crate::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
+use crate::persons::timeline::Item;
 use crate::{
     CalendarDate, Household, Link, LinkEnding, PersonData, PersonField, PersonId, PersonVersion,
     RelationshipRole, Text, VersionNumber,
@@ -99,6 +100,18 @@ pub fn as_entered(version: &PersonVersion) -> Arc<PersonData> {
     if let Some(words) = version.words() {
         for field in &words.fields {
             Arc::make_mut(&mut data).copy_field(*field, &words.data);
+        }
+    }
+    data
+}
+
+/// Like [`as_entered`], with the values of a change that a later one supersedes.
+#[must_use]
+pub fn entered_by(version: &PersonVersion) -> Arc<PersonData> {
+    let mut data = as_entered(version);
+    if let Some(late) = &version.late_change {
+        for item in Item::all().filter(|it| it.is_changeable()) {
+            item.copy(late, Arc::make_mut(&mut data));
         }
     }
     data

@@ -167,3 +167,10 @@ impl Item {
         )
     }
 }
+
+/// Returns a version's data, and the superseded change that it entered, if any.
+pub fn all_data(version: &PersonVersion) -> impl Iterator<Item = &PersonData> {
+    [&*version.data]
+        .into_iter()
+        .chain(version.late_change.as_deref())
+}

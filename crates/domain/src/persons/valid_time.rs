@@ -4,6 +4,7 @@
 //! [timeline](super::timeline). A form's data counts for all days on which nothing else is known.
 
 mod kin;
+pub(crate) mod past;
 
 use std::sync::Arc;
 

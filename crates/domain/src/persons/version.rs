@@ -133,6 +133,7 @@ impl PersonVersion {
     pub(crate) fn is_indexed_like(&self, other: &Self) -> bool {
         self.data == other.data
             && self.pin == other.pin
+            && self.late_change == other.late_change
             && household_number(self) == household_number(other)
             && self.death == other.death
             && self.findings == other.findings

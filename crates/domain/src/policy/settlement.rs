@@ -1,7 +1,8 @@
 //! The one right that depends on a record's history: settling the address of a split ward.
 
+use crate::persons::reading::guardianship::as_stored;
 use crate::units::may_settle;
-use crate::{Command, Envelope, PersonData, PersonVersion, UnitsOn, View, ViewFault};
+use crate::{CalendarDate, Command, Envelope, PersonData, PersonVersion, UnitsOn, View, ViewFault};
 
 /// Whether a command only puts an unsettled home into one of its ward's successors, in the
 /// registrar's own area. That needs no consent from the successor that counts the person so far.
@@ -10,14 +11,17 @@ pub(crate) fn settles(
     units: UnitsOn<'_>,
     envelope: &Envelope,
     person: &PersonVersion,
+    day: CalendarDate,
 ) -> Result<bool, ViewFault> {
     let Some(area) = envelope.actor.role.area() else {
         return Ok(false);
     };
     let home = match &envelope.command {
         Command::RegisterHousehold(it) => it.place.as_ref(),
-        Command::CorrectPerson(it) if only_moves(&person.data, &it.data) => {
-            Some(&it.data.permanent_residence)
+        Command::CorrectPerson(it) => {
+            let stored = as_stored(view, person, it, day)?;
+            let data = stored.as_ref().map_or(&it.data, |it| &it.data);
+            only_moves(&person.data, data).then_some(&it.data.permanent_residence)
         }
         _ => None,
     };

@@ -6,6 +6,7 @@
 use std::fmt;
 
 use crate::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
+use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::record::{Household, RelatedPerson};
 use crate::reasons;
 use crate::residence::domicile::Locality;
@@ -79,6 +80,31 @@ impl RelationToHead {
         .ok()
     }
 
+    /// Returns what a member's links to the head make of this entered relation, if they decide it.
+    pub(crate) fn by_links(&self, links: &[Link], head: PersonId) -> Option<Self> {
+        let links = || links.iter().filter(|it| it.person == head);
+        let lasted = |it: &Link| it.ending().is_none_or(|how| how == LinkEnding::Death);
+        let holding = links().filter(|it| lasted(it));
+        let closest = holding
+            .filter_map(|it| Some((it.relation()?, it.from_forms)))
+            .min();
+        if let Some((relation, from_forms)) = closest {
+            let is_care = matches!(relation, Relation::Ward | Relation::Guardian);
+            if [Relation::Spouse, self.relation].contains(&relation)
+                || !(from_forms || is_care || self.relation == Relation::Other)
+                || [Self::member(), Self::former_head()].contains(self)
+            {
+                return Some(Self::listed(relation));
+            }
+        }
+        let same = || links().filter(|it| it.relation() == Some(self.relation) && !it.is_void());
+        same().next().map(|_| match self.relation {
+            _ if same().any(lasted) => self.clone(),
+            Relation::Spouse => Self::former_spouse(),
+            _ => Self::member(),
+        })
+    }
+
     /// The relation that a form states.
     pub(crate) fn stated(household: &Household) -> Self {
         Self {
@@ -119,6 +145,21 @@ impl RelationToHead {
     #[must_use]
     pub const fn words(&self) -> Option<&Text<RELATION_TEXT_CHARS_MAX>> {
         self.words.as_ref()
+    }
+}
+
+impl Link {
+    /// Returns the holder's relation to the other person as a head of household.
+    pub(crate) const fn relation(&self) -> Option<Relation> {
+        use RelationshipRole as Role;
+        match self.tie {
+            Role::Spouse => Some(Relation::Spouse),
+            Role::Parent | Role::AdoptiveParent => Some(Relation::Child),
+            Role::Child | Role::AdoptedChild => Some(Relation::Parent),
+            Role::Guardian => Some(Relation::Ward),
+            Role::Ward => Some(Relation::Guardian),
+            _ => None,
+        }
     }
 }
 

@@ -93,6 +93,8 @@ features! {
     GuardianshipLapses: RELEASE_0_4, Migration;
     /// Approving a card needs an address, and a change to that address rechecks the application.
     CardNeedsAddress: RELEASE_0_4, Enabled;
+    /// A card names places by the dates of their entry.
+    DatedCardPlaces: RELEASE_0_4, Enabled;
 }
 
 impl Feature {

@@ -251,15 +251,16 @@ impl View for MemoryView {
         Ok(self.changes.short_stay(person, stay).cloned())
     }
 
-    fn first_household(
+    fn household_at(
         &self,
         household: HouseholdId,
+        version: VersionNumber,
     ) -> Result<Option<HouseholdVersion>, ViewFault> {
         Ok(self
             .changes
             .households
-            .get(&(household, VersionNumber(1)))
-            .map(|first| HouseholdVersion::clone(first)))
+            .get(&(household, version))
+            .map(|it| HouseholdVersion::clone(it)))
     }
 
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {

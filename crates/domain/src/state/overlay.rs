@@ -225,6 +225,7 @@ pub struct OverlayView<'a, V> {
     base: &'a V,
     changes: Changes,
     decoded: Mutex<Decoded>,
+    households: Mutex<BTreeMap<(HouseholdId, Option<VersionNumber>), HouseholdVersion>>,
 }
 
 impl<'a, V: View> OverlayView<'a, V> {
@@ -234,6 +235,7 @@ impl<'a, V: View> OverlayView<'a, V> {
             base,
             changes: Changes::default(),
             decoded: Mutex::default(),
+            households: Mutex::default(),
         }
     }
 
@@ -266,6 +268,30 @@ impl<'a, V: View> OverlayView<'a, V> {
             .chain(quality)
             .chain(statistics)
             .chain(changes.counters.map(Mutation::PutCounters))
+    }
+
+    /// A household in the base, by default its newest version.
+    fn stored_household(
+        &self,
+        id: HouseholdId,
+        version: Option<VersionNumber>,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        let mut decoded = self
+            .households
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = decoded.get(&(id, version)) {
+            return Ok(Some(known.clone()));
+        }
+        let read = version.map_or_else(
+            || self.base.household(id),
+            |it| self.base.household_at(id, it),
+        )?;
+        if decoded.len() == DECODED_MAX {
+            decoded.clear();
+        }
+        decoded.extend(read.clone().map(|it| ((id, version), it)));
+        Ok(read)
     }
 
     /// A version in the base, by default its newest.
@@ -390,7 +416,7 @@ impl<V: View> View for OverlayView<'_, V> {
     fn household(&self, household: HouseholdId) -> Result<Option<HouseholdVersion>, ViewFault> {
         match self.changes.household(household) {
             Some(version) => Ok(Some(version.clone())),
-            None => self.base.household(household),
+            None => self.stored_household(household, None),
         }
     }
 
@@ -401,13 +427,14 @@ impl<V: View> View for OverlayView<'_, V> {
         }
     }
 
-    fn first_household(
+    fn household_at(
         &self,
         household: HouseholdId,
+        version: VersionNumber,
     ) -> Result<Option<HouseholdVersion>, ViewFault> {
-        match self.changes.households.get(&(household, VersionNumber(1))) {
-            Some(first) => Ok(Some(HouseholdVersion::clone(first))),
-            None => self.base.first_household(household),
+        match self.changes.households.get(&(household, version)) {
+            Some(it) => Ok(Some(HouseholdVersion::clone(it))),
+            None => self.stored_household(household, Some(version)),
         }
     }
 

@@ -66,6 +66,7 @@ impl<V: View> View for Recording<'_, V> {
         reform_index(reform: ReformNumber) -> Option<u64>;
         household(household: HouseholdId) -> Option<HouseholdVersion>;
         first_household(household: HouseholdId) -> Option<HouseholdVersion>;
+        household_at(household: HouseholdId, version: VersionNumber) -> Option<HouseholdVersion>;
         short_stay(person: PersonId, stay: StayId) -> Option<ShortStay>;
         person_by_pin(pin: &Pin) -> Option<PersonId>;
         person_by_cmnd(cmnd: &Cmnd) -> Option<PersonId>;

@@ -173,7 +173,20 @@ pub trait View {
     /// The state could not be read.
     fn first_household(
         &self,
+        household: HouseholdId,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        self.household_at(household, VersionNumber(1))
+    }
+
+    /// A version of a household.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    #[doc(hidden)]
+    fn household_at(
+        &self,
         _household: HouseholdId,
+        _version: VersionNumber,
     ) -> Result<Option<HouseholdVersion>, ViewFault> {
         Ok(None)
     }

@@ -211,6 +211,8 @@ coded! {
         ChangeSuperseded = 36 "CHANGE_SUPERSEDED",
         /// A permanent residence was registered or ended with a date after the death.
         MovedAfterDeath = 37 "MOVED_AFTER_DEATH",
+        /// The household that the form names had no room for another member.
+        HouseholdFull = 38 "HOUSEHOLD_FULL",
     }
 }
 
@@ -223,6 +225,7 @@ impl FindingCode {
             Self::RelativeContradicted
                 | Self::SpouseOneSided
                 | Self::TwoHeads
+                | Self::HouseholdFull
                 | Self::HouseholdAddressDiffers
         )
     }

@@ -8,6 +8,7 @@ mod counts;
 mod entries;
 mod events;
 mod family;
+mod past;
 mod town;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -226,6 +227,11 @@ impl History {
                 );
             }
             self.counts.check(view, &town, today, verdict);
+            if self.is_replay || self.blocks.len().is_multiple_of(32) {
+                let earlier = CalendarDate::new(today.year(), today.month() - 1, 25).unwrap();
+                past::check(view, &town, earlier, false, verdict);
+                past::check(view, &town, today, true, verdict);
+            }
             if let Some(law) = command.and_then(|it| forbids_arrival(&it, &self.town, &town, today))
             {
                 verdict.subject("the last command".into());
@@ -304,25 +310,23 @@ fn setting<T: std::str::FromStr<Err: std::fmt::Debug>>(name: &str, default: T) -
     std::env::var(name).map_or(default, |it| it.parse().expect(name))
 }
 
+fn mixed_rules(seed: u64) -> Rules {
+    if seed % 5 == 4 {
+        Rules::Upgraded
+    } else {
+        Rules::Latest
+    }
+}
+
 #[test]
 fn random_histories_break_no_law() {
     let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 200));
-    let rules = |seed| {
-        if seed % 5 == 4 {
-            Rules::Upgraded
-        } else {
-            Rules::Latest
-        }
-    };
-    let failures = failures(first..first + count, rules);
+    let failures = failures(first..first + count, mixed_rules);
     let wanted = setting("LIVES_LAW", String::new());
     let mut summary = String::new();
     for (law, histories) in &failures {
-        let upgraded = histories
-            .iter()
-            .filter(|it| it.0 == Rules::Upgraded)
-            .count();
-        writeln!(summary, "{:6} ({upgraded} upgraded) {law}", histories.len()).unwrap();
+        let seeds = Vec::from_iter(histories.iter().map(|it| it.2).take(20));
+        writeln!(summary, "{:6} {law}; seeds {seeds:?}", histories.len()).unwrap();
         if !law.contains(&wanted) {
             continue;
         }
@@ -339,6 +343,16 @@ fn random_histories_break_no_law() {
         failures.is_empty(),
         "of {count} histories, so many broke each law:\n{summary}"
     );
+}
+
+#[test]
+fn rare_histories_break_no_law() {
+    for seed in [
+        1827, 2632, 2909, 2976, 3688, 4674, 5404, 5612, 5731, 7412, 8953, 9147,
+    ] {
+        let broken = History::random(mixed_rules(seed), seed).verdict.broken;
+        assert!(broken.is_empty(), "seed {seed}: {broken:?}");
+    }
 }
 
 #[test]

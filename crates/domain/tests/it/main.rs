@@ -15,6 +15,7 @@ mod hamlets;
 mod households;
 mod keys;
 mod links;
+mod listed;
 mod lives;
 mod moves;
 mod national_merger;

@@ -95,6 +95,14 @@ impl View for Watched<'_> {
         self.view.short_stay(person, stay)
     }
 
+    fn household_at(
+        &self,
+        household: HouseholdId,
+        version: VersionNumber,
+    ) -> Result<Option<HouseholdVersion>, ViewFault> {
+        self.view.household_at(household, version)
+    }
+
     fn household(&self, household: HouseholdId) -> Result<Option<HouseholdVersion>, ViewFault> {
         self.view.household(household)
     }

@@ -143,7 +143,9 @@ impl Api {
                 ("correction", "authority_decision")
             }
             "register_marriage" | "marry_foreigner" => ("civil_status", "marriage_certificate"),
-            "change_directory" | "name_officer" => ("local_government", "authority_decision"),
+            "change_directory" | "name_officer" | "reform_units" => {
+                ("local_government", "authority_decision")
+            }
             "card" => ("identity_card", "other"),
             _ if ["household", "residence", "stay", "_move"]
                 .iter()

@@ -93,6 +93,44 @@ fn a_doubted_fact_is_flagged_and_never_confirmed() {
 }
 
 #[test]
+fn no_successor_of_a_split_ward_is_confirmed() {
+    let api = Api::start(1, "");
+    api.bank(json!({"verified": ["permanent_residence"]}), json!(null));
+    let home = json!({"province": "40", "district": "412", "ward": "16663"});
+    let form = json!({"data": data("An", "1975-05-05", "male", &home)});
+    let mut form = api.submission("register_person", form);
+    form["command"]["document"]["issued"] = json!("2021-03-04");
+    let pin = api.ok(CENTRE, "/commands", &form)["pin"].clone();
+    let units =
+        json!([{"unit": "16700", "name": "Phường Mới", "above": "412", "part_of": ["16663"]}]);
+    api.accepts(
+        CENTRE,
+        "reform_units",
+        json!({"since": "2026-01-01", "units": units}),
+    );
+    for (place, is_certain) in [
+        (json!({"ward": "16663"}), false),
+        (json!({"ward": "16700"}), false),
+        (json!({"province": "40"}), true),
+    ] {
+        let answer = query(
+            &api,
+            json!({"pin": pin, "claimed": {"permanent_residence": place}}),
+        )
+        .1;
+        assert_eq!(
+            answer["verified"]["permanent_residence"], is_certain,
+            "{place} {answer}"
+        );
+        assert_eq!(
+            answer.get("under_review").is_none(),
+            is_certain,
+            "{place} {answer}"
+        );
+    }
+}
+
+#[test]
 fn a_replaced_pin_is_flagged_in_every_adapter() {
     let api = Api::start(1, "");
     api.bank(json!({"released": ["name", "birth_date"]}), json!(null));

@@ -1,10 +1,9 @@
 //! Look-ups of card files and of a card's validity.
 
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
-use banyan_domain::internal::card_residence;
 use banyan_domain::{
-    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonData, PersonField,
-    PersonId, Pin, RelatedPerson, Religion, Role, VersionNumber, View as _, ViewFault, fold,
+    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, FieldFault, PersonData, PersonId, Pin,
+    RelatedPerson, Religion, Role, VersionNumber, View as _, ViewFault, fold,
 };
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
@@ -63,9 +62,7 @@ pub(crate) async fn get_cards(
             .approval
             .filter(|_| request.printed && in_area && !card.imported)
         {
-            shown.printed = viewer
-                .reading
-                .read(|view| printed(view, card.person, approval))?;
+            shown.printed = viewer.reading.read(|view| printed(view, card, approval))?;
         }
         more = cards.len() == FILES_MAX || !budget.takes(&shown);
         if !more {
@@ -143,17 +140,19 @@ fn history(
 
 fn printed(
     view: &ReadView,
-    person: PersonId,
+    card: &Card,
     approval: Approval,
 ) -> Result<Option<v1::PrintedCard>, ViewFault> {
     let units = view.units()?.on(approval.issued);
     let name =
         |kin: &Option<RelatedPerson>| kin.as_ref().map(|kin| kin.name.full()).unwrap_or_default();
     let chip_bytes = view.chip_bytes()?;
-    let Some(version) = view.version_at(person, approval.person_version)? else {
+    let Some(version) = view.version_at(card.person, approval.person_version)? else {
         return Ok(None);
     };
     let (data, places) = (&version.data, Places::of(view, units, &version));
+    let [native_place, residence, birth_registration_place] =
+        places.on_card(approval.issued, card.serial().map(|_| card))?;
     Ok(Some(v1::PrintedCard {
         name: Some(name_to_wire(&data.name)),
         birth_date: Some(birth_date_to_wire(data.birth_date)),
@@ -161,15 +160,12 @@ fn printed(
         cmnd: data.cmnd.as_ref().map_or("", Cmnd::as_str).to_owned(),
         ethnicity: data.ethnicity.map(Ethnicity::text).unwrap_or_default(),
         religion: data.religion.map(Religion::text).unwrap_or_default(),
-        native_place: places.printed(PersonField::NativePlace)?,
-        residence: card_residence(data, approval.issued)
-            .map(|it| places.printed(it.0))
-            .transpose()?
-            .unwrap_or_default(),
+        native_place,
+        residence,
         father: name(&data.father),
         mother: name(&data.mother),
         spouse: name(&data.spouse),
-        birth_registration_place: places.printed(PersonField::BirthRegistrationPlace)?,
+        birth_registration_place,
         chip_bytes,
     }))
 }

@@ -3,8 +3,7 @@
 
 use banyan_card::{CardData, ProduceError, ProduceOptions, Sex, check_printable};
 use banyan_domain::cards::{CardCommand, CardStep};
-use banyan_domain::internal::card_residence;
-use banyan_domain::{CalendarDate, PersonField, Text, View as _, ViewFault};
+use banyan_domain::{CalendarDate, Text, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::name_to_wire;
 
@@ -28,7 +27,8 @@ pub(crate) fn fault(
         return Ok(None);
     };
     let (units, name) = (view.units()?.on(day), name_to_wire(&person.data.name));
-    let places = Places::of(view, units, &person);
+    let [native_place, residence, birth_registration_place] =
+        Places::of(view, units, &person).on_card(day, None)?;
     // Numbers, dates and the chip's own texts cannot fail. An adult's card has the least room.
     let data = CardData {
         serial: 0,
@@ -41,11 +41,8 @@ pub(crate) fn fault(
         nationality: String::new(),
         ethnicity: String::new(),
         religion: String::new(),
-        native_place: places.printed(PersonField::NativePlace)?,
-        residence: card_residence(&person.data, day)
-            .map(|it| places.printed(it.0))
-            .transpose()?
-            .unwrap_or_default(),
+        native_place,
+        residence,
         features: features.to_owned(),
         father: String::new(),
         mother: String::new(),
@@ -54,6 +51,6 @@ pub(crate) fn fault(
         expires: None,
     };
     let mut options = ProduceOptions::default();
-    options.birth_registration_place = places.printed(PersonField::BirthRegistrationPlace)?;
+    options.birth_registration_place = birth_registration_place;
     Ok(check_printable(&data, &options).err())
 }

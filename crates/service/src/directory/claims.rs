@@ -80,10 +80,15 @@ pub(super) fn unsettled(
             _ => None,
         };
         let of = PlaceOf::Field(info.field);
-        if let Some(ward) = place.and_then(|it| AreaCode::parse(&it.ward).ok())
-            && of
-                .get(person)
-                .is_some_and(|held| areas(held).all(|it| it != ward))
+        // A successor may have kept the recorded code. Only a former district tells the two apart.
+        let is_recorded =
+            |it: &v1::Place| AreaCode::parse(&it.district).is_ok_and(|it| !units.has(it));
+        if let Some(place) = place
+            && let Ok(ward) = AreaCode::parse(&place.ward)
+            && !(is_recorded(&place)
+                && of
+                    .get(person)
+                    .is_some_and(|held| areas(held).any(|it| it == ward)))
             && of.named(view, units, person)?.is_unsettled_in(units, ward)
         {
             doubts.push(Doubt {

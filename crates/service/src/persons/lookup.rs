@@ -5,7 +5,7 @@
 //! about 0.1 ms, and Raft and its peers, on a runtime of their own, not at all. What is bounded in size is read so (one
 //! person, at most 100 versions of one person); what is longer runs on a thread of storage (`batch_get`).
 
-use banyan_domain::internal::as_entered;
+use banyan_domain::internal::entered_by;
 use banyan_domain::limits::HISTORY_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{CalendarDate, Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber};
@@ -155,7 +155,7 @@ pub(crate) async fn get_history(
         persons.push(person);
         let mut room = ResponseBudget::default();
         let visit = |version: PersonVersion| {
-            let entered = Some(as_entered(&version))
+            let entered = Some(entered_by(&version))
                 .filter(|it| fields == Fields::All && *it != version.data);
             let mut version = with_fields(&version, fields);
             version.entered = entered.map(|it| person_data_to_wire(&it).into());

@@ -474,11 +474,12 @@ impl<S: Records> View for StateView<S> {
         Ok(newest)
     }
 
-    fn first_household(
+    fn household_at(
         &self,
         household: HouseholdId,
+        version: VersionNumber,
     ) -> Result<Option<HouseholdVersion>, ViewFault> {
-        let key = schema::household_key(household, VersionNumber(1));
+        let key = schema::household_key(household, version);
         self.records.get(Family::Households, &key, |plain| {
             decode_household(&key, plain)
         })

@@ -26,6 +26,7 @@ pub fn encode_card_value(value: &CardValue) -> Vec<u8> {
             enrolment: card.checks.enrolment,
             screened: card.checks.screened,
             exempt: card.checks.exempt,
+            has_dated_places: card.has_dated_places,
             holder_until_ms: card.checks.holder_until.unwrap_or_default().get(),
             findings: card.checks.findings.iter().map(finding_to_wire).collect(),
         }
@@ -91,7 +92,8 @@ fn read_file(stored: StoredCard) -> Result<CardValue, Vec<FieldFault>> {
             .map(read_finding)
             .collect::<Result<_, _>>()?,
     };
-    let card = read_card(&stored.card.unwrap_or_default(), checks)?;
+    let mut card = read_card(&stored.card.unwrap_or_default(), checks)?;
+    card.has_dated_places = stored.has_dated_places;
     Ok(CardValue::Card(Box::new(card)))
 }
 

@@ -57,7 +57,7 @@ impl<V: View> Family<'_, V> {
     pub(super) fn follow_record(mut self, person: PersonId) -> Result<(), ViewFault> {
         let at = self.stage(person)?;
         if self.work.features.migration.is_some() && self.after(at).data.household.is_some() {
-            if self.has_appointed_head(at)? {
+            if self.has_appointed_head(at)? || self.has_other_relation(at)? {
                 self.enter_appointment()?;
             } else if self.after(at).residence.is_none() || !self.after(at).findings.is_empty() {
                 self.pending.push(at);

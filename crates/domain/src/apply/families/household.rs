@@ -149,10 +149,8 @@ impl<V: View> Family<'_, V> {
             Some(_) => Vec::from_iter(self.named(named)?),
             None => self.heads_by_number(at)?,
         };
-        if self.work.has(Feature::DerivedFamily) {
-            // Of two heads with one name and number, the one who was matched first comes first.
-            let is_other = |head| self.after(at).listed().iter().all(|it| it.head != head);
-            candidates.sort_by_key(|it| (is_other(self.after(*it).person), self.after(*it).person));
+        if self.work.has(Feature::DerivedFamily) && named.pin.is_none() {
+            self.prefer_known_head(at, &mut candidates)?;
         }
         let mut head = None;
         for candidate in candidates.iter().copied() {
@@ -193,8 +191,43 @@ impl<V: View> Family<'_, V> {
             && self.has_room(household)?
         {
             self.seat(at, household)?;
+        } else if household.is_some() && self.work.has(Feature::DerivedFamily) {
+            self.flag(at, FindingCode::HouseholdFull, "household");
         } else {
             self.flag(at, FindingCode::RelativeContradicted, HEAD);
+        }
+        Ok(())
+    }
+
+    /// Of several heads with one name and number, puts the one first whom the form has matched
+    /// before, even if that one's address has been corrected since.
+    fn prefer_known_head(&mut self, at: At, heads: &mut Vec<At>) -> Result<(), ViewFault> {
+        let number = |it: &PersonVersion| it.data.household.as_ref()?.number().cloned();
+        let mut known = Vec::new();
+        for listed in self.after(at).listed().to_vec() {
+            let head = self.stage(listed.head)?;
+            if !heads.is_empty()
+                && claims_headship(self.after(head))
+                && number(self.after(head)) == number(self.after(at))
+            {
+                known.push(head);
+            }
+        }
+        heads.extend(&known);
+        if heads.len() > 1 {
+            let mut versions = history(self.work.view, self.after(at).person)?;
+            versions.reverse();
+            versions.dedup_by_key(|it| it.household());
+            versions.retain(|it| it.provenance.command != CommandName::MergeRecords);
+            let home = versions.iter().rev().find_map(PersonVersion::household);
+            heads.sort_by_key(|it| {
+                let head = self.after(*it);
+                (
+                    !known.contains(it),
+                    home.is_none() || head.household() != home,
+                    head.person,
+                )
+            });
         }
         Ok(())
     }
@@ -225,6 +258,30 @@ impl<V: View> Family<'_, V> {
             }
         }
         Ok(false)
+    }
+
+    /// Whether the head whom a waiting form names has died or was voided.
+    pub(super) fn has_lost_head(
+        &mut self,
+        at: At,
+        named: &RelatedPerson,
+    ) -> Result<bool, ViewFault> {
+        let mut heads = Vec::from_iter(self.named(named)?);
+        if named.pin.is_none()
+            && let Some(term) = Term::of_heads(&self.after(at).data)
+        {
+            heads.extend(self.read_heads(term)?.iter().map(|it| it.at));
+        }
+        let mut is_lost = false;
+        for head in heads {
+            if self.after(head).merged_into().is_none() && self.has_had_name(&named.name, head)? {
+                if !self.after(head).is_gone() {
+                    return Ok(false);
+                }
+                is_lost = true;
+            }
+        }
+        Ok(is_lost)
     }
 
     /// Seats a member again whose correction is taken back, although the head may have left since.
@@ -269,22 +326,18 @@ impl<V: View> Family<'_, V> {
         {
             self.unseat(at)?;
             let after = &mut self.change.records[at].after;
-            let to_head = after.data.household.as_ref().map(RelationToHead::stated);
-            let to_head = to_head.filter(|it| {
-                *it != RelationToHead::HEAD || household.last_head() == Some(after.person)
-            });
             after.residence = Some(residence);
-            self.change.households.enter(
-                self.work,
-                after,
-                to_head.unwrap_or_else(RelationToHead::former_head),
-            )?;
+            self.change.households.reenter(self.work, after)?;
         }
         Ok(())
     }
 
     fn has_room(&mut self, household: HouseholdId) -> Result<bool, ViewFault> {
         let household = self.change.households.of(self.work, household)?;
+        if self.work.has(Feature::DerivedFamily) {
+            // A form does not take the place of a member whose death may be annulled.
+            return Ok(household.members.len() < HOUSEHOLD_MEMBERS_MAX);
+        }
         Ok(household.living().count() < HOUSEHOLD_MEMBERS_MAX
             && household.members.len() < 2 * HOUSEHOLD_MEMBERS_MAX)
     }

@@ -196,15 +196,23 @@ impl<V: View> Family<'_, V> {
         // The two may have married each other again since.
         let all = &self.after(at).links;
         let this = &all[link.0];
-        let is_first = !all[..link.0]
+        let twins = all
             .iter()
-            .any(|it| is_valid(it) && it.person == this.person);
-        days.retain(|day| is_first || this.since < *day);
-        let again = all[link.0 + 1..]
-            .iter()
-            .filter(|it| is_valid(it) && it.person == this.person);
+            .enumerate()
+            .filter(|it| it.0 != link.0 && is_valid(it.1) && it.1.person == this.person);
+        // A merge may add the earlier of two registered marriages last.
+        let (again, earlier): (Vec<_>, Vec<_>) = twins.partition(|(place, it)| {
+            if it.from_forms || this.from_forms {
+                *place > link.0
+            } else {
+                (it.since, *place) > (this.since, link.0)
+            }
+        });
+        days.retain(|day| earlier.is_empty() || this.since < *day);
         days.extend(
             again
+                .iter()
+                .map(|it| it.1)
                 .filter(|it| !this.holds() && !it.from_forms)
                 .map(|it| it.since),
         );
@@ -353,18 +361,26 @@ impl<V: View> Family<'_, V> {
             let link = &ours.links[place];
             let is_flagged = link.findings.contains(&CODE);
             let is_rival = |it: &Link| it.person != ours.person && at_once(it, link);
+            let is_new = link.recorded == ours.version
+                && link.holds()
+                && !link.from_forms
+                && at < self.given;
             let is_second = if is_flagged {
                 overlaps(ours, place)
                     || theirs.links.iter().any(is_rival)
                     || !link.is_void()
-                        && (self.states_another(at)? || self.states_another(other)?)
+                        && (self.states_another(at)?
+                            || self.states_another(other)?
+                            || self.lists_another(at, other)?)
             } else {
                 // Of two marriages at once, the later one gets the finding unless the other has it.
                 ours.links.iter().enumerate().any(|(there, it)| {
                     (it.since, there) < (link.since, place)
                         && at_once(it, link)
                         && !it.findings.contains(&CODE)
-                })
+                }) || is_new
+                    && matches!(self.work.envelope.command, crate::Command::LinkPersons(_))
+                    && self.lists_another(at, other)?
             };
             if is_second != is_flagged && !self.after(other).is_closed() {
                 self.edit_link(at, (place, other), |link, _| {

@@ -10,9 +10,9 @@ use super::{At, Family};
 use crate::persons::entered::Listed;
 use crate::values::address::addresses_agree;
 use crate::{
-    EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, Link, LinkEnding,
-    MaritalStatus, Member, PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson,
-    Relation, RelationToHead, RelationshipRole as Role, View, ViewFault,
+    EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, MaritalStatus, Member,
+    PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson, Relation, RelationToHead,
+    RelationshipRole as Role, View, ViewFault,
 };
 
 pub(super) const RELATION: &str = "household.relation";
@@ -31,6 +31,10 @@ pub(in crate::apply) fn listed_tie(data: &PersonData) -> Option<Role> {
 pub(in crate::apply) fn streets_agree(one: &Place, other: &Place) -> bool {
     let streets = one.detail.as_ref().zip(other.detail.as_ref());
     streets.is_none_or(|(one, other)| addresses_agree(one.as_str(), other.as_str()))
+}
+
+fn queries_relation(finding: &crate::Finding) -> bool {
+    finding.code.is_of_family() && [RELATION, ADDRESS].contains(&finding.field.as_str())
 }
 
 impl<V: View> Family<'_, V> {
@@ -81,6 +85,19 @@ impl<V: View> Family<'_, V> {
             .is_some_and(|it| self.after(it).person != head))
     }
 
+    /// Whether an office has given a member another relation than their form states.
+    pub(super) fn has_other_relation(&mut self, at: At) -> Result<bool, ViewFault> {
+        let stated = self
+            .after(at)
+            .data
+            .household
+            .as_ref()
+            .map(RelationToHead::stated);
+        Ok(self
+            .member(at)?
+            .is_some_and(|(_, it)| !it.gone && Some(it.entered()) != stated.as_ref()))
+    }
+
     /// Returns the heads whose spouse or child lists say the person is, newest first.
     pub(super) fn listed_heads(&mut self, at: At, tie: Role) -> Result<Vec<At>, ViewFault> {
         let mut heads = Vec::new();
@@ -91,6 +108,29 @@ impl<V: View> Family<'_, V> {
             }
         }
         Ok(heads)
+    }
+
+    /// Whether a household list gives one of two spouses another, living one, who has a task
+    /// instead of a link.
+    pub(super) fn lists_another(&mut self, one: At, other: At) -> Result<bool, ViewFault> {
+        for at in [one, other] {
+            let Some((id, head)) = self.after(at).household().zip(self.head_of(at)?) else {
+                continue;
+            };
+            let is_listed = |it: &Member| {
+                it.from_form && !it.gone && it.entered().relation() == Relation::Spouse
+            };
+            for member in self.members(id, is_listed)? {
+                let listed = self.after(member);
+                if [head, listed.person].contains(&self.after(at).person)
+                    && listed.links.iter().all(|it| it.person != head)
+                    && listed.findings.iter().any(queries_relation)
+                {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     /// Flags a contradicted field. A list's relation is flagged only while it can be corrected.
@@ -190,7 +230,7 @@ impl<V: View> Family<'_, V> {
         for at in self.members(id, |it| it.from_form)? {
             let member = self.after(at);
             let named = member.data.household.as_ref().and_then(Household::head);
-            if at >= self.given
+            if at > 1
                 && !member.is_closed()
                 && self.referred(named, [0, 1])? == Some(1)
                 && self.head_of(at)? == Some(self.after(0).person)
@@ -220,14 +260,24 @@ impl<V: View> Family<'_, V> {
             let field = String::from("data.household");
             return Ok(Err(Rejection::HeldByLink { field }));
         }
-        let before = self.change.records[0].before.iter();
-        let is_repeated = before
-            .clone()
-            .any(|it| it.data.household == asked.household);
+        let before = self.change.records[0].before.as_ref();
+        let is_repeated = before.is_some_and(|it| it.data.household == asked.household);
         let relation = |it: &PersonData| it.household.as_ref().map(RelationToHead::stated);
         if !is_repeated && (!keeps_head || relation(shown) != relation(asked)) {
             self.correct_listed(shown, asked)?;
             self.after_mut(0).entered_mut().is_list_read = false;
+        } else if !is_repeated
+            && let Some(new) = &asked.household
+            && let Some(old) = before.and_then(|it| it.data.household.as_ref())
+            && self.referred(old.head(), head)?.is_some()
+        {
+            // The correction only repeats the derived relation, so the entered one stays.
+            let kept = RelationToHead::stated(old).in_household(
+                new.number(),
+                new.head().cloned(),
+                new.members().to_vec(),
+            );
+            Arc::make_mut(&mut self.after_mut(0).data).household = kept;
         }
         Ok(Ok(()))
     }
@@ -281,6 +331,28 @@ impl<V: View> Family<'_, V> {
                 let detail = if old.detail == new.detail { place } else { new }
                     .detail
                     .clone();
+                self.set_address(
+                    at,
+                    Place {
+                        detail,
+                        ..new.clone()
+                    },
+                );
+            } else if !self.is_same_commune(place, new)
+                && self.after(at).is_gone()
+                && self
+                    .referred(
+                        self.after(at)
+                            .data
+                            .household
+                            .as_ref()
+                            .and_then(Household::head),
+                        [0],
+                    )?
+                    .is_none()
+            {
+                // The form names an earlier head, so it could never lead here again.
+                let detail = place.detail.clone();
                 self.set_address(
                     at,
                     Place {
@@ -374,15 +446,28 @@ impl<V: View> Family<'_, V> {
 
     /// Replaces the head and the relation on a member's form with those that an office named.
     fn restate(&mut self, at: At) -> Result<(), ViewFault> {
-        let to_head = self.member(at)?.map(|it| it.1.entered().clone());
-        let head = self.head_of(at)?.map(|it| self.stage(it)).transpose()?;
+        let Some((id, to_head)) = self.member(at)?.map(|it| (it.0, it.1.entered().clone())) else {
+            return Ok(());
+        };
+        let head = self
+            .household(id)?
+            .last_head()
+            .map(|it| self.stage(it))
+            .transpose()?;
         let data = Arc::clone(&self.after(at).data);
-        if let (Some(to_head), Some(head), Some(stated)) = (to_head, head, &data.household) {
-            let named = Some(self.present(stated.head(), head)?).filter(|_| head != at);
-            let restated = to_head.in_household(stated.number(), named, stated.members().to_vec());
+        let Some(stated) = &data.household else {
+            return Ok(());
+        };
+        let named = match head {
+            Some(head) => Some(self.present(stated.head(), head)?).filter(|_| head != at),
+            None => stated.head().cloned(),
+        };
+        if let Some(restated) =
+            to_head.in_household(stated.number(), named, stated.members().to_vec())
+        {
             let after = self.after_mut(at);
             after.entered_mut().is_list_read = true;
-            Arc::make_mut(&mut after.data).household = restated;
+            Arc::make_mut(&mut after.data).household = Some(restated);
         }
         Ok(())
     }
@@ -411,44 +496,10 @@ impl<V: View> Family<'_, V> {
         } else {
             entered
         };
-        let is_vague = [RelationToHead::member(), RelationToHead::former_head()].contains(&entered);
-        let person = self.after(head).person;
-        let of = |link: &Link| match link.tie {
-            _ if link.person != person => None,
-            Role::Spouse => Some(Relation::Spouse),
-            Role::Parent | Role::AdoptiveParent => Some(Relation::Child),
-            Role::Child | Role::AdoptedChild => Some(Relation::Parent),
-            Role::Guardian => Some(Relation::Ward),
-            Role::Ward => Some(Relation::Guardian),
-            _ => None,
-        };
-        let links = &self.after(at).links;
-        let lasted = |it: &Link| it.ending().is_none_or(|how| how == LinkEnding::Death);
-        let holding = links.iter().filter(|it| lasted(it));
-        if let Some((relation, from_forms)) = holding
-            .filter_map(|it| Some((of(it)?, it.from_forms)))
-            .min()
-        {
-            let is_care = matches!(relation, Relation::Ward | Relation::Guardian);
-            if is_vague
-                || [Relation::Spouse, entered.relation()].contains(&relation)
-                || !(from_forms || is_care || entered.relation() == Relation::Other)
-            {
-                return Ok(RelationToHead::listed(relation));
-            }
+        if let Some(relation) = entered.by_links(&self.after(at).links, self.after(head).person) {
+            return Ok(relation);
         }
         let kind = entered.relation();
-        let same = || links.iter().filter(|it| of(it) == Some(kind));
-        if same().any(lasted) {
-            return Ok(entered);
-        }
-        if same().any(|it| !it.is_void()) {
-            return Ok(if kind == Relation::Spouse {
-                RelationToHead::former_spouse()
-            } else {
-                RelationToHead::member()
-            });
-        }
         let mut is_over = match kind {
             Relation::Spouse => self.decided(at, Role::Spouse)?.contains(&head),
             Relation::Child => self.decided(at, Role::Parent)?.contains(&head),
@@ -456,11 +507,9 @@ impl<V: View> Family<'_, V> {
             _ => false,
         };
         // A list's spouse or child who got a task instead of a link is not certified as one.
-        let is_queried = |it: &crate::Finding| {
-            it.code.is_of_family() && [RELATION, ADDRESS].contains(&it.field.as_str())
-        };
+
         is_over |= matches!(kind, Relation::Spouse | Relation::Child)
-            && self.after(at).findings.iter().any(is_queried);
+            && self.after(at).findings.iter().any(queries_relation);
         if kind == Relation::Spouse {
             for at in [at].into_iter().chain(is_present.then_some(head)) {
                 // Without a link between the two, any derived status is about somebody else.
@@ -542,7 +591,7 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// A form that waits for a household keeps its words, unless its head is a linked relative.
+    /// A form that waits for a household keeps its words, unless they would name a stale head.
     fn show_waiting(&mut self, at: At, data: &mut Arc<PersonData>) -> Result<(), ViewFault> {
         let Some(stated) = data
             .household
@@ -551,6 +600,19 @@ impl<V: View> Family<'_, V> {
         else {
             return Ok(());
         };
+        // A change to the head could not reach the thousands of forms that a full household may leave.
+        let mut findings = self.after(at).findings.iter();
+        let is_queried = findings.clone().any(|it| it.code.is_of_family());
+        if findings.any(|it| it.code == FindingCode::HouseholdFull)
+            || is_queried
+                && stated
+                    .head()
+                    .map_or(Ok(false), |it| self.has_lost_head(at, it))?
+        {
+            self.after_mut(at).entered_mut().household_number = stated.number().cloned();
+            show!(data.household = None);
+            return Ok(());
+        }
         let links = self.links(at, |it| {
             !it.tie.is_of_records() && (it.is_ruled() || !it.is_void())
         })?;
@@ -600,6 +662,7 @@ impl<V: View> Family<'_, V> {
         let mut members = self.members(id, |_| true)?;
         members.retain(|it| !self.after(*it).is_closed());
         members.sort_by_key(|it| self.after(*it).is_gone());
+        let mut renamed = None;
         for named in listed {
             // The usual case needs no history.
             let is_current = |it: &PersonVersion| {
@@ -607,24 +670,36 @@ impl<V: View> Family<'_, V> {
                     && it.data.name == named.name
                     && named.pin.is_none_or(|pin| it.pin == Some(pin))
             };
-            let is_changed = !members.iter().any(|it| is_current(self.after(*it)));
-            let Some(at) = self.referred(is_changed.then_some(named), members.iter().copied())?
-            else {
+            if members.iter().any(|it| is_current(self.after(*it))) {
                 shown.push(named.clone());
                 continue;
+            }
+            let renamed = match &renamed {
+                Some(known) => known,
+                None => &*renamed.insert(self.renamed(&members)?),
             };
-            let person = self.after(at);
-            let is_renamed = self.has_had(at, |it| {
-                it.data.name != person.data.name || it.pin.is_some() && it.pin != person.pin
-            })?;
-            if !person.is_gone() {
-                shown.push(if is_renamed {
-                    self.present(Some(named), at)?
-                } else {
-                    named.clone()
-                });
+            if renamed.is_empty() && !members.iter().any(|it| self.after(*it).is_gone()) {
+                return Ok(listed.to_vec());
+            }
+            match self.referred(Some(named), members.iter().copied())? {
+                Some(at) if self.after(at).is_gone() => {}
+                Some(at) if renamed.contains(&at) => shown.push(self.present(Some(named), at)?),
+                _ => shown.push(named.clone()),
             }
         }
         Ok(shown)
+    }
+
+    /// Returns those who have had another name or PIN.
+    fn renamed(&self, members: &[At]) -> Result<Vec<At>, ViewFault> {
+        let mut renamed = Vec::new();
+        for &at in members {
+            let now = self.after(at);
+            let differs = |it: &PersonVersion| {
+                it.data.name != now.data.name || it.pin.is_some() && it.pin != now.pin
+            };
+            renamed.extend(self.has_had(at, differs)?.then_some(at));
+        }
+        Ok(renamed)
     }
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::RelationshipRole::{self, AdoptiveParent, Parent, Spouse};
 use banyan_domain::cards::{CardId, CardState, CardStep};
 use banyan_domain::{
-    CalendarDate, Command, CorrectPerson, DuplicateStep, FindingCode, PersonId, PersonName,
-    PersonVersion, RelatedPerson, Relation, TaskKind,
+    CalendarDate, Command, CorrectPerson, DuplicateStep, FindingCode, LinkEnding, PersonId,
+    PersonName, PersonVersion, RelatedPerson, Relation, TaskKind,
 };
 
 use super::Verdict;
@@ -206,9 +206,17 @@ impl Entries {
                     .chain(links(person, AdoptiveParent))
                     .count()
                     > 0;
+                // The ruling may be about a record that was merged into this one.
+                let is_ruled = person
+                    .all_records()
+                    .flat_map(|it| links(town.record(it), *tie))
+                    .any(|it| {
+                        it.person == head.person
+                            && it.ended.iter().any(|end| end.how == LinkEnding::Annulment)
+                    });
                 verdict.law(
                     "a listed spouse or child is linked, or has a task",
-                    is_linked || town.is_queried(*member),
+                    is_linked || is_ruled || town.is_queried(*member),
                 );
             }
         }

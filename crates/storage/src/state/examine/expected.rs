@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::indexes::{SearchKey, Term};
-use banyan_domain::internal::Census;
+use banyan_domain::internal::{Census, all_data};
 use banyan_domain::{
     CountryCode, DistrictCode, FeatureLevel, HouseholdId, Link, NameKey, PersonId, PersonVersion,
     Place, ProvinceCode, Text, Units, WardCode,
@@ -85,7 +85,8 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     if !newest.is_test() {
         let earlier = || whole.earlier.iter().map(|it| &*it.data);
         terms.extend(earlier().chain([&*newest.data]).flat_map(Term::of_identity));
-        for (key, value) in SearchKey::entries(newest, earlier()) {
+        let named = whole.earlier.iter().chain([newest]).flat_map(all_data);
+        for (key, value) in SearchKey::entries(newest, named) {
             add(search::key(&key), search::value(&value));
         }
         let (locality, measures) = Census(level).quality(newest);

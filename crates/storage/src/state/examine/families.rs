@@ -23,11 +23,15 @@ impl<S: Records> StateView<S> {
             let what = "the record is voided but has a valid link";
             found.breach(Check::VoidRecordsHaveNoLinks, whose, what);
         }
+        // From level 4 a household's address can be corrected, and a closed record never changes.
+        let may_differ = person.has_residence_from_form()
+            || person.is_closed() && Feature::DerivedFamily.is_on(self.features()?);
         if let Some(id) = person.residence.and_then(|it| it.household())
-&& person.is_gone() && !person.has_residence_from_form()
-// From level 4 a household's address can be corrected, and a closed record never changes.
-&& !(person.is_closed() && Feature::DerivedFamily.is_on(self.features()?))
-&& self.household(id)?.is_some_and(|it| it.place != data.permanent_residence)
+            && person.is_gone()
+            && !may_differ
+            && self
+                .household(id)?
+                .is_some_and(|it| it.place != data.permanent_residence)
         {
             found.breach(
                 Invariant::HouseholdsAreWhole,

@@ -1,8 +1,8 @@
 //! Reads of households, as they are and as they were known.
 
+use banyan_domain::internal::Past;
 use banyan_domain::{
-    CalendarDate, CommandName, HouseholdId, HouseholdVersion, Member, Timestamp, VersionNumber,
-    ViewFault,
+    CalendarDate, HouseholdId, HouseholdVersion, Timestamp, VersionNumber, ViewFault,
 };
 use banyan_wire::record;
 
@@ -56,56 +56,12 @@ impl ReadView {
         day: CalendarDate,
         time: Timestamp,
     ) -> Result<Option<HouseholdVersion>, ViewFault> {
-        let mut known = Vec::new();
-        self.scan_household(household, |version| {
-            known.extend((version.time <= time).then_some(version));
-            true
-        })?;
-        let (mut then, mut corrected) = (None, None);
-        for version in &known {
-            let (person, number) = version.made_by;
-            let made = self.version_at(person, number)?;
-            // A correction counts for the days of the version that it corrects.
-            if made
-                .as_ref()
-                .is_some_and(|made| made.provenance.command == CommandName::CorrectPerson)
-                && version.version.get() > 1
-            {
-                corrected.get_or_insert(version);
-                continue;
-            }
-            let version = corrected.take().unwrap_or(version);
-            if made
-                .and_then(|made| made.since)
-                .is_none_or(|since| since <= day)
-            {
-                then = Some(HouseholdVersion {
-                    place: known[0].place.clone(),
-                    ..version.clone()
-                });
-                break;
-            }
+        Past {
+            view: self,
+            day,
+            known_at: time,
         }
-        let Some(mut then) = then else {
-            return Ok(None);
-        };
-        // What they were to the head is told by the version of the day, and of whom that does not know by the oldest that does.
-        for member in known.iter().rev().flat_map(|version| &version.members) {
-            if then.members.iter().all(|one| one.person != member.person) {
-                then.members.push(member.clone());
-            }
-        }
-        let mut members = Vec::with_capacity(then.members.len());
-        for member in then.members {
-            let person = self.true_on(member.person, day, time)?;
-            let residence = person.as_ref().and_then(|person| person.residence);
-            if residence.and_then(|residence| residence.household()) == Some(household) {
-                let gone = person.is_none_or(|person| person.is_gone());
-                members.push(Member { gone, ..member });
-            }
-        }
-        then.members = members;
-        Ok(Some(then))
+        .household(household)
     }
 }
 

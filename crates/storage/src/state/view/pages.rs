@@ -1,6 +1,7 @@
 //! Reads of many records, piece by piece: whoever asks says when it has enough.
 
 use banyan_domain::indexes::Term;
+use banyan_domain::internal::Past;
 use banyan_domain::{
     CalendarDate, Domicile, HouseholdKey, ImportId, Locality, PersonId, PersonRef, PersonVersion,
     Pin, ProvinceCode, Timestamp, VersionNumber, View as _, ViewFault,
@@ -107,13 +108,12 @@ impl ReadView {
         day: CalendarDate,
         time: Timestamp,
     ) -> Result<Option<PersonVersion>, ViewFault> {
-        let mut known = Vec::new();
-        self.scan_versions(person, |version| {
-            known.extend((version.provenance.time <= time).then_some(version));
-            true
-        })?;
-        known.reverse();
-        Ok(banyan_domain::true_on(&known, day))
+        Past {
+            view: self,
+            day,
+            known_at: time,
+        }
+        .person(person)
     }
 
     /// Calls `visit` with the newest version of each person who has, or ever had, one of these numbers, in the order given and with none

@@ -1,0 +1,164 @@
+//! Household lists in cases that the random histories do not reach.
+
+use banyan_domain::internal::{Past, as_entered, entered_by, has_drifted, household_number};
+use banyan_domain::*;
+
+use crate::story::Registry;
+use crate::words::Given;
+
+const HOME: &str = "lives-at: 40/412/16663/Số 5; issued: 2020-06-01";
+const COURT: &str = "basis: COURT_DECISION; document: COURT_DECISION 1";
+
+struct List(Registry);
+
+impl List {
+    /// A head and his wife, whose form gives the house `at`.
+    fn couple(at: u8) -> Self {
+        let mut list = Self(Registry::default());
+        list.enter(&format!(
+            "RegisterPerson; name: Tạ Văn Giáp; born: 1960; sex: MALE; household: HK1 HEAD; {HOME}"
+        ));
+        let home = HOME.replace("Số 5", &format!("Số {at}"));
+        list.enter(&format!(
+            "RegisterPerson; name: Lê Thị Ất; born: 1962; sex: FEMALE; household: HK1 SPOUSE; \
+             head: Tạ Văn Giáp; {home}"
+        ));
+        list
+    }
+
+    fn send(&mut self, words: &str) -> Transition {
+        let block = format!("command: {words}");
+        let fields = Vec::from_iter(block.split("; ").filter_map(|it| it.split_once(": ")));
+        let (time, envelope) = self.0.next(&Given(&fields));
+        self.0.decide(time, &envelope)
+    }
+
+    fn enter(&mut self, words: &str) {
+        self.send(words).outcome.result.expect(words);
+    }
+
+    fn record(&self, id: u64) -> PersonVersion {
+        let record = self.0.view.version(PersonId(id)).unwrap().unwrap();
+        assert_eq!(has_drifted(&self.0.view, &record), Ok(false));
+        record
+    }
+
+    fn has(&self, id: u64, code: FindingCode) -> bool {
+        self.record(id).findings.iter().any(|it| it.code == code)
+    }
+
+    /// The wife's relation and head on a day.
+    fn on(&self, day: &str) -> (Relation, String) {
+        let (day, known_at) = (CalendarDate::parse(day).unwrap(), Timestamp(i64::MAX));
+        let past = Past {
+            view: &self.0.view,
+            day,
+            known_at,
+        };
+        let data = past.person(PersonId(2)).unwrap().unwrap().data;
+        let household = data.household.as_ref().unwrap();
+        (
+            household.relation(),
+            household.head().map_or(&data.name, |it| &it.name).full(),
+        )
+    }
+}
+
+#[test]
+fn forms_beyond_a_full_household_name_no_head_and_cost_nothing_later() {
+    let mut list = List::couple(5);
+    for _ in 0..200 {
+        list.enter(&format!(
+            "RegisterPerson; name: Hồ Văn Trọ; born: 1990; sex: MALE; household: HK1 CO_TENANT; \
+             head: Tạ Văn Giáp; {HOME}"
+        ));
+    }
+    list.enter("RecordDeath; pin: of person 1; died: DECEASED 2026-05-01");
+    list.enter(&format!("AnnulDeath; pin: of person 1; {COURT}"));
+    for id in [51, 202] {
+        let record = list.record(id);
+        assert!(list.has(id, FindingCode::HouseholdFull) && record.data.household.is_none());
+        assert_eq!(
+            (record.version.get(), household_number(&record)),
+            (1, Some("HK1"))
+        );
+    }
+}
+
+#[test]
+fn no_record_names_a_voided_head() {
+    let mut list = List::couple(5);
+    list.enter("RequestVoid; pin: of person 1");
+    list.enter("VoidRecord; pin: of person 1");
+    assert!(
+        list.has(2, FindingCode::RelativeContradicted) && list.record(2).data.household.is_none()
+    );
+}
+
+#[test]
+fn a_queried_wife_is_a_second_spouse_until_the_list_is_corrected() {
+    let mut list = List::couple(40);
+    list.enter("RegisterPerson; name: Vũ Thị Hai; born: 1970; sex: FEMALE");
+    list.enter("RegisterMarriage; pin: of person 1; with: of person 3");
+    assert!(
+        [1, 3]
+            .iter()
+            .all(|it| list.has(*it, FindingCode::SecondSpouse))
+    );
+    assert_eq!(
+        as_entered(&list.record(2))
+            .household
+            .as_ref()
+            .unwrap()
+            .relation(),
+        Relation::Spouse
+    );
+    list.enter("CorrectPerson; pin: of person 2; household: HK1 CO_TENANT; head: Tạ Văn Giáp");
+    assert!(
+        ![1, 3]
+            .iter()
+            .any(|it| list.has(*it, FindingCode::SecondSpouse))
+    );
+}
+
+#[test]
+fn heads_follow_each_other_by_date() {
+    let mut list = List::couple(5);
+    list.enter("RecordDeath; pin: of person 1; died: DECEASED 2026-02-01");
+    list.enter("ChangeHead; pin: of person 2; on: 2026-06-01");
+    list.enter(&format!("AnnulDeath; pin: of person 1; {COURT}"));
+    assert_eq!(
+        list.on("2026-03-01"),
+        (Relation::Spouse, "Tạ Văn Giáp".into())
+    );
+    assert_eq!(list.on("2026-06-01"), (Relation::Head, "Lê Thị Ất".into()));
+    let late =
+        list.send("ChangeHead; pin: of person 1; on: 2026-05-01; members: of person 2 SPOUSE");
+    let rules = vec![law::Rule::EndsAfterBeginning];
+    assert_eq!(
+        late.outcome.result,
+        Err(Rejection::ResidenceRefused { rules })
+    );
+}
+
+#[test]
+fn late_entries_reach_a_members_past_the_history_and_the_search() {
+    let mut list = List::couple(5);
+    list.enter("ChangePerson; pin: of person 1; name: Tạ Văn Sau; on: 2026-06-01");
+    list.enter("EndMarriage; pin: of person 1; with: of person 2; on: 2026-02-01");
+    let late = list.send("ChangePerson; pin: of person 1; name: Tạ Văn Giữa; on: 2026-04-01");
+    assert!(
+        late.mutations
+            .iter()
+            .any(|it| matches!(it, Mutation::SetSearchEntry(_, Some(_))))
+    );
+    assert_eq!(entered_by(&list.record(1)).name.full(), "Tạ Văn Giữa");
+    for (day, relation, head) in [
+        ("2026-01-01", Relation::Spouse, "Tạ Văn Giáp"),
+        ("2026-03-01", Relation::Other, "Tạ Văn Giáp"),
+        ("2026-05-01", Relation::Other, "Tạ Văn Giữa"),
+        ("2026-07-01", Relation::Other, "Tạ Văn Sau"),
+    ] {
+        assert_eq!(list.on(day), (relation, head.into()), "{day}");
+    }
+}
