@@ -116,6 +116,7 @@ banyan_domain::reason_table! {
     NOTE_1979 = "ethnic codes are read as in the 1979 list, where 04 is Hoa, and stored as in \
         QCVN 109";
     COUNT_NO_HOUSEHOLD = "members who join no household without its number or the head's PIN";
+    COUNT_HEADLESS = "members without a head, whose household stays as it is";
     COUNT_NUMBERED = "households given a number, because the list has neither numbers nor \
         PINs";
     COUNT_UNLINKED = "spouses and children of a head who get no family link without the \

@@ -3,13 +3,19 @@
 
 use std::collections::HashMap;
 
+use banyan_domain::FindingCode;
 use banyan_wire::v1;
 
 use crate::Source;
 
 /// Members and numbers by household id, each household read once.
 #[derive(Default)]
-pub struct Households(HashMap<u64, Vec<v1::HouseholdMember>>, HashMap<u64, String>);
+pub struct Households {
+    members: HashMap<u64, Vec<v1::HouseholdMember>>,
+    numbers: HashMap<u64, String>,
+    /// By person: the number and relation on a form that found its household full.
+    surplus: HashMap<u64, v1::Household>,
+}
 
 impl Households {
     /// The registry's id of a person's household, or 0.
@@ -26,9 +32,13 @@ impl Households {
         scan: &v1::ScanPersonsRequest,
     ) -> Result<(), S::Error> {
         let id = Self::id_of(person);
-        if id != 0
+        let is_surplus = person
+            .findings
+            .iter()
+            .any(|it| it.code == FindingCode::HouseholdFull.label());
+        if (id != 0 || is_surplus)
             && person.data.iter().all(|it| it.household.is_none())
-            && !self.0.contains_key(&id)
+            && !self.members.contains_key(&id)
         {
             let request = v1::GetResidenceRequest {
                 pin: match person.pin.as_str() {
@@ -44,9 +54,19 @@ impl Households {
                 .await?
                 .residence
                 .unwrap_or_default();
-            self.0
+            self.members
                 .extend(residence.household.map(|it| (it.household_id, it.members)));
-            self.1.extend(residence.on_form.map(|it| (id, it.number)));
+            if is_surplus {
+                let stated = residence.on_form.map(|it| v1::Household {
+                    head: None,
+                    members: Vec::new(),
+                    ..it
+                });
+                self.surplus.extend(stated.map(|it| (person.person_id, it)));
+            } else {
+                self.numbers
+                    .extend(residence.on_form.map(|it| (id, it.number)));
+            }
         }
         Ok(())
     }
@@ -59,11 +79,15 @@ impl Households {
             .iter()
             .find(|it| it.pin == person.pin && (!it.pin.is_empty() || it.name == data.name));
         let Some(own) = own else {
-            return data.household.clone();
+            return data
+                .household
+                .as_ref()
+                .or(self.surplus.get(&person.person_id))
+                .cloned();
         };
         let stated = data.household.clone().unwrap_or_else(|| v1::Household {
             number: self
-                .1
+                .numbers
                 .get(&Self::id_of(person))
                 .cloned()
                 .unwrap_or_default(),
@@ -89,6 +113,6 @@ impl Households {
 
     /// Empty if the household has not been read.
     pub fn members(&self, id: u64) -> &[v1::HouseholdMember] {
-        self.0.get(&id).map_or(&[], Vec::as_slice)
+        self.members.get(&id).map_or(&[], Vec::as_slice)
     }
 }

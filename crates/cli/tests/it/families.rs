@@ -56,6 +56,7 @@ async fn an_office_works_on_imported_families() {
     an_emigrant_is_in_no_ward(&desk);
     an_update_loses_nothing(&desk);
     an_import_is_updated_and_undone(&desk);
+    only_a_newer_list_changes_a_corrected_ward_back(&desk);
     let verified = desk
         .types("banyan verify --json")
         .ends_with(0)
@@ -271,6 +272,31 @@ fn an_update_loses_nothing(desk: &Desk) {
         has(
             run(row, "--update --reason x --dry-run")
                 .ends_with(exit)
+                .out,
+            expected,
+        );
+    }
+}
+
+fn only_a_newer_list_changes_a_corrected_ward_back(desk: &Desk) {
+    let list = "form_number,pin,full_name,birth_date,sex,permanent_province,permanent_ward\n\
+                W1,040080700701,Ngô Văn Phường,1980-01-02,male,40,16681\n";
+    std::fs::write(desk.folder.join("ward.csv"), list).unwrap();
+    write(desk, "import ward.csv").ends_with(0);
+    let settle = "--permanent-residence 16690 --expected-version 1 --reason settled";
+    write(
+        desk,
+        &format!("person correct 040080700701 {settle} --issued 2026-03-01"),
+    )
+    .ends_with(0);
+    for (date, expected) in [
+        ("", "permanent_residence: skipped"),
+        ("--set issued=2026-02-01", "permanent_residence: skipped"),
+        ("--set issued=2026-04-01", "1 corrected"),
+    ] {
+        has(
+            write(desk, &format!("import ward.csv --update --reason x {date}"))
+                .ends_with(0)
                 .out,
             expected,
         );

@@ -10,14 +10,18 @@ mod readers;
 #[path = "../../../domain/tests/it/lives/town.rs"]
 mod town;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banyan_client::{Client, Contexts, SubmitOptions, new_key};
 use banyan_domain::internal::migrate_to;
-use banyan_domain::{Command, CommandName, FeatureLevel, Pin, Position, Timestamp, View as _};
+use banyan_domain::{
+    Command, CommandName, FeatureLevel, PersonId, Pin, Position, Timestamp, View as _,
+};
 use banyan_drill::cluster::LocalCluster;
 use banyan_wire::command::command_to_wire;
+use banyan_wire::person::person_data_to_wire;
+use banyan_wire::v1;
 
 use self::events::{Events, Step, fields, reversal};
 use self::readers::Readers;
@@ -54,6 +58,7 @@ async fn live(seed: u64, upgrades: bool) {
         model: Registry::default(),
         town: Town::default(),
         clients: BTreeMap::new(),
+        corrected: BTreeSet::new(),
     };
     if upgrades {
         history.model.tell(&[("given", "feature level 3")]);
@@ -71,7 +76,7 @@ async fn live(seed: u64, upgrades: bool) {
         }
         if number % 25 == 0 && (!upgrades || number >= 50) {
             println!("seed {seed}, step {number}");
-            readers.check(&history.town);
+            readers.check(&history.town, &std::mem::take(&mut history.corrected));
         }
     }
     readers
@@ -88,6 +93,7 @@ struct History<'a> {
     model: Registry,
     town: Town,
     clients: BTreeMap<String, Client>,
+    corrected: BTreeSet<PersonId>,
 }
 
 impl History<'_> {
@@ -166,7 +172,24 @@ impl History<'_> {
             refusal.is_none(),
             "{result:?} in memory, {refusal:?} on the node"
         );
-        self.town = self.town.refreshed(&self.model.view);
+        let town = self.town.refreshed(&self.model.view);
+        // A dry run does not draw the new PIN, and hides other areas from a registrar.
+        if let Some(predicted) = preview
+            .accepted()
+            .filter(|_| !allots && envelope.actor.role.area().is_none())
+        {
+            check_effects(
+                &predicted.effects.clone().unwrap_or_default(),
+                &self.town,
+                &town,
+            );
+        }
+        if let Some(made) = real.accepted()
+            && envelope.command.name() == CommandName::CorrectPerson
+        {
+            self.corrected.insert(PersonId(made.person_id));
+        }
+        self.town = town;
         result.is_ok()
     }
 
@@ -186,5 +209,21 @@ impl History<'_> {
             view.set_level(level);
         }
         self.town = self.town.refreshed(view);
+    }
+}
+
+/// A dry run lists every record whose data changes, with the new values.
+fn check_effects(effects: &v1::Effects, before: &Town, after: &Town) {
+    for (old, new) in before.records.iter().zip(&after.records) {
+        let mut predicted = effects.records.iter().filter_map(|it| it.after.as_ref());
+        let data = match predicted.find(|it| it.person_id == new.person.get()) {
+            Some(it) => it.data.clone(),
+            None => Some(person_data_to_wire(&old.data)),
+        };
+        assert!(
+            data == Some(person_data_to_wire(&new.data)),
+            "the dry run, person {}",
+            new.person
+        );
     }
 }

@@ -141,6 +141,21 @@ impl Households {
         Ok(None)
     }
 
+    /// Clears the household of a row with empty head columns, and returns whether it was one.
+    pub(super) fn drop_headless(&self, form: &mut Form) -> bool {
+        let is_headless = !self.is_by_position && is_blank(form, Column::HeadFamilyName, 6);
+        if is_headless {
+            for column in [
+                Column::HouseholdNumber,
+                Column::HouseholdRelation,
+                Column::HouseholdRelationText,
+            ] {
+                form.set(column, "");
+            }
+        }
+        is_headless
+    }
+
     fn add_head(&mut self, form: &mut Form, faults: &[FormFault], tally: &mut Tally) {
         if self.is_by_position
             && is_blank(form, Column::Pin, 1)

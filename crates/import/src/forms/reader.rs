@@ -73,6 +73,8 @@ pub struct Reader<R: BufRead> {
     earlier_blank_rows: u64,
     /// Decided from the start of the file, so that a resumed import decides the same.
     month_first: bool,
+    /// The rows correct existing records, whose household may have no head.
+    is_update: bool,
 }
 
 /// What a row of an office's list can take from the rows above it.
@@ -192,6 +194,7 @@ impl<R: BufRead> Reader<R> {
             tally: Tally::default(),
             has_tall_header: sheets.has_tall_header,
             earlier_blank_rows: 0,
+            is_update: false,
         })
     }
 
@@ -219,6 +222,12 @@ impl<R: BufRead> Reader<R> {
     pub fn columns(&self) -> impl Iterator<Item = (&str, String)> {
         let targets = self.layout.targets.iter().map(|target| target.name());
         self.layout.names.iter().map(String::as_str).zip(targets)
+    }
+
+    /// Reads a member whose head columns are empty as saying nothing about the household.
+    #[doc(hidden)]
+    pub fn for_update(&mut self) {
+        self.is_update = true;
     }
 
     /// Whether a header has more than one row. Release 0.2 counted the others as rows.
@@ -410,7 +419,11 @@ impl<R: BufRead> Reader<R> {
         let fault = context
             .households
             .complete(&mut form, &faults, below, tally)?;
-        faults.extend(fault);
+        if fault.is_some() && self.is_update && context.households.drop_headless(&mut form) {
+            tally.count(reasons::COUNT_HEADLESS);
+        } else {
+            faults.extend(fault);
+        }
         context.above = faults.is_empty().then(|| form.clone());
         Ok((form, faults))
     }

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use banyan_client::{SubmitOptions, new_key};
 use banyan_domain::{
-    CommandName, FIELDS, FeatureLevel, PersonData, PersonField, RelatedPerson, fold,
+    CalendarDate, CommandName, FIELDS, FeatureLevel, PersonData, PersonField, RelatedPerson,
+    Timestamp, fold,
 };
 use banyan_import::forms::Row;
 use banyan_wire::errors::Code;
 use banyan_wire::json::{Effects, full_name};
-use banyan_wire::person::{Slot, person_data_from_wire, person_data_to_wire, slot};
+use banyan_wire::person::{Slot, date_from_wire, person_data_from_wire, person_data_to_wire, slot};
 use banyan_wire::v1::{self, command::Kind};
 use serde::Serialize;
 
@@ -36,6 +37,15 @@ struct Shape {
     unchanged: u64,
     updated: Vec<Updated>,
     rejects: Vec<Listed>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    outdated: BTreeSet<Outdated>,
+}
+
+/// A value that is skipped, because the registry has replaced it since.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct Outdated {
+    line: u64,
+    field: &'static str,
 }
 
 #[derive(Serialize)]
@@ -70,6 +80,9 @@ pub(super) async fn run(
     import: &Import,
     mut reader: Rows,
 ) -> Result<Exit, Failure> {
+    if let Rows::Table(reader) = &mut reader {
+        reader.for_update();
+    }
     let lacks = |prefix| {
         reader.table().is_some() && !reader.columns().any(|(_, name)| name.starts_with(prefix))
     };
@@ -312,7 +325,7 @@ impl Run<'_> {
 
     /// The command that gives a record the row's values, and what it changes.
     fn correction(
-        &self,
+        &mut self,
         update: &Update,
         record: Option<&v1::PersonVersion>,
         history: &[v1::PersonVersion],
@@ -357,7 +370,10 @@ impl Run<'_> {
         if row.sex() == v1::Sex::Unknown {
             row.sex = data.sex;
         }
-        let replaced = replaced(history);
+        let replaced = replaced(
+            history,
+            update.source.document.as_ref().and_then(|it| it.issued),
+        );
         for info in FIELDS
             .iter()
             .filter(|info| !self.defaulted.contains(&info.field))
@@ -369,11 +385,16 @@ impl Run<'_> {
                 updated == *entered
             };
             let entered = history.last().and_then(|it| it.entered.as_deref());
-            let replaced = replaced
+            let mut replaced = replaced
                 .iter()
                 .filter(|it| it.0 == info.field)
                 .map(|it| it.1);
-            if !replaced.chain(entered).any(repeats) {
+            if replaced.any(repeats) {
+                let (line, field) = (update.line, info.name);
+                self.shape
+                    .outdated
+                    .extend((!repeats(&data)).then_some(Outdated { line, field }));
+            } else if !entered.is_some_and(repeats) {
                 overlay(slot(&mut data, info.field), slot(&mut row, info.field));
             }
         }
@@ -486,8 +507,13 @@ fn other_relative(
     })
 }
 
-/// The fields that an event or a relative's correction has changed, each with the data before it.
-fn replaced(history: &[v1::PersonVersion]) -> Vec<(PersonField, &v1::PersonData)> {
+/// The fields that a list of the date `issued` must not change back, each with the data before the
+/// change: an event, a relative's correction, or a correction from a later document.
+fn replaced(
+    history: &[v1::PersonVersion],
+    issued: Option<v1::Date>,
+) -> Vec<(PersonField, &v1::PersonData)> {
+    let day = |it: Option<v1::Date>| date_from_wire(&it?, "").ok();
     let data = |it: &v1::PersonVersion| person_data_from_wire(it.data.as_ref()?, "").ok();
     let mut fields = Vec::new();
     for (before, after) in history.iter().zip(history.iter().skip(1)) {
@@ -497,7 +523,19 @@ fn replaced(history: &[v1::PersonVersion]) -> Vec<(PersonField, &v1::PersonData)
                 && it.principal != "upgrade"
                 && !it.reason.is_empty()
         });
-        if let (false, Some(old), Some(new)) = (is_correction, data(before), data(after)) {
+        let source = after.provenance.as_ref();
+        let dated = source.and_then(|it| day(it.document.as_ref()?.issued));
+        let entered = source.map(|it| CalendarDate::in_viet_nam(Timestamp(it.time_ms)));
+        if let (Some(old), Some(new)) = (data(before), data(after)) {
+            // Another ward may settle a split one, so only a list that is known to be newer counts.
+            let is_later = if old.permanent_residence.ward == new.permanent_residence.ward {
+                issued.is_some() && dated > day(issued)
+            } else {
+                dated.or(entered) > day(issued)
+            };
+            if is_correction && !is_later {
+                continue;
+            }
             let changed = FIELDS
                 .iter()
                 .filter(|it| old.value(it.field) != new.value(it.field));
@@ -597,6 +635,9 @@ fn text(shape: &Shape) -> String {
             &row.changes,
         );
         text += &row.effects_text;
+    }
+    for Outdated { line, field } in &shape.outdated {
+        text += &format!("\nline {line}: {field}: skipped, because a later entry replaced it");
     }
     for reject in &shape.rejects {
         text += &format!(

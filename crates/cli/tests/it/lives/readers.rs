@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use banyan_domain::{PersonId, PersonVersion, RelatedPerson, RelationshipRole};
+use banyan_domain::{PersonId, PersonVersion, Pin, RelatedPerson, RelationshipRole};
 use banyan_drill::cluster::LocalCluster;
 use banyan_drill::load::cards::CardOffice;
 use banyan_wire::json::full_name;
@@ -194,6 +194,8 @@ pub(super) struct Readers {
     documents: Vec<(PersonId, Facts, Value)>,
     /// Every name that a check has seen.
     names: BTreeSet<(PersonId, String)>,
+    /// Each province's exported list at the previous check.
+    lists: BTreeMap<String, String>,
     heard: BTreeSet<&'static str>,
     faults: Vec<String>,
 }
@@ -223,6 +225,7 @@ impl Readers {
             documents: Vec::new(),
             names: BTreeSet::new(),
             heard: BTreeSet::new(),
+            lists: BTreeMap::new(),
             faults: Vec::new(),
         }
     }
@@ -262,7 +265,8 @@ impl Readers {
         }
     }
 
-    pub(super) fn check(&mut self, town: &Town) {
+    /// `corrected` holds those whom an officer has corrected since the previous check.
+    pub(super) fn check(&mut self, town: &Town, corrected: &BTreeSet<PersonId>) {
         self.names
             .extend(town.open().map(|it| (it.person, it.data.name.full())));
         for (person, stated, code) in std::mem::take(&mut self.documents) {
@@ -295,7 +299,29 @@ impl Readers {
             }
         }
         for province in ["01", "40"] {
-            self.check_lists(town, province);
+            let list = self.check_lists(town, province);
+            let same = self.update_from(&list);
+            // Only a row without a PIN may be refused.
+            let is_accepted =
+                items(&same["rejects"]).all(|it| it["reason"] == "is required to find the record");
+            assert!(
+                is_accepted && same["updated"] == json!([]),
+                "a fresh list: {same:#}"
+            );
+            if let Some(old) = self.lists.insert(province.to_owned(), list) {
+                for row in items(&self.update_from(&old)["updated"]) {
+                    let person = town
+                        .holder(Pin::parse(&text(&row["pin"])).unwrap())
+                        .unwrap()
+                        .person;
+                    self.require(
+                        corrected.contains(&person),
+                        "update",
+                        person,
+                        &format!("an old list undoes an event: {}", row["changes"]),
+                    );
+                }
+            }
         }
         assert!(self.faults.is_empty(), "{:#?}", self.faults);
     }
@@ -461,7 +487,16 @@ impl Readers {
         }
     }
 
-    fn check_lists(&mut self, town: &Town, province: &str) {
+    fn update_from(&self, list: &str) -> Value {
+        fs::write(self.desk.folder.join("update.csv"), list).unwrap();
+        let done = self.desk.types(&format!(
+            "{CENTRE} import update.csv --update --reason again --dry-run || test $? = 8"
+        ));
+        done.ends_with(0).answer("import --update")
+    }
+
+    /// Returns the exported CSV list.
+    fn check_lists(&mut self, town: &Town, province: &str) -> String {
         let run = |command: &str| {
             self.desk
                 .types(&format!(
@@ -537,6 +572,7 @@ impl Readers {
             said.keys().all(|it| it.1.is_empty()),
             "closed records are listed: {said:?}"
         );
+        table
     }
 
     /// Approves cards for the residents whose records have changed most.
