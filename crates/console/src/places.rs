@@ -23,6 +23,15 @@ impl Page {
         self.place_on(place, issued.and_then(|it| date_from_wire(&it, "").ok()))
     }
 
+    /// Formats the new address of a move request.
+    pub(crate) fn destination(&self, request: &v1::Move) -> String {
+        let time = request
+            .requested
+            .as_ref()
+            .map(|it| banyan_domain::Timestamp(it.time_ms));
+        self.place_on(request.place.as_ref(), time.map(CalendarDate::in_viet_nam))
+    }
+
     /// Formats a place of a record.
     pub(crate) fn place_of(
         &self,

@@ -119,7 +119,7 @@ fn row(page: &Page, request: &v1::Move) -> Markup {
     html! {
         td { div { (link(page, request)) br; small.muted { (ui::time(time)) } } }
         td { div { @for mover in &request.movers { div { (named(mover)) } } } }
-        td { div { (page.place(request.place.as_ref())) br; small.muted { (page.t(form_of(request).1)) } } }
+        td { div { (page.destination(request)) br; small.muted { (page.t(form_of(request).1)) } } }
         td { div { span.tag.(tone) { (page.t(request.state().as_str_name())) } div { (request.reason) } } }
     }
 }
@@ -132,7 +132,7 @@ pub(crate) async fn notice(page: &Page, pin: &str) -> Markup {
     };
     html! {
         @for request in find(page, query).await.unwrap_or_default().moves {
-            p.notice.warn { (page.tf("moves.pending", &[&page.place(request.place.as_ref())])) " " (link(page, &request)) }
+            p.notice.warn { (page.tf("moves.pending", &[&page.destination(&request)])) " " (link(page, &request)) }
         }
     }
 }

@@ -75,6 +75,7 @@ pub(crate) fn rows(page: &Page, command: &v1::Command) -> Vec<Row> {
         page.t("field.pin"),
         subject(command).unwrap_or_default().to_owned(),
     )];
+    let issued = command.document.as_ref().and_then(|it| it.issued);
     let own = match &command.kind {
         Some(Kind::RegisterBirth(it)) => {
             rows = [person::personal, person::family]
@@ -85,16 +86,22 @@ pub(crate) fn rows(page: &Page, command: &v1::Command) -> Vec<Row> {
         Some(Kind::RecordDeath(it)) if let Some(death) = &it.death => vec![
             ("field.death", word(page, death.kind().as_str_name())),
             ("counter.death_date", ui::date(death.date.as_ref())),
-            ("counter.death_place", page.place(death.place.as_ref())),
+            (
+                "counter.death_place",
+                page.dated_place(death.place.as_ref(), issued),
+            ),
         ],
         Some(Kind::RegisterStay(it)) => vec![
             ("counter.ground", word(page, it.absence().as_str_name())),
-            ("outbox.place", page.place(it.place.as_ref())),
+            ("outbox.place", page.dated_place(it.place.as_ref(), issued)),
             ("counter.first_day", ui::date(it.from.as_ref())),
             ("counter.last_day", ui::date(it.until.as_ref())),
         ],
         Some(Kind::NotifyStay(it)) => vec![
-            ("job.stay_place", page.place(it.place.as_ref())),
+            (
+                "job.stay_place",
+                page.dated_place(it.place.as_ref(), issued),
+            ),
             ("job.arrived", ui::time(it.arrived_ms)),
             ("counter.last_day", ui::date(it.until.as_ref())),
             ("job.stay_reason", it.reason.clone()),

@@ -170,7 +170,7 @@ fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives
             h3 { (page.t("counter.short_stays")) }
             ul {
                 @for stay in residence.short_stays.iter().take(SHORT_STAYS_SHOWN) {
-                    li { (page.place(stay.place.as_ref())) " · " (person::period(page, stay.from.as_ref(), stay.until.as_ref())) }
+                    li { (page.dated_place(stay.place.as_ref(), stay.from)) " · " (person::period(page, stay.from.as_ref(), stay.until.as_ref())) }
                 }
             }
         }

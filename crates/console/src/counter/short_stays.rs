@@ -46,7 +46,10 @@ pub(super) fn amend<const WITHDRAWN: bool>(
         let period = person::period(page, it.from.as_ref(), it.until.as_ref());
         (
             it.stay.to_string(),
-            format!("{} · {period}", page.place(it.place.as_ref())),
+            format!(
+                "{} · {period}",
+                page.dated_place(it.place.as_ref(), it.from)
+            ),
         )
     });
     let mut fields = vec![one_of(input, "stay", "job.which_stay", stays.collect())];

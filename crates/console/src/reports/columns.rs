@@ -80,7 +80,9 @@ pub(super) const ABSENCE: Column = Column("field.temporary_absence", |page, it| 
     )
 });
 pub(super) const LODGING: Column = Column("report.lodging", |page, it| {
-    page.place(it.stay.and_then(|it| it.place.as_ref()))
+    it.stay
+        .map(|it| page.dated_place(it.place.as_ref(), it.from))
+        .unwrap_or_default()
 });
 pub(super) const NIGHTS: Column = Column("report.period", |page, it| {
     let Some(stay) = it.stay else {

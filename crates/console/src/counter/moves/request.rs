@@ -136,7 +136,7 @@ async fn details(page: &Page, request: &v1::Move) -> Markup {
         .flat_map(|it| [page.t(it.kind().as_str_name()), &it.number]);
     let facts = [
         ("moves.kind", page.t(form_of(request).1).to_owned()),
-        ("counter.new_address", page.place(request.place.as_ref())),
+        ("counter.new_address", page.destination(request)),
         ("moves.host", host),
         ("counter.first_day", ui::date(asked.date.as_ref())),
         ("counter.last_day", ui::date(asked.until.as_ref())),
