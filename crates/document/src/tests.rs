@@ -146,6 +146,21 @@ fn everything_has_words_in_both_languages() {
 }
 
 #[test]
+fn a_household_without_a_head_says_so() {
+    let mut document = banyan_wire::v1::IssuedDocument::default();
+    for (name, label) in [
+        ("member.spouse", "Former head's spouse"),
+        ("member.head", "Head's spouse"),
+    ] {
+        document.facts.push(DocumentFact {
+            name: name.into(),
+            value: "Lô An".into(),
+        });
+        assert_eq!(English.rows(&document)[0].0, label);
+    }
+}
+
+#[test]
 fn a_code_cannot_leave_out_a_fact_or_its_expiry() {
     let mut claims = claims();
     claims.facts.clear();

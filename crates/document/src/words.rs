@@ -74,7 +74,15 @@ impl Language {
         let is_shown =
             |name| document.kind != SLIP.name || !["expiry_date", "number"].contains(&name);
         let rows = facts.chain(issue.into_iter().take(known).filter(|it| is_shown(it.0)));
-        rows.map(|(name, value)| (self.label(name), self.value(name, value)))
-            .collect()
+        // The members of a household without a head are related to its last one.
+        let has_head = document.facts.iter().any(|it| it.name == "member.head");
+        let former = |name: &str| self.find(&format!("former.{name}")).filter(|_| !has_head);
+        rows.map(|(name, value)| {
+            (
+                former(name).unwrap_or_else(|| self.label(name)),
+                self.value(name, value),
+            )
+        })
+        .collect()
     }
 }

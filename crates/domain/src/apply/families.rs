@@ -14,7 +14,7 @@ mod marriages;
 mod members;
 mod parents;
 
-pub(super) use members::{listed_tie, streets_agree};
+pub(super) use members::listed_tie;
 
 use std::collections::{BTreeMap, VecDeque};
 

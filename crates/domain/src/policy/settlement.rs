@@ -2,6 +2,7 @@
 
 use crate::persons::reading::guardianship::as_stored;
 use crate::units::may_settle;
+use crate::values::address::streets_agree;
 use crate::{CalendarDate, Command, Envelope, PersonData, PersonVersion, UnitsOn, View, ViewFault};
 
 /// Whether a command only puts an unsettled home into one of its ward's successors, in the
@@ -25,7 +26,9 @@ pub(crate) fn settles(
         }
         _ => None,
     };
-    let home = home.filter(|it| units.lies_in(it, area));
+    let home = home.filter(|it| {
+        units.lies_in(it, area) && streets_agree(it, &person.data.permanent_residence)
+    });
     home.and_then(|it| units.of(it).next())
         .map_or(Ok(false), |unit| may_settle(view, units, person, unit))
 }

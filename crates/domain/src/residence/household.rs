@@ -82,8 +82,15 @@ impl RelationToHead {
 
     /// Returns what a member's links to the head make of this entered relation, if they decide it.
     pub(crate) fn by_links(&self, links: &[Link], head: PersonId) -> Option<Self> {
+        let is_married = links
+            .iter()
+            .any(|it| it.tie == RelationshipRole::Spouse && it.holds());
         let links = || links.iter().filter(|it| it.person == head);
-        let lasted = |it: &Link| it.ending().is_none_or(|how| how == LinkEnding::Death);
+        let lasted = |it: &Link| {
+            it.ending().is_none_or(|how| {
+                how == LinkEnding::Death && !(is_married && it.tie == RelationshipRole::Spouse)
+            })
+        };
         let holding = links().filter(|it| lasted(it));
         let closest = holding
             .filter_map(|it| Some((it.relation()?, it.from_forms)))

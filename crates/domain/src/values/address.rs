@@ -36,6 +36,12 @@ fn words(text: &str) -> String {
     words
 }
 
+/// Whether two addresses in one commune can be the same.
+pub(crate) fn streets_agree(one: &crate::Place, other: &crate::Place) -> bool {
+    let streets = one.detail.as_ref().zip(other.detail.as_ref());
+    streets.is_none_or(|(one, other)| addresses_agree(one.as_str(), other.as_str()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

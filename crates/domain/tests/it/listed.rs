@@ -75,6 +75,11 @@ fn forms_beyond_a_full_household_name_no_head_and_cost_nothing_later() {
     }
     list.enter("RecordDeath; pin: of person 1; died: DECEASED 2026-05-01");
     list.enter(&format!("AnnulDeath; pin: of person 1; {COURT}"));
+    list.enter(&format!(
+        "RegisterPerson; name: Tạ Văn Út; born: 1995; sex: MALE; household: HK1 CHILD; \
+         head: Tạ Văn Giáp; {HOME}"
+    ));
+    assert_eq!(list.record(203).links[0].person, PersonId(1));
     for id in [51, 202] {
         let record = list.record(id);
         assert!(list.has(id, FindingCode::HouseholdFull) && record.data.household.is_none());
@@ -160,5 +165,25 @@ fn late_entries_reach_a_members_past_the_history_and_the_search() {
         ("2026-07-01", Relation::Other, "Tạ Văn Sau"),
     ] {
         assert_eq!(list.on(day), (relation, head.into()), "{day}");
+    }
+}
+
+#[test]
+fn a_remarried_widow_is_no_longer_the_heads_spouse() {
+    let mut list = List::couple(5);
+    list.enter("RecordDeath; pin: of person 1; died: DECEASED 2026-02-01");
+    list.enter("RegisterPerson; name: Vũ Văn Hai; born: 1960; sex: MALE");
+    list.enter("RegisterMarriage; pin: of person 2; with: of person 3");
+    let household = list.0.view.household(HouseholdId(1)).unwrap().unwrap();
+    assert_eq!(household.members[1].to_head.relation(), Relation::Other);
+}
+
+#[test]
+fn a_successor_of_a_split_ward_settles_only_the_same_house() {
+    let mut list = List::couple(5);
+    list.enter("ReformUnits; since: 2026-01-01; units: 16700 Phường Mới in 412 <- + 16663");
+    for (house, is_accepted) in [(99, false), (5, true)] {
+        let sent = list.send(&format!("RegisterHousehold; pin: of person 2; place: 40/412/16700/Số {house}; as: registrar 16700"));
+        assert_eq!(sent.outcome.result.is_ok(), is_accepted, "{house}");
     }
 }

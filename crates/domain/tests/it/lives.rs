@@ -348,7 +348,7 @@ fn random_histories_break_no_law() {
 #[test]
 fn rare_histories_break_no_law() {
     for seed in [
-        1827, 2632, 2909, 2976, 3688, 4674, 5404, 5612, 5731, 7412, 8953, 9147,
+        1827, 2632, 2909, 2976, 3688, 4587, 4674, 5404, 5612, 5731, 7412, 8953, 9147,
     ] {
         let broken = History::random(mixed_rules(seed), seed).verdict.broken;
         assert!(broken.is_empty(), "seed {seed}: {broken:?}");

@@ -8,6 +8,7 @@ use crate::apply::work::history;
 use crate::indexes::Term;
 use crate::internal::Feature;
 use crate::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
+use crate::values::address::streets_agree;
 use crate::{
     CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
     PersonData, PersonField, PersonVersion, Place, RelatedPerson, Relation, RelationToHead,
@@ -193,6 +194,11 @@ impl<V: View> Family<'_, V> {
             self.seat(at, household)?;
         } else if household.is_some() && self.work.has(Feature::DerivedFamily) {
             self.flag(at, FindingCode::HouseholdFull, "household");
+            if let Some(tie) = super::listed_tie(&ours)
+                && streets_agree(&ours.permanent_residence, &theirs.permanent_residence)
+            {
+                self.enter_listed(at, head, tie);
+            }
         } else {
             self.flag(at, FindingCode::RelativeContradicted, HEAD);
         }
@@ -477,7 +483,7 @@ impl<V: View> Family<'_, V> {
         if is_derived && !is_restated && self.work.units.province_of(&new).is_some() {
             let household = self.change.households.of(self.work, id)?;
             let is_owner = household.last_head() == Some(before.person)
-                && super::streets_agree(old, &household.place);
+                && streets_agree(old, &household.place);
             if is_owner && *old != new {
                 self.readdress(id, old, &new)?;
             } else if !self.is_same_commune(old, &new) {

@@ -7,6 +7,7 @@ use crate::apply::change::{Change, Staged};
 use crate::apply::reciprocal_links::differs;
 use crate::apply::work::Work;
 use crate::internal::Feature;
+use crate::values::address::streets_agree;
 use crate::{HouseholdId, PersonId, PersonVersion, Place, View, ViewFault};
 
 /// Adds the effects of a command on the families of the records that it changes.
@@ -90,7 +91,7 @@ impl<V: View> Family<'_, V> {
         place: &Place,
     ) -> Result<bool, ViewFault> {
         let own = &self.after(at).data.permanent_residence;
-        Ok(!super::streets_agree(own, place)
+        Ok(!streets_agree(own, place)
             && self.change.records[at]
                 .before
                 .iter()

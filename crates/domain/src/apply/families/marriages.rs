@@ -202,7 +202,7 @@ impl<V: View> Family<'_, V> {
             .filter(|it| it.0 != link.0 && is_valid(it.1) && it.1.person == this.person);
         // A merge may add the earlier of two registered marriages last.
         let (again, earlier): (Vec<_>, Vec<_>) = twins.partition(|(place, it)| {
-            if it.from_forms || this.from_forms {
+            if it.from_forms || this.from_forms || it.is_ruled() {
                 *place > link.0
             } else {
                 (it.since, *place) > (this.since, link.0)

@@ -8,7 +8,7 @@ use super::derive::show;
 use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::persons::entered::Listed;
-use crate::values::address::addresses_agree;
+use crate::values::address::streets_agree;
 use crate::{
     EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, MaritalStatus, Member,
     PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson, Relation, RelationToHead,
@@ -25,12 +25,6 @@ pub(in crate::apply) fn listed_tie(data: &PersonData) -> Option<Role> {
         Relation::Child => Some(Role::Parent),
         _ => None,
     }
-}
-
-/// Whether two addresses in one commune can be the same.
-pub(in crate::apply) fn streets_agree(one: &Place, other: &Place) -> bool {
-    let streets = one.detail.as_ref().zip(other.detail.as_ref());
-    streets.is_none_or(|(one, other)| addresses_agree(one.as_str(), other.as_str()))
 }
 
 fn queries_relation(finding: &crate::Finding) -> bool {
@@ -413,14 +407,21 @@ impl<V: View> Family<'_, V> {
                 let founder = self.founder(id)?;
                 head = self.referred(named, founder)?;
             }
-            if let Some(head) = head.map(|it| self.after(it).person) {
-                let (entered, listed) = (self.after_mut(at).entered_mut(), Listed { head, tie });
-                entered.listed.retain(|it| *it != listed);
-                entered.listed.push(listed);
-                entered.is_list_read = true;
+            if let Some(head) = head {
+                self.enter_listed(at, head, tie);
             }
         }
         Ok(())
+    }
+
+    /// Enters what a list says of a member and a head, unless that has been done.
+    pub(super) fn enter_listed(&mut self, at: At, head: At, tie: Role) {
+        let head = self.after(head).person;
+        let (entered, listed) = (self.after_mut(at).entered_mut(), Listed { head, tie });
+        if !std::mem::replace(&mut entered.is_list_read, true) {
+            entered.listed.retain(|it| *it != listed);
+            entered.listed.push(listed);
+        }
     }
 
     /// Enters the appointed head of the first record's household on its members' forms.

@@ -6,10 +6,11 @@
 use std::sync::Arc;
 
 use crate::apply::death_links::is_taken;
-use crate::apply::families::{listed_tie, streets_agree};
+use crate::apply::families::listed_tie;
 use crate::apply::kin;
 use crate::apply::work::Work;
 use crate::persons::entered::{Entered, LaterSpouse, Listed, Remarriage};
+use crate::values::address::streets_agree;
 use crate::{
     CalendarDate, CommandName, LinkEnding, MaritalStatus, PersonData, PersonField, PersonVersion,
     RelatedPerson, RelationshipRole as Role, VersionNumber, View, ViewFault,

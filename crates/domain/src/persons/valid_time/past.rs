@@ -41,8 +41,8 @@ impl<V: View> Past<'_, V> {
             return Ok(None);
         };
         if !truth.is_gone() && self.view.features()?.level >= Feature::DerivedFamily.level() {
-            self.name_relatives(&mut truth, &versions)?;
             self.name_head(&mut truth)?;
+            self.name_relatives(&mut truth, &versions)?;
         }
         Ok(Some(truth))
     }
@@ -72,6 +72,17 @@ impl<V: View> Past<'_, V> {
         own: &[PersonVersion],
     ) -> Result<(), ViewFault> {
         let data = Arc::make_mut(&mut truth.data);
+        let head = data.household.as_ref().and_then(|it| it.head()?.pin);
+        let spouse = truth.links.iter().find(|it| it.tie == Spouse && it.holds());
+        if let (None, Some(link)) = (&data.spouse, spouse) {
+            // A marriage that was linked only after its end was never written into the data.
+            let linked =
+                super::at(own, link.recorded).map_or(self.known_at, |it| it.provenance.time);
+            data.spouse = self
+                .versions(link.person, linked)?
+                .last()
+                .map(crate::apply::kin::of);
+        }
         for link in own.last().into_iter().flat_map(|it| &it.links) {
             let fields = match link.tie {
                 _ if !link.held_on(self.day) => continue,
@@ -80,10 +91,11 @@ impl<V: View> Past<'_, V> {
                 Guardian => [data.legal_representative.as_mut(), None],
                 _ => continue,
             };
-            // An ended link carries no later changes to the other person.
+            // A link that a ruling has ended carries no later corrections, unless the head shows them.
             let ended = link
                 .ended
                 .as_ref()
+                .filter(|_| link.is_ruled() && link.pin != head)
                 .and_then(|it| super::at(own, it.recorded));
             let until = ended.map_or(self.known_at, |it| it.provenance.time);
             let theirs = self.versions(link.person, until)?;
@@ -226,7 +238,7 @@ impl<V: View> Past<'_, V> {
             Some(seat) => [seat.to_head.clone(), seat.entered().clone()],
             None => [(); 2].map(|()| RelationToHead::member()),
         };
-        let links = || member.links.iter().filter(|it| it.person == head);
+        let links = || member.links.iter();
         let begun = links().filter(|it| it.is_void() || it.is_undated() || it.since <= self.day);
         let then = Vec::from_iter(begun.map(|link| {
             Link {
@@ -237,10 +249,12 @@ impl<V: View> Past<'_, V> {
                 ..link.clone()
             }
         }));
-        if links().count() == 0 || is_current && links().eq(&then) {
+        if links().all(|it| it.person != head) || is_current && links().eq(&then) {
             return stored;
         }
-        let is_annulled = |it: &Link| it.is_void() && it.relation() == Some(entered.relation());
+        let is_annulled = |it: &Link| {
+            it.person == head && it.is_void() && it.relation() == Some(entered.relation())
+        };
         match entered.by_links(&then, head) {
             Some(relation) => relation,
             None if then.iter().any(is_annulled) => RelationToHead::member(),

@@ -33,6 +33,10 @@ pub(super) fn check(
             "today's family is the current one",
             !is_today || differing(data, &now.data).count() == 0,
         );
+        verdict.law(
+            "a past record names its spouse",
+            data.spouse.is_some() || kin(then, Spouse).count() == 0,
+        );
         for (tie, named) in [
             (Spouse, &data.spouse),
             (Parent, &data.father),
