@@ -29,7 +29,13 @@ pub(crate) enum Command {
     Join(Join),
     /// Change the head of a household; all members must be listed
     #[command(after_help = MEMBERS)]
-    Head(Head),
+    Head {
+        /// Effective date: yyyy-mm-dd [default: today]
+        #[arg(long, value_name = "DATE")]
+        date: Option<String>,
+        #[command(flatten)]
+        head: Head,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -89,9 +95,11 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     match command {
         Command::Register(register) => self::register(global, &register).await,
         Command::Join(join) => self::join(global, &join).await,
-        Command::Head(head) => {
-            let household = head.read(std::io::stdin().lock(), &mut Faults::default())?;
-            head.send(global, household, Faults::default()).await
+        Command::Head { date, head } => {
+            let mut faults = Faults::default();
+            let mut household = head.read(std::io::stdin().lock(), &mut faults)?;
+            household.date = since(date.as_deref(), &head.filing.write, &mut faults);
+            head.send(global, household, faults).await
         }
     }
 }
