@@ -21,6 +21,7 @@ pub struct Collection<R> {
     declared: Option<u64>,
     count: u64,
     ended: bool,
+    is_update: bool,
     ethnic_codes: EthnicCodes,
     tally: Tally,
 }
@@ -61,6 +62,7 @@ impl<R: BufRead> Collection<R> {
             declared,
             count: 0,
             ended: false,
+            is_update: false,
             ethnic_codes: EthnicCodes::default(),
             tally: Tally::default(),
         })
@@ -73,6 +75,12 @@ impl<R: BufRead> Collection<R> {
             ethnic_codes,
             ..self
         }
+    }
+
+    /// Reads a member without a head as saying nothing about the household.
+    #[doc(hidden)]
+    pub fn for_update(&mut self) {
+        self.is_update = true;
     }
 
     /// What the reader assumes, and what it has reinterpreted so far.
@@ -132,6 +140,9 @@ impl<R: BufRead> Collection<R> {
             }
         }
         complete(&mut form);
+        if self.is_update {
+            super::household::drop_headless(&mut form, &mut self.tally);
+        }
         let ordinal = self.count - 1;
         let key_bits = key_bits(ordinal, Vec::from_iter(form.values()).join("\0").as_bytes());
         placeholder::clear(&mut form, &mut self.tally, &mut faults);

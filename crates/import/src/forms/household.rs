@@ -87,6 +87,23 @@ pub(super) fn is_head(relation: &str) -> Option<bool> {
     Some(values::word(relation, &RELATIONS).ok()? == Relation::Head as i32)
 }
 
+/// Clears the household of a member who names no head, and returns whether the form was one.
+pub(super) fn drop_headless(form: &mut Form, tally: &mut Tally) -> bool {
+    let is_headless = is_head(form.get(Column::HouseholdRelation)) == Some(false)
+        && is_blank(form, Column::HeadFamilyName, 6);
+    if is_headless {
+        tally.count(reasons::COUNT_HEADLESS);
+        for column in [
+            Column::HouseholdNumber,
+            Column::HouseholdRelation,
+            Column::HouseholdRelationText,
+        ] {
+            form.set(column, "");
+        }
+    }
+    is_headless
+}
+
 /// The heads of a sheet so far.
 pub(super) struct Households {
     /// A flag supplies part of the address, so a member may lack only the rest.
@@ -139,21 +156,6 @@ impl Households {
             }
         }
         Ok(None)
-    }
-
-    /// Clears the household of a row with empty head columns, and returns whether it was one.
-    pub(super) fn drop_headless(&self, form: &mut Form) -> bool {
-        let is_headless = !self.is_by_position && is_blank(form, Column::HeadFamilyName, 6);
-        if is_headless {
-            for column in [
-                Column::HouseholdNumber,
-                Column::HouseholdRelation,
-                Column::HouseholdRelationText,
-            ] {
-                form.set(column, "");
-            }
-        }
-        is_headless
     }
 
     fn add_head(&mut self, form: &mut Form, faults: &[FormFault], tally: &mut Tally) {

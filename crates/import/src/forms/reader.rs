@@ -419,11 +419,10 @@ impl<R: BufRead> Reader<R> {
         let fault = context
             .households
             .complete(&mut form, &faults, below, tally)?;
-        if fault.is_some() && self.is_update && context.households.drop_headless(&mut form) {
-            tally.count(reasons::COUNT_HEADLESS);
-        } else {
-            faults.extend(fault);
-        }
+        let may_lack_head = self.is_update && layout.position(Column::HeadFamilyName).is_some();
+        faults.extend(
+            fault.filter(|_| !(may_lack_head && household::drop_headless(&mut form, tally))),
+        );
         context.above = faults.is_empty().then(|| form.clone());
         Ok((form, faults))
     }

@@ -80,8 +80,9 @@ pub(super) async fn run(
     import: &Import,
     mut reader: Rows,
 ) -> Result<Exit, Failure> {
-    if let Rows::Table(reader) = &mut reader {
-        reader.for_update();
+    match &mut reader {
+        Rows::Table(it) => it.for_update(),
+        Rows::Xml(it) => it.for_update(),
     }
     let lacks = |prefix| {
         reader.table().is_some() && !reader.columns().any(|(_, name)| name.starts_with(prefix))
@@ -370,10 +371,7 @@ impl Run<'_> {
         if row.sex() == v1::Sex::Unknown {
             row.sex = data.sex;
         }
-        let replaced = replaced(
-            history,
-            update.source.document.as_ref().and_then(|it| it.issued),
-        );
+        let replaced = replaced(history, &update.source);
         for info in FIELDS
             .iter()
             .filter(|info| !self.defaulted.contains(&info.field))
@@ -391,9 +389,10 @@ impl Run<'_> {
                 .map(|it| it.1);
             if replaced.any(repeats) {
                 let (line, field) = (update.line, info.name);
+                let is_hidden = info.field == PersonField::Household && data.household.is_none();
                 self.shape
                     .outdated
-                    .extend((!repeats(&data)).then_some(Outdated { line, field }));
+                    .extend((!is_hidden && !repeats(&data)).then_some(Outdated { line, field }));
             } else if !entered.is_some_and(repeats) {
                 overlay(slot(&mut data, info.field), slot(&mut row, info.field));
             }
@@ -507,35 +506,50 @@ fn other_relative(
     })
 }
 
-/// The fields that a list of the date `issued` must not change back, each with the data before the
-/// change: an event, a relative's correction, or a correction from a later document.
-fn replaced(
-    history: &[v1::PersonVersion],
-    issued: Option<v1::Date>,
-) -> Vec<(PersonField, &v1::PersonData)> {
-    let day = |it: Option<v1::Date>| date_from_wire(&it?, "").ok();
+/// Whether a correction is known to be newer than a row.
+fn is_newer(
+    correction: &v1::Provenance,
+    row: &v1::Command,
+    first: &v1::PersonVersion,
+    moves: bool,
+) -> bool {
+    let day = |it: Option<&v1::SourceDocument>| date_from_wire(&it?.issued?, "").ok();
+    let is_from_row = |it: &v1::Provenance| {
+        it.office == row.office
+            && it
+                .document
+                .iter()
+                .zip(&row.document)
+                .any(|(one, other)| one.number == other.number)
+    };
+    let entered = CalendarDate::in_viet_nam(Timestamp(correction.time_ms));
+    match day(row.document.as_ref()) {
+        Some(issued) => day(correction.document.as_ref()).unwrap_or(entered) > issued,
+        // An address carries the whole household with it, and may settle a split ward.
+        None => !is_from_row(correction) && (moves || first.provenance.iter().any(is_from_row)),
+    }
+}
+
+/// The fields that a row must not change back, each with the data before the change: an event, a
+/// relative's correction, or a newer correction.
+fn replaced<'a>(
+    history: &'a [v1::PersonVersion],
+    row: &v1::Command,
+) -> Vec<(PersonField, &'a v1::PersonData)> {
     let data = |it: &v1::PersonVersion| person_data_from_wire(it.data.as_ref()?, "").ok();
     let mut fields = Vec::new();
     for (before, after) in history.iter().zip(history.iter().skip(1)) {
+        let (Some(old), Some(new)) = (data(before), data(after)) else {
+            continue;
+        };
         // Only the corrected record has the reason.
-        let is_correction = after.provenance.iter().any(|it| {
+        let correction = after.provenance.as_ref().filter(|it| {
             it.command == CommandName::CorrectPerson.label()
                 && it.principal != "upgrade"
                 && !it.reason.is_empty()
         });
-        let source = after.provenance.as_ref();
-        let dated = source.and_then(|it| day(it.document.as_ref()?.issued));
-        let entered = source.map(|it| CalendarDate::in_viet_nam(Timestamp(it.time_ms)));
-        if let (Some(old), Some(new)) = (data(before), data(after)) {
-            // Another ward may settle a split one, so only a list that is known to be newer counts.
-            let is_later = if old.permanent_residence.ward == new.permanent_residence.ward {
-                issued.is_some() && dated > day(issued)
-            } else {
-                dated.or(entered) > day(issued)
-            };
-            if is_correction && !is_later {
-                continue;
-            }
+        let moves = old.permanent_residence != new.permanent_residence;
+        if correction.is_none_or(|it| is_newer(it, row, &history[0], moves)) {
             let changed = FIELDS
                 .iter()
                 .filter(|it| old.value(it.field) != new.value(it.field));

@@ -299,15 +299,16 @@ impl Readers {
             }
         }
         for province in ["01", "40"] {
-            let list = self.check_lists(town, province);
-            let same = self.update_from(&list);
-            // Only a row without a PIN may be refused.
-            let is_accepted =
-                items(&same["rejects"]).all(|it| it["reason"] == "is required to find the record");
-            assert!(
-                is_accepted && same["updated"] == json!([]),
-                "a fresh list: {same:#}"
-            );
+            let [list, xml] = self.check_lists(town, province);
+            for same in [&list, &xml].map(|it| self.update_from(it)) {
+                // Only a row without a PIN may be refused.
+                let is_accepted = items(&same["rejects"])
+                    .all(|it| it["reason"] == "is required to find the record");
+                assert!(
+                    is_accepted && same["updated"] == json!([]) && same["outdated"].is_null(),
+                    "a fresh list: {same:#}"
+                );
+            }
             if let Some(old) = self.lists.insert(province.to_owned(), list) {
                 for row in items(&self.update_from(&old)["updated"]) {
                     let person = town
@@ -489,14 +490,19 @@ impl Readers {
 
     fn update_from(&self, list: &str) -> Value {
         fs::write(self.desk.folder.join("update.csv"), list).unwrap();
+        let source = if list.starts_with('<') {
+            "--office C06 --document X"
+        } else {
+            ""
+        };
         let done = self.desk.types(&format!(
-            "{CENTRE} import update.csv --update --reason again --dry-run || test $? = 8"
+            "{CENTRE} import update.csv {source} --update --reason again --dry-run || test $? = 8"
         ));
         done.ends_with(0).answer("import --update")
     }
 
-    /// Returns the exported CSV list.
-    fn check_lists(&mut self, town: &Town, province: &str) -> String {
+    /// Returns the CSV and XML exports.
+    fn check_lists(&mut self, town: &Town, province: &str) -> [String; 2] {
         let run = |command: &str| {
             self.desk
                 .types(&format!(
@@ -572,7 +578,7 @@ impl Readers {
             said.keys().all(|it| it.1.is_empty()),
             "closed records are listed: {said:?}"
         );
-        table
+        [table, xml]
     }
 
     /// Approves cards for the residents whose records have changed most.
