@@ -43,7 +43,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Deci
     } else {
         super::legacy::death_links::end_with_life(work, &mut version)?
     };
-    if death_links::linked_since(&version) {
+    if death_links::linked_since(&version)
+        || work.has(Feature::Timeline) && death_links::divorced_since(&version)
+    {
         // One of the two dates is wrong, and the death may be the right one.
         version.findings.push(Finding {
             code: FindingCode::LinkedAfterDeath,

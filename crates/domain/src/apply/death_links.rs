@@ -16,6 +16,14 @@ pub(super) fn linked_since(dead: &PersonVersion) -> bool {
     })
 }
 
+/// Whether a divorce is dated after the death on record.
+pub(super) fn divorced_since(dead: &PersonVersion) -> bool {
+    let mut ends = dead.links.iter().filter_map(|it| it.ended.as_ref());
+    died(dead).is_some_and(|date| {
+        ends.any(|it| it.how == LinkEnding::Divorce && date.certainly_before(it.date))
+    })
+}
+
 /// Whether somebody has taken the place of whom a death had parted from a person: a spouse, although that marriage may be over by now; a guardian who still is
 /// one. `parted` is the link that the death has ended.
 pub(super) fn is_taken(person: &PersonVersion, parted: &Link) -> bool {

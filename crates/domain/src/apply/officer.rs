@@ -84,7 +84,7 @@ pub(super) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejec
 
     for whose in whose {
         if let Some(person) = work.named(&whose)?
-            && is_close(work, &officer, &person)
+            && is_close(work, &officer, &person)?
         {
             let denial = Denial::OwnAffair;
             return Ok(Err(Rejection::NotAllowed { denial }));
@@ -93,13 +93,23 @@ pub(super) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejec
     Ok(Ok(()))
 }
 
-fn is_close<V: View>(work: &Work<'_, V>, officer: &PersonVersion, person: &PersonVersion) -> bool {
+fn is_close<V: View>(
+    work: &Work<'_, V>,
+    officer: &PersonVersion,
+    person: &PersonVersion,
+) -> Result<bool, ViewFault> {
     // A spouse or ward stays close after a death.
     let is_tie = |it: &Link| {
         it.person == person.person && it.ending().is_none_or(|how| how == LinkEnding::Death)
     };
-    let line = |it| Line::new(it, [], work.has(Feature::OneKinship));
-    officer.person == person.person
+    let is_wider = work.has(Feature::OneKinship);
+    let [ours, theirs] = [officer, person].map(|it| {
+        let household = it.household().map(|it| work.household(it)).transpose()?;
+        Line::new(it, [], is_wider).listed(work, household.as_ref())
+    });
+    let kin = kinship(&ours?, &theirs?);
+    Ok(officer.person == person.person
         || officer.links.iter().any(is_tie)
-        || kinship(&line(officer), &line(person)).is_sibling
+        || kin.is_sibling
+        || is_wider && (kin.is_immediate || kin.is_step))
 }

@@ -7,6 +7,7 @@ use crate::story::Registry;
 use crate::words::Given;
 
 const HOME: &str = "lives-at: 40/412/16663/Số 5; issued: 2020-06-01";
+const HEAD: &str = "RegisterPerson; name: Tạ Văn Giáp; born: 1960; sex: MALE; household: HK1 HEAD";
 const COURT: &str = "basis: COURT_DECISION; document: COURT_DECISION 1";
 
 struct List(Registry);
@@ -15,15 +16,20 @@ impl List {
     /// A head and his wife, whose form gives the house `at`.
     fn couple(at: u8) -> Self {
         let mut list = Self(Registry::default());
-        list.enter(&format!(
-            "RegisterPerson; name: Tạ Văn Giáp; born: 1960; sex: MALE; household: HK1 HEAD; {HOME}"
-        ));
+        list.enter(&format!("{HEAD}; {HOME}"));
         let home = HOME.replace("Số 5", &format!("Số {at}"));
         list.enter(&format!(
             "RegisterPerson; name: Lê Thị Ất; born: 1962; sex: FEMALE; household: HK1 SPOUSE; \
              head: Tạ Văn Giáp; {home}"
         ));
         list
+    }
+
+    fn member(&mut self, year: u16, sex: &str, relation: &str) {
+        self.enter(&format!(
+            "RegisterPerson; name: Tạ Minh An; born: {year}-01-02; sex: {sex}; \
+             household: HK1 {relation}; head: Tạ Văn Giáp; {HOME}"
+        ));
     }
 
     fn send(&mut self, words: &str) -> Transition {
@@ -68,17 +74,11 @@ impl List {
 fn forms_beyond_a_full_household_name_no_head_and_cost_nothing_later() {
     let mut list = List::couple(5);
     for _ in 0..200 {
-        list.enter(&format!(
-            "RegisterPerson; name: Hồ Văn Trọ; born: 1990; sex: MALE; household: HK1 CO_TENANT; \
-             head: Tạ Văn Giáp; {HOME}"
-        ));
+        list.member(1990, "MALE", "CO_TENANT");
     }
     list.enter("RecordDeath; pin: of person 1; died: DECEASED 2026-05-01");
     list.enter(&format!("AnnulDeath; pin: of person 1; {COURT}"));
-    list.enter(&format!(
-        "RegisterPerson; name: Tạ Văn Út; born: 1995; sex: MALE; household: HK1 CHILD; \
-         head: Tạ Văn Giáp; {HOME}"
-    ));
+    list.member(1995, "MALE", "CHILD");
     assert_eq!(list.record(203).links[0].person, PersonId(1));
     for id in [51, 202] {
         let record = list.record(id);
@@ -186,4 +186,84 @@ fn a_successor_of_a_split_ward_settles_only_the_same_house() {
         let sent = list.send(&format!("RegisterHousehold; pin: of person 2; place: 40/412/16700/Số {house}; as: registrar 16700"));
         assert_eq!(sent.outcome.result.is_ok(), is_accepted, "{house}");
     }
+}
+
+#[test]
+fn listed_relatives_are_kin_even_after_they_move() {
+    for (relation, born, command) in [
+        ("SIBLING", 1965, "RegisterMarriage"),
+        ("PARENT", 1940, "RegisterMarriage"),
+        ("GRANDCHILD", 2002, "RegisterMarriage"),
+        ("SIBLING", 2020, "RegisterAdoption"),
+        ("GRANDCHILD", 2020, "RegisterAdoption"),
+        ("CO_TENANT", 1965, "RegisterMarriage"),
+    ] {
+        for moves in [false, true] {
+            let mut list = List::couple(5);
+            list.enter("RecordDeath; pin: of person 2; died: DECEASED 2026-02-01");
+            list.member(born, "FEMALE", relation);
+            if moves {
+                list.enter("RegisterHousehold; pin: of person 3; place: 40/412/16666/Số 1");
+            }
+            let sent = list.send(&format!("{command}; pin: of person 3; with: of person 1"));
+            let is_refused = matches!(sent.outcome.result, Err(Rejection::LinkRefused { .. }));
+            assert_eq!(
+                is_refused,
+                relation != "CO_TENANT",
+                "{relation} {command} {moves}"
+            );
+        }
+    }
+    let mut list = List::couple(5);
+    list.member(1938, "MALE", "PARENT");
+    list.member(1940, "FEMALE", "PARENT");
+    list.enter("RegisterMarriage; pin: of person 3; with: of person 4");
+}
+
+#[test]
+fn the_heads_wife_may_not_decide_about_a_listed_child() {
+    let mut list = List::couple(5);
+    list.member(1990, "MALE", "CHILD");
+    list.enter("NameOfficer; pin: of person 2; acts-as: at@central");
+    let sent = list.send(
+        "RecordDeath; pin: of person 3; died: DECEASED 2026-02-01; as: centre named at@central",
+    );
+    let denial = policy::Denial::OwnAffair;
+    assert_eq!(sent.outcome.result, Err(Rejection::NotAllowed { denial }));
+}
+
+#[test]
+fn adopting_a_listed_child_keeps_the_father() {
+    let mut list = List::couple(5);
+    list.member(2020, "MALE", "CHILD");
+    list.enter("RegisterAdoption; pin: of person 3; with: of person 1");
+    assert_eq!(
+        list.record(3).data.father.as_ref().unwrap().pin,
+        list.record(1).pin
+    );
+}
+
+#[test]
+fn a_death_before_a_divorce_is_queried() {
+    let mut list = List::couple(5);
+    list.enter("EndMarriage; pin: of person 1; with: of person 2; on: 2026-03-01");
+    list.enter("RecordDeath; pin: of person 1; died: DECEASED 2026-02-01");
+    assert!(list.has(1, FindingCode::LinkedAfterDeath));
+}
+
+#[test]
+fn the_upgrade_spoils_no_card_by_linking_a_list() {
+    let mut list = List(Registry::default());
+    list.0.tell(&[("given", "feature level 3")]);
+    list.enter(&format!("{HEAD}; {HOME}"));
+    list.member(1990, "MALE", "CHILD");
+    list.enter("ApplyForCard; pin: of person 2; case: FIRST_ISSUE");
+    list.enter("CaptureCard; pin: of person 2");
+    let step = |name| format!("{name}Card; pin: of person 2; as: centre named reviewer@central");
+    for name in ["Check", "Approve", "Lease", "Produce"] {
+        list.enter(&step(name));
+    }
+    list.0.tell(&[("given", "an upgrade")]);
+    assert!(list.record(2).data.father.is_some());
+    list.enter(&step("Deliver"));
 }

@@ -8,7 +8,8 @@ use crate::apply::work::Work;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
 use crate::internal::{Feature, card_residence};
 use crate::{
-    CountryCode, Mutation, PersonData, PersonId, PersonVersion, VersionNumber, View, ViewFault,
+    CountryCode, Mutation, PersonData, PersonField, PersonId, PersonVersion, VersionNumber, View,
+    ViewFault,
 };
 
 /// Returns the card mutations that follow from the new record versions among `mutations`.
@@ -289,12 +290,30 @@ fn cause(before: &PersonVersion, after: &PersonVersion) -> Option<CardCause> {
         (CardCause::NewPin, before.pin != after.pin),
         (
             CardCause::DataChanged,
-            printed(&before.data) != printed(&after.data) || after.awaits_number(),
+            is_misprinted(before, after) || after.awaits_number(),
         ),
     ];
     causes
         .into_iter()
         .find_map(|(cause, applies)| applies.then_some(cause))
+}
+
+/// Whether a card with the earlier data would be wrong. It is not if a relative has only become
+/// known, as through the upgrade to feature level 4.
+fn is_misprinted(before: &PersonVersion, after: &PersonVersion) -> bool {
+    let mut data = PersonData::clone(&after.data);
+    if after.entered.iter().any(|it| it.is_derived) {
+        for field in [
+            PersonField::Father,
+            PersonField::Mother,
+            PersonField::Spouse,
+        ] {
+            if before.data.value(field).is_empty() {
+                data.copy_field(field, &before.data);
+            }
+        }
+    }
+    printed(&before.data) != printed(&data)
 }
 
 /// An application is cancelled, or goes back to be checked and approved with the new data.

@@ -3,6 +3,7 @@
 use super::{At, Family};
 use crate::apply::kinship::{Line, kinship, linked};
 use crate::apply::reciprocal_links::half_of;
+use crate::internal::Feature;
 use crate::law::Rule;
 use crate::{FindingCode, RelationshipRole as Role, View, ViewFault};
 
@@ -44,11 +45,28 @@ impl<V: View> Family<'_, V> {
         let link = link.clone();
         let other = self.stage(link.person)?;
         let (parents, other_parents) = (self.stage_parents(at)?, self.stage_parents(other)?);
-        let (ours, theirs) = (self.after(at), self.after(other));
         let is_flagged = link.findings.contains(&CODE);
-        let line =
-            |of, parents: Vec<At>| Line::new(of, parents.iter().map(|it| self.after(*it)), true);
-        let kin = kinship(&line(ours, parents), &line(theirs, other_parents));
+        let mut homes = [None, None];
+        for (home, at) in homes
+            .iter_mut()
+            .zip([at, other])
+            .filter(|_| is_flagged && self.work.has(Feature::OneKinship))
+        {
+            if let Some(id) = self.after(at).household() {
+                *home = Some(self.change.households.of(self.work, id)?.clone());
+            }
+        }
+        let (ours, theirs) = (self.after(at), self.after(other));
+        // Like in-laws, listed relatives are checked only when an office registers a marriage.
+        let line = |of, parents: Vec<At>, side: usize| {
+            let line = Line::new(of, parents.iter().map(|it| self.after(*it)), true);
+            if is_flagged {
+                line.listed(self.work, homes[side].as_ref())
+            } else {
+                Ok(line)
+            }
+        };
+        let kin = kinship(&line(ours, parents, 0)?, &line(theirs, other_parents, 1)?);
         let is_kin = kin.is_by_blood || is_flagged && (kin.is_adoptive || kin.is_in_law);
         if is_kin != is_flagged {
             let there = half_of(ours, &link, theirs).map(|it| (other, it));

@@ -142,9 +142,17 @@ impl<V: View> Family<'_, V> {
             let holds = self.after(at).links[place].holds();
             if holds { &mut adoptive } else { &mut ended }.push(other);
         }
+        let mut listed = self.listed_heads(at, Role::Parent)?;
+        listed.retain(|it| adoptive.contains(it));
         let mut shown = [None, None];
         for (side, named) in parents(data).into_iter().enumerate() {
-            shown[side] = match linked[side].or(self.referred(named, adoptive.iter().copied())?) {
+            // An adoption does not remove a parent whom the form or a list has named.
+            let head = listed
+                .iter()
+                .copied()
+                .find(|it| named.is_none() && self.after(*it).data.sex == SIDES[side].1);
+            let adopter = self.referred(named, adoptive.iter().copied())?.or(head);
+            shown[side] = match linked[side].or(adopter) {
                 Some(parent) => {
                     self.fill_pins(at, parent);
                     Some(self.present(named, parent)?)
