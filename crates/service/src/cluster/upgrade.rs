@@ -184,11 +184,19 @@ pub(super) fn local_progress(service: &Service) -> Result<UpgradeProgress, Error
     let view = service.view()?;
     let unreadable = |fault| errors::view_detail(&service.stores.fault(), fault);
     let features = view.features().map_err(unreadable)?;
+    // A migration also passes the record numbers that a restore has reserved.
+    let records_migrated = match features.migration {
+        Some(it) => view
+            .reserved(banyan_storage::Series::Persons)
+            .map_err(unreadable)?
+            .used_through(it.migrated),
+        None => 0,
+    };
     Ok(UpgradeProgress {
         level: features.level.0,
         latest_level: FeatureLevel::LATEST.0,
         migrating: features.migration.is_some(),
-        records_migrated: features.migration.map_or(0, |migration| migration.migrated),
+        records_migrated,
         records: view.counters().map_err(unreadable)?.records(),
     })
 }
