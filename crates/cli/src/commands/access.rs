@@ -309,7 +309,7 @@ pub(crate) async fn audit(global: &Global, Audit::List(filter): Audit) -> Result
                 moment::local(it.time_ms),
                 it.principal,
                 it.office,
-                it.command,
+                it.command + if it.indirect { " (indirect)" } else { "" },
                 it.pin,
                 it.decision,
             ]

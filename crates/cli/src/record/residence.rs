@@ -143,7 +143,7 @@ fn household_rows(rows: &mut Rows<'_>, residence: &v1::PersonResidence) {
         rows.row("household on the form", &household.number);
         let relation = word(household.relation().as_str_name(), "RELATION_");
         rows.row("  relation to head", &relation.replace('_', " "));
-        rows.related("  head", household.head.as_ref());
+        rows.related("  head on the form", household.head.as_ref());
         for member in &household.members {
             rows.related("  member", Some(member));
         }

@@ -38,6 +38,7 @@ fn row(page: &Page, entry: v1::AuditEntry) -> Row {
         outcome @ ("accepted" | "replayed") => (outcome, String::new()),
         name => ("refused", words::refusal(page, name)),
     };
+    let command = page.label("command", &entry.command).to_owned();
     let office = page.office_name_of(&entry.principal, &entry.office);
     Row {
         refused: outcome == "refused",
@@ -49,7 +50,11 @@ fn row(page: &Page, entry: v1::AuditEntry) -> Row {
             ],
             vec![(
                 "audit.operation",
-                page.label("command", &entry.command).to_owned(),
+                if entry.indirect {
+                    page.tf("audit.indirect", &[&command])
+                } else {
+                    command
+                },
             )],
             vec![("field.pin", entry.pin)],
             vec![("audit.office", office)],

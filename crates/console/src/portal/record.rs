@@ -29,6 +29,13 @@ pub(super) async fn show(page: Page) -> Reply {
         .residence
         .and_then(|it| it.household)
         .unwrap_or_default();
+    let lacks_head = !household.members.is_empty()
+        && household
+            .members
+            .iter()
+            .all(|it| it.relation() != v1::Relation::Head);
+    let vacancy =
+        lacks_head.then(|| (page.t("RELATION_HEAD"), page.t("portal.no_head").to_owned()));
     let members = household.members.iter().map(|it| {
         (
             page.t(it.relation().as_str_name()),
@@ -56,7 +63,10 @@ pub(super) async fn show(page: Page) -> Reply {
     let sections = [
         ("portal.personal", person::personal(&page, &own, &data)),
         ("portal.residence", person::residence(&page, &own, &data)),
-        ("portal.household", members.collect()),
+        (
+            "portal.household",
+            vacancy.into_iter().chain(members).collect(),
+        ),
         ("portal.family", family),
     ];
     let body = html! {

@@ -223,7 +223,18 @@ fn decided(
 }
 
 fn entry(view: &ReadView, record: AuditRecord) -> Result<AuditEntry, ViewFault> {
+    let made = record.person.zip(record.version);
+    let made = made.map_or(Ok(None), |(person, version)| {
+        view.version_at(person, version)
+    })?;
     Ok(AuditEntry {
+        indirect: made.is_some_and(|it| match it.entered {
+            Some(entered) => entered.is_derived,
+            None => {
+                record.command == banyan_domain::CommandName::RecordDeath
+                    && it.death_recorded != Some(it.version)
+            }
+        }),
         time_ms: record.time.get(),
         principal: record.actor.principal.as_str().to_owned(),
         role: record.actor.role.word().to_owned(),
