@@ -224,7 +224,7 @@ impl<R: BufRead> Reader<R> {
         self.layout.names.iter().map(String::as_str).zip(targets)
     }
 
-    /// Reads a member whose head columns are empty as saying nothing about the household.
+    /// Reads an exported member without a head as saying nothing about the household.
     #[doc(hidden)]
     pub fn for_update(&mut self) {
         self.is_update = true;
@@ -415,14 +415,15 @@ impl<R: BufRead> Reader<R> {
         {
             context.households.interrupt();
         }
+        // An export names every head, so another row with the same number must not supply one.
+        if self.is_update && layout.names.iter().any(|it| it == "permanent_today") {
+            household::drop_headless(&mut form, tally);
+        }
         let below = |number: &str, adjacent| head_below(table, layout, number, adjacent);
         let fault = context
             .households
             .complete(&mut form, &faults, below, tally)?;
-        let may_lack_head = self.is_update && layout.position(Column::HeadFamilyName).is_some();
-        faults.extend(
-            fault.filter(|_| !(may_lack_head && household::drop_headless(&mut form, tally))),
-        );
+        faults.extend(fault);
         context.above = faults.is_empty().then(|| form.clone());
         Ok((form, faults))
     }
