@@ -13,7 +13,7 @@ const COURT: &str = "basis: COURT_DECISION; document: COURT_DECISION 1";
 struct List(Registry);
 
 impl List {
-    /// A head and his wife, whose form gives the house `at`.
+    /// A head and his wife, whose form gives the street number `at`.
     fn couple(at: u8) -> Self {
         let mut list = Self(Registry::default());
         list.enter(&format!("{HEAD}; {HOME}"));
