@@ -5,7 +5,8 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use banyan_domain::cards::{CardStep, CardView as _};
 use banyan_domain::{
     Accepted, CalendarDate, Command, Envelope, FormKey, IdempotencyKey, Link, NodeId,
-    PersonVersion, Position, Residence, TemporaryStay, Units, View as _, ViewFault, VoidStep,
+    PersonVersion, Position, Residence, RevertStep, TemporaryStay, Units, View as _, ViewFault,
+    VoidStep,
 };
 use banyan_storage::{Invariant as Stored, Violation};
 use openraft_rt::AsyncRuntime as _;
@@ -368,6 +369,19 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
             "life status",
             version.is_voided() == (record.step == VoidStep::Confirm),
         ),
+        Command::RevertEvent(it) => {
+            let (asked, revision) = (Some((it.event, it.date)), version.revision);
+            let [done, open] = [revision.amends, revision.request.map(|it| it.0)]
+                .map(|it| it.map(|it| (it.event, it.date)));
+            same(
+                "amendment",
+                match it.step {
+                    RevertStep::Revert => done == asked,
+                    RevertStep::Request => open == asked,
+                    _ => open.is_none(),
+                },
+            )
+        }
         Command::NameForeigner(it) => {
             let named = [&data.spouse, &data.father, &data.mother];
             same(
@@ -427,6 +441,7 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         | Command::AnswerMove(_)
         | Command::CorrectionRequest(_)
         | Command::ReformUnits(_)
+        | Command::WithdrawReform(_)
         | Command::NotifyStay(_)
         | Command::AmendStay(_) => None,
     }

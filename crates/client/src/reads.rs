@@ -236,7 +236,7 @@ impl Client {
         mut journey: Journey<'_>,
         mut request: v1::GetHistoryRequest,
     ) -> Result<Read<v1::GetHistoryResponse>, CallError> {
-        let mut versions = Vec::new();
+        let (mut versions, mut reversible) = (Vec::new(), Vec::new());
         loop {
             let mut page = step(&mut journey, |link, time| {
                 let request = request.clone();
@@ -244,6 +244,7 @@ impl Client {
             })
             .await?;
             versions.append(&mut page.versions);
+            reversible.append(&mut page.reversible);
             let newest = versions.last().map(|version| version.version);
             match newest.filter(|newest| page.more && *newest > request.after_version) {
                 Some(newest) => {
@@ -251,7 +252,7 @@ impl Client {
                     request.consistency = not_older(page.as_of.as_ref());
                 }
                 None => {
-                    page.versions = versions;
+                    (page.versions, page.reversible) = (versions, reversible);
                     return Ok(Read {
                         answer: page,
                         stats: journey.stats(),

@@ -7,6 +7,7 @@ mod places;
 pub(crate) mod provenance;
 pub(crate) mod rejection;
 mod residence;
+pub(crate) mod reversal;
 mod unregistered;
 
 use std::fmt;
@@ -17,6 +18,7 @@ use crate::cards::{CardCommand, CardSettings};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::metadata::CommandName;
 use crate::command::provenance::{Actor, LegalBasis, Office, Reason, SourceDocument};
+use crate::command::reversal::{RevertEvent, RevertStep, WithdrawReform};
 use crate::directory::{
     ApprovalCommand, CorrectionCommand, CorrectionStep, DirectoryChange, Terms,
 };
@@ -292,6 +294,10 @@ pub enum Command {
     Attachment(Box<AttachmentCommand>),
     /// See [`Queued`]. Match on [`Command::plain`] to see the command inside.
     Queued(Box<Queued>),
+    /// See [`RevertEvent`].
+    RevertEvent(Box<RevertEvent>),
+    /// See [`WithdrawReform`].
+    WithdrawReform(Box<WithdrawReform>),
 }
 
 impl Command {
@@ -310,6 +316,12 @@ impl Command {
                 Some(_) => CommandName::RecogniseParent,
             },
             Self::EndNamedMarriage(_) => CommandName::EndMarriage,
+            Self::RevertEvent(command) => match command.step {
+                RevertStep::Revert => CommandName::RevertEvent,
+                RevertStep::Request => CommandName::RequestRevert,
+                RevertStep::Withdraw => CommandName::WithdrawRevert,
+            },
+            Self::WithdrawReform(_) => CommandName::WithdrawReform,
             Self::RecordUnidentifiedDeath(_) => CommandName::RecordUnidentifiedDeath,
             Self::Queued(queued) => queued.command.name(),
             Self::RegisterBirth(_) => CommandName::RegisterBirth,
@@ -388,6 +400,8 @@ impl Command {
             | Self::ImportPerson(..)
             | Self::RecordUnidentifiedDeath(_)
             | Self::VoidRecord(_)
+            | Self::RevertEvent(_)
+            | Self::WithdrawReform(_)
             | Self::AnnulDeath(_)
             | Self::SaveDraft(_)
             | Self::Attachment(_)
@@ -442,7 +456,9 @@ impl Command {
             | Self::ReformUnits(_)
             | Self::Directory(_)
             | Self::DirectoryWithTerms(..)
+            | Self::WithdrawReform(_)
             | Self::ConfigureCards(_) => return None,
+            Self::RevertEvent(command) => return Some(command.whose),
             Self::Queued(queued) => return queued.command.subject(),
             Self::CorrectPerson(command) => return Some(command.whose),
             Self::RecordDeath(command) => return Some(command.whose),
@@ -563,6 +579,8 @@ impl Command {
             Self::Duplicate(command) => Some(&command.reason),
             Self::NameOfficer(command) => Some(&command.reason),
             Self::VoidRecord(command) => Some(&command.reason),
+            Self::RevertEvent(command) => Some(&command.reason),
+            Self::WithdrawReform(command) => Some(&command.reason),
             Self::RecordUnidentifiedDeath(command) => Some(&command.description),
             Self::Attachment(command) => command.note.as_ref(),
             Self::AnswerMove(command) => command.reason.as_ref(),

@@ -1,8 +1,11 @@
 //! Drafts: versioned documents that other systems keep beside the legal record (ADR 0067).
 
+pub(crate) mod deletion;
+
 use std::fmt;
 
 use crate::directory::{DirectoryKey, DirectoryValue, EntryId};
+use crate::internal::Feature;
 use crate::policy::Resource;
 use crate::values::codes::coded;
 use crate::{
@@ -168,9 +171,12 @@ pub trait DraftView: View {
         })
     }
 
-    /// Whether the centre has withheld a record from agencies.
+    /// Whether the centre has withheld a record from agencies. From feature level 4 it cannot.
     fn is_hidden(&self, person: PersonId) -> Result<bool, ViewFault> {
-        Ok(self.alias(person)?.is_some_and(|(_, hidden)| hidden))
+        Ok(
+            !Feature::DeletionIsRequest.indexes(self.features()?, person)
+                && self.alias(person)?.is_some_and(|(_, hidden)| hidden),
+        )
     }
 
     /// Whether a record is hidden or void, or has been merged into one that is. Such a record is in

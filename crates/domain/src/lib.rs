@@ -44,6 +44,9 @@ pub use command::provenance::{
     Provenance, Reason, Role, SourceDocument,
 };
 pub use command::rejection::{PlaceProblem, Rejection};
+pub use command::reversal::{
+    EntryRef, Reversal, RevertEvent, RevertRule, RevertStep, WithdrawReform,
+};
 pub use command::{
     AllotPin, AmendStay, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson, EndLink,
     EndNamedMarriage, EndResidence, EndStay, Envelope, JoinHousehold, LinkPersons, NameForeigner,
@@ -105,18 +108,29 @@ pub use values::text::{AsciiCode, Text};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::apply::fingerprint_duplicate;
     pub use crate::apply::has_drifted;
     pub use crate::apply::migrate_to;
+    pub use crate::apply::registers::open_work::{
+        WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
+        task_entry,
+    };
+    pub use crate::apply::registers::{Carried, Restriction, restrictions, verify_registers};
+    pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
     pub use crate::persons::entered::{
         Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
     };
     pub use crate::persons::reading::{
         Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
     };
+    pub use crate::persons::revision::{Amendment, EventEffect, Revision, Standing};
     pub use crate::persons::timeline::all_data;
     pub use crate::persons::valid_time::past::Past;
+    pub use crate::persons::void_request::{has_request_outside_undo, requesting_version};
     pub use crate::state::gates::Feature;
+    pub use crate::state::tables::Tables;
     pub use crate::statistics::census::Census;
-    pub use crate::units::{NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
+    pub use crate::units::withdrawal::replay_reform;
+    pub use crate::units::{Area, NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
     pub use crate::values::address::addresses_agree;
 }

@@ -13,6 +13,8 @@
 //! | merge two records, part them again, dismiss a report | no | yes, but not whoever reported or merged them | no |
 //! | ask to void a record, or withdraw that | record in the area | yes | no |
 //! | void a record | no | yes, but not whoever asked | no |
+//! | take back an event, or correct its date | as for the command that the table names | yes | no |
+//! | ask for that, or withdraw the request | record in the area | yes | no |
 //! | record an unidentified person's death | death in the area | yes | no |
 //! | allot a number to whoever is registered without | record in the area; born since 2016: birth registration in the area | yes | no |
 //! | re-establish a number | no | yes, but not whoever made the change that calls for it | no |
@@ -447,6 +449,9 @@ fn may_submit(
             | CommandName::ResolveCorrection
             | CommandName::RequestVoid
             | CommandName::WithdrawVoid
+            | CommandName::RevertEvent
+            | CommandName::RequestRevert
+            | CommandName::WithdrawRevert
             | CommandName::SaveDraft,
             Resource::Record { data, day },
         ) => record_lies_in(units, data, area, Some(*day)),
@@ -655,9 +660,10 @@ fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denia
             // Nothing about the place depends on it.
             day: Units::FIRST_DAY,
         },
-        Command::ReformUnits(_) | Command::Directory(_) | Command::DirectoryWithTerms(..) => {
-            Resource::Units
-        }
+        Command::ReformUnits(_)
+        | Command::WithdrawReform(_)
+        | Command::Directory(_)
+        | Command::DirectoryWithTerms(..) => Resource::Units,
         _ => Resource::UnreadRecord,
     };
     let action = Action::Submit(envelope.command.name());

@@ -6,6 +6,7 @@
 //! A place keeps the codes that somebody wrote. It is read by the newest list in which they fit together, for a code may have passed to another
 //! area: then the unit is followed to what has become of it.
 
+mod area;
 mod first;
 mod latest;
 mod named;
@@ -13,6 +14,7 @@ mod place;
 mod recorded;
 mod reform;
 mod reused;
+pub(crate) mod withdrawal;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, OnceLock};
@@ -22,6 +24,7 @@ use crate::values::places::{
     AreaCode, CountryCode, CountryNumber, DistrictCode, ProvinceCode, WardCode,
 };
 
+pub use area::Area;
 use latest::Latest;
 pub use named::{NamedPlace, may_be_unsettled_in};
 pub use recorded::{PlaceOf, may_settle};
@@ -52,6 +55,8 @@ pub struct Units {
     countries: Vec<CountryChange>,
     /// Since when each reform is in force, in their order.
     since: Vec<CalendarDate>,
+    /// The reforms themselves. A withdrawn one changes no unit.
+    entered: Vec<Arc<Reform>>,
     digest: [u8; 32],
 }
 

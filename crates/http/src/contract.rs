@@ -63,6 +63,8 @@ pub(crate) fn required(message: &str) -> &'static str {
         "CardCommand" => "pin step",
         "ExistingCard" => "issued",
         "VoidRecord" => "pin reason",
+        "RevertEvent" => "pin version reason",
+        "WithdrawReform" => "number reason",
         "RequestCorrection" => "pin text",
         "ResolveCorrection" => "pin number reply",
         "ChangeDirectory" => "entry",

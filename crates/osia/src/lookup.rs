@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::directory::SharedField;
 use banyan_domain::{PersonId, Pin, Role, fold};
+use banyan_service::internal::alias_for;
 use banyan_wire::v1::{self, get_person_request::Number};
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
@@ -27,12 +28,21 @@ impl Request {
         self.actor().role == Role::Agency
     }
 
-    /// A record's `personId`, or `None` if it was deleted.
+    /// A record's `personId`, or `None` if it is deleted for the caller.
     pub(crate) fn alias(&self, record: u64) -> Result<Option<String>> {
-        Ok(self.service.alias(PersonId(record))?)
+        Ok(alias_for(&self.service, self.actor(), PersonId(record))?)
     }
 
     pub(crate) async fn by_uin(&self, uin: &str) -> Result<v1::PersonVersion> {
+        let person = self.unvoided(uin).await?;
+        match self.alias(person.person_id)? {
+            Some(_) => Ok(person),
+            None => Err(Error::not_found("person")),
+        }
+    }
+
+    /// [`Self::by_uin`], even if the person is deleted for the caller.
+    pub(crate) async fn unvoided(&self, uin: &str) -> Result<v1::PersonVersion> {
         let request = v1::GetPersonRequest {
             number: Some(Number::Pin(uin.into())),
             consistency: self.consistency(),
@@ -40,12 +50,7 @@ impl Request {
             ..Default::default()
         };
         match self.call(request).await?.person {
-            Some(person)
-                if person.life_status() != v1::LifeStatus::Voided
-                    && self.alias(person.person_id)?.is_some() =>
-            {
-                Ok(person)
-            }
+            Some(person) if person.life_status() != v1::LifeStatus::Voided => Ok(person),
             _ => Err(Error::not_found("person")),
         }
     }

@@ -3,8 +3,10 @@
 use banyan_domain::drafts::{
     DraftKind, DraftVersion, DraftView as _, default_alias, record_of_alias,
 };
+use banyan_domain::internal::{Area, is_deleted_for};
 use banyan_domain::policy::{Action, Denial, decide};
 use banyan_domain::{Actor, CommandName, PersonId, VersionNumber, View};
+use banyan_storage::internal::{enrollments_in, has_work_index};
 use banyan_wire::cards::given;
 use banyan_wire::directory::entry_id;
 use banyan_wire::drafts::draft_to_wire;
@@ -36,7 +38,8 @@ pub(crate) async fn list_drafts(
         .await?;
     let ((found, cursor), reading) = if let Some(id) = id {
         let mut found = reading.read(|view| view.draft(kind, &id, None))?;
-        if let Some(current) = &found {
+        if let Some(current) = &mut found {
+            current.draft.hidden = is_hidden(&reading, context.actor(), current)?;
             if !may_see(&reading, context.actor(), current)? {
                 return Err(denied(context.actor(), Denial::OutsideArea));
             }
@@ -89,7 +92,12 @@ fn page(
     from: &str,
 ) -> Result<(Vec<DraftVersion>, String), ErrorDetail> {
     let (mut examined, mut found) = (Vec::new(), Vec::new());
+    let (units, area) = (reading.units()?, actor.role.area());
     reading.read(|view| {
+        if kind == DraftKind::Enrollment && area.is_some() && has_work_index(view)? {
+            examined = enrollments_in(view, &Area::new(units, area), from, PAGE_MAX + 1)?;
+            return Ok(());
+        }
         view.visit_drafts(kind, from, |draft| {
             examined.push(draft);
             Ok(examined.len() <= PAGE_MAX)
@@ -98,14 +106,27 @@ fn page(
     let cursor = examined
         .get(PAGE_MAX)
         .map(|next| next.draft.id.as_str().to_owned());
-    for it in examined.into_iter().take(PAGE_MAX) {
+    for mut it in examined.into_iter().take(PAGE_MAX) {
         let is_withdrawn =
             reading.read(|view| it.person.map_or(Ok(false), |it| view.has_withdrawn(it)))?;
+        it.draft.hidden = is_hidden(reading, actor, &it)?;
         if !it.draft.hidden && !is_withdrawn && may_see(reading, actor, &it)? {
             found.push(it);
         }
     }
     Ok((found, cursor.unwrap_or_default()))
+}
+
+/// Whether the current version of a draft is hidden from the actor.
+fn is_hidden(
+    reading: &ReadSnapshot,
+    actor: &Actor,
+    it: &DraftVersion,
+) -> Result<bool, ErrorDetail> {
+    match it.person.filter(|_| it.draft.kind == DraftKind::Person) {
+        Some(person) => reading.read(|view| is_deleted_for(view, person, &actor.principal)),
+        None => Ok(it.draft.hidden),
+    }
 }
 
 fn may_see(reading: &ReadSnapshot, actor: &Actor, it: &DraftVersion) -> Result<bool, ErrorDetail> {
@@ -121,20 +142,18 @@ fn may_see(reading: &ReadSnapshot, actor: &Actor, it: &DraftVersion) -> Result<b
 }
 
 impl Service {
-    /// A record's alias, or `None` if it is hidden.
+    /// A record's alias, or `None` if it is hidden from all callers.
     ///
     /// This checks no policy: pass only records that an operation has returned to the caller.
     ///
     /// # Errors
     /// The state cannot be read.
     pub fn alias(&self, person: PersonId) -> Result<Option<String>, ErrorDetail> {
-        let found = self.view()?.alias(person);
-        Ok(
-            match found.map_err(|fault| view_detail(&self.stores.fault(), fault))? {
-                Some((id, hidden)) => (!hidden).then(|| id.as_str().to_owned()),
-                None => Some(self.default_alias(person)?),
-            },
-        )
+        match self.read_local(|view| Ok((view.is_hidden(person)?, view.alias(person)?)))? {
+            (true, _) => Ok(None),
+            (_, Some((id, _))) => Ok(Some(id.as_str().to_owned())),
+            (_, None) => self.default_alias(person).map(Some),
+        }
     }
 
     /// The alias that a record has unless a client chose one.

@@ -56,6 +56,8 @@ pub mod internal {
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
     pub use crate::cards::images::decoder_error;
+    pub use crate::persons::deletions::{alias_for, may_confirm_deletion};
+    pub use crate::persons::imports::is_requested_outside_undo;
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
     pub use crate::places::place_date;
 }

@@ -1,5 +1,6 @@
 //! Administrative units and their reforms.
 
+use banyan_domain::internal::Area;
 use banyan_domain::internal::NamedPlace;
 use banyan_domain::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
 use banyan_domain::{
@@ -71,10 +72,7 @@ pub(crate) async fn get_units(
     for unit in asked {
         units.extend(told(list, unit));
         if request.parts {
-            let mut parts: Vec<AreaCode> = list
-                .all()
-                .filter(|part| list.above(*part) == Some(unit))
-                .collect();
+            let mut parts: Vec<AreaCode> = Area::new(list, Some(unit)).parts().collect();
             parts.sort_unstable();
             units.extend(parts.into_iter().filter_map(|part| told(list, part)));
         }
@@ -110,6 +108,10 @@ pub(crate) async fn list_reforms(
                 number: record.number.0,
                 reform: Some(reform_to_wire(&record.reform)),
                 provenance: Some(provenance_to_wire(&record.provenance)),
+                withdrawn: view
+                    .withdrawal(record.number)?
+                    .as_ref()
+                    .map(provenance_to_wire),
             };
             more = reforms.len() == limit || !room.takes(&reform);
             if !more {

@@ -98,4 +98,9 @@ pub use stores::{OpenError, Stores, purge_allowed};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
+    pub use crate::state::{
+        WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, visit_all_tasks,
+        visit_moves_in, work_localities,
+    };
+    pub use crate::state::{guest_localities, quality_counts, resident_counts, unsettled_counts};
 }

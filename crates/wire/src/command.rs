@@ -5,6 +5,7 @@ mod duplicate;
 mod officer;
 mod queued;
 mod residence;
+mod reversal;
 mod units;
 mod unregistered;
 mod void;
@@ -18,7 +19,7 @@ use banyan_domain::{
     DuplicateStep, EndLink, Envelope, Ethnicity, FieldFault, Fingerprint, IdempotencyKey, ImportId,
     LegalBasis, LinkEnding, LinkPersons, NodeId, Numbering, Office, PersonId, PersonRef, Pin,
     Principal, Reason, RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson,
-    RelationshipKind, Role, Sex, Text, ValueFault, VersionNumber, VoidStep,
+    RelationshipKind, RevertStep, Role, Sex, Text, ValueFault, VersionNumber, VoidStep,
 };
 use bytes::Bytes;
 use prost::Message;
@@ -131,6 +132,10 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
                 Kind::RequestVoid(record) => void::read(VoidStep::Request, record),
                 Kind::ConfirmVoid(record) => void::read(VoidStep::Confirm, record),
                 Kind::WithdrawVoid(record) => void::read(VoidStep::Withdraw, record),
+                Kind::RevertEvent(event) => reversal::read(RevertStep::Revert, event),
+                Kind::RequestRevert(event) => reversal::read(RevertStep::Request, event),
+                Kind::WithdrawRevert(event) => reversal::read(RevertStep::Withdraw, event),
+                Kind::WithdrawReform(reform) => reversal::read_withdrawal(reform),
                 Kind::MergeWithChoices(merge) => duplicate::read_choices(merge),
                 Kind::MarryForeigner(spouse) => unregistered::read_foreigner(spouse, false),
                 Kind::RecogniseForeignParent(parent) => unregistered::read_foreigner(parent, true),
@@ -433,6 +438,8 @@ fn kind_to_wire(command: &Command) -> Kind {
         Command::Queued(queued) => kind_to_wire(&queued.command),
         Command::Attachment(scan) => crate::attachments::to_kind(scan),
         Command::VoidRecord(record) => void::to_kind(record),
+        Command::RevertEvent(event) => reversal::to_kind(event),
+        Command::WithdrawReform(reform) => reversal::withdrawal_to_kind(reform),
         Command::NameForeigner(foreigner) => unregistered::foreigner_to_kind(foreigner),
         Command::EndNamedMarriage(end) => unregistered::end_to_kind(end),
         Command::RecordUnidentifiedDeath(death) => unregistered::death_to_kind(death),

@@ -15,6 +15,7 @@ pub mod imports;
 pub mod moves;
 pub mod outbox;
 pub mod residence;
+mod revision;
 pub mod statistics;
 pub mod units;
 
@@ -30,6 +31,7 @@ pub use accepted::Accepted;
 use data::{Data, Place};
 pub use effects::Effects;
 use residence::Registered;
+use revision::{Amendment, Revision};
 
 /// What a read is based on.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -94,6 +96,11 @@ pub struct Person {
     withheld: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     provenance: Option<Provenance>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    revision: Option<Revision>,
+    /// In a history, what later versions have made of this version's event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amended: Option<Amendment>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -197,6 +204,8 @@ impl Person {
             findings: findings(&person.findings),
             withheld: person.withheld.clone(),
             provenance: person.provenance.as_ref().map(Provenance::of),
+            revision: person.revision.as_deref().map(Revision::of),
+            amended: person.amended.map(Amendment::of),
         }
     }
 }

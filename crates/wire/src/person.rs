@@ -5,6 +5,7 @@
 
 mod data;
 mod redact;
+pub(crate) mod revision;
 mod slot;
 mod write;
 

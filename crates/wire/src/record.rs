@@ -43,7 +43,7 @@ use crate::internal_v1::{
 use crate::person::{
     date_to_wire, death_to_wire, finding_to_wire, link_to_wire, officer_to_wire,
     person_data_to_wire, pin_to_wire, provenance_to_wire, read_date, read_death, read_document,
-    read_person_data, residence_to_wire, role_to_wire,
+    read_person_data, residence_to_wire, revision, role_to_wire,
 };
 use crate::v1;
 
@@ -61,7 +61,7 @@ pub use transcode::{VersionAddresses, VersionParts, transcode_version};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use super::reform::decode_reform_index;
+    pub use super::reform::{decode_reform_index, decode_withdrawal, encode_withdrawal};
 }
 
 /// Why a stored value is not a record.
@@ -156,6 +156,7 @@ pub fn encode_version_of(version: &PersonVersion, data: EncodedData) -> Vec<u8> 
             provenance: Some(stored_provenance(provenance).with_intake(version.intake)),
             since: version.since.map(date_to_wire),
             officer: officer_to_wire(version),
+            revision: revision::write(&version.revision),
         }),
         late_change: version.late_change.as_deref().map(|it| encode_data(it).0),
         idempotency_key: Bytes::copy_from_slice(version.key.as_bytes()),
@@ -223,6 +224,7 @@ fn read_version(
         household::read_residence,
     );
     let entered = gather.maybe("entered", stored.entered.as_ref(), entered::read);
+    let revision = gather.maybe("revision", inner.revision.as_deref(), revision::read);
     let links = link::read_links(&mut gather, &inner.links);
     let findings = read_findings(&mut gather, &inner.findings);
     let provenance = gather.required("provenance", inner.provenance.as_ref(), |provenance| {
@@ -247,6 +249,7 @@ fn read_version(
             provenance: provenance?,
             intake: inner.provenance.as_ref()?.intake(),
             entered,
+            revision: revision.unwrap_or_default(),
             key: key?,
         })
     };

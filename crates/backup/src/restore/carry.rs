@@ -1,21 +1,17 @@
 //! Carries the restrictions of discarded history into a restored state. They are applied as
-//! ordinary commands of the principal `restore`, so they appear in histories and in the audit.
+//! ordinary commands of the principal `restore`, so they appear in histories and in the audit. A
+//! deletion keeps its author.
 
-mod deletions;
 mod directory;
-mod imports;
-mod scans;
 
-use banyan_domain::cards::{
-    Card, CardCommand, CardSettings, CardState, CardStep, CardView as _, MatchingMode, Queue,
-};
+use banyan_domain::cards::{CardSettings, CardView as _, MatchingMode};
 use banyan_domain::directory::{
     self as entries, DirectoryChange, DirectoryView as _, Entry, Terms,
 };
+use banyan_domain::internal::{Carried, Restriction, restrictions};
 use banyan_domain::{
-    Actor, Command, CommandHead, CommandName, DocumentKind, Envelope, IdempotencyKey, LegalBasis,
-    NodeId, Office, Principal, Reason, Role, SourceDocument, Text, Timestamp, VersionNumber,
-    ViewFault,
+    Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
+    Office, Principal, Role, SourceDocument, Text, Timestamp, VersionNumber, ViewFault,
 };
 use banyan_storage::{EntryKind, EntryResult, ReadView, StateEntry, StateStore};
 use banyan_wire::backup::RestoredState;
@@ -24,19 +20,14 @@ use banyan_wire::record::feed::{Change, CustomerChange, FeedName, FeedUpdate, St
 
 use crate::error::{Result, local};
 
-const PRINCIPAL: &str = "restore";
-const REASON: &str = "carried forward from history that a restore discarded";
+const PRINCIPAL: &str = banyan_domain::internal::RESTORE_PRINCIPAL;
 const BATCH: usize = 256;
 
 /// What one discarded history restricted after the restore point.
 pub(super) struct Restrictions {
     /// Its final entries: purposes, then organisations, then officers.
     entries: Vec<(Entry, Terms)>,
-    /// Its final card files, and whether each is on hold.
-    cards: Vec<(Card, bool)>,
-    imports: imports::Imports,
-    deletions: deletions::Deletions,
-    scans: scans::Withdrawals,
+    registers: Vec<Restriction<ReadView>>,
     requires_matching: bool,
     subscriptions: Vec<(Change, &'static str)>,
     discarded_subscriptions: Vec<String>,
@@ -55,65 +46,12 @@ impl Restrictions {
             |view: &ReadView| Ok(view.matching_mode()? == Some(MatchingMode::Required));
         let mut found = Self {
             entries: directory::restricted(own, later, since)?,
-            cards: Vec::new(),
-            imports: imports::Imports::default(),
-            deletions: deletions::find(own, later, since)?,
-            scans: scans::find(own, later)?,
+            registers: restrictions(own, later, since)?,
             requires_matching: is_required(later)? && !is_required(own)?,
             subscriptions: Vec::new(),
             discarded_subscriptions: Vec::new(),
             former_customers: former_customers(own, later)?,
         };
-        for (province, state) in later.card_counts()?.into_keys() {
-            if !matches!(
-                state,
-                CardState::Held
-                    | CardState::Replaced
-                    | CardState::Lost
-                    | CardState::Revoked
-                    | CardState::Rejected
-                    | CardState::Cancelled
-            ) {
-                continue;
-            }
-            let mut ids = Vec::new();
-            later.visit_card_queue(&Queue::Province(province), state, None, |(_, id)| {
-                ids.push(id);
-                true
-            })?;
-            for id in ids {
-                let before = own.card(id)?;
-                if before.as_ref().is_some_and(|it| it.state == state) {
-                    continue;
-                }
-                let mut card = later.referenced_card(id)?;
-                let last = later.card_event(id, card.version)?.provenance;
-                if last.time < since {
-                    continue;
-                }
-                let on_hold = later.is_on_hold(&card)?;
-                let report = later.invalidation(&card)?;
-                // A loss or revocation outlasts the removal of its import.
-                if let Some(report) = report.as_ref().filter(|_| card.is_removed()) {
-                    found.imports.consider(own, card.clone(), false)?;
-                    card.state = report.state;
-                }
-                let was = before.as_ref().map(|it| it.state);
-                // The removal of its successor passes that report on again.
-                let is_passed_on = was == Some(CardState::Replaced)
-                    && matches!(state, CardState::Lost | CardState::Revoked)
-                    && report.is_none()
-                    && card.cause.is_none();
-                // A delivery happened at a counter, whereas a newer import may be the mistake.
-                let holds = on_hold
-                    || state == CardState::Replaced && last.command == CommandName::DeliverCard;
-                if before.is_some_and(|it| !steps(&it, &card, holds).is_empty()) {
-                    found.cards.push((card, holds));
-                } else if !is_passed_on {
-                    found.imports.consider(own, card, on_hold)?;
-                }
-            }
-        }
         for old in own.subscriptions()? {
             let new = later
                 .subscription(old.name())?
@@ -135,10 +73,7 @@ impl Restrictions {
 
     pub(super) fn is_empty(&self) -> bool {
         self.entries.is_empty()
-            && self.cards.is_empty()
-            && self.imports.is_empty()
-            && self.deletions.is_empty()
-            && self.scans.is_empty()
+            && self.registers.is_empty()
             && self.subscriptions.is_empty()
             && self.former_customers.is_empty()
             && !self.requires_matching
@@ -172,73 +107,27 @@ impl Restrictions {
                 });
             }
         }
-        for (later, on_hold) in &self.cards {
-            let own = view.referenced_card(later.id).map_err(local)?;
-            for (step, effect) in steps(&own, later, *on_hold) {
-                let command = CardCommand {
-                    pin: own.pin,
-                    card: Some(own.id),
-                    expected_version: None,
-                    serial: own.serial(),
-                    reason: Some(Reason::new(REASON).map_err(local)?),
-                    step,
-                };
-                commands.push((
-                    format!("card file {}: {effect}", own.id),
-                    Command::Card(Box::new(command)),
-                ));
-            }
+        drop(view);
+        let mut refused = submit(state, node, commands, report).await?;
+        for restriction in self.registers {
+            let commands = restriction(&state.view().map_err(local)?).map_err(local)?;
+            refused.extend(submit(state, node, commands, report).await?);
         }
-        // Imports and removals change which card the steps above would apply to.
-        commands.extend(self.imports.commands(&view)?);
-        commands.extend(deletions::commands(&view, self.deletions)?);
-        commands.extend(scans::commands(&view, self.scans).map_err(local)?);
-        if self.requires_matching
-            && view.matching_mode().map_err(local)? != Some(MatchingMode::Required)
-        {
+        let mode = state
+            .view()
+            .map_err(local)?
+            .matching_mode()
+            .map_err(local)?;
+        if self.requires_matching && mode != Some(MatchingMode::Required) {
             let settings = CardSettings {
                 matching: Some(MatchingMode::Required),
                 ..Default::default()
             };
-            commands.push((
-                "biometric checks: required".into(),
+            let commands = [(
+                "biometric checks: required".to_owned(),
                 Command::ConfigureCards(Box::new(settings)),
-            ));
-        }
-        drop(view);
-
-        let mut refused = Vec::new();
-        for batch in commands.chunks(BATCH) {
-            let (time, index) = state
-                .applied()
-                .map_or((Timestamp(0), 0), |it| (it.time, it.position.index));
-            let seal = |(at, (_, command)): (usize, &(String, Command))| {
-                envelope(command.clone(), node, time, (index, at))
-            };
-            let envelopes = batch
-                .iter()
-                .enumerate()
-                .map(seal)
-                .collect::<Result<Vec<_>>>()?;
-            let records = vec![None; envelopes.len()];
-            let results = apply(
-                state,
-                EntryKind::Commands {
-                    time,
-                    envelopes,
-                    records,
-                },
-            )
-            .await?;
-            for ((line, _), outcome) in batch
-                .iter()
-                .zip(results.into_iter().flat_map(|it| it.outcomes))
-            {
-                match outcome.result {
-                    Ok(_) => report.carried_forward.push(line.clone()),
-                    Err(cause) => refused.push(format!("cannot carry forward \"{line}\": {cause}")),
-                }
-            }
+            )];
+            refused.extend(submit(state, node, commands, report).await?);
         }
         for (change, effect) in self.subscriptions {
             let view = state.view().map_err(local)?;
@@ -276,6 +165,48 @@ impl Restrictions {
     }
 }
 
+/// Applies commands and reports their lines. Returns those that the rules refused.
+async fn submit(
+    state: &StateStore,
+    node: NodeId,
+    commands: impl IntoIterator<Item = impl Into<Carried>>,
+    report: &mut RestoredState,
+) -> Result<Vec<String>> {
+    let commands: Vec<Carried> = commands.into_iter().map(Into::into).collect();
+    let mut refused = Vec::new();
+    for batch in commands.chunks(BATCH) {
+        let (time, index) = state
+            .applied()
+            .map_or((Timestamp(0), 0), |it| (it.time, it.position.index));
+        let seal = |(at, carried)| envelope(carried, node, time, (index, at));
+        let envelopes = batch
+            .iter()
+            .enumerate()
+            .map(seal)
+            .collect::<Result<Vec<_>>>()?;
+        let records = vec![None; envelopes.len()];
+        let results = apply(
+            state,
+            EntryKind::Commands {
+                time,
+                envelopes,
+                records,
+            },
+        )
+        .await?;
+        for (Carried { line, .. }, outcome) in batch
+            .iter()
+            .zip(results.into_iter().flat_map(|it| it.outcomes))
+        {
+            match outcome.result {
+                Ok(_) => report.carried_forward.push(line.clone()),
+                Err(cause) => refused.push(format!("cannot carry forward \"{line}\": {cause}")),
+            }
+        }
+    }
+    Ok(refused)
+}
+
 /// The customers that `own` lists and `later` does not.
 fn former_customers(
     own: &ReadView,
@@ -308,41 +239,6 @@ fn former_customers(
         }
     }
     Ok(changes)
-}
-
-/// The steps that make the restored file `own` at least as restricted as `later`.
-fn steps(own: &Card, later: &Card, on_hold: bool) -> Vec<(CardStep, &'static str)> {
-    use CardState::{Active, Held, Lost, Printing, Produced, Rejected, Replaced, Revoked};
-
-    match (own.state, later.state) {
-        (Active, Lost) if !on_hold => vec![(CardStep::ReportLost, "lost")],
-        (Held, Lost) if !on_hold => vec![
-            (CardStep::Release, "released"),
-            (CardStep::ReportLost, "lost"),
-        ],
-        (Active, Held) if on_hold => vec![(CardStep::Hold, "held")],
-        (Active, Replaced) if on_hold => {
-            vec![(CardStep::Hold, "held, because it was later replaced")]
-        }
-        // A held card cannot be reported lost.
-        (Active, Lost | Revoked) if later.cause.is_none() && on_hold => {
-            vec![(CardStep::Hold, "held"), (CardStep::Revoke, "revoked")]
-        }
-        (Active | Held, Lost | Revoked) if later.cause.is_none() => {
-            vec![(CardStep::Revoke, "revoked")]
-        }
-        // The change to the person's record may be what the restore undoes, and a hold can end.
-        (Active, Revoked) => vec![(
-            CardStep::Hold,
-            "held, because a discarded change to the record had revoked it",
-        )],
-        (state, Rejected) if state.is_open() => vec![(CardStep::Reject, "rejected")],
-        (Printing | Produced, Held | Lost | Revoked) => vec![(
-            CardStep::Spoil,
-            "spoiled, because the card was later lost, held or revoked",
-        )],
-        _ => Vec::new(),
-    }
 }
 
 fn subscription_change(
@@ -449,19 +345,20 @@ pub(super) async fn apply(state: &StateStore, kind: EntryKind) -> Result<Vec<Ent
 }
 
 fn envelope(
-    command: Command,
+    carried: &Carried,
     node: NodeId,
     time: Timestamp,
     place: (u64, usize),
 ) -> Result<Envelope> {
+    let command = carried.command.clone();
+    let author = carried.author.as_ref().map_or(PRINCIPAL, Principal::as_str);
     let head = CommandHead {
         office: Office::new(PRINCIPAL).map_err(local)?,
-        legal_basis: match command {
-            Command::Directory(_) | Command::DirectoryWithTerms(..) => LegalBasis::LocalGovernment,
-            Command::SaveDraft(_) => LegalBasis::Collection,
-            Command::Attachment(_) => LegalBasis::Correction,
-            _ => LegalBasis::IdentityCard,
-        },
+        legal_basis: *command
+            .name()
+            .legal_bases()
+            .first()
+            .unwrap_or(&LegalBasis::Correction),
         document: SourceDocument {
             kind: DocumentKind::AuthorityDecision,
             number: Text::new(PRINCIPAL).map_err(local)?,
@@ -475,7 +372,7 @@ fn envelope(
         .fill(&mut unique);
     Ok(Envelope {
         actor: Actor {
-            principal: Principal::new(PRINCIPAL).map_err(local)?,
+            principal: Principal::new(author).map_err(local)?,
             role: Role::Centre,
             admitted_by: node,
         },

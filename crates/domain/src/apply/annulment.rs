@@ -33,12 +33,21 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
     }
 
     let work = &work.counting_from(Some(since(&current, recorded.as_ref())));
-    let before = match recorded.map(|recorded| recorded.version.get()) {
+    take_back(work, &current, recorded).map(Ok)
+}
+
+/// Restores what was on record before the death that the version `recorded` entered.
+pub(super) fn take_back<V: View>(
+    work: &Work<'_, V>,
+    current: &PersonVersion,
+    recorded: Option<PersonVersion>,
+) -> Result<Change, ViewFault> {
+    let before = match recorded.as_ref().map(|recorded| recorded.version.get()) {
         None | Some(0 | 1) => None,
         Some(recorded) => Some(work.version_at(current.person, VersionNumber(recorded - 1))?),
     };
     let before = before.filter(|before| before.death.is_some());
-    let mut version = work.successor(&current);
+    let mut version = work.successor(current);
     version.death = None;
     version.death_recorded = None;
     if let Some(before) = before {
@@ -66,13 +75,15 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
     let others = if work.has(Feature::DerivedFamily) {
         Vec::new()
     } else {
-        legacy::death_links::restore(work, &current, &mut version)?
+        legacy::death_links::restore(work, current, &mut version)?
     };
     let event = EventKind::DeathAnnulled;
-    let mut change = Change::new(Vec::new(), Some(&current), version, event);
+    let mut change = Change::new(Vec::new(), Some(current), version, event);
     change.kin(others);
     change.households = households;
-    Ok(Ok(change))
+    let event = recorded.filter(|it| it.version.get() > 1 && work.has(Feature::Reversals));
+    change.amends = event.map(|event| Box::new(super::reversal::Amends { event, date: None }));
+    Ok(change)
 }
 
 /// From which day on somebody was on record as dead or missing.
@@ -133,7 +144,7 @@ fn fits<V: View>(
 }
 
 /// Also where an office has entered the certificate that it issued after the court's decision.
-fn declared_by_court(recorded: &PersonVersion) -> bool {
+pub(super) fn declared_by_court(recorded: &PersonVersion) -> bool {
     let Provenance {
         document,
         legal_basis,

@@ -1,5 +1,9 @@
 //! Attaches scans to events, and withdraws them.
 
+mod register;
+
+pub(super) use register::Scans;
+
 use super::change::Change;
 use super::directory::enabled;
 use super::work::{Decided, Work, history};

@@ -1,13 +1,18 @@
 //! The life cycle of a card: one state transition for each command.
 
 mod biometrics;
+mod carry;
 mod effects;
 mod import;
+mod open_work;
+mod register;
 mod writer;
 
 use banyan_seeded_bugs::{SeededBug, planted};
-pub(super) use effects::follow_records;
+pub use open_work::fingerprint_duplicate;
 use writer::Writer;
+
+pub(super) use register::Cards;
 
 use super::change::Change;
 use super::work::{Decided, Work};

@@ -32,6 +32,12 @@ pub(super) struct Change {
     last: Vec<Mutation>,
     /// The number of new short stays.
     stays: u64,
+    /// The event that this change takes back or gives another date.
+    pub(super) amends: Option<Box<super::reversal::Amends>>,
+    /// The data of `records` holds entered values instead of derived ones.
+    pub(super) is_opened: bool,
+    /// The counters after a command of several steps, whose complete mutations are in `first`.
+    finished: Option<Box<Counters>>,
 }
 
 impl Change {
@@ -60,6 +66,18 @@ impl Change {
             accepted: Some(accepted),
             first: mutations,
             ..Self::default()
+        }
+    }
+
+    /// The result of several changes, each of which is already finished.
+    pub(super) fn finished(
+        accepted: Accepted,
+        mutations: Vec<Mutation>,
+        counters: Counters,
+    ) -> Self {
+        Self {
+            finished: Some(Box::new(counters)),
+            ..Self::without_version(accepted, mutations)
         }
     }
 
@@ -109,6 +127,13 @@ impl Change {
         });
     }
 
+    /// Whether this takes back an event of that command.
+    pub(super) fn reverts(&self, command: crate::CommandName) -> bool {
+        self.amends
+            .iter()
+            .any(|it| it.date.is_none() && it.event.provenance.command == command)
+    }
+
     /// The PINs that this change binds, each with its holder.
     pub(super) fn bound_pins(&self) -> impl Iterator<Item = (Pin, PersonId)> {
         self.first
@@ -122,10 +147,15 @@ impl Change {
 
     /// Returns the answer and all mutations.
     pub(super) fn finish(
-        self,
+        mut self,
         work: &Work<'_, impl View>,
         counters: &mut Counters,
     ) -> Result<(Accepted, Vec<Mutation>), ViewFault> {
+        if let (Some(after), Some(accepted)) = (&self.finished, &self.accepted) {
+            *counters = **after;
+            return Ok((accepted.clone(), self.first));
+        }
+        super::reversal::mark(work, &mut self)?;
         let mut writes = Writes::default();
         writes.mutations = self.first;
         let mut accepted = self.accepted;

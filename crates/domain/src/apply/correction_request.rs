@@ -1,5 +1,9 @@
 //! Citizens' correction requests, queued at the office of their domicile.
 
+mod register;
+
+pub(super) use register::Corrections;
+
 use super::change::Change;
 use super::directory::enabled;
 use super::work::{Decided, Work};
@@ -8,7 +12,7 @@ use crate::directory::{
     DirectoryView as _, Resolution,
 };
 use crate::policy::Resource;
-use crate::{Accepted, Domicile, Mutation, PersonId, PersonVersion, Rejection, View, ViewFault};
+use crate::{Accepted, Domicile, Mutation, PersonId, PersonVersion, Rejection, View};
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectionCommand) -> Decided {
     let Some(person) = work.person(&command.pin)? else {
@@ -64,26 +68,6 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectionCommand) -
     };
     let accepted = Accepted::Recorded(Some(person.person), number);
     Ok(Ok(Change::without_version(accepted, mutations)))
-}
-
-/// Moves open requests to the office that is responsible after these mutations.
-pub(super) fn follow_records(
-    view: &impl View,
-    mutations: &[Mutation],
-) -> Result<Vec<Mutation>, ViewFault> {
-    let mut moves = Vec::new();
-    for mutation in mutations {
-        if let Mutation::PutVersion(person) = mutation
-            && person.version.get() > 1
-            && !person.is_closed()
-        {
-            for record in person.all_records() {
-                let queued = view.directory_value(&DirectoryKey::OpenCorrection(record))?;
-                moves.extend(queued.map(|_| queue(record, person)));
-            }
-        }
-    }
-    Ok(moves)
 }
 
 fn put(record: PersonId, number: Option<u32>, request: Correction) -> Mutation {

@@ -1,15 +1,21 @@
 //! Saves drafts and reserves PINs.
 
+mod deletions;
+mod register;
+
+pub(super) use register::Drafts;
+
 use super::allotment::{allot_in, bucket_of};
 use super::change::Change;
 use super::directory::enabled;
 use super::work::{Decided, Work};
 use crate::directory::{DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _};
 use crate::drafts::{Draft, DraftKind, DraftVersion, DraftView as _, ReservePin, record_of_alias};
-use crate::internal::Feature;
+use crate::internal::{Feature, is_deleted_for};
 use crate::policy::Resource;
 use crate::{
-    Accepted, AreaCode, Mutation, PersonId, PersonRef, Rejection, VersionNumber, View, ViewFault,
+    Accepted, AreaCode, CommandName, EventKind, LegalBasis, Mutation, PersonId, PersonRef,
+    PersonVersion, Reason, Rejection, VersionNumber, View, ViewFault,
 };
 
 /// What a version takes beside its content.
@@ -48,6 +54,7 @@ pub(super) fn save<V: View>(work: &Work<'_, V>, draft: &Draft) -> Decided {
         return Ok(Err(Rejection::DraftRefused));
     }
     let mut index = None;
+    let (mut was_hidden, mut record) = (old.is_some_and(|it| it.hidden), None);
     if let Some(person) = person.filter(|_| is_alias) {
         if work
             .view
@@ -56,8 +63,14 @@ pub(super) fn save<V: View>(work: &Work<'_, V>, draft: &Draft) -> Decided {
         {
             return Ok(Err(Rejection::DraftRefused));
         }
+        if Feature::DeletionIsRequest.indexes(work.features, person) {
+            record = Some(work.record(person)?).filter(|it| !it.is_closed());
+        }
+        if record.is_some() {
+            was_hidden = is_deleted_for(work.view, person, &work.envelope.actor.principal)?;
+        }
         // Only the centre hides a registered person, or shows one again.
-        if (draft.hidden || old.is_some_and(|it| it.hidden))
+        if (draft.hidden || was_hidden)
             && let Err(rejection) = work.allowed(&Resource::Units)
         {
             return Ok(Err(rejection));
@@ -71,7 +84,7 @@ pub(super) fn save<V: View>(work: &Work<'_, V>, draft: &Draft) -> Decided {
         .pin
         .map_or(Ok(None), |pin| work.view.person_by_pin(&pin))?;
     // The quota must not keep a person from being deleted.
-    let deletes = draft.hidden && old.map_or(person.is_some(), |it| !it.hidden);
+    let deletes = draft.hidden && !was_hidden && (old.is_some() || person.is_some());
     let usage = match charge(work, draft)? {
         Ok(usage) => usage,
         Err(_) if deletes => None,
@@ -79,7 +92,61 @@ pub(super) fn save<V: View>(work: &Work<'_, V>, draft: &Draft) -> Decided {
     };
     let mut change = store(work, draft.clone(), subject, before, index);
     change.then(usage);
+    if let Some(record) = record.filter(|_| draft.hidden != was_hidden) {
+        follow_deletion(work, &mut change, &record, draft.hidden)?;
+    }
     Ok(Ok(change))
+}
+
+/// Repeats a deletion from before feature level 4, so that it becomes a request to void.
+pub(super) fn repeat_deletion<V: View>(
+    work: &Work<'_, V>,
+    record: &PersonVersion,
+    saved: DraftVersion,
+) -> Result<Change, ViewFault> {
+    let mut change = store(
+        work,
+        saved.draft.clone(),
+        Some(record.person),
+        Some(saved),
+        None,
+    );
+    follow_deletion(work, &mut change, record, true)?;
+    Ok(change)
+}
+
+/// Opens the request to void a deleted person, or withdraws the actor's own. A deletion is always
+/// accepted: obstacles to voiding are checked when the second officer decides.
+fn follow_deletion<V: View>(
+    work: &Work<'_, V>,
+    change: &mut Change,
+    record: &PersonVersion,
+    deletes: bool,
+) -> Result<(), ViewFault> {
+    let request = record
+        .void_request()
+        .map(|it| work.version_at(record.person, it))
+        .transpose()?;
+    let mut version = work.successor(record);
+    let (command, reason) = match request.map(|it| it.provenance.actor.principal) {
+        None if deletes => {
+            version.request_void();
+            (CommandName::RequestVoid, "deleted by another system")
+        }
+        Some(author) if !deletes && author == work.envelope.actor.principal => {
+            version.withdraw_void();
+            (
+                CommandName::WithdrawVoid,
+                "no longer deleted by another system",
+            )
+        }
+        _ => return Ok(()),
+    };
+    version.provenance.command = command;
+    version.provenance.legal_basis = LegalBasis::Correction;
+    version.provenance.reason = Reason::new(reason).ok();
+    change.also(record, version, EventKind::PersonCorrected);
+    Ok(())
 }
 
 /// Counts a version towards its author's daily quota.

@@ -237,7 +237,7 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
     }
     let mut others = Others::default();
     if work.has(Feature::DerivedFamily) {
-        // A request to void the record was neither decided nor withdrawn by the merge.
+        // The merge did not settle these tasks.
         let closing = closed
             .links
             .iter()
@@ -246,11 +246,12 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
         let findings = work
             .version_at(closed.person, VersionNumber(open))?
             .findings;
-        theirs.findings.extend(
-            findings
-                .into_iter()
-                .filter(|it| it.code == crate::FindingCode::VoidRequested),
-        );
+        theirs.findings.extend(findings.into_iter().filter(|it| {
+            matches!(
+                it.code,
+                crate::FindingCode::VoidRequested | crate::FindingCode::EventsToAssign
+            )
+        }));
         put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
     } else {
         legacy::put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;

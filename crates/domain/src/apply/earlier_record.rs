@@ -112,6 +112,25 @@ pub(super) fn matching<V: View>(
     Ok(found)
 }
 
+/// Whether `holder` is a record of the same person from an import that was undone.
+pub(super) fn releases_pin<V: View>(
+    work: &Work<'_, V>,
+    holder: PersonId,
+    new: &PersonData,
+) -> Result<bool, ViewFault> {
+    let released = work
+        .view
+        .version(holder)?
+        .filter(|it| it.is_voided() && it.revision.releases_pin);
+    // An open request to reinstate the record must be decided first.
+    let released = released.filter(|it| it.revision.request.is_none());
+    Ok(released.is_some_and(|old| {
+        let old = crate::persons::entered::as_entered(&old);
+        (old.birth_date, old.sex, old.name.folded()) == (new.birth_date, new.sex, new.name.folded())
+            && !are_distinct(&old, new)
+    }))
+}
+
 /// Whether two entries of one document number describe one person, allowing for a typing error.
 fn resembles(one: &PersonData, other: &PersonData) -> bool {
     one.name.folded() == other.name.folded() && one.birth_date.year() == other.birth_date.year()

@@ -151,8 +151,9 @@ impl<'a, V: View> Family<'a, V> {
                 .iter()
                 .any(|it| household::claims_headship(it) || household::claims_headship(after))
         {
-            // A form may name its head by a former name.
+            // A form may name its head by a former name or PIN.
             let mut versions = history(self.work.view, after.person)?;
+            terms.extend(versions.iter().filter_map(|it| it.pin).map(Term::of_named));
             versions.dedup_by(|one, other| one.data.name == other.data.name);
             for home in before.iter().chain([after]) {
                 terms.extend(

@@ -58,6 +58,10 @@ pub(super) fn of<V: View>(
     {
         let reviewed = [FindingCode::DeathNotReviewed, FindingCode::CardStaysRevoked];
         findings.retain(|finding| !reviewed.contains(&finding.code));
+        // An unrelated correction says nothing about whose the events are.
+        if before.is_some_and(|it| it.data == version.data) && version.since.is_none() {
+            findings.retain(|it| it.code != FindingCode::EventsToAssign);
+        }
     }
     if version.pin.is_none() {
         findings.push(missing(units, &version.data));
@@ -65,7 +69,7 @@ pub(super) fn of<V: View>(
     // What is said of a death holds as long as its record does.
     if let Some(before) = before
         && version.death.is_some()
-        && before.death_recorded == version.death_recorded
+        && (&before.death, before.death_recorded) == (&version.death, version.death_recorded)
     {
         findings.extend(told_of_death(before));
     }
@@ -213,12 +217,16 @@ pub(super) fn told_to(command: &Command, version: &PersonVersion) -> Vec<Finding
                     version
                         .findings
                         .iter()
-                        .filter(|it| it.code == FindingCode::MergeConflict)
+                        .filter(|it| {
+                            it.code == FindingCode::MergeConflict
+                                || it.code == FindingCode::EventsToAssign
+                                    && command.name() == CommandName::PartRecords
+                        })
                         .cloned(),
                 )
                 .collect()
         }
-        Command::VoidRecord(_) => Vec::new(),
+        Command::VoidRecord(_) | Command::RevertEvent(_) => Vec::new(),
         _ => told_by_name(command.name(), version),
     }
 }

@@ -159,7 +159,10 @@ impl Households {
     pub(super) fn note_former_heads(&mut self) {
         for (before, after) in &mut self.changed {
             let former = before.as_ref().and_then(|it| it.head().or(it.former_head));
-            after.former_head = former.filter(|_| after.head().is_none());
+            after.former_head = after
+                .former_head
+                .or(former)
+                .filter(|_| after.head().is_none());
         }
     }
 

@@ -1,5 +1,6 @@
 //! Migrates records from one feature level to the next (ADR 0059).
 
+mod deletions;
 mod timeline;
 
 use std::collections::BTreeSet;
@@ -44,6 +45,7 @@ pub fn migrate_to(
         FeatureLevel::RELEASE_0_3 => migrate_families(view, position, persons),
         FeatureLevel::RELEASE_0_4 => {
             let recounted = timeline::migrate(view, position, persons.clone())?;
+            let recounted = deletions::migrate(view, position, persons.clone(), recounted)?;
             repair_families(view, position, persons, recounted)
         }
         _ => Ok(Vec::new()),

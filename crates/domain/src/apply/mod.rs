@@ -45,9 +45,11 @@ pub(crate) mod queued;
 mod reciprocal_links;
 mod reestablishment;
 mod reform;
+pub(crate) mod registers;
 mod registration;
 mod replay;
 mod residence;
+mod reversal;
 mod statistics;
 mod stay;
 mod two_officers;
@@ -57,6 +59,7 @@ mod void;
 mod work;
 mod writes;
 
+pub use cards::fingerprint_duplicate;
 pub use concerned::persons_concerned;
 pub use expiry::expire;
 pub use migration::{has_drifted, migrate, migrate_families, migrate_to};
@@ -145,7 +148,7 @@ fn apply_dated(
         units: view.units()?.on(today),
         since: None,
     };
-    let dated = with_dated_places(&work)?;
+    let dated = with_dated_places(&work)?.or(reversal::delegate(&work)?);
     let work = Work {
         envelope: dated.as_ref().unwrap_or(envelope),
         since: envelope.command.since(work.day_received()),
@@ -261,7 +264,14 @@ fn decide_new<V: View>(
             Command::EndStay(command) => stay::end(work, command)?,
             Command::NotifyStay(command) => notice::enter(work, command)?,
             Command::AmendStay(command) => notice::amend(work, command)?,
+            Command::RevertEvent(command) => reversal::decide(work, command)?,
+            Command::WithdrawReform(command) => reform::withdraw(work, command)?,
             Command::ReformUnits(command) => reform::decide(work, command)?,
+            Command::Duplicate(command)
+                if command.step == crate::DuplicateStep::Part && work.has(Feature::Reversals) =>
+            {
+                reversal::part(work, command)?
+            }
             Command::Duplicate(command) => duplicate::decide(work, command)?,
             Command::NameOfficer(command) => officer::name(work, command)?,
             Command::Card(command) => cards::decide(work, command)?,
@@ -325,6 +335,11 @@ fn decide_new<V: View>(
     );
     mutations.push(Mutation::PutCounters(counters));
     Ok(Transition { mutations, outcome })
+}
+
+/// Whether an upgrade made the version.
+pub(crate) fn is_upgrade(version: &crate::PersonVersion) -> bool {
+    version.provenance.actor.principal.as_str() == migration::PRINCIPAL
 }
 
 /// An outcome decided here and now.

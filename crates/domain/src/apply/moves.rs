@@ -1,13 +1,15 @@
 //! Opens, answers and closes [move requests](crate::moves).
 
 mod arrival;
+mod register;
+
+pub(super) use register::Moves;
 
 use super::change::Change;
 use super::directory::enabled;
 use super::residence::is_newborn_of;
 use super::work::{Decided, Work};
 use crate::directory::{DirectoryKey, DirectoryValue};
-use crate::internal::Feature;
 use crate::moves::{
     AnswerMove, Destination, Move, MoveAnswer, MoveRule, MoveState, MoveView as _, Mover,
     MoverState, RequestMove, Stamp,
@@ -215,79 +217,6 @@ fn store(before: Option<&Move>, request: Move) -> Vec<Mutation> {
     let all = removed.chain(new.into_iter().map(|(key, value)| (key, Some(value))));
     all.map(|(key, value)| Mutation::SetDirectory(key, value))
         .collect()
-}
-
-/// Closes the open requests that these new versions overtake. Each comes with its predecessor.
-pub(super) fn follow_records<'a, V: View>(
-    work: &Work<'_, V>,
-    versions: impl Iterator<Item = (Option<&'a PersonVersion>, &'a PersonVersion)>,
-) -> Result<Vec<Mutation>, ViewFault> {
-    // A registration moves nobody, and an answer only the persons of the request that it closes.
-    if !work.has(Feature::MoveRequests)
-        || work.envelope.command.registration().is_some()
-        || matches!(work.envelope.command, Command::AnswerMove(_))
-    {
-        return Ok(Vec::new());
-    }
-    let (mut open, mut causes) = (Vec::new(), Vec::new());
-    for (before, after) in versions {
-        if let Some(before) = before
-            && let Some(request) = work.view.open_move(after.person)?
-            && let Some(state) = overtaken(work.units, &request, before, after)
-        {
-            causes.push((after.person, state));
-            if !open.contains(&request) {
-                open.push(request);
-            }
-        }
-    }
-    let lapse = |before: &Move| {
-        let mut request = before.clone();
-        for mover in &mut request.movers {
-            let cause = causes.iter().find(|(person, _)| *person == mover.person);
-            mover.state = cause.map_or(mover.state, |(_, state)| *state);
-        }
-        request.state = MoveState::Lapsed;
-        request.closed = Some(Stamp {
-            time: work.time,
-            by: None,
-        });
-        store(Some(before), request)
-    };
-    Ok(open.iter().flat_map(lapse).collect())
-}
-
-fn overtaken(
-    units: UnitsOn<'_>,
-    request: &Move,
-    before: &PersonVersion,
-    after: &PersonVersion,
-) -> Option<MoverState> {
-    // After a parting, the PIN in the request may be the other person's.
-    if after.is_closed() || after.closed_records().count() < before.closed_records().count() {
-        return Some(MoverState::RecordChanged);
-    }
-    if after.death.is_some() {
-        return Some(MoverState::Gone);
-    }
-    let (old, new) = (home(units, before), home(units, after));
-    let has_left = old != new && !units.is_same_commune(&old.place(), &new.place());
-    let is_homeless = |it: &PersonVersion| it.data.permanent_residence.is_empty();
-    // A declared absence or a temporary residence stands in for a confirmation until it is removed.
-    let is_released = |it: &PersonVersion| {
-        let stays = it
-            .data
-            .temporary_absence
-            .iter()
-            .chain(&it.data.temporary_residence);
-        let mut provinces = stays.map(|stay| units.province_of(stay.place()));
-        provinces.any(|it| it == units.province_of(&request.place))
-    };
-    let is_exempt = |it: &Mover| it.person == after.person && it.state == MoverState::Exempt;
-    let is_recalled =
-        request.movers.iter().any(is_exempt) && is_released(before) && !is_released(after);
-    (has_left || is_recalled || is_homeless(before) != is_homeless(after))
-        .then_some(MoverState::Moved)
 }
 
 /// The units whose office confirms that a person leaves.

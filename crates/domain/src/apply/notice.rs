@@ -2,6 +2,10 @@
 //!
 //! Whoever runs a house tells of its guests, and the office there enters that without reading their records.
 
+mod register;
+
+pub(super) use register::ShortStays;
+
 use super::change::Change;
 use super::residence::is_livable;
 use super::work::{Decided, Work};

@@ -1,5 +1,9 @@
 //! Officers as persons on record, and that they decide on nobody close to them.
 
+mod register;
+
+pub(super) use register::OfficerLinks;
+
 use super::change::Change;
 use super::kinship::{Line, kinship};
 use super::work::{Decided, Work};

@@ -100,9 +100,8 @@ fn still_holds(finding: &Finding, before: &PersonVersion, version: &PersonVersio
     let same_death = before.death_recorded == version.death_recorded;
     match finding.code {
         FindingCode::DocumentBeforeEvent if finding.field == "birth_date" => same_birth,
-        FindingCode::DocumentBeforeEvent
-        | FindingCode::DeathNotReviewed
-        | FindingCode::CardStaysRevoked => same_death,
+        FindingCode::DocumentBeforeEvent => same_death && before.death == version.death,
+        FindingCode::DeathNotReviewed | FindingCode::CardStaysRevoked => same_death,
         FindingCode::BirthsTooClose => same_birth && before.data.mother == version.data.mother,
         FindingCode::PersonUnidentified => before.data.name == version.data.name,
         // Of a marriage with a foreigner, which has no link to hold it.

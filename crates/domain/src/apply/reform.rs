@@ -2,13 +2,13 @@
 
 use super::change::Change;
 use super::work::{Decided, Work};
-use crate::AreaCode;
 use crate::command::rejection::Rejection;
 use crate::internal::Feature;
 use crate::limits::{REFORM_AHEAD_DAYS_MAX, UNIT_FAULTS_MAX};
 use crate::policy::Resource;
 use crate::state::view::View;
-use crate::units::{Reform, ReformNumber, ReformRecord, UnitFault, UnitProblem, Units};
+use crate::units::{Reform, ReformNumber, ReformRecord, UnitFault, UnitProblem};
+use crate::{Accepted, AreaCode, EntryRef, Mutation, RevertRule, WithdrawReform};
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::Units) {
@@ -16,8 +16,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
     }
     let units = work.view.units()?;
     // In the order of their days: whoever reads an address follows its unit from one to the next.
-    let earliest = units.reforms().last().copied();
-    let earliest = earliest.unwrap_or(Units::FIRST_DAY.next());
+    let earliest = units.earliest_reform_day();
     let latest = work.today().days_later(REFORM_AHEAD_DAYS_MAX);
     let mut reform = reform.clone();
     if reform.is_of_countries() {
@@ -56,4 +55,32 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
         provenance: work.provenance(),
     };
     Ok(Ok(Change::of_units(record, after)))
+}
+
+pub(super) fn withdraw<V: View>(work: &Work<'_, V>, command: &WithdrawReform) -> Decided {
+    if let Err(rejection) = work.allowed(&Resource::Units) {
+        return Ok(Err(rejection));
+    }
+    let (units, number) = (work.view.units()?, command.number);
+    let (rule, entry) = match units.reform(number) {
+        None => (RevertRule::NotFound, None),
+        Some(it) if !it.is_of_size() => (RevertRule::AlreadyReverted, None),
+        Some(it) if it.is_of_countries() || it.since <= work.today() => (RevertRule::InForce, None),
+        Some(_) => match units.without(number) {
+            Err(later) => (RevertRule::HasDependent, Some(EntryRef::Reform(later))),
+            Ok(units) => {
+                let (provenance, units) = (Box::new(work.provenance()), units.into());
+                let mutation = Mutation::WithdrawReform {
+                    number,
+                    provenance,
+                    units,
+                };
+                return Ok(Ok(Change::without_version(
+                    Accepted::Reform(number),
+                    vec![mutation],
+                )));
+            }
+        },
+    };
+    Ok(Err(Rejection::RevertRefused { rule, entry }))
 }

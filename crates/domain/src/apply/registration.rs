@@ -69,10 +69,14 @@ pub(super) fn first<V: View>(
     // A form is of somebody who exists, whatever it says: only a birth makes a test person.
     let is_birth = event == EventKind::BirthRegistered;
     let may_wait = !is_birth && !data.birth_registration_place.is_of_tests();
+    let mut returns = false;
     let pin = match number {
         Numbering::Later if may_wait => None,
         Numbering::Issued(pin) => match check(work, &pin, &data)? {
-            Ok(()) => Some(pin),
+            Ok(is_released) => {
+                returns = is_released;
+                Some(pin)
+            }
             Err(rejection) => return Ok(Err(rejection)),
         },
         Numbering::Now | Numbering::Later => match allotment::allot(work, &data, is_birth, root)? {
@@ -88,8 +92,11 @@ pub(super) fn first<V: View>(
         .extend(duplicates.into_iter().map(Finding::of_duplicate));
     let person = version.person;
     let mut mutations = Vec::with_capacity(32);
-    if let Some(pin) = pin {
-        allotment::bind(work.view, pin, person, &mut mutations)?;
+    match pin {
+        // The PIN is already counted as issued.
+        Some(pin) if returns => mutations.push(Mutation::BindPin { pin, person }),
+        Some(pin) => allotment::bind(work.view, pin, person, &mut mutations)?,
+        None => {}
     }
     mutations.push(Mutation::BindForm {
         form: form_key(work.view.units()?, work.envelope),
@@ -98,18 +105,19 @@ pub(super) fn first<V: View>(
     Ok(Ok((version, mutations)))
 }
 
-/// A number that was issued before: free here, and not in contradiction with the record.
+/// Checks an issued PIN, and returns whether it comes from the person's voided record.
 fn check<V: View>(
     work: &Work<'_, V>,
     pin: &Pin,
     data: &PersonData,
-) -> Result<Result<(), Rejection>, ViewFault> {
+) -> Result<Result<bool, Rejection>, ViewFault> {
     if let Some(what) = pin.contradicts(work.units, data.birth_date, data.sex) {
         return Ok(Err(Rejection::PinContradictsRecord { what }));
     }
     Ok(match work.view.person_by_pin(pin)? {
+        Some(holder) if earlier_record::releases_pin(work, holder, data)? => Ok(true),
         Some(_) => Err(Rejection::PinAlreadyRegistered),
-        None => Ok(()),
+        None => Ok(false),
     })
 }
 

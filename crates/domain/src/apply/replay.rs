@@ -244,6 +244,9 @@ fn allowed_again<V: View>(
                 _ => Ok(work.allowed(&Resource::UnreadRecord)),
             };
         }
+        (Command::RevertEvent(command), Some(judged), _) => {
+            return super::reversal::may_repeat(work, command, judged, day);
+        }
         (Command::NotifyStay(command), ..) => notice::told_of(&command.place, day),
         (Command::AmendStay(command), Some(judged), _) => {
             return notice::may_amend(work, command, judged, day);
@@ -281,6 +284,7 @@ fn of_one<'a, V>(
         }
         Command::RegisterBirth(command) => Resource::BirthPlace(&command.birth_registration_place),
         Command::ReformUnits(_)
+        | Command::WithdrawReform(_)
         | Command::ConfigureCards(_)
         | Command::Directory(_)
         | Command::DirectoryWithTerms(..)
@@ -317,7 +321,8 @@ fn of_one<'a, V>(
             })
         }
         // `allowed_again` handles these, unless they were rejected before their records were read.
-        Command::AnnulDeath(_)
+        Command::RevertEvent(_)
+        | Command::AnnulDeath(_)
         | Command::LinkPersons(_)
         | Command::EndLink(_)
         | Command::Duplicate(_)

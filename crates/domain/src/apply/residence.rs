@@ -8,7 +8,7 @@ use super::work::{Decided, Work, history};
 use crate::CommandName;
 use crate::command::rejection::Rejection;
 use crate::command::{EndResidence, JoinHousehold, RegisterHousehold};
-use crate::internal::Feature;
+use crate::internal::{Feature, Standing};
 use crate::law::{Held, Rule, years_at_most};
 use crate::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::persons::link::{Link, RelationshipRole};
@@ -157,7 +157,7 @@ fn change_head<V: View>(
             let is_later = |it: &PersonVersion| {
                 it.provenance.command == CommandName::ChangeHead
                     && it.household() == Some(household)
-                    && it.since > Some(command.date)
+                    && Standing::of(it, &earlier).date() > Some(command.date)
             };
             held.to(
                 Rule::EndsAfterBeginning,
@@ -294,6 +294,13 @@ pub(super) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decide
     let rules = against_ground(command, &current.data, work.today());
     if !rules.is_empty() {
         return Ok(Err(Rejection::ResidenceRefused { rules }));
+    }
+    if command.how == ResidenceEnding::Annulled
+        && since.is_some()
+        && work.has(Feature::Reversals)
+        && let Some(change) = super::reversal::annul_residence(work, &current)?
+    {
+        return Ok(Ok(change));
     }
     let work = &work.counting_from(work.since.or(since));
     let mut version = work.successor(&current);

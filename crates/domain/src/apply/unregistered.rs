@@ -131,12 +131,13 @@ pub(super) fn end_marriage<V: View>(work: &Work<'_, V>, command: &EndNamedMarria
     }
     // The version before the one that named this spouse, and the day of that marriage.
     let (mut earlier, mut married) = (None, current.since);
-    for version in super::work::history(work.view, current.person)? {
+    let versions = super::work::history(work.view, current.person)?;
+    for version in &versions {
         if version.data.spouse != current.data.spouse {
             earlier = Some(version);
             break;
         }
-        married = version.since;
+        married = crate::internal::Standing::of(version, &versions).date();
     }
     let rules = [
         (

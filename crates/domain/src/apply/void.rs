@@ -4,20 +4,14 @@ use super::change::Change;
 use super::households::Households;
 use super::reciprocal_links::{Others, half_of};
 use super::work::{Decided, Work, history};
-use super::{findings, legacy, two_officers};
-use crate::attachments::AttachmentView as _;
-use crate::cards::CardView as _;
-use crate::directory::DirectoryKey;
+use super::{findings, legacy, registers, two_officers};
 use crate::indexes::Term;
-use crate::internal::Feature;
+use crate::internal::{Feature, has_request_outside_undo};
 use crate::limits::NAMED_BY_MAX;
 use crate::{
-    CommandName, EventKind, Finding, FindingCode, ImportId, LinkEnd, LinkEnding, Mutation,
-    PersonVersion, Rejection, VersionNumber, View, ViewFault, VoidRecord, VoidRule, VoidStep,
+    CommandName, EventKind, ImportId, LinkEnd, LinkEnding, Mutation, PersonVersion, Rejection,
+    View, ViewFault, VoidRecord, VoidRule, VoidStep,
 };
-
-/// A request's finding names the version that made it: this prefix, then the number.
-const VERSIONS: &str = "versions.";
 
 /// Subscribers to corrections learn of every step, and see the life status `VOIDED` at the last.
 const EVENT: EventKind = EventKind::PersonCorrected;
@@ -27,15 +21,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &VoidRecord) -> Decid
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
     };
-    let request = current.findings.iter().find_map(|finding| {
-        finding
-            .field
-            .strip_prefix(VERSIONS)?
-            .parse()
-            .ok()
-            .map(VersionNumber)
-    });
+    let request = current.void_request();
     let rule = match (command.step, request) {
+        _ if command.import.is_some() && has_request_outside_undo(work.view, &current)? => {
+            Some(VoidRule::Touched)
+        }
         (VoidStep::Request, Some(_)) => Some(VoidRule::AlreadyRequested),
         (VoidStep::Confirm, None) => {
             obstacle(work, &current, command.import)?.or(Some(VoidRule::NotRequested))
@@ -57,14 +47,12 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &VoidRecord) -> Decid
             return void(work, &current, version).map(Ok);
         }
         (VoidStep::Request, _) => {
-            let field = format!("{VERSIONS}{}", version.version);
-            version
-                .findings
-                .push(Finding::new(FindingCode::VoidRequested, &field));
+            version.request_void();
+            // A running migration may already have brought the record to level 4.
+            let is_recorded = work.has(Feature::Reversals) || current.entered.is_some();
+            version.revision.releases_pin = is_recorded && command.import.is_some();
         }
-        _ => version
-            .findings
-            .retain(|it| it.code != FindingCode::VoidRequested),
+        _ => version.withdraw_void(),
     }
     Ok(Ok(Change::new(Vec::new(), Some(&current), version, EVENT)))
 }
@@ -87,24 +75,13 @@ fn obstacle<V: View>(
             return Ok(Some(VoidRule::Touched));
         }
     }
-    let correction = work
-        .view
-        .directory_value(&DirectoryKey::OpenCorrection(current.person))?;
-    let rules = [
-        (
-            VoidRule::HoldsAnother,
-            current.closed_records().next().is_some(),
-        ),
-        (VoidRule::Officer, current.officer.is_some()),
-        (VoidRule::CorrectionOpen, correction.is_some()),
-        (VoidRule::CardHeld, !work.view.holds(current)?.is_empty()),
-    ];
-    Ok(rules
-        .into_iter()
-        .find_map(|(rule, applies)| applies.then_some(rule)))
+    if current.closed_records().next().is_some() {
+        return Ok(Some(VoidRule::HoldsAnother));
+    }
+    registers::void_obstacle(work.view, current)
 }
 
-/// Whether an office has changed the record, or used it for a card, scan or household. Links to
+/// Whether an office has changed the record, or used it in a register or household. Links to
 /// other forms and the assignment of a PIN come with an import, and do not count.
 fn is_touched<V: View>(
     work: &Work<'_, V>,
@@ -129,10 +106,7 @@ fn is_touched<V: View>(
     let heads_registered = household.is_some_and(|it| {
         it.head() == Some(current.person) && it.members.iter().any(|member| !member.from_form)
     });
-    let files = work.view.files_of(current)?;
-    let scans = work.view.attachments(current.person)?;
-    let has_scan = scans.iter().any(|it| it.withdrawn.is_none());
-    Ok(is_changed || has_scan || heads_registered || files.iter().any(|it| !it.is_removed()))
+    Ok(is_changed || heads_registered || registers::is_in_use(work, current)?)
 }
 
 /// Closes the record and detaches it from its relatives, its household and its document.

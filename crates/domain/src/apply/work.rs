@@ -9,7 +9,7 @@ use crate::command::provenance::{Provenance, Role};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
 use crate::indexes::Term;
-use crate::internal::Feature;
+use crate::internal::{Feature, Revision};
 use crate::law::ItemList;
 use crate::outbox::Queued;
 use crate::persons::person_ref::PersonRef;
@@ -164,7 +164,13 @@ impl<'a, V: View> Work<'a, V> {
 
     /// The newest version of the person whom a request names.
     pub(super) fn named(&self, whose: &PersonRef) -> Result<Option<PersonVersion>, ViewFault> {
+        let finds_voided = matches!(self.envelope.command, Command::RevertEvent(_));
         match whose {
+            PersonRef::Pin(pin) if finds_voided => self
+                .view
+                .person_by_pin(pin)?
+                .map(|it| self.record(it))
+                .transpose(),
             PersonRef::Pin(pin) => self.person(pin),
             PersonRef::Record(person) => {
                 let version = self.view.version(*person)?;
@@ -172,7 +178,7 @@ impl<'a, V: View> Work<'a, V> {
                 let allots = matches!(self.envelope.command, Command::AllotPin(_));
                 let answers = |version: &PersonVersion| {
                     (allots || version.pin.is_none())
-                        && !version.is_closed()
+                        && (!version.is_closed() || finds_voided && version.is_voided())
                         && self.may_see_all(version)
                 };
                 Ok(version.filter(answers))
@@ -268,6 +274,11 @@ impl<'a, V: View> Work<'a, V> {
             links: current.links.clone(),
             officer: current.officer.clone(),
             entered: current.entered.clone(),
+            revision: Revision {
+                amends: None,
+                entered_under: None,
+                ..current.revision
+            },
         }
     }
 
@@ -286,6 +297,7 @@ impl<'a, V: View> Work<'a, V> {
             links: Vec::new(),
             officer: None,
             entered: None,
+            revision: Revision::default(),
             findings: Vec::new(),
             provenance: self.provenance(),
             intake: self.intake(),

@@ -2,9 +2,9 @@
 
 use banyan_seeded_bugs::{SeededBug, planted};
 
-use super::cards;
 use super::households::Households;
 use super::indexer::Indexer;
+use super::registers;
 use super::statistics::Deltas;
 use super::work::Work;
 use crate::internal::{Census, Feature};
@@ -215,17 +215,14 @@ impl Writes {
         } = work;
         let mut mutations = self.mutations;
         let mut indexer = Indexer::new(view);
-        for (before, at) in &self.indexed {
-            let Mutation::PutVersion(after) = &mutations[*at] else {
-                continue;
-            };
+        for (before, after) in versions(&self.indexed, &mutations) {
             let census = Census::of(work.features, after.person);
             match before {
                 None => indexer.add(census, after, &[])?,
                 Some(before) => indexer.update(census, before, after)?,
             }
             if Feature::FamiliesFromForms.indexes(work.features, after.person) {
-                indexer.add_family(before.as_ref(), after)?;
+                indexer.add_family(before, after)?;
             }
         }
         mutations.extend(indexer.finish());
@@ -265,23 +262,28 @@ impl Writes {
             }));
             counters.next_event += 1;
         }
-        mutations.extend(cards::follow_records(work, &mutations)?);
-        mutations.extend(super::correction_request::follow_records(
-            work.view, &mutations,
-        )?);
-        let versions = self
-            .indexed
-            .iter()
-            .filter_map(|(before, at)| match &mutations[*at] {
-                Mutation::PutVersion(after) => Some((before.as_ref(), &**after)),
-                _ => None,
-            });
-        let lapsed = super::moves::follow_records(work, versions.clone())?;
-        let deltas = Deltas::of_command(work, versions, &mutations)?;
+        let changed = versions(&self.indexed, &mutations)
+            .filter_map(|(before, after)| Some((before?, after)));
+        let effects = registers::follow(work, &Vec::from_iter(changed))?;
+        mutations.extend(effects.counted);
+        let deltas = Deltas::of_command(work, versions(&self.indexed, &mutations), &mutations)?;
         mutations.extend(deltas.finish(view)?);
-        mutations.extend(lapsed);
+        mutations.extend(effects.last);
         Ok(mutations)
     }
+}
+
+/// Returns the indexed versions among `mutations`, each after its predecessor.
+fn versions<'a>(
+    indexed: &'a [(Option<PersonVersion>, usize)],
+    mutations: &'a [Mutation],
+) -> impl Iterator<Item = (Option<&'a PersonVersion>, &'a PersonVersion)> + Clone {
+    indexed
+        .iter()
+        .filter_map(|(before, at)| match &mutations[*at] {
+            Mutation::PutVersion(after) => Some((before.as_ref(), &**after)),
+            _ => None,
+        })
 }
 
 /// Whether somebody is counted, found by name and told of in events: everybody but test persons (ADR 0040).

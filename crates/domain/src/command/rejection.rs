@@ -261,6 +261,14 @@ pub enum Rejection {
         /// Why.
         hold: crate::outbox::Hold,
     },
+    /// A rule forbids taking the entry back, or giving it that date.
+    #[error("{}", super::reversal::message(*.rule, .entry.as_ref()))]
+    RevertRefused {
+        /// The rule.
+        rule: crate::RevertRule,
+        /// The entry that is in the way.
+        entry: Option<crate::EntryRef>,
+    },
 }
 
 fn in_state(state: Option<CardState>) -> String {
@@ -346,6 +354,7 @@ impl Rejection {
             Self::VoidRefused { .. } => "VOID_REFUSED",
             Self::AttachmentRefused { .. } => "ATTACHMENT_REFUSED",
             Self::Held { .. } => "OUTBOX_ITEM_HELD",
+            Self::RevertRefused { .. } => "REVERT_REFUSED",
             Self::NotLinked => "NOT_LINKED",
             Self::LinksFull => "LINKS_FULL",
             Self::HeldByLink { .. } => "HELD_BY_LINK",

@@ -79,7 +79,7 @@ coded! {
         Termination = 4 "TERMINATION",
         /// It stands in another record of the same person now: two were merged, or parted again.
         Moved = 5 "MOVED",
-        /// It rested on a form that was corrected, or on a record that was voided.
+        /// It was taken back, or rested on a form that was corrected or a record that was voided.
         Corrected = 6 "CORRECTED",
         /// One spouse married again while the other was wrongly recorded as dead. The later marriage
         /// stands (Law 52/2014/QH13 Art. 67). No office can enter this ending.

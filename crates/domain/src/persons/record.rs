@@ -50,7 +50,9 @@ impl Finding {
             || self.code.is_of_family()
             || matches!(
                 self.code,
-                FindingCode::VoidRequested | FindingCode::RecordVoided
+                FindingCode::VoidRequested
+                    | FindingCode::RecordVoided
+                    | FindingCode::EventsToAssign
             )
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Past dates, the current value after a late entry and the statistics all read this timeline.
 
+use super::revision::Standing;
 use crate::{
     CalendarDate, EmailAddress, FIELDS, FieldValue, MobileNumber, PersonData, PersonField,
     PersonVersion,
@@ -42,13 +43,37 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
             source,
         };
         let mut timeline = Self(Vec::from_iter(versions.first().map(|it| span(None, *it))));
+        let amendments = Vec::from_iter(
+            versions
+                .iter()
+                .copied()
+                .filter(|it| it.revision.amends.is_some()),
+        );
+        // The events that changed the value, and were taken back.
+        let mut skipped = Vec::new();
         for pair in versions.windows(2) {
-            let (old, new) = (current(pair[0]), span(pair[1].since, pair[1]));
-            match new.from {
-                _ if new.value == old => {}
-                None => timeline.correct(old, new),
-                Some(_) => timeline.insert(new, keeps_later),
+            let standing = Standing::of(pair[1], amendments.iter().copied());
+            let (old, new) = (current(pair[0]), span(standing.date(), pair[1]));
+            // Skipping or moving its event has already done what such an amendment does.
+            let is_done = pair[1].revision.amends.is_some_and(|it| {
+                keeps_later
+                    || skipped.contains(&it.event)
+                    || timeline.last().is_some_and(|last| last.value != old)
+            });
+            match standing {
+                _ if new.value == old || is_done => {}
+                Standing::Reverted => skipped.push(pair[1].version),
+                Standing::Since(None) => timeline.correct(old, new),
+                Standing::Since(Some(_)) => timeline.insert(new, keeps_later),
             }
+        }
+        // A reversal may derive another value than the one that held before the event.
+        if let Some((last, newest)) = timeline.0.last_mut().zip(versions.last())
+            && !keeps_later
+            && !amendments.is_empty()
+            && last.value != current(newest)
+        {
+            *last = span(last.from, newest);
         }
         timeline
     }

@@ -10,6 +10,7 @@ use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::{Death, Finding, PersonData};
+use crate::persons::revision::Revision;
 use crate::residence::domicile::{Domicile, HouseholdKey, Locality};
 use crate::residence::household::{Residence, Task, TaskKind};
 use crate::units::Units;
@@ -54,6 +55,9 @@ pub struct PersonVersion {
     /// The entered family facts; `None` below feature level 4. Not part of the stable API.
     #[doc(hidden)]
     pub entered: Option<Box<Entered>>,
+    /// What this version says about mistakes in the history. Not part of the stable API.
+    #[doc(hidden)]
+    pub revision: Revision,
 }
 
 impl PersonVersion {
@@ -95,7 +99,7 @@ impl PersonVersion {
         self.merged_into().is_some() || self.is_voided()
     }
 
-    /// Whether the registration was cancelled as made in error. No version follows.
+    /// Whether the registration was cancelled as made in error.
     #[must_use]
     pub fn is_voided(&self) -> bool {
         self.has_finding(FindingCode::RecordVoided)
@@ -134,6 +138,8 @@ impl PersonVersion {
         self.data == other.data
             && self.pin == other.pin
             && self.late_change == other.late_change
+            && self.revision.request == other.revision.request
+            && other.revision.amends.is_none()
             && household_number(self) == household_number(other)
             && self.death == other.death
             && self.findings == other.findings
@@ -202,11 +208,16 @@ impl PersonVersion {
     /// What an office has to look at because of what this version says, if it is the newest. Of the dead only whether that is all.
     #[must_use]
     pub fn tasks(&self) -> Vec<Task> {
-        if self.is_closed() {
-            return Vec::new();
-        }
         let data = &self.data;
         let home = Locality::of(&data.permanent_residence, &data.birth_registration_place);
+        let request = self.revision.request.map(|_| Task {
+            locality: home,
+            day: None,
+            kind: TaskKind::RevertRequested,
+        });
+        if self.is_closed() {
+            return Vec::from_iter(request.filter(|_| self.is_voided()));
+        }
         let stay = data.temporary_residence.as_ref();
         let stay = stay.map(|stay| {
             let there = Locality::of(stay.place(), &Place::default());
@@ -239,13 +250,15 @@ impl PersonVersion {
                 .then_some(TaskKind::VoidRequested),
             self.has_finding(FindingCode::CardStaysRevoked)
                 .then_some(TaskKind::CardStaysRevoked),
+            self.has_finding(FindingCode::EventsToAssign)
+                .then_some(TaskKind::EventsToAssign),
         ];
         let reviews = reviews.into_iter().flatten().map(|kind| Task {
             locality: home,
             day: None,
             kind,
         });
-        ends.chain(reviews).collect()
+        ends.chain(reviews).chain(request).collect()
     }
 
     /// A record that an officer reported, or the registration flagged, as the same person's.

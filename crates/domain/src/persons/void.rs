@@ -59,7 +59,7 @@ coded! {
     }
 }
 
-/// Voids a record. Its history stays, and its PIN is never given out again.
+/// Voids a record. Its history stays, and its PIN never passes to another person.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VoidRecord {
     /// The step.

@@ -368,6 +368,16 @@ coded! {
         VoidRequested = 7 "VOID_REQUESTED",
         /// A death was annulled: the home office is to tell the person to apply for a new card.
         CardStaysRevoked = 8 "CARD_STAYS_REVOKED",
+        /// A PIN was replaced: the home office is to tell the person.
+        PinReplaced = 9 "PIN_REPLACED",
+        /// A reviewer confirmed that another record has the same fingerprints.
+        FingerprintDuplicate = 10 "FINGERPRINT_DUPLICATE",
+        /// The old ward has not answered a move request in time: its province is to answer.
+        MoveUnanswered = 11 "MOVE_UNANSWERED",
+        /// Two records were parted: the home office is to check whose the later entries are.
+        EventsToAssign = 20 "EVENTS_TO_ASSIGN",
+        /// An officer asks to take back an event or correct its date: another one is to decide.
+        RevertRequested = 21 "REVERT_REQUESTED",
     }
 }
 

@@ -95,6 +95,18 @@ features! {
     CardNeedsAddress: RELEASE_0_4, Enabled;
     /// A card names places by the dates of their entry.
     DatedCardPlaces: RELEASE_0_4, Enabled;
+    /// Annulments restore what held before, a parting hands events to their PIN, and undoing an
+    /// import releases its PINs.
+    Reversals: RELEASE_0_4, Enabled;
+    /// Undoing an import keeps a record with a stay, an open move, an answered request or an alias.
+    UndoAsksAllRegisters: RELEASE_0_4, Enabled;
+    /// Open work is indexed by locality and queue.
+    WorkIndex: RELEASE_0_4, Enabled;
+    /// Writes index audit records by officer, and imports and enrollments by area. Reads wait for
+    /// [`Self::WorkIndex`].
+    OfficeIndexes: RELEASE_0_4, Migration;
+    /// Hiding a person's draft is a request to void, and hides the person only from its author.
+    DeletionIsRequest: RELEASE_0_4, Migration;
 }
 
 impl Feature {

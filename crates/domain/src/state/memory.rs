@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::cards::{CardKey, CardValue};
+use crate::cards::{CardId, CardKey, CardState, CardValue};
 use crate::command::idempotency::IdempotencyKey;
 use crate::command::outcome::StoredOutcome;
 use crate::command::provenance::{FormKey, Principal};
 use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::indexes::{QualityCounts, Term};
+use crate::moves::MoveView as _;
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
 use crate::persons::version::PersonVersion;
@@ -19,6 +20,7 @@ use crate::state::audit::AuditRecord;
 use crate::state::event::Event;
 use crate::state::features::{FeatureLevel, Features};
 use crate::state::overlay::{Changes, first_keys};
+use crate::state::tables::Tables;
 use crate::state::transition::Mutation;
 use crate::state::view::{Counters, View, ViewFault};
 use crate::statistics::{Counts, RowKey};
@@ -263,6 +265,10 @@ impl View for MemoryView {
             .map(|it| HouseholdVersion::clone(it)))
     }
 
+    fn stays_of(&self, person: PersonId) -> Result<Vec<ShortStay>, ViewFault> {
+        Ok(self.changes.stays_over(person, Vec::new()))
+    }
+
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {
         Ok(self.changes.pins.get(pin).copied())
     }
@@ -324,4 +330,68 @@ impl View for MemoryView {
     fn counters(&self) -> Result<Counters, ViewFault> {
         Ok(self.changes.counters.unwrap_or_default())
     }
+}
+
+impl Tables for MemoryView {
+    fn visit_table(
+        &self,
+        like: &DirectoryKey,
+        visit: impl FnMut(DirectoryValue) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        let table = |key: &DirectoryKey| {
+            let is_replaced = matches!(
+                key,
+                DirectoryKey::Draft(.., Some(_)) | DirectoryKey::Entry(.., Some(_))
+            );
+            (std::mem::discriminant(key), is_replaced)
+        };
+        let entries = self
+            .changes
+            .directory
+            .iter()
+            .filter(|it| table(it.0) == table(like));
+        visit_all(entries.filter_map(|it| it.1.clone()), visit)
+    }
+
+    fn visit_requesters(
+        &self,
+        visit: impl FnMut(PersonId) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        let records = self
+            .changes
+            .directory
+            .iter()
+            .filter_map(|entry| match entry {
+                (DirectoryKey::Correction(record, None), Some(_)) => Some(*record),
+                _ => None,
+            });
+        visit_all(records, visit)
+    }
+
+    fn visit_move_numbers(
+        &self,
+        visit: impl FnMut(u32) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        visit_all(1..=self.last_move()?, visit)
+    }
+
+    fn card_files(&self, states: &[CardState]) -> Result<Vec<(CardState, CardId)>, ViewFault> {
+        let files = self.changes.cards.values().filter_map(|value| match value {
+            Some(CardValue::Card(it)) if states.contains(&it.state) => Some((it.state, it.id)),
+            _ => None,
+        });
+        Ok(files.collect())
+    }
+
+    fn officer_records(&self) -> Result<Vec<PersonId>, ViewFault> {
+        Ok(self.changes.officers.values().flatten().copied().collect())
+    }
+}
+
+fn visit_all<T>(
+    items: impl Iterator<Item = T>,
+    visit: impl FnMut(T) -> Result<bool, ViewFault>,
+) -> Result<(), ViewFault> {
+    let stop = items.map(visit).find(|it| *it != Ok(true));
+    stop.transpose().map(drop)
 }

@@ -8,5 +8,6 @@ pub(crate) mod memory;
 pub(crate) mod overlay;
 pub(crate) mod recording;
 mod table;
+pub(crate) mod tables;
 pub(crate) mod transition;
 pub(crate) mod view;

@@ -149,6 +149,7 @@ impl Changes {
                     .insert(record.number, record.provenance.position.index);
                 self.units = Some(units);
             }
+            Mutation::WithdrawReform { units, .. } => self.units = Some(units),
             Mutation::PutCounters(counters) => self.counters = Some(counters),
             // Apply reads none of these.
             Mutation::IndexName { .. }
@@ -187,6 +188,19 @@ impl Changes {
         Some(newest)
     }
 
+    /// Returns the newest version of each of a record's stays, given the stored ones.
+    pub(crate) fn stays_over(&self, person: PersonId, mut stays: Vec<ShortStay>) -> Vec<ShortStay> {
+        let [first, end] = [0, u64::MAX].map(|stay| (person, StayId(stay), VersionNumber(0)));
+        stays.extend(
+            self.stays
+                .range(first..end)
+                .map(|it| ShortStay::clone(it.1)),
+        );
+        stays.sort_by_key(|it| std::cmp::Reverse((it.stay, it.version)));
+        stays.dedup_by_key(|it| it.stay);
+        stays
+    }
+
     pub(crate) fn version_at(
         &self,
         person: PersonId,
@@ -221,14 +235,14 @@ impl Changes {
 ///
 /// Any grouping of the same log into batches gives the same bytes: that is the contract with the store.
 #[derive(Debug)]
-pub struct OverlayView<'a, V> {
+pub struct OverlayView<'a, V: ?Sized> {
     base: &'a V,
     changes: Changes,
     decoded: Mutex<Decoded>,
     households: Mutex<BTreeMap<(HouseholdId, Option<VersionNumber>), HouseholdVersion>>,
 }
 
-impl<'a, V: View> OverlayView<'a, V> {
+impl<'a, V: View + ?Sized> OverlayView<'a, V> {
     /// A view without changes yet.
     pub fn new(base: &'a V) -> Self {
         Self {
@@ -323,7 +337,7 @@ impl<'a, V: View> OverlayView<'a, V> {
     }
 }
 
-impl<V: View> View for OverlayView<'_, V> {
+impl<V: View + ?Sized> View for OverlayView<'_, V> {
     fn directory_value(&self, key: &DirectoryKey) -> Result<Option<DirectoryValue>, ViewFault> {
         match self.changes.directory.get(key) {
             Some(value) => Ok(value.clone()),
@@ -436,6 +450,10 @@ impl<V: View> View for OverlayView<'_, V> {
             Some(it) => Ok(Some(HouseholdVersion::clone(it))),
             None => self.stored_household(household, Some(version)),
         }
+    }
+
+    fn stays_of(&self, person: PersonId) -> Result<Vec<ShortStay>, ViewFault> {
+        Ok(self.changes.stays_over(person, self.base.stays_of(person)?))
     }
 
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {

@@ -68,6 +68,7 @@ impl<V: View> View for Recording<'_, V> {
         first_household(household: HouseholdId) -> Option<HouseholdVersion>;
         household_at(household: HouseholdId, version: VersionNumber) -> Option<HouseholdVersion>;
         short_stay(person: PersonId, stay: StayId) -> Option<ShortStay>;
+        stays_of(person: PersonId) -> Vec<ShortStay>;
         person_by_pin(pin: &Pin) -> Option<PersonId>;
         person_by_cmnd(cmnd: &Cmnd) -> Option<PersonId>;
         officer(principal: &Principal) -> Option<PersonId>;

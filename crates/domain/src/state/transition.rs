@@ -200,6 +200,15 @@ pub enum Mutation {
     AppendAudit(Box<AuditRecord>),
     /// Sets the counters.
     PutCounters(Counters),
+    /// Marks a reform as withdrawn.
+    WithdrawReform {
+        /// The reform.
+        number: crate::ReformNumber,
+        /// Who withdrew it, and why.
+        provenance: Box<crate::Provenance>,
+        /// The units without it.
+        units: Arc<Units>,
+    },
 }
 
 impl Mutation {

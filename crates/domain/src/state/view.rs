@@ -197,6 +197,15 @@ pub trait View {
     /// The state could not be read.
     fn short_stay(&self, person: PersonId, stay: StayId) -> Result<Option<ShortStay>, ViewFault>;
 
+    /// The newest version of each short stay under a record, including withdrawn ones.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    #[doc(hidden)]
+    fn stays_of(&self, _person: PersonId) -> Result<Vec<ShortStay>, ViewFault> {
+        Ok(Vec::new())
+    }
+
     /// The person to whom a number was ever given, even if it was cancelled since.
     ///
     /// # Errors

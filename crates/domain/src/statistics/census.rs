@@ -92,6 +92,7 @@ impl Census {
         movements::Address::of(before) != movements::Address::of(after)
             || before.data.birth_date != after.data.birth_date
             || before.data.birth_registration_place != after.data.birth_registration_place
+            || after.revision.amends.is_some()
             || before.death != after.death
             || before.death_recorded != after.death_recorded
             || before.is_closed() != after.is_closed()

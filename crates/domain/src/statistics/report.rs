@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Cell, Counts, Period, RowKey, Scope};
 use crate::indexes::Measure;
+use crate::units::Area;
 use crate::{AreaCode, Locality, ProvinceCode, Sex, UnitsOn, ViewFault};
 
 /// The width of an age group.
@@ -62,7 +63,7 @@ impl Report {
         localities: impl IntoIterator<Item = Locality>,
         rows: impl Fn(Scope) -> Result<Vec<(RowKey, Counts)>, ViewFault>,
     ) -> Result<Self, ViewFault> {
-        let parts = units.all().filter(|unit| units.above(*unit) == area);
+        let parts = Area::new(units, area).parts();
         let parts = parts.map(Some).chain([None]);
         let mut sum = Sum {
             units,

@@ -22,6 +22,7 @@ pub(super) fn load() -> Units {
         origins: OnceLock::new(),
         countries: Vec::new(),
         since: Vec::new(),
+        entered: Vec::new(),
         digest: *digest.finalize().as_bytes(),
     };
     for line in PROVINCES_CSV.lines().skip(1) {

@@ -97,7 +97,7 @@ impl PlaceOf {
         }))
     }
 
-    /// The latest version that entered these units. A merge or parting only copies them.
+    /// The latest version that entered these units. A merge, parting or reversal only copies them.
     fn source(
         self,
         view: &impl View,
@@ -106,8 +106,11 @@ impl PlaceOf {
     ) -> Result<Option<PersonVersion>, ViewFault> {
         let has = |it: &PersonVersion| self.get(it).is_some_and(|it| same_units(it, place));
         let mut later: Option<PersonVersion> = None;
+        let mut reverted = Vec::new();
         for number in (1..=last.get()).rev() {
             let earlier = view.version_at(person, VersionNumber(number))?;
+            let amends = earlier.as_ref().and_then(|it| it.revision.amends);
+            reverted.extend(amends.filter(|it| it.date.is_none()).map(|it| it.event));
             if let (Some(before), Some(after)) = (&earlier, &later)
                 && (!has(before) || self.is_registered_anew(before, after))
             {
@@ -115,7 +118,10 @@ impl PlaceOf {
             }
             later = earlier.filter(|it| {
                 let copies = [CommandName::MergeRecords, CommandName::PartRecords];
-                has(it) && !copies.contains(&it.provenance.command)
+                has(it)
+                    && amends.is_none()
+                    && !reverted.contains(&it.version)
+                    && !copies.contains(&it.provenance.command)
             });
         }
         Ok(later)

@@ -204,6 +204,7 @@ impl Units {
         }
         after.countries.extend(&reform.countries);
         after.since.push(reform.since);
+        after.entered.push(Arc::new(reform.clone()));
         after.digest = digest(&self.digest, reform);
         after.origins = OnceLock::new();
         Ok(after.indexed())

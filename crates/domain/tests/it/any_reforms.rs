@@ -14,14 +14,14 @@ const CODES: [&str; 22] = [
     "25750", "26506", "26509", "26734", "26737", "40000", "40001", "40002",
 ];
 
-fn codes() -> Vec<AreaCode> {
+pub(crate) fn codes() -> Vec<AreaCode> {
     let codes = CODES.iter();
     codes.map(|code| AreaCode::parse(code).unwrap()).collect()
 }
 
 /// What a decision does, with places in the list of the codes that fit there.
 #[derive(Debug, Clone, Copy)]
-enum Step {
+pub(crate) enum Step {
     /// One takes another one of its level.
     Merge(Index, Index),
     /// A new one, or one that was gone, takes one of its level, whole or in part.
@@ -101,31 +101,39 @@ fn add(reform: &mut Reform, list: UnitsOn<'_>, step: Step) -> Option<()> {
     Some(())
 }
 
+/// Reforms on the first three days of 2026. Several may share a day.
+pub(crate) fn reforms() -> impl Strategy<Value = Vec<(u8, Vec<Step>)>> {
+    vec((1_u8..4, vec(step(), 1..3)), 1..30)
+}
+
+/// The units after those reforms that are possible.
+pub(crate) fn reformed(mut reforms: Vec<(u8, Vec<Step>)>) -> Units {
+    reforms.sort_by_key(|(day, _)| *day);
+    let mut units = Units::clone(Units::first());
+    for (day, steps) in reforms {
+        let since = CalendarDate::new(2026, 1, day).unwrap();
+        let mut reform = Reform {
+            since,
+            units: vec![],
+            ended: vec![],
+            countries: vec![],
+        };
+        for step in steps {
+            let _ = add(&mut reform, units.on(since), step);
+        }
+        if let Ok(after) = units.reformed(&reform) {
+            units = after;
+        }
+    }
+    units
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]
-    fn units_stand_in_provinces_and_addresses_in_units(
-        // The second reform of a day was never in force without the first.
-        mut reforms in vec((1_u8..4, vec(step(), 1..3)), 1..30),
-    ) {
-        reforms.sort_by_key(|(day, _)| *day);
-        let mut units = Units::clone(Units::first());
-        for (day, steps) in reforms {
-            let since = CalendarDate::new(2026, 1, day).unwrap();
-            let mut reform = Reform {
-                since,
-                units: vec![],
-                ended: vec![],
-                countries: vec![],
-            };
-            for step in steps {
-                let _ = add(&mut reform, units.on(since), step);
-            }
-            if let Ok(after) = units.reformed(&reform) {
-                units = after;
-            }
-        }
+    fn units_stand_in_provinces_and_addresses_in_units(reforms in reforms()) {
+        let units = reformed(reforms);
         let known = codes();
         for day in 1..4 {
             let list = units.on(CalendarDate::new(2026, 1, day).unwrap());

@@ -101,9 +101,10 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         CommandName::RegisterMarriage => {
             (LegalBasis::CivilStatus, DocumentKind::MarriageCertificate)
         }
-        CommandName::EndMarriage | CommandName::EndParentage | CommandName::EndAdoption => {
-            (LegalBasis::CourtDecision, DocumentKind::CourtDecision)
-        }
+        CommandName::RevertEvent
+        | CommandName::EndMarriage
+        | CommandName::EndParentage
+        | CommandName::EndAdoption => (LegalBasis::CourtDecision, DocumentKind::CourtDecision),
         CommandName::ReestablishPin => (LegalBasis::CivilStatus, DocumentKind::AuthorityDecision),
         CommandName::ReportDuplicate | CommandName::DismissDuplicate => {
             (LegalBasis::Correction, DocumentKind::UpdateForm)
@@ -122,7 +123,9 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         | CommandName::UseApproval => {
             (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision)
         }
-        CommandName::ReformUnits => (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision),
+        CommandName::ReformUnits | CommandName::WithdrawReform => {
+            (LegalBasis::LocalGovernment, DocumentKind::AuthorityDecision)
+        }
         _ if command.is_of_residence() => (LegalBasis::Residence, DocumentKind::ResidenceForm),
         _ if matches!(command.metadata().family, CommandFamily::Cards) => {
             (LegalBasis::IdentityCard, DocumentKind::AuthorityDecision)

@@ -12,7 +12,7 @@ fn codes(cell: &str) -> Vec<AreaCode> {
     codes.map(|code| AreaCode::parse(code).unwrap()).collect()
 }
 
-fn reforms() -> Vec<Reform> {
+pub(crate) fn reforms() -> Vec<Reform> {
     let mut reforms: BTreeMap<&str, Reform> = BTreeMap::new();
     for line in MERGER.lines().skip(1) {
         let cells: Vec<&str> = line.split(',').collect();

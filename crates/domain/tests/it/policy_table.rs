@@ -149,7 +149,8 @@ fn every_command_is_allowed_for_its_roles_only() {
             RecordDeath => (Resource::Death { data, death: &death, document: DocumentKind::Other, day }, offices),
             AnnulDeath => (Resource::Annulment { data, recorded_by: None, day }, offices),
             CorrectPerson | ChangePerson | AllotPin | ChangeHead | EndResidence | DeclareAbsence
-            | EndStay | EndAbsence | RequestCorrection | ResolveCorrection | SaveDraft | RequestVoid | WithdrawVoid => (record, offices),
+            | EndStay | EndAbsence | RequestCorrection | ResolveCorrection | SaveDraft | RequestVoid | WithdrawVoid
+            | RevertEvent | RequestRevert | WithdrawRevert => (record, offices),
             RegisterMarriage | RecogniseParent | RegisterAdoption | AppointGuardian | EndMarriage
             | EndParentage | EndAdoption | EndGuardianship | ReportDuplicate => (couple, offices),
             RegisterHousehold | JoinHousehold | RegisterStay =>
@@ -167,7 +168,7 @@ fn every_command_is_allowed_for_its_roles_only() {
             AttachScan => (card, offices),
             WithdrawScan => (Resource::Residents(actors[0].role.area().unwrap()), offices),
             ImportCard | RemoveImportedCard => (card, centre_only),
-            ReformUnits | ConfigureCards | ChangeDirectory => (Resource::Units, centre_only),
+            ReformUnits | WithdrawReform | ConfigureCards | ChangeDirectory => (Resource::Units, centre_only),
         };
         let decisions = |resource| actors.each_ref().map(|actor| decide(units(), actor, Action::Submit(command), &resource));
         assert_eq!(decisions(resource), expected, "{command}");

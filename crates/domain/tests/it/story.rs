@@ -32,6 +32,7 @@
 //! stay: NUMBER                               which one is longer, shorter or none
 //! born-at: PLACE  called: NAME  reached-at: NUMBER and ADDRESS      items of the law of 2023
 //! expects: VERSION  reason: WORDS            of a correction, or of whoever takes a death back
+//! event: VERSION | COMMAND [N]               the latest such event, or the Nth before it
 //! acts-as: NAME                              under which somebody acts in the registry; no more without it
 //! since: yyyy-mm-dd  ended: CODES            a reform of units
 //! countries: FR=150                          with which digits numbers of those open who were registered there
@@ -56,12 +57,12 @@ use banyan_domain::{
     Envelope, FeatureLevel, Household, ImportId, LegalBasis, LinkEnding, LinkPersons,
     MaritalStatus, MemoryView, Mutation, NameOfficer, Numbering, Office, PersonData, PersonField,
     PersonId, PersonName, PersonRef, PersonVersion, Pin, PinBucket, Position, Principal,
-    RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson, RelatedPerson, Relation,
-    RelationshipKind, Sex, SourceDocument, Text, Timestamp, Transition, VersionNumber, View as _,
-    VoidStep, apply, expire, migrate,
+    RecordDeath, ReestablishPin, ReformNumber, RegisterBirth, RegisterPerson, RelatedPerson,
+    Relation, RelationshipKind, RevertEvent, RevertStep, Sex, SourceDocument, Text, Timestamp,
+    Transition, VersionNumber, View as _, VoidStep, WithdrawReform, apply, expire, migrate,
 };
 
-use banyan_domain::internal::migrate_to;
+use banyan_domain::internal::{EventEffect, Standing, migrate_to};
 use banyan_domain::limits::KEYS_STORED_MAX;
 use banyan_domain::moves::MoveAnswer;
 
@@ -72,6 +73,7 @@ use crate::words::{
 };
 
 /// The registry as far as the story has come.
+#[derive(Clone)]
 pub(crate) struct Registry {
     pub(crate) view: MemoryView,
     blocks: u64,
@@ -87,7 +89,8 @@ impl Default for Registry {
 impl Registry {
     /// Carries out one block and tells what came of it.
     pub(crate) fn tell(&mut self, fields: &[(&str, &str)]) -> String {
-        const WORDS: [&str; 60] = [
+        const WORDS: [&str; 61] = [
+            "event",
             "command",
             "as",
             "today",
@@ -327,6 +330,13 @@ impl Registry {
         );
         match name {
             _ if given.get("foreigner").is_some() => self.with_foreigner(given, name),
+            CommandName::RevertEvent => self.revert(given, RevertStep::Revert),
+            CommandName::RequestRevert => self.revert(given, RevertStep::Request),
+            CommandName::WithdrawRevert => self.revert(given, RevertStep::Withdraw),
+            CommandName::WithdrawReform => {
+                let number = ReformNumber(given.get("number").unwrap().parse().unwrap());
+                Command::WithdrawReform(Box::new(WithdrawReform::new(number, reason(given))))
+            }
             CommandName::RequestVoid => self.void(given, VoidStep::Request),
             CommandName::VoidRecord => self.void(given, VoidStep::Confirm),
             CommandName::WithdrawVoid => self.void(given, VoidStep::Withdraw),
@@ -477,6 +487,26 @@ impl Registry {
             import,
             reason,
         }))
+    }
+
+    fn revert(&self, given: &Given<'_>, step: RevertStep) -> Command {
+        let (whose, words) = (self.whose(given), given.get("event").expect("event"));
+        let event = words.parse().unwrap_or_else(|_| {
+            let (name, skipped) = words.split_once(' ').unwrap_or((words, "0"));
+            let events = self
+                .known(&whose)
+                .map(|it| standing(&self.view, it.person))
+                .unwrap_or_default();
+            let mut events = events
+                .iter()
+                .filter(|it| it.provenance.command.label() == name);
+            events
+                .nth(skipped.parse().unwrap())
+                .map_or(0, |it| it.version.get())
+        });
+        let mut command = RevertEvent::new(step, whose, VersionNumber(event), reason(given));
+        command.date = given.get("on").map(|_| day(given).into());
+        Command::RevertEvent(Box::new(command))
     }
 
     fn with_foreigner(&self, given: &Given<'_>, name: CommandName) -> Command {
@@ -632,4 +662,17 @@ impl Registry {
 
 fn import(given: &Given<'_>) -> Option<ImportId> {
     given.get("import").map(|id| ImportId(id.parse().unwrap()))
+}
+
+/// The events of a record that can be amended, newest first.
+pub(crate) fn standing(view: &MemoryView, person: PersonId) -> Vec<&PersonVersion> {
+    let all = Vec::from_iter(view.history(person));
+    let events = all
+        .windows(2)
+        .rev()
+        .filter(|it| EventEffect::of(Some(it[0]), it[1]).is_some());
+    events
+        .map(|it| it[1])
+        .filter(|it| Standing::of(it, all.iter().copied()) != Standing::Reverted)
+        .collect()
 }

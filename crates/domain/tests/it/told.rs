@@ -75,6 +75,9 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
                 let (kind, day) = (task.kind.label(), told_day(task.day));
                 lines.push(format!("done: {kind} by {day}, person {person}"));
             }
+            Mutation::WithdrawReform { number, .. } => {
+                lines.push(format!("reform {}: withdrawn", number.0))
+            }
             Mutation::PutReform { record, .. } => {
                 let ReformRecord { number, reform, .. } = record.as_ref();
                 let countries = reform.countries.iter();

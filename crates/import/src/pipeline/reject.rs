@@ -39,8 +39,7 @@ pub(super) fn settle_outcome(
                 .iter()
                 .any(|it| it.code == FindingCode::RecordVoided.label()) =>
         {
-            let reason =
-                "this row was imported and then voided; save the file again to import it anew";
+            let reason = "this row was imported and then voided; correct the file and save it again to register the person";
             rejects.push(whole_row(mark, "", reason));
         }
         Some(v1::outcome::Result::Accepted(_)) => {

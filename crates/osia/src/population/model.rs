@@ -67,7 +67,16 @@ impl Person {
         Self::load(request, request.path("personId")).await
     }
 
+    /// [`Self::of`], even if the caller has deleted the person and the request is still open.
+    pub(super) async fn to_delete(request: &Request) -> Result<Self> {
+        Self::find(request, request.path("personId"), true).await
+    }
+
     pub(super) async fn load(request: &Request, id: &str) -> Result<Self> {
+        Self::find(request, id, false).await
+    }
+
+    async fn find(request: &Request, id: &str, finds_deleted: bool) -> Result<Self> {
         let missing = || Error::not_found("person");
         let (mut id, key) = (id.to_owned(), request.service.record_of_alias(id)?);
         let mut stored = request.draft::<Content>(DraftKind::Person, &id).await?;
@@ -80,7 +89,7 @@ impl Person {
             id = default;
         }
         let (mut draft, number) = match (stored, key) {
-            (Some(draft), _) if draft.hidden => return Err(missing()),
+            (Some(draft), _) if draft.hidden && !finds_deleted => return Err(missing()),
             (Some(draft), _) if draft.pin.is_empty() => {
                 return Ok(Self {
                     draft,
@@ -100,13 +109,13 @@ impl Person {
             }
             (None, _) => return Err(missing()),
         };
-        let record = request.by_uin(&number).await?;
+        let record = request.unvoided(&number).await?;
         // After a merge, the PIN leads to the other person.
         let is_closed = record
             .links
             .iter()
             .any(|it| it.tie() == v1::Tie::KeptRecord && it.ended.is_none());
-        if is_closed || request.alias(record.person_id)? != Some(id) {
+        if is_closed || request.service.alias(PersonId(record.person_id))? != Some(id) {
             return Err(missing());
         }
         if draft.pin.is_empty() {

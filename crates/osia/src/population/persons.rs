@@ -1,5 +1,7 @@
-//! Creates, reads, updates, hides and merges persons.
+//! Creates, reads, updates, deletes and merges persons.
 
+use banyan_domain::{CommandName, DocumentKind, PersonId};
+use banyan_service::internal::may_confirm_deletion;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, DraftKind, LegalBasis, command::Kind};
 use serde::{Deserialize, Serialize};
@@ -123,13 +125,46 @@ fn life_event(
     })
 }
 
+/// The first officer's call requests that the record be voided. Another officer's call with a
+/// decision voids it.
 pub(super) async fn delete(request: &Request) -> Reply {
-    if !request.done(SAVE).await? {
-        let mut person = Person::of(request).await?;
-        person.draft.hidden = true;
-        person.save(request, SAVE).await?;
+    if request.done(SAVE).await? {
+        return no_content();
+    }
+    let mut person = Person::to_delete(request).await?;
+    match confirmation(request, &person)? {
+        Some(void) => drop(request.submit(SAVE, void).await?),
+        None if person.draft.hidden => return Err(Error::not_found("person")),
+        None => {
+            person.draft.hidden = true;
+            person.save(request, SAVE).await?;
+        }
     }
     no_content()
+}
+
+/// The command that voids a deleted person, if the request names a sufficient document.
+fn confirmation(request: &Request, person: &Person) -> Result<Option<v1::Command>> {
+    let Some(record) = &person.record else {
+        return Ok(None);
+    };
+    let void = v1::VoidRecord {
+        pin: record.pin.clone(),
+        reason: request.purpose(),
+        ..Default::default()
+    };
+    let command = request.command(LegalBasis::Correction, Kind::ConfirmVoid(Box::new(void)))?;
+    let document = command
+        .document
+        .as_ref()
+        .and_then(|it| DocumentKind::from_code(it.kind));
+    let decides = document.is_some_and(|it| it.carries(CommandName::VoidRecord))
+        && may_confirm_deletion(
+            &request.service,
+            request.actor(),
+            PersonId(record.person_id),
+        )?;
+    Ok(decides.then_some(command))
 }
 
 /// The first officer's call reports the duplicate, and the second officer's call merges it.

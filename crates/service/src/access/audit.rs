@@ -1,13 +1,14 @@
 //! Lists the audit trail, newest first.
 //!
 //! The trail is ordered by log position. Times are found by bisection, and a person's commands
-//! through their versions and an index. Other filters, and entries older than that index, are
-//! scanned for a bounded time per page.
+//! through their versions and an index. An officer's have an index from feature level 4. Anything
+//! else is scanned for a bounded time per page.
 
 use std::ops::{Range, RangeInclusive};
 
 use banyan_domain::{AuditRecord, Decision, PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
+use banyan_storage::internal::{has_work_index, last_entry_by};
 use banyan_wire::v1::{AuditEntry, ErrorDetail, ListAuditRequest, ListAuditResponse};
 use tokio::time::Instant;
 
@@ -112,6 +113,16 @@ impl Scan {
                         latest = latest.max(view.audited_at(*person, last)?);
                     }
                     let latest = latest.unwrap_or(0).max(first);
+                    before = before.min((latest + 1, 0));
+                    latest
+                }
+                None if self.persons.is_empty()
+                    && !self.principal.is_empty()
+                    && has_work_index(view)? =>
+                {
+                    let Some(latest) = last_entry_by(view, &self.principal, last)? else {
+                        break;
+                    };
                     before = before.min((latest + 1, 0));
                     latest
                 }

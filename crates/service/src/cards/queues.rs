@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue};
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::reasons;
 use banyan_domain::{
     AreaCode, CalendarDate, FieldFault, Office, PersonId, ProvinceCode, UnitsOn, ValueFault,
     ViewFault,
 };
 use banyan_storage::ReadView;
+use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
 use banyan_wire::cards::given;
 use banyan_wire::person::{date_from_wire, date_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
@@ -86,6 +88,25 @@ impl Query {
         units: UnitsOn<'_>,
         own: Option<AreaCode>,
     ) -> Result<BTreeSet<Entry>, ViewFault> {
+        if matches!(own, Some(AreaCode::Ward(_) | AreaCode::District(_)))
+            && self.office.is_none()
+            && self.states.iter().all(|it| it.is_open())
+            && has_work_index(view)?
+        {
+            let range = WorkRange {
+                queues: self.states.iter().copied().map(WorkQueue::Cards).collect(),
+                from: None,
+                before: self.before,
+            };
+            let places = work_localities(view, &Area::new(units, own))?;
+            let from = self.from.map_or((None, 0), |(day, id)| (Some(day), id.0));
+            let found = range
+                .first(view, &places, from, self.limit + 1)?
+                .into_iter();
+            return Ok(found
+                .filter_map(|(day, id)| Some((day?, CardId(id))))
+                .collect());
+        }
         let wanted = self
             .province
             .or(own)

@@ -105,7 +105,7 @@ pub(super) fn of(
         Vec::new(),
         ResponseBudget::default(),
     );
-    for mutation in mutations {
+    for mutation in last_states(mutations) {
         let (id, after) = match mutation {
             Mutation::PutVersion(after) if let Some(before) = reader.record(after.person)? => {
                 let effect = of_record(&before, after, counters.next_person, mutations);
@@ -139,7 +139,10 @@ pub(super) fn of(
             }
             // A delivery removes this entry too, but replaces the card.
             Mutation::SetCardEntry(key @ CardKey::Inherited(_), None)
-                if envelope.command.name() == CommandName::PartRecords =>
+                if matches!(
+                    envelope.command.name(),
+                    CommandName::PartRecords | CommandName::RevertEvent
+                ) =>
             {
                 (CardId(view.card_number(key)?), None)
             }
@@ -165,6 +168,29 @@ pub(super) fn of(
     Ok((effects, persons))
 }
 
+/// Returns the last state of each record, household and card entry, in the order of their first
+/// change. A parting can change each several times.
+fn last_states(mutations: &[Mutation]) -> Vec<&Mutation> {
+    use Mutation::{PutHousehold, PutVersion, SetCardEntry};
+    let mut last: Vec<&Mutation> = Vec::new();
+    for new in mutations
+        .iter()
+        .filter(|it| matches!(it, PutVersion(_) | PutHousehold(_) | SetCardEntry(..)))
+    {
+        let earlier = last.iter().position(|old| match (*old, new) {
+            (PutVersion(old), PutVersion(new)) => old.person == new.person,
+            (PutHousehold(old), PutHousehold(new)) => old.household == new.household,
+            (SetCardEntry(old, _), SetCardEntry(new, _)) => old == new,
+            _ => false,
+        });
+        match earlier {
+            Some(at) => last[at] = new,
+            None => last.push(new),
+        }
+    }
+    last
+}
+
 fn of_record(
     before: &PersonVersion,
     after: &PersonVersion,
@@ -181,16 +207,22 @@ fn of_record(
     {
         (link.person_id, link.pin) = (0, String::new());
     }
-    let tasks = mutations.iter().filter_map(|it| match it {
-        Mutation::ListTask { task, person } if *person == after.person => Some(task.kind.code()),
-        _ => None,
-    });
+    let mut tasks = Vec::new();
+    for mutation in mutations {
+        match mutation {
+            Mutation::ListTask { task, person } if *person == after.person => tasks.push(task),
+            Mutation::UnlistTask { task, person } if *person == after.person => {
+                tasks.retain(|it| *it != task)
+            }
+            _ => {}
+        }
+    }
     v1::RecordEffect {
         before: Some(with_fields(before, Fields::All)),
         after: Some(shown),
         new_pin: after.pin.is_some() && after.pin != before.pin,
         pin_due: after.awaits_number() && !before.awaits_number(),
-        tasks: tasks.collect(),
+        tasks: tasks.iter().map(|it| it.kind.code()).collect(),
         move_lapses: mutations.iter().any(|it| match it {
             Mutation::SetDirectory(_, Some(DirectoryValue::Move(it))) => {
                 it.state == MoveState::Lapsed

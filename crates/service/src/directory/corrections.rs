@@ -2,8 +2,10 @@
 
 use banyan_domain::directory::{Correction, DirectoryView as _};
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{Actor, PersonId, PersonVersion, Pin, View as _};
+use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
 use banyan_wire::cards::given;
 use banyan_wire::directory::correction_to_wire;
 use banyan_wire::person::{name_to_wire, pin_to_wire};
@@ -88,6 +90,18 @@ fn open_in_area(
     let (units, area) = (reading.units()?, actor.role.area());
     let (mut page, mut records, mut examined) = (Page::default(), Vec::new(), 0);
     reading.read(|view| {
+        if area.is_some() && has_work_index(view)? {
+            let places = work_localities(view, &Area::new(units, area))?;
+            let found = WorkRange::of(WorkQueue::Corrections).first(
+                view,
+                &places,
+                (None, from.0),
+                limit + 1,
+            )?;
+            records.extend(found.iter().take(limit).map(|it| PersonId(it.1)));
+            page.cursor = found.iter().nth(limit).map_or(0, |it| it.1);
+            return Ok(());
+        }
         view.visit_open_corrections(from, |record, domicile| {
             examined += 1;
             let is_ours = area.is_none_or(|area| domicile.lies_in(units, area));

@@ -1,12 +1,16 @@
 //! The slip for a queued command. It states nothing about the registry, so a cut-off node signs it.
 
 use banyan_document::SLIP;
+use banyan_domain::internal::Standing;
 use banyan_domain::outbox::{Tracking, receipt};
-use banyan_domain::{AreaCode, CalendarDate, CommandName, Principal, Timestamp, View as _};
+use banyan_domain::{
+    AreaCode, CalendarDate, CommandName, Principal, Timestamp, Verdict, View as _,
+};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::{issue, print};
 use crate::Service;
+use crate::persons::amendments::Amendments;
 use crate::places;
 
 /// Returns the code and the PDF. A reprint still names the officer who took the item in.
@@ -70,7 +74,7 @@ pub(super) fn track(
 }
 
 impl Service {
-    /// Whether the record of an accepted item has since been voided, or its death annulled.
+    /// Whether the record of an accepted item has since been voided, or its event taken back.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -79,6 +83,14 @@ impl Service {
             let Some(receipt) = receipt(view, tracking)?.filter(|it| it.is_accepted()) else {
                 return Ok(false);
             };
+            if let Verdict::Accepted {
+                person, version, ..
+            } = receipt.stored.verdict
+                && let Some(event) = view.version_at(person, version)?
+                && Amendments::after(view, person, version)?.standing(&event) == Standing::Reverted
+            {
+                return Ok(true);
+            }
             let is_death = receipt.kind == CommandName::RecordDeath;
             let person = receipt.person(view)?;
             Ok(person.is_some_and(|it| it.is_voided() || is_death && it.death.is_none()))

@@ -1,5 +1,7 @@
 //! The persons whom an organisation follows under a purpose with `customers_only`.
 
+use std::collections::BTreeSet;
+
 use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::{FieldFault, PersonId, PersonVersion, Pin, Text, View as _, ViewFault};
 use banyan_storage::ReadView;
@@ -39,6 +41,26 @@ pub(super) fn followed_after(
         .into_iter()
         .flatten()
         .min())
+}
+
+/// Returns the listed records and those that they were merged into, or `None` if the list has more
+/// than `max` records.
+pub(super) fn followed_records(
+    view: &ReadView,
+    list: &FeedName,
+    max: usize,
+) -> Result<Option<BTreeSet<PersonId>>, ViewFault> {
+    let mut pending = view.customers(list, PersonId(0), max + 1)?;
+    if pending.len() > max {
+        return Ok(None);
+    }
+    let mut followed = BTreeSet::new();
+    while let Some(record) = pending.pop() {
+        if followed.insert(record) {
+            pending.extend(view.version(record)?.and_then(|it| it.merged_into()));
+        }
+    }
+    Ok(Some(followed))
 }
 
 async fn open(
@@ -180,7 +202,11 @@ pub(crate) async fn list_customers(
                 .get(PAGE)
                 .map_or_else(String::new, |it| default_alias(&counters, *it));
             for record in records.into_iter().take(PAGE) {
-                let pin = view.version(record)?.and_then(|it| it.pin);
+                // The PIN of a void record may lead to a new one, which the list does not follow.
+                let pin = view
+                    .version(record)?
+                    .filter(|it| !it.is_voided())
+                    .and_then(|it| it.pin);
                 if let Some(person) = pin.map_or(Ok(None), |pin| view.get_by_pin(&pin))?
                     && !view.is_withdrawn(&person)?
                     && !persons.contains(&person.person)

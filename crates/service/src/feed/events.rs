@@ -18,7 +18,7 @@ use banyan_wire::person::pin_to_wire;
 use banyan_wire::v1::{ErrorDetail, FeedEvent, ReadEventsRequest, ReadEventsResponse};
 
 use super::cursor::{self, Cursor};
-use super::customers::followed_after;
+use super::customers::{followed_after, followed_records};
 use super::filter::{Filter, Scope};
 use crate::directory::query::{labels, relatives, release};
 use crate::directory::usage::Used;
@@ -115,13 +115,26 @@ impl Page {
             sources: Vec::new(),
             end: range.start - 1,
         };
+        // A list that is shorter than the backlog is cheaper to resolve than the events are.
+        let end = range.end.min(view.counters()?.next_event);
+        let backlog = end
+            .saturating_sub(range.start)
+            .min((COST_MAX / RECORD_COST) as u64);
+        let followed = match &scope.customers {
+            Some(list) => followed_records(view, list, backlog as usize)?,
+            None => None,
+        };
         let mut cost = 0;
         while cost < COST_MAX {
             let mut chunk = view.events_from(EventSequence(page.end + 1), CHUNK)?;
             chunk.retain(|event| event.sequence.get() < range.end);
             for event in &chunk {
                 page.end = event.sequence.get();
-                if scope.grant.kinds.contains(&event.kind) {
+                if scope.grant.kinds.contains(&event.kind)
+                    && followed
+                        .as_ref()
+                        .is_none_or(|it| it.contains(&event.person))
+                {
                     cost += RECORD_COST;
                     if let Some((shown, relatives)) = show(view, units, scope, event)? {
                         page.events.push(shown);
@@ -195,6 +208,15 @@ pub(super) fn show(
 ) -> Result<Option<(FeedEvent, Vec<PersonId>)>, ViewFault> {
     let missing =
         || ViewFault::Unreadable(format!("event {} has no version", event.sequence.get()));
+    let newest = || view.version(event.person)?.ok_or_else(missing);
+    let mut current = None;
+    // Most events are not about a customer, so this comes before any other read.
+    if let Some(list) = &scope.customers
+        && followed_after(view, list, current.insert(newest()?))?
+            .is_none_or(|it| it >= event.sequence.get())
+    {
+        return Ok(None);
+    }
     let after = view
         .version_at(event.person, event.version)?
         .ok_or_else(missing)?;
@@ -212,22 +234,17 @@ pub(super) fn show(
     if after.pin.is_none() || !(is_inside(&after) || before.as_ref().is_some_and(is_inside)) {
         return Ok(None);
     }
-    let current = view.version(event.person)?.ok_or_else(missing)?;
+    let current = current.map_or_else(newest, Ok)?;
     // Of a void record, only the voiding remains: subscribers may hold its earlier events.
     let voids = after.is_voided() && !before.as_ref().is_some_and(PersonVersion::is_voided);
     if view.is_withdrawn(&current)? && (!voids || view.is_hidden(event.person)?) {
-        return Ok(None);
-    }
-    if let Some(list) = &scope.customers
-        && followed_after(view, list, &current)?.is_none_or(|it| it >= event.sequence.get())
-    {
         return Ok(None);
     }
     let kept = after
         .merged_into()
         .map_or(Ok(None), |kept| view.version(kept))?;
     let status_only = BTreeSet::from([SharedField::LifeStatus]);
-    let fields = if voids {
+    let fields = if after.is_voided() {
         &status_only
     } else {
         &scope.purpose.released

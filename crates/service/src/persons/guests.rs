@@ -3,10 +3,12 @@
 use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
+use banyan_domain::internal::Area;
 use banyan_domain::{
     AreaCode, CalendarDate, FieldFault, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn,
     View as _, ViewFault,
 };
+use banyan_storage::internal::guest_localities;
 use banyan_storage::{Guest, ReadView};
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ScanPersonsRequest;
@@ -68,9 +70,7 @@ impl Guests {
             _ => None,
         };
         let places = found(&self.places, || {
-            let mut all = view.places_with_guests()?;
-            all.retain(|locality| locality.lies_in(units, self.area));
-            Ok(all)
+            guest_localities(view, &Area::new(units, Some(self.area)))
         })?;
         let began = self.days.as_ref().map(|days| {
             let earliest = days.start().midnight_in_viet_nam().get() - STAY_MS;

@@ -1,15 +1,17 @@
 //! Lists imports, so that an officer can find one to undo. The list names no citizen.
 
 use banyan_domain::indexes::Term;
+use banyan_domain::internal::{Area, has_request_outside_undo};
 use banyan_domain::{FindingCode, ImportId, PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
+use banyan_storage::internal::{has_work_index, imports_in};
 use banyan_wire::cards::given;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use crate::{CallContext, Service};
 
 const PAGE_IMPORTS: usize = 20;
-/// Bounds the work of a page for a small area.
+/// Bounds the work of a page for a small area below feature level 4.
 const VISITED_MAX: usize = 20_000;
 const COUNTED_MAX: usize = 10_000;
 const SAMPLE_RECORDS: usize = 50;
@@ -26,6 +28,17 @@ pub(crate) async fn list_imports(
     let (mut firsts, mut cursor, mut visited) = (Vec::new(), 0, 0);
     let newest = PersonId(given(request.cursor).unwrap_or(u64::MAX));
     reading.read(|view| {
+        if let Some(own) = own
+            && has_work_index(view)?
+        {
+            let found = imports_in(view, &Area::new(units, Some(own)), newest, PAGE_IMPORTS + 1)?;
+            cursor = found.get(PAGE_IMPORTS).map_or(0, |it| it.0.get());
+            let page = found.into_iter().take(PAGE_IMPORTS);
+            firsts.extend(
+                page.filter_map(|(first, area)| units.is_within(area?, own).then_some(first)),
+            );
+            return Ok(());
+        }
         view.visit_imports(newest, |first, area| {
             let is_own = own.is_none_or(|own| area.is_some_and(|it| units.is_within(it, own)));
             visited += 1;
@@ -73,10 +86,27 @@ fn summary(view: &ReadView, first: PersonId) -> Result<Option<v1::ImportSummary>
         ..Default::default()
     };
     for person in [first].into_iter().chain(others).take(SAMPLE_RECORDS) {
-        for finding in view.version(person)?.into_iter().flat_map(|it| it.findings) {
-            summary.void_requested |= finding.code == FindingCode::VoidRequested;
+        let Some(record) = view.version(person)? else {
+            continue;
+        };
+        for finding in &record.findings {
+            summary.void_requested |= finding.code == FindingCode::VoidRequested
+                && !has_request_outside_undo(view, &record)?;
             summary.voided |= finding.code == FindingCode::RecordVoided;
         }
     }
     Ok(Some(summary))
+}
+
+/// Whether a record has a request to void that the undo of its import leaves alone.
+///
+/// This checks no policy: pass only records that an operation has returned to the caller.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn is_requested_outside_undo(service: &Service, person: PersonId) -> Result<bool, ErrorDetail> {
+    service.read_local(|view| {
+        view.version(person)?
+            .map_or(Ok(false), |it| has_request_outside_undo(view, &it))
+    })
 }

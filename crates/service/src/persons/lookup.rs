@@ -3,12 +3,14 @@
 //! Look-ups run on the worker thread that took the request. A look-up of a record in the cache costs 5 to 20 µs, the hand-over to
 //! a pool of blocking threads and back more than that; one that goes to the disk delays its neighbours on the same worker by
 //! about 0.1 ms, and Raft and its peers, on a runtime of their own, not at all. What is bounded in size is read so (one
-//! person, at most 100 versions of one person); what is longer runs on a thread of storage (`batch_get`).
+//! person, or one person's versions); what is longer runs on a thread of storage (`batch_get`).
 
 use banyan_domain::internal::entered_by;
 use banyan_domain::limits::HISTORY_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields};
-use banyan_domain::{CalendarDate, Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber};
+use banyan_domain::{
+    CalendarDate, Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_wire::person;
 use banyan_wire::person::person_data_to_wire;
@@ -17,6 +19,7 @@ use banyan_wire::v1::{
     self, ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
 };
 
+use super::amendments::{Amendments, is_amendable};
 use super::reading::{for_citizen, for_office};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{ResponseBudget, denied, is_found, judge_look_up, with_fields};
@@ -141,8 +144,7 @@ pub(crate) async fn get_history(
         .open_reading(context, request.consistency.as_ref())
         .await?;
     let mut persons = Vec::new();
-    let mut versions = Vec::new();
-    let mut more = false;
+    let mut page = GetHistoryResponse::default();
     // Who may see a record follows from the record as it stands; its history goes with it.
     let newest = reading.read(|view| view.get_by(&whose))?;
     let judged = newest.map(|newest| {
@@ -151,36 +153,48 @@ pub(crate) async fn get_history(
     });
     let found = judged.transpose()?;
     if let Some((newest, fields)) = found.filter(|(_, fields)| is_found(&whose, *fields)) {
-        let person = newest.person;
-        persons.push(person);
-        let mut room = ResponseBudget::default();
-        let visit = |version: PersonVersion| {
-            let entered = Some(entered_by(&version))
-                .filter(|it| fields == Fields::All && *it != version.data);
-            let mut version = with_fields(&version, fields);
-            version.entered = entered.map(|it| person_data_to_wire(&it).into());
-            more = versions.len() == limit || !room.takes(&version);
-            if !more {
-                versions.push(version);
-            }
-            !more
-        };
-        // Outside the caller's area, the history is the current version only.
-        let hidden = if fields == Fields::All {
-            0
-        } else {
-            newest.version.get() - 1
-        };
-        let after = VersionNumber(request.after_version.max(hidden));
-        reading.read(|view| view.visit_history(person, after, visit))?;
+        persons.push(newest.person);
+        let after = VersionNumber(request.after_version);
+        if fields == Fields::All {
+            page = reading.read(|view| history_page(view, &newest, after, limit))?;
+        } else if after < newest.version {
+            // Outside the caller's area, the history is the current version only.
+            page.versions.push(with_fields(&newest, fields));
+        }
     }
-    let access = Access::new("GetHistory", purpose, persons).showing(versions.first());
-    let response = |as_of| GetHistoryResponse {
-        versions,
-        more,
-        as_of,
-    };
+    let access = Access::new("GetHistory", purpose, persons).showing(page.versions.first());
+    let response = |as_of| GetHistoryResponse { as_of, ..page };
     service.disclose(context, reading, access, response).await
+}
+
+/// Returns up to `limit` unredacted versions.
+fn history_page(
+    view: &ReadView,
+    newest: &PersonVersion,
+    after: VersionNumber,
+    limit: usize,
+) -> Result<GetHistoryResponse, ViewFault> {
+    let (mut page, mut room) = (GetHistoryResponse::default(), ResponseBudget::default());
+    let amendments = Amendments::after(view, newest.person, after.max(VersionNumber(1)))?;
+    let mut before = view.version_at(newest.person, after)?;
+    view.visit_history(newest.person, after, |version| {
+        let entered = Some(entered_by(&version)).filter(|it| *it != version.data);
+        let mut shown = with_fields(&version, Fields::All);
+        shown.entered = entered.map(|it| person_data_to_wire(&it).into());
+        shown.amended = amendments.of(version.version);
+        page.more = page.versions.len() == limit || !room.takes(&shown);
+        if !page.more {
+            page.versions.push(shown);
+            page.reversible
+                .extend(amendments.reversible(before.as_ref(), &version, newest));
+        }
+        before = Some(version);
+        !page.more
+    })?;
+    if !page.reversible.is_empty() && !is_amendable(view, newest)? {
+        page.reversible.clear();
+    }
+    Ok(page)
 }
 
 enum SearchNumber {

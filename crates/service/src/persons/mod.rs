@@ -1,7 +1,9 @@
 //! Reads of persons.
 
+pub(crate) mod amendments;
 pub(crate) mod batch_get;
 pub(crate) mod cursors;
+pub(crate) mod deletions;
 mod encoded;
 pub(crate) mod find;
 mod guests;

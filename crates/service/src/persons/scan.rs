@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::internal::Feature;
+use banyan_domain::internal::{Feature, fingerprint_duplicate, is_task_for};
 use banyan_domain::limits::SCAN_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{
@@ -324,25 +324,38 @@ impl Page {
                     page.more = gone_through >= examined_max && may_end;
                     // The list of an import says what became of each of its records.
                     let is_listed = matches!(scan.scope, Scope::Import(_))
+                        || matches!(stand, Stand::Task(..))
+                            && super::amendments::awaits_reinstatement(&person)
                         || !view.is_withdrawn(&person).unwrap_or_else(|it| {
                             fault = Some(it);
                             true
                         });
+                    let task = match stand {
+                        Stand::Task(task, _) => Some(task),
+                        _ => None,
+                    };
+                    let area = actor.role.area();
+                    let is_due =
+                        task.is_none_or(|it| is_task_for(it.kind, it.day, area, scan.today));
                     let data = &person.data;
                     let record = Resource::Record { data, day };
                     let judged = decide(units, actor, Action::ScanPersons, &record);
                     // Whose stay is over is known to its office by name only, until it has been renewed or taken off.
                     let judged = judged.or_else(|denial| match stand {
-                        Stand::Task(..) | Stand::Guest(_) if denial == Denial::OutsideArea => Ok(Fields::Identity),
+                        Stand::Task(..) | Stand::Guest(_) if denial == Denial::OutsideArea => {
+                            Ok(Fields::Identity)
+                        }
                         _ if unsettled && belongs => Ok(Fields::All),
                         _ => Err(denial),
                     });
                     // `resume` must not reveal the PIN of a record that the caller cannot list.
-                    may_end = !scan.resumable || judged.is_ok() || !matches!(stand, Stand::Number(_));
+                    may_end =
+                        !scan.resumable || judged.is_ok() || !matches!(stand, Stand::Number(_));
                     if let Ok(fields) = judged
                         && scan.only.is_none_or(|it| it.includes(&person))
                         && belongs
                         && is_listed
+                        && is_due
                         && !page.more
                     {
                         let mut shown = match for_office(view, &person, fields, scan.today) {
@@ -361,8 +374,19 @@ impl Page {
                         page.more = page.persons.len() == scan.page_size || !room.takes(&shown);
                         if !page.more {
                             page.persons.push(shown);
-                            if matches!(stand, Stand::Task(task, _) if task.kind == TaskKind::MayBeDuplicate) && fields == Fields::All {
-                                pairs.extend(person.possible_duplicate().map(|other| (page.tasks.len(), other)));
+                            let other = match task
+                                .filter(|_| fields == Fields::All)
+                                .map(|it| it.kind)
+                            {
+                                Some(TaskKind::MayBeDuplicate) => Ok(person.possible_duplicate()),
+                                Some(TaskKind::FingerprintDuplicate) => {
+                                    fingerprint_duplicate(view, &person)
+                                }
+                                _ => Ok(None),
+                            };
+                            match other {
+                                Ok(other) => pairs.extend(other.map(|it| (page.tasks.len(), it))),
+                                Err(it) => fault = Some(it),
                             }
                             page.tasks.extend(stand.task());
                             page.ids.push(person.person);

@@ -3,13 +3,16 @@
 use std::sync::OnceLock;
 
 use banyan_domain::internal::household_number;
-use banyan_domain::internal::{may_be_unsettled_in, may_settle};
+use banyan_domain::internal::{Area, may_settle};
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
 use banyan_domain::reasons;
 use banyan_domain::{
     AreaCode, CalendarDate, Domicile, FieldFault, HouseholdKey, ImportId, Locality, PersonId,
     PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, ValueFault, ViewFault,
+};
+use banyan_storage::internal::{
+    resident_counts, unsettled_counts, visit_all_tasks, work_localities,
 };
 use banyan_storage::{Guest, ReadView, schema};
 use banyan_wire::person::{self, date_to_wire};
@@ -257,11 +260,9 @@ impl Scope {
                     _ => None,
                 };
                 let places = found(places, || {
-                    let mut all = view.places_with_tasks()?;
-                    all.retain(|locality| locality.lies_in(units, *area));
-                    Ok(all)
+                    work_localities(view, &Area::new(units, Some(*area)))
                 })?;
-                view.visit_tasks(places, *by, after.as_ref(), |task, person| {
+                visit_all_tasks(view, places, *by, after.as_ref(), |task, person| {
                     visit(Stand::Task(task.0, task.1), person, true)
                 })
             }
@@ -320,17 +321,16 @@ fn places_in(
     view: &ReadView,
     units: UnitsOn<'_>,
 ) -> Result<Vec<Locality>, ViewFault> {
-    let mut places = Vec::new();
-    view.visit_counts(|locality, residents| {
-        let is_listed = match unsettled {
-            true => may_be_unsettled_in(units, &locality.place(), area),
-            false => locality.lies_in(units, area),
-        };
-        if residents > 0 && is_listed {
-            places.push(locality);
-        }
-    })?;
-    Ok(places)
+    let area = Area::new(units, Some(area));
+    let counts = match unsettled {
+        true => unsettled_counts(view, &area)?,
+        false => resident_counts(view, &area)?,
+    };
+    Ok(counts
+        .into_iter()
+        .filter(|it| it.1 > 0)
+        .map(|it| it.0)
+        .collect())
 }
 
 /// A province that there is or was, the test persons, or everyone.

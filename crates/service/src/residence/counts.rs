@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use banyan_domain::internal::Area;
 use banyan_domain::policy::{Action, Resource, decide};
 use banyan_domain::{AreaCode, FeatureLevel, UnitsOn, ValueFault, View, ViewFault};
 use banyan_storage::ReadView;
+use banyan_storage::internal::resident_counts;
 use banyan_wire::v1::{CountResidentsRequest, CountResidentsResponse, ErrorDetail, UnitCount};
 
 use super::quality;
@@ -14,7 +16,7 @@ use crate::pipeline::validation::Faults;
 use crate::statistics::Precision;
 use crate::{CallContext, Service};
 
-/// Reads the counts of about 10,000 units. Returns no personal data.
+/// Sums the counts of the unit's localities. Returns no personal data.
 pub(crate) async fn count_residents(
     service: &Service,
     context: &CallContext,
@@ -83,22 +85,19 @@ struct Counts {
 
 impl Counts {
     fn of(area: Option<AreaCode>, view: &ReadView, list: UnitsOn<'_>) -> Result<Self, ViewFault> {
-        let parts = list.all().filter(|unit| list.above(*unit) == area);
+        let whole = Area::new(list, area);
         let mut counts = Self {
             all: 0,
-            parts: parts.map(|part| (part, 0)).collect(),
+            parts: whole.parts().map(|part| (part, 0)).collect(),
             in_no_part: 0,
         };
-        view.visit_counts(|locality, residents| {
-            if area.is_some_and(|area| !locality.lies_in(list, area)) {
-                return;
-            }
+        for (locality, residents) in resident_counts(view, &whole)? {
             let residents = u64::from(residents);
             counts.all += residents;
             let part = locality.part_of(list, area);
             let part = part.and_then(|part| counts.parts.get_mut(&part));
             *part.unwrap_or(&mut counts.in_no_part) += residents;
-        })?;
+        }
         Ok(counts)
     }
 }

@@ -4,8 +4,8 @@ use banyan_domain::internal::as_entered;
 use banyan_domain::policy::{Action, Denial, Fields, is_at_home};
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, HouseholdId, HouseholdVersion, PersonId, PersonRef,
-    PersonVersion, Place, Provenance, Role, ShortStay, TemporaryStay, Timestamp, VersionNumber,
-    View as _, ViewFault,
+    PersonVersion, Place, Provenance, Role, ShortStay, TemporaryStay, Timestamp, View as _,
+    ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::{
@@ -18,6 +18,7 @@ use banyan_wire::v1::{
     PersonResidence, Stay,
 };
 
+use crate::persons::amendments::visit_standing;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{denied, is_found, judge_look_up};
 use crate::pipeline::validation::{Faults, incomplete};
@@ -123,10 +124,9 @@ impl Past {
         }
     }
 
-    /// Whether what a version changes was so by then.
-    fn has(self, version: &PersonVersion) -> bool {
-        let day = self.true_on;
-        day.is_none_or(|day| version.since.is_none_or(|since| since <= day))
+    /// Whether a change with this date was in effect by then.
+    fn has(self, since: Option<CalendarDate>) -> bool {
+        self.true_on.is_none_or(|day| since <= Some(day))
     }
 }
 
@@ -208,10 +208,9 @@ impl Told {
 impl Sources {
     fn of(view: &ReadView, known: &PersonVersion, past: Past) -> Result<Self, ViewFault> {
         let mut sources = Self::default();
-        let mut before: Option<PersonVersion> = None;
-        view.visit_history(known.person, VersionNumber(0), |version| {
+        visit_standing(view, known, |before, version, since| {
             let new = |same: fn(&PersonVersion, &PersonVersion) -> bool| {
-                past.has(&version) && before.as_ref().is_none_or(|before| !same(before, &version))
+                past.has(since) && before.is_none_or(|before| !same(before, version))
             };
             let from = || Some(version.provenance.clone());
             if new(|one, other| {
@@ -226,9 +225,6 @@ impl Sources {
             if new(|one, other| one.data.temporary_absence == other.data.temporary_absence) {
                 sources.absence = from();
             }
-            let goes_on = version.version < known.version;
-            before = Some(version);
-            goes_on
         })?;
         Ok(sources)
     }

@@ -1,8 +1,10 @@
 //! Lists move requests for the wards that take part in them.
 
+use banyan_domain::internal::Area;
 use banyan_domain::moves::{Move, MoveList, MoveState, MoveView as _, MoverState};
 use banyan_domain::policy::{Action, Fields};
-use banyan_domain::{Actor, CalendarDate, Locality, PersonId, Pin, Place, View as _};
+use banyan_domain::{Actor, CalendarDate, PersonId, Pin, Place, View as _};
+use banyan_storage::internal::visit_moves_in;
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
 use banyan_wire::moves::move_to_wire;
@@ -89,14 +91,14 @@ fn listed(
 ) -> Result<Vec<u32>, ErrorDetail> {
     let (units, today, area) = (reading.units()?, reading.day(), actor.role.area());
     let days = u16::try_from(days).unwrap_or(u16::MAX);
-    let is_ours = |it: Locality| area.is_none_or(|area| units.lies_in(&it.place(), area));
+    let area = Area::new(units, area);
     let mut found = Vec::new();
     reading.read(|view| {
         let from = view.move_request(cursor)?.map(|it| match list {
             MoveList::Answered => (it.listed_at(), cursor),
             _ => (it.requested.time, cursor),
         });
-        view.visit_moves(list, from, is_ours, |time, number| {
+        visit_moves_in(view, &area, list, from, |time, number| {
             match list {
                 MoveList::Answered if CalendarDate::in_viet_nam(time).days_later(days) < today => {
                     return false;

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::indexes::{Measure, QualityCounts};
+use banyan_domain::internal::Area;
 use banyan_domain::{AreaCode, FindingCode, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
+use banyan_storage::internal::quality_counts;
 use banyan_wire::v1::{NamedCount, UnitCount, UnitQuality};
 
 /// Reports on `units`, which are `area` and its direct subunits.
@@ -15,10 +17,7 @@ pub(super) fn report(
     units: impl Iterator<Item = UnitCount>,
 ) -> Result<Vec<UnitQuality>, ViewFault> {
     let mut sums = BTreeMap::<Option<AreaCode>, QualityCounts>::new();
-    view.visit_quality(|locality, counts| {
-        if area.is_some_and(|area| !locality.lies_in(list, area)) {
-            return;
-        }
+    for (locality, counts) in quality_counts(view, &Area::new(list, area))? {
         for unit in locality
             .part_of(list, area)
             .map(Some)
@@ -30,7 +29,7 @@ pub(super) fn report(
                 *sum.entry(*measure).or_default() += count;
             }
         }
-    })?;
+    }
     let rows = units.map(|unit| {
         let sum = sums
             .remove(&AreaCode::parse(&unit.unit).ok())

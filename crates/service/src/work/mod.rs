@@ -1,13 +1,14 @@
-//! An office's work queues. A count and its list come from the same walk, so they agree. Only the
-//! persons on the returned page are disclosed and logged.
+//! An office's work queues. Only the persons on the returned page are disclosed and logged.
 
 mod cursor;
+mod index;
 mod query;
 mod sources;
 
-use banyan_domain::PersonId;
 use banyan_domain::drafts::DraftView as _;
+use banyan_domain::internal::fingerprint_duplicate;
 use banyan_domain::policy::Action;
+use banyan_domain::{PersonId, View as _};
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
 use tokio::time::Instant;
 
@@ -22,7 +23,8 @@ use cursor::Cursor;
 use query::Query;
 use sources::{Entry, Source};
 
-/// The index entries examined for a page, for the count of its queue, and for any other count.
+/// The entries examined for a page. A count that the work index cannot give examines fewer: the
+/// second bound for the listed queue, and the third for any other.
 const PAGE_ENTRIES_MAX: usize = 100_000;
 const TOTAL_ENTRIES_MAX: usize = 10_000;
 const COUNT_ENTRIES_MAX: usize = 2_000;
@@ -52,15 +54,16 @@ pub(crate) async fn list_work(
         viewer,
         query,
         deadline,
+        places: index::Places::default(),
     };
     let read = move || {
-        let mut page = walk.page()?;
+        let (mut page, others) = walk.page()?;
         for queue in &walk.query.counted {
             page.counts.push(walk.count(*queue)?);
         }
-        Ok((page, walk.viewer.reading))
+        Ok((page, others, walk.viewer.reading))
     };
-    let (mut page, reading) = service.read_apart(context, read).await?;
+    let (mut page, others, reading) = service.read_apart(context, read).await?;
     if let Some(count) = page
         .counts
         .iter_mut()
@@ -88,7 +91,9 @@ pub(crate) async fn list_work(
     shown.sort_by_key(|it| it.person_id);
     shown.dedup_by_key(|it| it.person_id);
     let persons = shown.iter().map(|it| PersonId(it.person_id)).collect();
-    let access = Access::new("ListWork", purpose, persons).showing(shown);
+    let access = Access::new("ListWork", purpose, persons)
+        .showing(shown)
+        .naming(others);
     let response = |as_of| v1::ListWorkResponse { as_of, ..page };
     service.disclose(context, reading, access, response).await
 }
@@ -97,6 +102,7 @@ struct Walk {
     viewer: Viewer,
     query: Query,
     deadline: Instant,
+    places: index::Places,
 }
 
 impl Walk {
@@ -109,7 +115,7 @@ impl Walk {
         budget: usize,
         mut take: impl FnMut(Entry) -> Result<bool, ErrorDetail>,
     ) -> Result<Option<Cursor>, ErrorDetail> {
-        let source = Source::new(&self.viewer, &self.query, queue)?;
+        let source = Source::new(self, queue)?;
         let mut examined = 0;
         loop {
             let chunk = source.after(after)?;
@@ -122,10 +128,12 @@ impl Walk {
             examined += chunk.len();
             for (cursor, entry) in chunk {
                 if let Some(entry) = entry
-                    && !self
-                        .viewer
-                        .reading
-                        .read(|view| view.is_withdrawn(&entry.person))?
+                    && (crate::persons::amendments::awaits_reinstatement(&entry.person)
+                        || queue == WorkQueue::Recent && entry.person.is_voided()
+                        || !self
+                            .viewer
+                            .reading
+                            .read(|view| view.is_withdrawn(&entry.person))?)
                     && !take(*entry)?
                 {
                     return Ok(after);
@@ -136,6 +144,13 @@ impl Walk {
     }
 
     fn count(&self, queue: WorkQueue) -> Result<v1::WorkCount, ErrorDetail> {
+        if let Some(items) = self.indexed_count(queue)? {
+            return Ok(v1::WorkCount {
+                queue: queue.into(),
+                items,
+                at_least: false,
+            });
+        }
         let budget = if queue == self.query.listed {
             TOTAL_ENTRIES_MAX
         } else {
@@ -153,16 +168,18 @@ impl Walk {
         })
     }
 
-    fn page(&self) -> Result<v1::ListWorkResponse, ErrorDetail> {
+    /// Returns the page, and the other records that its tasks name.
+    fn page(&self) -> Result<(v1::ListWorkResponse, Vec<PersonId>), ErrorDetail> {
         let Self { viewer, query, .. } = self;
         let (units, day) = (viewer.reading.units()?, viewer.reading.day());
         let (mut items, mut room) = (Vec::new(), ResponseBudget::default());
+        let mut others = Vec::new();
         let rest = self.run(query.listed, query.after, PAGE_ENTRIES_MAX, |entry| {
             if !query.matches(&entry) {
                 return Ok(true);
             }
             let fields = judge(units, &viewer.actor, Action::ReadPerson, &entry.person, day)?;
-            let item = v1::WorkItem {
+            let mut item = v1::WorkItem {
                 person: Some(
                     viewer
                         .reading
@@ -174,14 +191,29 @@ impl Walk {
                 }),
                 ..entry.details
             };
+            let mut other = None;
+            if let Some(task) = &mut item.task
+                && task.kind() == v1::TaskKind::FingerprintDuplicate
+            {
+                other = viewer.reading.read(|view| {
+                    fingerprint_duplicate(view, &entry.person)?
+                        .map_or(Ok(None), |it| view.version(it))
+                })?;
+                task.other = other
+                    .as_ref()
+                    .map(|it| it.whose().text())
+                    .unwrap_or_default();
+            }
             let fits = items.len() < query.limit && room.takes(&item);
+            others.extend(other.filter(|_| fits).map(|it| it.person));
             items.extend(fits.then_some(item));
             Ok(fits)
         })?;
-        Ok(v1::ListWorkResponse {
+        let page = v1::ListWorkResponse {
             items,
             cursor: rest.map(Cursor::text).unwrap_or_default(),
             ..Default::default()
-        })
+        };
+        Ok((page, others))
     }
 }

@@ -1,17 +1,20 @@
 //! Reads each queue from its index, a chunk at a time.
 
-use banyan_domain::cards::{Backlog, Card, CardId, CardState, CardView as _};
+use banyan_domain::cards::{Backlog, Card, CardId, CardView as _};
 use banyan_domain::directory::DirectoryView as _;
 use banyan_domain::indexes::Term;
-use banyan_domain::limits::YEAR_MIN;
+use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::policy::{Action, Fields};
 use banyan_domain::{
-    AreaCode, CalendarDate, Decision, DocumentKind, DocumentNumber, Domicile, HouseholdKey,
-    Locality, PersonId, PersonVersion, SourceDocument, Task, TaskKind, UnitsOn, View as _,
+    AreaCode, AuditRecord, CalendarDate, CommandName, Decision, DocumentKind, DocumentNumber,
+    Domicile, HouseholdKey, Locality, PersonId, PersonVersion, SourceDocument, Task, TaskKind,
+    UnitsOn, VersionNumber, View as _,
 };
+use banyan_storage::internal::{has_work_index, last_entry_by, resident_counts, visit_all_tasks};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue as Queue};
 
+use super::Walk;
 use super::cursor::Cursor;
 use super::query::Query;
 use crate::biometrics::gallery::kept_record;
@@ -23,8 +26,6 @@ use crate::pipeline::redaction::judge;
 const CHUNK: usize = 100;
 /// A log entry has up to 1,000 commands.
 const CHUNK_LOG_ENTRIES: u64 = 4;
-const TASK_NOTICE_DAYS: u16 = 15;
-const EXPIRY_NOTICE_DAYS: u16 = 90;
 const RECENT_DAYS: u16 = 7;
 
 pub(super) struct Entry {
@@ -45,61 +46,53 @@ fn entry(person: PersonVersion, details: v1::WorkItem) -> Box<Entry> {
 type Chunk = Result<Vec<(Cursor, Option<Box<Entry>>)>, ErrorDetail>;
 
 pub(super) struct Source<'a> {
+    walk: &'a Walk,
     viewer: &'a Viewer,
     query: &'a Query,
     queue: Queue,
     units: UnitsOn<'a>,
-    /// For the indexes that are ordered by locality.
+    /// The localities of the list of residents.
     places: Vec<Locality>,
 }
 
 impl<'a> Source<'a> {
-    pub(super) fn new(
-        viewer: &'a Viewer,
-        query: &'a Query,
-        queue: Queue,
-    ) -> Result<Self, ErrorDetail> {
-        let mut places = Vec::new();
-        match queue {
-            Queue::Tasks | Queue::Duplicates | Queue::Voids => {
-                places = viewer.reading.read(|view| view.places_with_tasks())?;
-            }
-            Queue::Residents => viewer
+    pub(super) fn new(walk: &'a Walk, queue: Queue) -> Result<Self, ErrorDetail> {
+        let Walk { viewer, query, .. } = walk;
+        let (units, mut places) = (viewer.reading.units()?, Vec::new());
+        if queue == Queue::Residents {
+            let counts = viewer
                 .reading
-                .read(|view| view.visit_counts(|place, _| places.push(place)))?,
-            _ => {}
+                .read(|view| resident_counts(view, &Area::new(units, walk.area())))?;
+            places.extend(counts.into_iter().map(|it| it.0));
         }
-        let source = Self {
+        Ok(Self {
+            walk,
             viewer,
             query,
             queue,
-            units: viewer.reading.units()?,
-            places: Vec::new(),
-        };
-        places.retain(|place| source.covers(*place));
-        Ok(Self { places, ..source })
+            units,
+            places,
+        })
     }
 
     pub(super) fn after(&self, after: Option<Cursor>) -> Chunk {
-        use CardState::{
-            Active, Approved, Captured, Checked, Printing, Produced, Received, Returned,
-        };
+        if matches!(self.queue, Queue::Tasks | Queue::Duplicates | Queue::Voids) {
+            return self.tasks(after);
+        }
+        if let Some(found) = self.walk.indexed_after(self.queue, after, CHUNK)? {
+            return found
+                .into_iter()
+                .map(|it| Ok((it, self.indexed(it.id)?)))
+                .collect();
+        }
         let id = after.map_or(0, |it| it.id);
         match self.queue {
             // The outbox is not part of the replicated state.
             Queue::Unspecified | Queue::Outbox => Ok(Vec::new()),
-            Queue::Tasks | Queue::Duplicates | Queue::Voids => self.tasks(after),
             Queue::Corrections => self.corrections(id),
             Queue::Pins | Queue::Residents => self.records(after),
             Queue::Registered => self.registered(id),
             Queue::Recent => self.recent(after),
-            Queue::Open | Queue::Overdue => self.cards(after, CardState::is_open),
-            Queue::Capture => self.cards(after, |it| matches!(it, Received | Returned)),
-            Queue::Check => self.cards(after, |it| it == Captured),
-            Queue::Approve => self.cards(after, |it| it == Checked),
-            Queue::Produce => self.cards(after, |it| matches!(it, Approved | Printing)),
-            Queue::Deliver => self.cards(after, |it| it == Produced),
-            Queue::Expiring | Queue::Expired => self.cards(after, |it| it == Active),
             Queue::Review => {
                 let files = self
                     .viewer
@@ -107,12 +100,27 @@ impl<'a> Source<'a> {
                     .read(|view| view.card_backlog(Backlog::Review, CardId(id), CHUNK))?;
                 self.files(files.into_iter().map(|it| Cursor::at(it.0)))
             }
+            _ => self.cards(after),
+        }
+    }
+
+    fn indexed(&self, id: u64) -> Result<Option<Box<Entry>>, ErrorDetail> {
+        match self.queue {
+            Queue::Corrections => self.correction(PersonId(id)),
+            Queue::Pins => {
+                let person = self.person(PersonId(id))?;
+                Ok(self
+                    .may_read(&person)
+                    .then(|| entry(person, Default::default())))
+            }
+            _ => self.file(CardId(id), None),
         }
     }
 
     fn covers(&self, place: Locality) -> bool {
-        let area = self.query.unit.or(self.viewer.actor.role.area());
-        area.is_none_or(|area| place.lies_in(self.units, area))
+        self.walk
+            .area()
+            .is_none_or(|area| place.lies_in(self.units, area))
     }
 
     fn may_read(&self, person: &PersonVersion) -> bool {
@@ -136,11 +144,8 @@ impl<'a> Source<'a> {
                 PersonId(it.id),
             ))
         });
-        // Duplicates and requests to void have no date, so their queues skip all dated tasks.
-        let by = match CalendarDate::new(YEAR_MIN, 1, 1) {
-            Ok(first) if self.queue != Queue::Tasks => first,
-            _ => self.viewer.today.days_later(TASK_NOTICE_DAYS),
-        };
+        let by = self.walk.tasks_by(self.queue);
+        let places = self.walk.places(&self.walk.range(self.queue))?;
         let mut chunk = Vec::new();
         let visit = |&(
             Task {
@@ -151,11 +156,6 @@ impl<'a> Source<'a> {
             id,
         ): &(Task, PersonId),
                      person| {
-            let queue = match kind {
-                TaskKind::MayBeDuplicate => Queue::Duplicates,
-                TaskKind::VoidRequested => Queue::Voids,
-                _ => Queue::Tasks,
-            };
             let task = Some(v1::Task {
                 kind: kind.code(),
                 by: day.map(date_to_wire),
@@ -173,13 +173,15 @@ impl<'a> Source<'a> {
             };
             chunk.push((
                 cursor,
-                (queue == self.queue).then(|| entry(person, details)),
+                self.walk
+                    .has_task(self.queue, kind, day)
+                    .then(|| entry(person, details)),
             ));
             chunk.len() < CHUNK
         };
         self.viewer
             .reading
-            .read(|view| view.visit_tasks(&self.places, by, after.as_ref(), visit))?;
+            .read(|view| visit_all_tasks(view, places, by, after.as_ref(), visit))?;
         Ok(chunk)
     }
 
@@ -267,22 +269,24 @@ impl<'a> Source<'a> {
             })
         })?;
         let read = |(record, is_ours): (PersonId, bool)| {
-            let person = self.person(record)?;
-            let is_listed = is_ours
-                && self.may_read(&person)
-                && corrections::next_open(reading, &person)? == Some(record);
-            let request = reading.read(|view| view.correction(record, None))?;
-            let correction = request.map(|it| corrections::show(&person, &it));
-            let details = v1::WorkItem {
-                correction,
-                ..Default::default()
-            };
             Ok((
                 Cursor::at(record.get()),
-                is_listed.then(|| entry(person, details)),
+                self.correction(record)?.filter(|_| is_ours),
             ))
         };
         records.into_iter().map(read).collect()
+    }
+
+    fn correction(&self, record: PersonId) -> Result<Option<Box<Entry>>, ErrorDetail> {
+        let (reading, person) = (&self.viewer.reading, self.person(record)?);
+        let is_listed =
+            self.may_read(&person) && corrections::next_open(reading, &person)? == Some(record);
+        let request = reading.read(|view| view.correction(record, None))?;
+        let details = v1::WorkItem {
+            correction: request.map(|it| corrections::show(&person, &it)),
+            ..Default::default()
+        };
+        Ok(is_listed.then(|| entry(person, details)))
     }
 
     fn recent(&self, after: Option<Cursor>) -> Chunk {
@@ -293,15 +297,26 @@ impl<'a> Source<'a> {
             ..
         } = self.viewer;
         let end = (reading.as_of().position + 1, 0);
-        let before = after.map_or(end, |it| (it.id, it.rank)).min(end);
-        let from = before.0.saturating_sub(CHUNK_LOG_ENTRIES);
+        let mut before = after.map_or(end, |it| (it.id, it.rank)).min(end);
+        let mut from = before.0.saturating_sub(CHUNK_LOG_ENTRIES);
+        if reading.read(has_work_index)? {
+            let last = before.0.saturating_sub(u64::from(before.1 == 0));
+            let Some(own) =
+                reading.read(|view| last_entry_by(view, actor.principal.as_str(), last))?
+            else {
+                return Ok(Vec::new());
+            };
+            (from, before) = (own, before.min((own + 1, 0)));
+        }
         let mut chunk = Vec::new();
         for record in reading
             .read(|view| view.audit_between((from, 0)..before))?
             .into_iter()
             .rev()
         {
-            if CalendarDate::in_viet_nam(record.time).days_later(RECENT_DAYS) <= *today {
+            if CalendarDate::in_viet_nam(record.time).days_later(RECENT_DAYS) <= *today
+                || chunk.len() == CHUNK
+            {
                 return Ok(chunk);
             }
             let is_own =
@@ -311,8 +326,13 @@ impl<'a> Source<'a> {
                 .filter(|_| is_own)
                 .map(|it| self.person(it))
                 .transpose()?;
+            let command = if is_own {
+                self.command_of(&record)?
+            } else {
+                record.command
+            };
             let details = || v1::WorkItem {
-                command: record.command.to_string(),
+                command: command.to_string(),
                 time_ms: record.time.get(),
                 ..Default::default()
             };
@@ -326,30 +346,37 @@ impl<'a> Source<'a> {
         Ok(chunk)
     }
 
-    fn cards(&self, after: Option<Cursor>, wanted: fn(CardState) -> bool) -> Chunk {
-        let Viewer {
-            reading,
-            actor,
-            today,
-            ..
-        } = self.viewer;
-        let first = (self.queue == Queue::Expiring).then_some((*today, CardId(0)));
+    /// Names a saved draft after the request to void that it made or withdrew, if it did.
+    fn command_of(&self, record: &AuditRecord) -> Result<CommandName, ErrorDetail> {
+        let mut command = record.command;
+        if let (CommandName::SaveDraft, Some(person)) = (command, record.person) {
+            self.viewer.reading.read(|view| {
+                view.visit_history(person, VersionNumber(0), |it| {
+                    if (it.provenance.position, it.key) == (record.position, record.key) {
+                        command = it.provenance.command;
+                    }
+                    true
+                })
+            })?;
+        }
+        Ok(command)
+    }
+
+    fn cards(&self, after: Option<Cursor>) -> Chunk {
+        let Viewer { reading, actor, .. } = self.viewer;
+        let range = self.walk.range(self.queue);
+        let states = range.queues.iter().filter_map(|it| match it {
+            WorkQueue::Cards(state) => Some(*state),
+            _ => None,
+        });
         let files = queues::Query {
-            states: CardState::ALL
-                .iter()
-                .copied()
-                .filter(|it| wanted(*it))
-                .collect(),
+            states: states.collect(),
             office: self.query.office.clone(),
             province: self.query.unit,
-            before: match self.queue {
-                Queue::Overdue | Queue::Expired => Some(*today),
-                Queue::Expiring => Some(today.days_later(EXPIRY_NOTICE_DAYS + 1)),
-                _ => None,
-            },
+            before: range.before,
             from: after
                 .and_then(|it| Some((it.day?, CardId(it.id + 1))))
-                .max(first),
+                .max(range.from.map(|day| (day, CardId(0)))),
             limit: CHUNK,
         };
         let files = reading.read(|view| files.entries(view, self.units, actor.role.area()))?;
@@ -360,29 +387,27 @@ impl<'a> Source<'a> {
     }
 
     fn files(&self, files: impl Iterator<Item = Cursor>) -> Chunk {
+        files
+            .map(|it| Ok((it, self.file(CardId(it.id), self.query.unit)?)))
+            .collect()
+    }
+
+    /// Returns a file that the caller may see, if it is in the province of `unit`.
+    fn file(&self, id: CardId, unit: Option<AreaCode>) -> Result<Option<Box<Entry>>, ErrorDetail> {
         let around = |area| self.units.province_around(area);
-        let read = |cursor: Cursor| {
-            let card = self
-                .viewer
-                .reading
-                .read(|view| view.referenced_card(CardId(cursor.id)))?;
-            let province = card.province.map(AreaCode::Province).map(around);
-            let is_listed = self.query.office.iter().all(|it| *it == card.office)
-                && self
-                    .query
-                    .unit
-                    .is_none_or(|it| province == Some(around(it)))
-                && self.viewer.may_see(&card)?;
-            if !is_listed {
-                return Ok((cursor, None));
-            }
-            let mut entry = entry(self.person(card.person)?, Default::default());
-            if self.queue == Queue::Review {
-                entry.details.findings = card.checks.open().map(|it| it.kind.code()).collect();
-            }
-            entry.card = Some(card);
-            Ok((cursor, Some(entry)))
-        };
-        files.map(read).collect()
+        let card = self.viewer.reading.read(|view| view.referenced_card(id))?;
+        let province = card.province.map(AreaCode::Province).map(around);
+        let is_listed = self.query.office.iter().all(|it| *it == card.office)
+            && unit.is_none_or(|it| province == Some(around(it)))
+            && self.viewer.may_see(&card)?;
+        if !is_listed {
+            return Ok(None);
+        }
+        let mut entry = entry(self.person(card.person)?, Default::default());
+        if self.queue == Queue::Review {
+            entry.details.findings = card.checks.open().map(|it| it.kind.code()).collect();
+        }
+        entry.card = Some(card);
+        Ok(Some(entry))
     }
 }

@@ -14,11 +14,9 @@ use prost::Message;
 use super::batch::Changes;
 use super::records::Records;
 use super::schema::Family;
+use super::schema::tags::{ANCHOR, USAGE};
 use super::view::{StateView, fault};
 use crate::access::short_hash;
-
-const ANCHOR: u8 = 0x68;
-const USAGE: u8 = 0x69;
 
 impl<S: Records> StateView<S> {
     /// The anchored head of every chain.

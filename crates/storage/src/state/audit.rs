@@ -11,14 +11,13 @@ use banyan_wire::record;
 
 use super::batch::Changes;
 use super::records::Records;
+use super::schema::tags::AUDIT_BY_PERSON;
 use super::schema::{self, Family};
 use super::view::{StateView, fault};
 
-const INDEX: u8 = 0x99;
-
 fn index_key(person: PersonId, log_index: u64) -> Vec<u8> {
     let words = [person.get(), !log_index].map(u64::to_be_bytes);
-    [&[INDEX], words.as_flattened()].concat()
+    [&[AUDIT_BY_PERSON], words.as_flattened()].concat()
 }
 
 /// Indexes the audit record among the mutations of one command.

@@ -36,7 +36,10 @@ pub(super) const COUNTS: [u8; 7] = [
     statistics::EVENTS,
 ];
 /// Tags of large indexes in which apply looks up no single keys.
-const UNCACHED: [u8; 5] = [
+const UNCACHED: [u8; 8] = [
+    schema::tags::WORK,
+    schema::tags::AUDIT_BY_OFFICER,
+    schema::tags::BY_AREA,
     schema::NAME,
     schema::DOMICILE,
     schema::TASK,

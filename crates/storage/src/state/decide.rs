@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 use std::iter;
 use std::sync::Arc;
 
+use banyan_domain::internal::Feature;
 use banyan_domain::{
-    ApplyContext, Mutation, OverlayView, PersonData, PersonId, PersonVersion, Timestamp, ViewFault,
-    apply, expire,
+    ApplyContext, Mutation, OverlayView, PersonData, PersonId, PersonVersion, Timestamp, View as _,
+    ViewFault, apply, expire,
 };
 use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::record::{self, EncodedData};
@@ -17,9 +18,11 @@ use bytes::Bytes;
 use super::apply::{EntryKind, EntryResult, StateEntry};
 use super::batch::Changes;
 use super::markers;
+use super::offices::OfficeWriter;
 use super::records::Records;
 use super::schema::{self, Family, search};
 use super::view::{Applied, StateView, encode_units_marker, keep_units};
+use super::work::{Before, WorkWriter};
 use crate::fault::Fault;
 
 /// How large a group may become.
@@ -65,6 +68,8 @@ pub fn decide<S: Records>(
         overlay: OverlayView::new(view),
         changes: Changes::with_capacity(expected_bytes(entries).min(bounds.bytes) + (16 << 10)),
         encoded: BTreeMap::new(),
+        work: WorkWriter::default(),
+        offices: OfficeWriter::default(),
         applied,
         membership: None,
         commands: 0,
@@ -92,6 +97,8 @@ pub fn decide<S: Records>(
             break;
         }
     }
+    group.work.finish(view, &mut group.changes)?;
+    group.offices.finish(&mut group.changes);
     Ok(group.finish(results, marked))
 }
 
@@ -114,6 +121,8 @@ struct Group<'a, S> {
     /// The data last encoded for each person. A parent gets a version for each child, with the same
     /// data. Bytes from the log are not kept here, so that grouping cannot affect what is stored.
     encoded: BTreeMap<PersonId, (Arc<PersonData>, EncodedData)>,
+    work: WorkWriter,
+    offices: OfficeWriter,
     applied: Option<Applied>,
     membership: Option<Bytes>,
     commands: usize,
@@ -168,9 +177,8 @@ impl<S: Records> Group<'_, S> {
                         transition.mutations.retain(stays);
                     }
                     let sent = envelope.command.registration().map(|it| &it.data);
-                    super::guests::stage(&self.overlay, &mut self.changes, &transition.mutations)
+                    self.carry_out_command(transition.mutations, sent.zip(record.as_ref()))
                         .map_err(cannot_read)?;
-                    self.carry_out(transition.mutations, sent.zip(record.as_ref()));
                     outcomes.push(transition.outcome);
                 }
                 self.commands += envelopes.len();
@@ -201,6 +209,23 @@ impl<S: Records> Group<'_, S> {
         }
         self.applied = Some(Applied { position, time });
         Ok(EntryResult { position, outcomes })
+    }
+
+    /// Stages a command's mutations, and the indexes that the store derives from them.
+    fn carry_out_command(
+        &mut self,
+        mutations: Vec<Mutation>,
+        sent: Option<(&Arc<PersonData>, &EncodedData)>,
+    ) -> Result<(), ViewFault> {
+        let features = self.view.features()?;
+        super::guests::stage(&self.overlay, &mut self.changes, &mutations)?;
+        if Feature::OfficeIndexes.is_on(features) {
+            self.offices.add(&self.overlay, &mutations)?;
+        }
+        let before = Before::read(&self.overlay, &mutations)?;
+        self.carry_out(mutations, sent);
+        self.work
+            .stage(&before, &self.overlay, features, &mut self.changes)
     }
 
     /// `sent`: the data that the command registers, and their bytes in the log entry.
@@ -279,6 +304,15 @@ fn carried(mutation: &Mutation) -> bool {
     }
 }
 
+fn stage_units(changes: &mut Changes, units: &Arc<banyan_domain::Units>) {
+    changes.put(
+        Family::Markers,
+        &schema::UNITS_KEY,
+        &encode_units_marker(units),
+    );
+    keep_units(Arc::clone(units));
+}
+
 /// Turns a mutation into changes of keys.
 pub(super) fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&EncodedData>) {
     let person_bytes = |person: &PersonId| person.get().to_be_bytes();
@@ -349,9 +383,16 @@ pub(super) fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&
         Mutation::PutReform { record, units } => {
             let key = schema::reform_key(record.number);
             changes.put(Family::Markers, &key, &record::encode_reform(record));
-            let marker = encode_units_marker(units);
-            changes.put(Family::Markers, &schema::UNITS_KEY, &marker);
-            keep_units(Arc::clone(units));
+            stage_units(changes, units);
+        }
+        Mutation::WithdrawReform {
+            number,
+            provenance,
+            units,
+        } => {
+            let value = record::internal::encode_withdrawal(provenance);
+            changes.put(Family::Markers, &schema::withdrawal_key(*number), &value);
+            stage_units(changes, units);
         }
         Mutation::ListTask { task, person } => {
             changes.put(Family::Indexes, &schema::task_key(task, *person), &[]);

@@ -4,10 +4,8 @@
 //! One pass through the versions, and one through the indexes, each in parts that several threads do. What must stand in an index is not looked up: both sides are hashed entry by entry and the
 //! hashes added up, which takes no memory and no order. Where the sums differ, a slower pass finds out whose entries they are.
 
-mod attachments;
 mod cards;
 mod directory;
-mod drafts;
 mod events;
 mod expected;
 mod families;
@@ -19,6 +17,7 @@ mod parts;
 mod receipts;
 pub(super) mod released;
 mod stays;
+mod work;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -31,7 +30,7 @@ use banyan_domain::internal::Census;
 use banyan_domain::statistics::Fact;
 use banyan_domain::{
     CommandName, FeatureLevel, LifeStatus, Link, Locality, OverlayView, PersonId, PersonVersion,
-    Pin, Residence, Units, VersionNumber, View as _, ViewFault,
+    Pin, Residence, VersionNumber, View as _, ViewFault,
 };
 use banyan_wire::record;
 use serde::{Deserialize, Serialize};
@@ -223,9 +222,9 @@ impl<S: Records + Sync> StateView<S> {
             if !run.stopped {
                 self.examine_cards(&mut tally, &mut run)?;
                 self.examine_directory(&mut run)?;
-                self.examine_moves(&mut run)?;
-                self.examine_drafts(&mut run)?;
-                self.examine_attachments(&mut run)?;
+                self.examine_registers(&mut run)?;
+                self.examine_work(&tally, &mut run)?;
+                self.examine_offices(&mut run)?;
                 self.examine_receipts(&mut run)?;
             }
             if !run.stopped {
@@ -286,7 +285,7 @@ impl<S: Records + Sync> StateView<S> {
     }
 
     fn persons_from(&self, persons: Range<u64>, stopped: &AtomicBool) -> Result<Part, ViewFault> {
-        let (units, reserved) = (self.units()?, self.reserved(Series::Persons)?);
+        let reserved = self.reserved(Series::Persons)?;
         let Part {
             mut ends,
             mut tally,
@@ -304,11 +303,14 @@ impl<S: Records + Sync> StateView<S> {
             ends = Some((key, [first, rank]));
             found.versions += u64::from(whole.versions);
             let level = self.features()?.index_level(whole.newest.person);
-            tally.add(units, level, whole, self.kept(whole)?.as_ref(), &mut found);
+            let kept = self.kept(whole)?;
+            let entries = self.own_entries(level, whole, kept.as_ref())?;
+            tally.add(entries, level, whole, kept.as_ref(), &mut found);
             let versions = Vec::from_iter(whole.earlier.iter().rev().chain([&whole.newest]));
             for fact in Census(level).facts(self, &versions)? {
                 tally.count(fact);
             }
+            tally.expect_work(&cached, &whole.newest)?;
             self.examine_family(&cached, &whole.newest, &mut found)?;
             Ok(!stopped.load(Ordering::Relaxed))
         })?;
@@ -453,7 +455,7 @@ impl Tally {
 
     fn add(
         &mut self,
-        units: &Units,
+        entries: Vec<Entry>,
         level: FeatureLevel,
         whole: &Whole,
         kept: Option<&PersonVersion>,
@@ -477,7 +479,7 @@ impl Tally {
             let what = "the record into which it was merged is closed itself";
             found.breach(Invariant::NumbersLeadHome, whose, what);
         }
-        for Entry { key, value } in expected::entries_of(units, level, whole, kept) {
+        for Entry { key, value } in entries {
             let tag = key.first().copied().unwrap_or_default();
             self.indexes.entry(tag).or_default().add(&key, &value);
         }

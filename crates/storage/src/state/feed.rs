@@ -17,13 +17,8 @@ use prost::Message;
 use super::batch::Changes;
 use super::records::Records;
 use super::schema::Family;
+use super::schema::tags::{CUSTOMER, MESSAGE, REVISION, SUBSCRIPTION, TOPIC};
 use super::view::{StateView, fault};
-
-const REVISION: u8 = 0x78;
-const SUBSCRIPTION: u8 = 0x79;
-const TOPIC: u8 = 0x7a;
-const MESSAGE: u8 = 0x7b;
-const CUSTOMER: u8 = 0x7c;
 
 impl<S: Records> StateView<S> {
     /// How often subscriptions and topics have changed.

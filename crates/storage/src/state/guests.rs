@@ -6,6 +6,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
+use banyan_domain::internal::Area;
 use banyan_domain::{
     CalendarDate, FeatureLevel, Locality, Mutation, PersonId, PersonVersion, Place, ShortStay,
     StayId, Timestamp, View, ViewFault,
@@ -13,10 +14,9 @@ use banyan_domain::{
 
 use super::batch::Changes;
 use super::records::Records;
-use super::schema::{Family, day_bytes, locality_bytes, parse_locality};
+use super::schema::tags::GUEST;
+use super::schema::{Family, day_bytes, locality_bytes};
 use super::view::{StateView, fault};
-
-const GUEST: u8 = 0xb8;
 
 /// An entry of the index.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -122,18 +122,7 @@ impl<S: Records> StateView<S> {
 
     /// The localities that have had guests, in order.
     pub fn places_with_guests(&self) -> Result<Vec<Locality>, ViewFault> {
-        let (mut places, mut from) = (Vec::new(), vec![GUEST]);
-        loop {
-            let mut next = None;
-            self.records
-                .scan(Family::Indexes, &from, &[GUEST + 1], |key, _| {
-                    next = Some(Guest::parse(key).ok_or_else(unreadable)?);
-                    Ok(false)
-                })?;
-            let Some(guest) = next else { return Ok(places) };
-            places.push(parse_locality(guest.part(1)).ok_or_else(unreadable)?);
-            from = [&guest.0[..7], &[u8::MAX]].concat();
-        }
+        guest_localities(self, &Area::country())
     }
 
     /// Visits the short stays that began on one of some days, or else the temporary residences,
@@ -160,6 +149,17 @@ impl<S: Records> StateView<S> {
         }
         Ok(())
     }
+}
+
+/// Returns the localities of an area that have had guests, in ascending order.
+///
+/// # Errors
+/// A record cannot be read.
+pub fn guest_localities(
+    view: &StateView<impl Records>,
+    area: &Area<'_>,
+) -> Result<Vec<Locality>, ViewFault> {
+    view.localities(&[GUEST], area)
 }
 
 fn unreadable() -> ViewFault {

@@ -1,7 +1,7 @@
 //! The state store: everything that is replicated, on a RocksDB that writes no log of its own.
 //!
 //! * [`StateStore`]: the handle. One thread applies, one flushes and takes checkpoints, one hashes, one merges small
-//!   tables, two do long reads.
+//!   tables, and a pool does long reads.
 //! * [`ReadView`]: one snapshot for a whole request; it is what `apply` sees, too.
 //! * [`schema`]: the keys.
 //! * [`Checkpoint`], [`Incoming`] and [`VerifiedCheckpoint`]: how a state leaves a node and how it arrives.
@@ -28,6 +28,7 @@ mod level_zero;
 mod maintenance;
 mod markers;
 mod merge;
+mod offices;
 mod readers;
 mod recent;
 mod records;
@@ -41,6 +42,7 @@ mod time;
 mod upgrade;
 mod verify;
 mod view;
+mod work;
 
 pub(crate) use self::core::int_property;
 pub use apply::{EntryKind, EntryResult, RawValue, StateEntry};
@@ -51,8 +53,9 @@ pub use decide::{Decided, GroupBounds, decide};
 pub use digest::{DigestState, ManifestDigest};
 pub use examine::released::{IntegrityReport, Violation};
 pub use examine::{BREACHES_TOLD_MAX, Invariant};
-pub use guests::Guest;
+pub use guests::{Guest, guest_localities};
 pub use install::{Incoming, InstallError, InstallStep, VerifiedCheckpoint};
+pub use offices::{enrollments_in, imports_in, last_entry_by};
 pub use readers::{LONG_READS_MAX, ReadersBusy};
 pub use records::{Records, Snapshot, open};
 pub use reservations::{Reserved, Series};
@@ -62,3 +65,5 @@ pub use upgrade::UpgradeStep;
 pub(crate) use verify::NICE;
 pub use verify::VerifyError;
 pub use view::{Applied, EncodedVersion, Found, NameMatch, NameQuery, ReadView, StateView};
+pub use view::{WorkRange, has_work_index, visit_all_tasks, visit_moves_in, work_localities};
+pub use view::{quality_counts, resident_counts, unsettled_counts};

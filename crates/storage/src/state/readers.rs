@@ -11,12 +11,14 @@ use std::thread::JoinHandle;
 use crate::pending::Pending;
 
 /// Two, so that one page from a cold disk does not stand before everything else.
-const THREADS: usize = 2;
+const THREADS_MIN: usize = 2;
+/// Leaves half of the admitted reads waiting, so that no thread is idle under load.
+const THREADS_MAX: usize = LONG_READS_MAX / 2;
 /// Reads that may wait.
 const QUEUE: usize = 64;
 
-/// Long reads that there may be at once, waiting or under way.
-pub const LONG_READS_MAX: usize = THREADS + QUEUE;
+/// The long reads that a node admits at once, waiting or running.
+pub const LONG_READS_MAX: usize = THREADS_MIN + QUEUE;
 
 /// As many long reads wait as may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -32,9 +34,14 @@ pub(super) struct Readers {
 
 impl Readers {
     pub(super) fn start() -> io::Result<Self> {
+        Self::for_cores(std::thread::available_parallelism().map_or(1, usize::from))
+    }
+
+    /// Uses half of the cores. The others remain for Raft, apply and look-ups.
+    fn for_cores(cores: usize) -> io::Result<Self> {
         let (sender, receiver) = sync_channel(QUEUE);
         let receiver = Arc::new(Mutex::new(receiver));
-        let threads = (0..THREADS)
+        let threads = (0..(cores / 2).clamp(THREADS_MIN, THREADS_MAX))
             .map(|number| {
                 let receiver = Arc::clone(&receiver);
                 std::thread::Builder::new()
@@ -96,8 +103,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_pool_grows_with_the_cores_within_bounds() {
+        let threads = [1, 16, 256].map(|it| Readers::for_cores(it).unwrap().threads.len());
+        assert_eq!(threads, [2, 8, 33]);
+    }
+
+    #[test]
     fn the_queue_is_bounded_and_reads_that_nobody_waits_for_are_not_done() {
-        let readers = Readers::start().unwrap();
+        const THREADS: usize = 3;
+        let readers = Readers::for_cores(2 * THREADS).unwrap();
         let (begun, beginning) = mpsc::channel();
         let mut ends = Vec::new();
         let held: Vec<_> = (0..THREADS)
@@ -116,7 +130,7 @@ mod tests {
         for _ in 0..THREADS {
             beginning.recv().unwrap();
         }
-        // Both threads are at work: the queue fills.
+        // All threads are at work: the queue fills.
         let given_up = begun.clone();
         drop(readers.read(move || given_up.send(())).unwrap());
         let waiting: Vec<_> = (1..QUEUE)

@@ -18,13 +18,12 @@ use rocksdb::WriteOptions;
 
 use super::batch::Changes;
 use super::records::{Records, unread};
+use super::schema::tags::{RESERVED_PIN, RESERVED_RANGE};
 use super::schema::{self, Family, cards};
 use super::store::StateStore;
 use super::view::{ReadView, StateView, fault};
 use crate::fault::Fault;
 
-const RESERVED_RANGE: u8 = 0x4e;
-const RESERVED_PIN: u8 = 0x4f;
 const BATCH_BYTES: usize = 1 << 20;
 
 /// A kind of number that a counter gives out.
@@ -178,15 +177,24 @@ impl StateStore {
     /// Either state cannot be read, or this one cannot be written.
     pub fn reserve(&self, later: &ReadView) -> Result<(u64, u64), Fault> {
         let (mut pins, mut serials) = (0, 0);
-        for tag in [schema::PIN, RESERVED_PIN, cards::CARD, cards::RESERVED] {
+        for tag in [
+            schema::PIN,
+            RESERVED_PIN,
+            cards::CARD,
+            cards::RESERVED_PRINTS,
+        ] {
             let (view, mut changes) = (self.view()?, Changes::default());
             later.visit_keys(tag, |key| {
-                if matches!(tag, cards::CARD | cards::RESERVED) {
+                if matches!(tag, cards::CARD | cards::RESERVED_PRINTS) {
                     let id = CardId(u64::from_be_bytes(key[1..].try_into().map_err(fault)?));
                     let (known, used) = (view.serials_used(id)?, later.serials_used(id)?);
                     if used > known {
                         let value = record::encode_card_value(&CardValue::Number(used));
-                        changes.put(Family::Indexes, &retagged(cards::RESERVED, key), &value);
+                        changes.put(
+                            Family::Indexes,
+                            &retagged(cards::RESERVED_PRINTS, key),
+                            &value,
+                        );
                         serials += used - known;
                     }
                 } else if !view.has_index_key(&retagged(schema::PIN, key))?

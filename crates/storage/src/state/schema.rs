@@ -1,4 +1,4 @@
-//! Keys of the state database. Every key begins with its tag; tags are never reused.
+//! Keys of the state database. Every key begins with a tag from the table in `tags.rs`.
 //!
 //! All numbers are big endian, so that byte order is number order. Every value is sealed by the [codec](crate::codec) as
 //! [`Kind::StateValue`](crate::codec::Kind::StateValue) under its key. Messages are those of `banyan.internal.v1` in `proto/`.
@@ -10,7 +10,9 @@
 //! | | | META counters | 0x03 | next person 8, next event 8, persons 8, last time in ms 8, stored keys 8, next household 8, closed records 8, next short stay 8, first of the keys 16 (zero: none), reserved person keys 8 (absent: none) |
 //! | | | META units | 0x04 | reforms 4, BLAKE3 over the first list and all of them 32; absent: no reform |
 //! | | | META features | 0x05 | level 4, target of the migration 4 (zero: none), records migrated 8; absent: level 1 |
+//! | | | META backfill | 0x06 | the next key to index by officer or area; only during the migration to level 4 |
 //! | 0x02 | markers | REFORM | number 4, from 1 | `StoredReform` |
+//! | 0x03 | markers | WITHDRAWAL | number of the reform 4 | `StoredWithdrawal` |
 //! | 0x10 | versions | VERSION | person 8, complement of the version 4 (newest first) | `StoredVersion` |
 //! | 0x11 | events | EVENT | sequence 8 | `StoredEvent` |
 //! | 0x12 | audit | AUDIT | log index 8, ordinal in the entry 4 | `StoredAudit` |
@@ -38,6 +40,8 @@
 //! | 0x60 to 0x64 | indexes | the directory and correction requests | see [`directory`] | |
 //! | 0xb8 | indexes | temporary residences and short stays by place | see `guests.rs` | |
 //! | 0x70, 0x71 | indexes | population statistics | see [`statistics`] | |
+//! | 0xd0, 0xd1 | indexes | open work | see `schema/work.rs` | |
+//! | 0xd2, 0xd3 | indexes | audit records by officer; imports and enrollments by area | see `offices.rs` | |
 //!
 //! Reserved: 0x03 to 0x0f further markers (roles); 0x13 cards, 0x14 requests,
 //! 0x17 subscriptions; 0x25 residence file numbers, 0x26 card numbers; 0x30 to 0x3f sealing keys' epochs.
@@ -49,6 +53,8 @@ pub mod directory;
 mod places;
 pub mod search;
 pub mod statistics;
+pub(super) mod tags;
+pub(super) mod work;
 
 use banyan_domain::{
     AreaCode, Cmnd, EventSequence, FormKey, HouseholdId, IdempotencyKey, NameKey, PersonId, Pin,
@@ -59,6 +65,10 @@ pub(super) use places::{day_bytes, locality_bytes, parse_locality};
 pub use places::{
     domicile_key, parse_domicile_key, parse_residents_key, parse_task_key, residents_key, task_key,
     tasks_after, tasks_until,
+};
+pub use tags::{
+    AUDIT, CMND, DOMICILE, DUE, EVENT, FORM, FULL_PAGES, HOUSEHOLD, KEY, META, NAME, OFFICER, PAGE,
+    PIN, RAW_VALUE, REFORM, RESIDENTS, STAY, TASK, VERSION,
 };
 
 /// The column families, in the order of their tags.
@@ -134,53 +144,6 @@ const _: () = {
     }
 };
 
-/// Tag of the markers.
-pub const META: u8 = 0x01;
-/// Tag of a reform of the administrative units.
-pub const REFORM: u8 = 0x02;
-/// Tag of a version of a person's record.
-pub const VERSION: u8 = 0x10;
-/// Tag of an event.
-pub const EVENT: u8 = 0x11;
-/// Tag of an audit record.
-pub const AUDIT: u8 = 0x12;
-/// Tag of a version of a household.
-pub const HOUSEHOLD: u8 = 0x15;
-/// Tag of a version of a short stay.
-pub const STAY: u8 = 0x16;
-/// Tag of a personal identification number.
-pub const PIN: u8 = 0x20;
-/// Tag of a 9-digit identity card number.
-pub const CMND: u8 = 0x21;
-/// Tag of a source document.
-pub const FORM: u8 = 0x22;
-/// Tag of a name with a birth date.
-pub const NAME: u8 = 0x23;
-/// Tag of a unit and a household with a person who has the domicile there.
-pub const DOMICILE: u8 = 0x27;
-/// Tag of the count of numbers given out in a page of a bucket.
-pub const PAGE: u8 = 0x28;
-/// Tag of the count of full pages of a bucket.
-pub const FULL_PAGES: u8 = 0x29;
-
-/// Tag of the first outcome under an idempotency key.
-pub const KEY: u8 = 0x2a;
-
-/// Tag of the count of persons with their domicile in some units.
-pub const RESIDENTS: u8 = 0x2b;
-
-/// Tag of a person whose number is to be re-established.
-pub const DUE: u8 = 0x2c;
-
-/// Tag of something that an office has to look at.
-pub const TASK: u8 = 0x2d;
-
-/// Tag of the name under which a person acts in the registry.
-pub const OFFICER: u8 = 0x2e;
-
-/// Tag of a raw value, which clusters of the bench alone hold.
-pub const RAW_VALUE: u8 = 0x2f;
-
 /// Key of the applied position.
 pub const APPLIED_KEY: [u8; 2] = [META, 0x01];
 /// Key of the membership.
@@ -193,12 +156,20 @@ pub const UNITS_KEY: [u8; 2] = [META, 0x04];
 
 /// Key of the feature level and of the progress of a migration.
 pub const FEATURES_KEY: [u8; 2] = [META, 0x05];
+pub(super) const BACKFILL_KEY: [u8; 2] = [META, 0x06];
 
 /// Key of a reform.
 #[must_use]
 pub fn reform_key(number: ReformNumber) -> [u8; 5] {
     let mut key = [REFORM; 5];
     key[1..].copy_from_slice(&number.0.to_be_bytes());
+    key
+}
+
+/// Key of the withdrawal of a reform.
+pub(super) fn withdrawal_key(number: ReformNumber) -> [u8; 5] {
+    let mut key = reform_key(number);
+    key[0] = tags::WITHDRAWAL;
     key
 }
 

@@ -2,19 +2,28 @@
 //!
 //! Each step migrates a range of records and stores its progress in the same write batch as the
 //! applied position. Crash recovery, replication and snapshots therefore need no special case.
-//! The step that migrates the last record enables the level. Levels are enabled one at a time, so
+//! The step that completes the migration enables the level. Levels are enabled one at a time, so
 //! each migration starts from a complete state of the level before it.
 
-use banyan_domain::internal::migrate_to;
-use banyan_domain::{FeatureLevel, Features, Migration, Position, View as _, ViewFault};
+use banyan_domain::internal::{Feature, migrate_to};
+use banyan_domain::{
+    FeatureLevel, Features, Migration, Mutation, OverlayView, PersonId, Position, View as _,
+    ViewFault,
+};
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::batch::Changes;
 use super::markers::encode_features;
+use super::offices::OfficeWriter;
 use super::records::Records;
 use super::schema::{self, Family};
 use super::view::StateView;
+use super::work::{Before, WorkWriter};
 use crate::fault::Fault;
+
+/// The audit records, enrollments and imports that a step indexes for each record, and at least.
+const BACKFILL_PER_RECORD: u64 = 16;
+const BACKFILL_MIN: u64 = 256;
 
 /// One step towards a feature level. A step to a level that is already enabled does nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,10 +64,23 @@ impl UpgradeStep {
         if target == FeatureLevel::RELEASE_0_3 {
             view.migrate_guests(first..migrated + 1, &mutations, changes)?;
         }
-        for mutation in mutations {
-            super::decide::stage(changes, &mutation, None);
+        for mutation in &mutations {
+            super::decide::stage(changes, mutation, None);
         }
-        let migration = (migrated < total).then_some(Migration { target, migrated });
+        let (progress, mut is_complete) = (Migration { target, migrated }, migrated == total);
+        if level < Feature::WorkIndex.level() && Feature::WorkIndex.level() <= target {
+            let mut offices = OfficeWriter::default();
+            offices.add(view, &mutations)?;
+            // An empty state may skip levels, so it must finish in this step.
+            let limit = match total {
+                0 => u64::MAX,
+                _ => (u64::from(self.records) * BACKFILL_PER_RECORD).max(BACKFILL_MIN),
+            };
+            is_complete &= offices.backfill(view, limit, is_complete, changes)?;
+            offices.finish(changes);
+            index_work(view, first, progress, mutations, changes)?;
+        }
+        let migration = (!is_complete).then_some(progress);
         let level = if migration.is_some() { level } else { target };
         let features = encode_features(Features {
             level,
@@ -68,6 +90,28 @@ impl UpgradeStep {
         changes.put(Family::Markers, &schema::FEATURES_KEY, &features);
         Ok(())
     }
+}
+
+/// Indexes the open work of a step's records, and updates that of the earlier ones that it changes.
+fn index_work(
+    view: &StateView<impl Records>,
+    first: u64,
+    progress: Migration,
+    mutations: Vec<Mutation>,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    let (mut overlay, mut writer) = (OverlayView::new(view), WorkWriter::default());
+    let mut before = Before::read(&overlay, &mutations)?;
+    before
+        .records
+        .extend((first..=progress.migrated).map(PersonId));
+    overlay.absorb(mutations);
+    let features = Features {
+        migration: Some(progress),
+        ..view.features()?
+    };
+    writer.stage(&before, &overlay, features, changes)?;
+    writer.finish(view, changes)
 }
 
 /// Refuses a level that this node does not support. The fault does not mark the data as damaged.

@@ -8,20 +8,26 @@ mod encoded;
 mod entries;
 mod households;
 mod imports;
+mod localities;
 mod moves;
 mod pages;
 mod search;
 mod statistics;
 mod stays;
+mod tables;
 mod tasks;
 mod units;
+mod work;
 
 pub use encoded::EncodedVersion;
 pub(super) use households::decode as decode_household;
+pub use localities::{quality_counts, resident_counts, unsettled_counts};
+pub use moves::visit_moves_in;
 pub(super) use pages::Newest;
 pub use search::{NameMatch, NameQuery};
 pub(super) use stays::decode as decode_stay;
 pub(super) use units::{encode_marker as encode_units_marker, keep as keep_units};
+pub use work::{WorkRange, has_work_index, visit_all_tasks, work_localities};
 
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
@@ -29,6 +35,7 @@ use std::sync::{Arc, OnceLock};
 use banyan_domain::cards::{CardKey, CardValue};
 use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::indexes::{QualityCounts, Term};
+use banyan_domain::internal::Area;
 use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
     AuditRecord, BirthDate, Cmnd, Counters, Event, EventSequence, Features, FormKey, HouseholdId,
@@ -309,14 +316,10 @@ impl<S: Records> StateView<S> {
     /// # Errors
     /// [`ViewFault`].
     pub fn visit_counts(&self, mut visit: impl FnMut(Locality, u32)) -> Result<(), ViewFault> {
-        let (from, until) = ([schema::RESIDENTS], [schema::RESIDENTS + 1]);
-        self.records
-            .scan(Family::Indexes, &from, &until, |key, plain| {
-                let locality = schema::parse_residents_key(key)
-                    .ok_or_else(|| fault("a RESIDENTS key does not parse"))?;
-                visit(locality, decode_residents(plain)?);
-                Ok(true)
-            })
+        for (locality, residents) in resident_counts(self, &Area::country())? {
+            visit(locality, residents);
+        }
+        Ok(())
     }
 
     /// Calls `visit` with the quality counts of every locality that has any.
@@ -327,14 +330,10 @@ impl<S: Records> StateView<S> {
         &self,
         mut visit: impl FnMut(Locality, QualityCounts),
     ) -> Result<(), ViewFault> {
-        let tag = schema::search::QUALITY;
-        self.records
-            .scan(Family::Indexes, &[tag], &[tag + 1], |key, plain| {
-                let locality = schema::search::parse_quality_key(key)
-                    .ok_or_else(|| fault("a QUALITY key does not parse"))?;
-                visit(locality, schema::search::parse_quality_value(plain));
-                Ok(true)
-            })
+        for (locality, counts) in quality_counts(self, &Area::country())? {
+            visit(locality, counts);
+        }
+        Ok(())
     }
 
     fn existing(&self, person: PersonId) -> Result<PersonVersion, ViewFault> {
@@ -483,6 +482,16 @@ impl<S: Records> View for StateView<S> {
         self.records.get(Family::Households, &key, |plain| {
             decode_household(&key, plain)
         })
+    }
+
+    fn stays_of(&self, person: PersonId) -> Result<Vec<ShortStay>, ViewFault> {
+        let mut stays = Vec::new();
+        self.scan_stays(person, [StayId(u64::MAX), StayId(0)], |version| {
+            stays.push(version);
+            true
+        })?;
+        stays.dedup_by_key(|it| it.stay);
+        Ok(stays)
     }
 
     fn person_by_pin(&self, pin: &Pin) -> Result<Option<PersonId>, ViewFault> {

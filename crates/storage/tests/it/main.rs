@@ -35,4 +35,5 @@ mod taken_over;
 mod time;
 mod transitions;
 mod upgrade;
+mod work;
 mod workload;

@@ -1,8 +1,9 @@
 //! The index of domiciles and the counts of residents against the domain's reference model.
 
-use banyan_domain::internal::Census;
-use banyan_domain::{MemoryView, View as _};
+use banyan_domain::internal::{Area, Census};
+use banyan_domain::{CalendarDate, MemoryView, View as _};
 use banyan_storage::ReadView;
+use banyan_storage::internal::resident_counts;
 
 /// Who lives where, found in one piece and with a stop after each person, and how many they are.
 pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
@@ -21,6 +22,18 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
         .unwrap();
     counts.retain(|(_, residents)| *residents > 0);
     assert_eq!(counts, counted);
+    let list = view.units().unwrap().on(CalendarDate::in_viet_nam(
+        view.counters().unwrap().last_time,
+    ));
+    for code in counted
+        .iter()
+        .flat_map(|it| Vec::from_iter(list.of(&it.0.place())))
+    {
+        let mut found = resident_counts(view, &Area::new(list, Some(code))).unwrap();
+        found.retain(|(_, residents)| *residents > 0);
+        let inside = counted.iter().filter(|it| it.0.lies_in(list, code));
+        assert!(found.iter().eq(inside), "{code}");
+    }
 
     let places: Vec<_> = counted.iter().map(|(locality, _)| *locality).collect();
     let mut after = None;

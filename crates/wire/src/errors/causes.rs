@@ -3,7 +3,7 @@
 use std::fmt::{Debug, Display};
 
 use banyan_domain::policy::Denial;
-use banyan_domain::{Rejection, UnitFault, reasons};
+use banyan_domain::{EntryRef, Rejection, UnitFault, reasons};
 
 use super::Code;
 use crate::v1::{self, Cause, ErrorDetail};
@@ -113,6 +113,25 @@ pub(super) fn of_rejection(rejection: &Rejection) -> Vec<Cause> {
         Rejection::MoveRefused { rule, .. } => vec![Cause::of("move", rule)],
         Rejection::AttachmentRefused { rule } => vec![Cause::of("attachment", rule)],
         Rejection::VoidRefused { rule } => vec![Cause::of("void", rule)],
+        Rejection::RevertRefused { rule, entry } => {
+            let entry = match entry {
+                Some(EntryRef::Event {
+                    person,
+                    version,
+                    command,
+                    entered,
+                }) => Some(Cause::new(
+                    "entry.event",
+                    &[person, version, command, entered],
+                )),
+                Some(EntryRef::Reform(number)) => Some(Cause::new("entry.reform", &[&number.0])),
+                _ => None,
+            };
+            [Cause::of("revert", rule)]
+                .into_iter()
+                .chain(entry)
+                .collect()
+        }
         Rejection::CardRefused { rule, state } => vec![Cause {
             arguments: Vec::from_iter(state.map(|it| format!("CARD_STATE_{}", it.label()))),
             ..Cause::of("card", rule)

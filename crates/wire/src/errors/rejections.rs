@@ -1,7 +1,7 @@
 //! The public error code of each rejection of the domain.
 
-use banyan_domain::Rejection;
 use banyan_domain::policy::Denial;
+use banyan_domain::{Rejection, RevertRule};
 
 use super::{Code, causes};
 use crate::v1;
@@ -41,6 +41,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::DraftRefused => Code::DraftRefused,
         Rejection::MoveRefused { .. } => Code::MoveRefused,
         Rejection::VoidRefused { .. } => Code::VoidRefused,
+        Rejection::RevertRefused { .. } => Code::RevertRefused,
         Rejection::AttachmentRefused { .. } => Code::AttachmentRefused,
         Rejection::Held { .. } => Code::OutboxItemHeld,
         Rejection::NotLinked => Code::NotLinked,
@@ -103,6 +104,14 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::MoveRefused { field, .. }
         | Rejection::MemberNotFound { field } => Some(field),
         Rejection::ReformOutOfOrder { .. } => Some("since"),
+        Rejection::RevertRefused {
+            rule:
+                RevertRule::Undated
+                | RevertRule::SameDate
+                | RevertRule::NeedsDay
+                | RevertRule::AfterEntry,
+            ..
+        } => Some("date"),
         Rejection::OtherPersonNotFound | Rejection::NotLinked => Some("other_pin"),
         Rejection::OfficerNamed => Some("principal"),
         Rejection::PinAlreadyRegistered
@@ -138,6 +147,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::CorrectionNotOpen
         | Rejection::DraftRefused
         | Rejection::VoidRefused { .. }
+        | Rejection::RevertRefused { .. }
         | Rejection::AttachmentRefused { .. }
         | Rejection::Held { .. }
         | Rejection::LinksFull

@@ -205,7 +205,7 @@ codes! {
 
     PinAlreadyRegistered 301 "BNY-0301" "PIN_ALREADY_REGISTERED" Rejection AlreadyExists 409
         "a person is already registered with this PIN"
-        => "Look the person up and correct that record instead.";
+        => "Look the person up and correct that record; if it is voided, two officers reinstate it with `banyan person revert`.";
     CmndAlreadyRegistered 302 "BNY-0302" "CMND_ALREADY_REGISTERED" Rejection AlreadyExists 409
         "a person is already registered with this 9-digit card number"
         => "Look the person up by card number; correct that record, or the number on the form.";
@@ -290,7 +290,7 @@ codes! {
         => "Check the PIN identified in the error against the document.";
     ReformOutOfOrder 331 "BNY-0331" "REFORM_OUT_OF_ORDER" Rejection FailedPrecondition 409
         "the reform predates the latest reform or is too far in the future"
-        => "Check `banyan unit reforms` and enter reforms in order of effective date.";
+        => "Check `banyan unit reforms` and enter reforms in order of effective date; `banyan unit withdraw` removes a mistaken future one.";
     ReformRefused 332 "BNY-0332" "REFORM_REFUSED" Rejection FailedPrecondition 409
         "the change to the administrative units is invalid"
         => "Inspect the units identified in the error with `banyan unit get`.";
@@ -357,6 +357,9 @@ codes! {
     OutboxItemHeld 370 "BNY-0370" "OUTBOX_ITEM_HELD" Rejection FailedPrecondition 409
         "the command was queued, and then held for review or withdrawn"
         => "Find the item with `banyan outbox list` on the node that queued it, and retry or withdraw it.";
+    RevertRefused 375 "BNY-0375" "REVERT_REFUSED" Rejection FailedPrecondition 409
+        "the entry cannot be taken back or given that date"
+        => "Check the history; if the error names a later entry, take that one back first.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry with the same key at the endpoint given in the error.";

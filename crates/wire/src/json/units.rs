@@ -39,6 +39,9 @@ pub struct Reform {
     pub office: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decided: Option<String>,
+    /// If set, the reform changes no unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withdrawn: Option<super::Provenance>,
 }
 
 impl Reform {
@@ -58,6 +61,7 @@ impl Reform {
             document: from.document.map(|paper| paper.number).unwrap_or_default(),
             office: from.office,
             decided: super::timestamp(from.time_ms),
+            withdrawn: decided.withdrawn.as_ref().map(super::Provenance::of),
         }
     }
 }

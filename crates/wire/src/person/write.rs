@@ -155,6 +155,8 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         withheld: Vec::new(),
         marriage_ended: 0,
         entered: None,
+        revision: super::revision::write(&version.revision),
+        amended: None,
         since: version.since.map(date_to_wire),
         officer: officer_to_wire(version),
         place_dates: Vec::new(),

@@ -1,12 +1,12 @@
 //! Reforms of administrative units, as bytes.
 
-use banyan_domain::{FieldFault, ReformNumber, ReformRecord};
+use banyan_domain::{FieldFault, Provenance, ReformNumber, ReformRecord};
 use prost::Message;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
 use crate::command::{actor_to_wire, read_actor, read_reform, reform_to_wire};
 use crate::gather::Gather;
-use crate::internal_v1::StoredReform;
+use crate::internal_v1::{StoredReform, StoredWithdrawal};
 
 /// The value of a reform. Its number stands in the key.
 #[must_use]
@@ -27,6 +27,28 @@ pub fn encode_reform(record: &ReformRecord) -> Vec<u8> {
 pub fn decode_reform(number: ReformNumber, bytes: &[u8]) -> Result<ReformRecord, DecodeError> {
     decode("reform", bytes, |stored: StoredReform| {
         read(number, &stored)
+    })
+}
+
+/// Encodes the withdrawal of a reform.
+#[must_use]
+pub fn encode_withdrawal(provenance: &Provenance) -> Vec<u8> {
+    StoredWithdrawal {
+        provenance: Some(stored_provenance(provenance)),
+        actor: Some(actor_to_wire(&provenance.actor)),
+        term: provenance.position.term,
+    }
+    .encode_to_vec()
+}
+
+/// Decodes the withdrawal of a reform.
+///
+/// # Errors
+/// [`DecodeError`]: the node must stop.
+pub fn decode_withdrawal(bytes: &[u8]) -> Result<Provenance, DecodeError> {
+    decode("withdrawal", bytes, |stored: StoredWithdrawal| {
+        let actor = read_actor(&stored.actor.unwrap_or_default())?;
+        read_provenance(&stored.provenance.unwrap_or_default(), actor, stored.term)
     })
 }
 

@@ -8,8 +8,9 @@ use banyan_domain::moves::MoveRule;
 use banyan_domain::outbox::Hold;
 use banyan_domain::policy::Denial;
 use banyan_domain::{
-    AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, FieldFault, LegalBasis,
-    MergeObstacle, PlaceProblem, Rejection, UnitFault, UnitProblem, VersionNumber, VoidRule,
+    AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, EntryRef, FieldFault,
+    LegalBasis, MergeObstacle, PersonId, PlaceProblem, ReformNumber, Rejection, RevertRule,
+    UnitFault, UnitProblem, VersionNumber, VoidRule,
 };
 
 use crate::errors::{Code, code_of_rejection};
@@ -151,6 +152,10 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
             stored.field.clone_from(field);
         }
         Rejection::VoidRefused { rule } => stored.cause = rule.code().unsigned_abs(),
+        Rejection::RevertRefused { rule, entry } => {
+            stored.cause = rule.code().unsigned_abs();
+            store_entry(&mut stored, *entry);
+        }
         Rejection::VersionConflict { current } => stored.version = current.get(),
         Rejection::BirthPlaceUnknown { reason, field } => {
             stored.cause = place_problem_number(*reason);
@@ -288,6 +293,7 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         Code::VoidRefused => Rejection::VoidRefused {
             rule: VoidRule::from_code(i32::try_from(stored.cause).ok()?)?,
         },
+        Code::RevertRefused => read_revert(stored)?,
         Code::CorrectionPending => Rejection::CorrectionPending,
         Code::CorrectionNotOpen => Rejection::CorrectionNotOpen,
         Code::DraftRefused => Rejection::DraftRefused,
@@ -305,6 +311,37 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         },
         _ => return None,
     })
+}
+
+fn store_entry(stored: &mut StoredRejection, entry: Option<EntryRef>) {
+    match entry {
+        Some(EntryRef::Event {
+            person,
+            version,
+            command,
+            entered,
+        }) => {
+            (stored.person, stored.version) = (person.get(), version.get());
+            stored.command = command.code().unsigned_abs();
+            stored.entered = Some(date_to_wire(entered));
+        }
+        Some(EntryRef::Reform(number)) => stored.reform = number.0,
+        _ => {}
+    }
+}
+
+fn read_revert(stored: &StoredRejection) -> Option<Rejection> {
+    let rule = RevertRule::from_code(i32::try_from(stored.cause).ok()?)?;
+    let entry = match &stored.entered {
+        Some(entered) => Some(EntryRef::Event {
+            person: PersonId(stored.person),
+            version: VersionNumber(stored.version),
+            command: CommandName::from_code(i32::try_from(stored.command).ok()?)?,
+            entered: read_date(entered).ok()?,
+        }),
+        None => (stored.reform != 0).then_some(EntryRef::Reform(ReformNumber(stored.reform))),
+    };
+    Some(Rejection::RevertRefused { rule, entry })
 }
 
 fn coded<T>(codes: &[u32], from: fn(i32) -> Option<T>) -> Option<Vec<T>> {

@@ -4,8 +4,9 @@ use banyan_domain::cards::{CardRule, CardState};
 use banyan_domain::law::{Item, Rule};
 use banyan_domain::policy::Denial;
 use banyan_domain::{
-    AreaCode, CalendarDate, CommandName, Contradiction, DeathKind, DocumentKind, LegalBasis,
-    MergeObstacle, PlaceProblem, Rejection, UnitFault, UnitProblem, VersionNumber,
+    AreaCode, CalendarDate, CommandName, Contradiction, DeathKind, DocumentKind, EntryRef,
+    LegalBasis, MergeObstacle, PersonId, PlaceProblem, ReformNumber, Rejection, RevertRule,
+    UnitFault, UnitProblem, VersionNumber,
 };
 
 /// One of each rejection, with each of its parameters at least once.
@@ -36,6 +37,23 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
         Rejection::MoveRefused {
             rule: banyan_domain::moves::MoveRule::Pending,
             field: "members[1].pin".into(),
+        },
+        Rejection::RevertRefused {
+            rule: RevertRule::SameDate,
+            entry: None,
+        },
+        Rejection::RevertRefused {
+            rule: RevertRule::HasDependent,
+            entry: Some(EntryRef::Reform(ReformNumber(3))),
+        },
+        Rejection::RevertRefused {
+            rule: RevertRule::HasDependent,
+            entry: Some(EntryRef::Event {
+                person: PersonId(7),
+                version: VersionNumber(4),
+                command: CommandName::RegisterMarriage,
+                entered: banyan_domain::Units::FIRST_DAY,
+            }),
         },
         Rejection::CorrectionPending,
         Rejection::CorrectionNotOpen,

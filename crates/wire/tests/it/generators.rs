@@ -328,16 +328,18 @@ pub(crate) fn version() -> BoxedStrategy<PersonVersion> {
         vec(link(), 0..4),
         of(residence::residence()),
         of(records::principal()),
+        records::revision(),
     );
     (numbers, of(pin()), data(), death, findings(), who, kin)
         .prop_map(|(numbers, pin, data, death, findings, who, kin)| {
-            let (links, residence, officer) = kin;
+            let (links, residence, officer, revision) = kin;
             let (actor, head, (command, reason), time, key, intake) = who;
             PersonVersion {
                 person: PersonId(numbers.0),
                 version: VersionNumber(numbers.1),
                 since: numbers.4,
                 entered: links.first().map(|it| entered(it, &data)),
+                revision,
                 late_change: numbers.4.map(|_| data.clone().into()),
                 pin,
                 data: data.into(),

@@ -4,6 +4,7 @@
 //! in the same batch as the change.
 
 use super::writer::Writer;
+use crate::apply::registers::Changed;
 use crate::apply::work::Work;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
 use crate::internal::{Feature, card_residence};
@@ -12,16 +13,16 @@ use crate::{
     ViewFault,
 };
 
-/// Returns the card mutations that follow from the new record versions among `mutations`.
-pub(in crate::apply) fn follow_records<V: View>(
+/// Returns the card mutations that follow from new record versions.
+pub(super) fn follow_records<V: View>(
     work: &Work<'_, V>,
-    mutations: &[Mutation],
+    changed: &Changed<'_>,
 ) -> Result<Vec<Mutation>, ViewFault> {
     if !work.has(Feature::CardsFollowRecords) {
         return Ok(Vec::new());
     }
     let mut writer = Writer::new(work);
-    let displaced = displaced_card(work, mutations)?;
+    let displaced = displaced_card(work, changed)?;
     if let Some(card) = &displaced {
         let revoked = Card {
             state: CardState::Revoked,
@@ -30,13 +31,7 @@ pub(in crate::apply) fn follow_records<V: View>(
         writer.update(card, revoked, Some(CardCause::Merged));
     }
     let is_current = |card: &Card| card.state.is_current() && Some(card) != displaced.as_ref();
-    for mutation in mutations {
-        let Mutation::PutVersion(after) = mutation else {
-            continue;
-        };
-        if after.version.get() == 1 {
-            continue;
-        }
+    for &(_, after) in changed {
         let latest = work.view.latest_card(after.person)?;
         if latest.is_none() && after.closed_records().next().is_none() {
             continue;
@@ -64,13 +59,12 @@ pub(in crate::apply) fn follow_records<V: View>(
 /// The kept record's card, if a merge brings a card that takes its place.
 fn displaced_card<V: View>(
     work: &Work<'_, V>,
-    mutations: &[Mutation],
+    changed: &Changed<'_>,
 ) -> Result<Option<Card>, ViewFault> {
-    for mutation in mutations {
-        if let Mutation::PutVersion(closed) = mutation
-            && let Some(kept) = closed
-                .merged_into()
-                .filter(|_| work.has(Feature::MergeKeepsData))
+    for (_, closed) in changed {
+        if let Some(kept) = closed
+            .merged_into()
+            .filter(|_| work.has(Feature::MergeKeepsData))
             && let Some(other) = work.view.delivered_card(closed.person)?
             && closed.all_records().any(|record| record == other.person)
             && let Some(own) = work.view.delivered_card(kept)?

@@ -83,11 +83,15 @@ impl<V: View> Family<'_, V> {
             None => after.entered = Some(Box::default()),
             Some(before) => {
                 entry::open(self.work, before)?;
-                // A merge or a parting has opened the kept record itself.
-                if at > 0 || !matches!(event, EventKind::RecordsMerged | EventKind::RecordsParted) {
+                // A merge or a parting has opened the kept record, and a reversal all its own.
+                let is_kept =
+                    at == 0 && matches!(event, EventKind::RecordsMerged | EventKind::RecordsParted);
+                if !(is_kept || self.change.is_opened && at < self.given) {
                     entry::open_successor(before, &shown, after);
                 }
-                if before.household() != after.household() {
+                if before.household() != after.household()
+                    && !(self.change.is_opened && at < self.given)
+                {
                     after.entered_mut().household_number = None;
                 }
             }
@@ -357,7 +361,24 @@ impl<V: View> Family<'_, V> {
         let versions = history(self.work.view, self.after(at).person)?;
         for named in versions.iter().filter_map(|it| field(&it.data)) {
             if self.refers(named, other)? {
-                return Ok(named.clone());
+                // A name that is taken back was never the relative's.
+                let mut reverted = self
+                    .change
+                    .amends
+                    .iter()
+                    .filter(|it| it.date.is_none() && other == 0);
+                let is_wrong = reverted.any(|it| it.event.data.name == named.name)
+                    && self.open[0].shown.name == named.name;
+                let name = if is_wrong {
+                    &self.after(0).data.name
+                } else {
+                    &named.name
+                }
+                .clone();
+                return Ok(RelatedPerson {
+                    name,
+                    ..named.clone()
+                });
             }
         }
         self.present(field(&self.after(at).data), other)
@@ -371,11 +392,15 @@ impl<V: View> Family<'_, V> {
             it.person == theirs.person && !(it.is_void() || is_care || it.tie.is_of_records())
         };
         let is_free = |it: &PersonVersion| it.links.len() < LINKS_MAX && !it.is_closed();
-        // A parent whom a wrong entry displaced returns, whatever else links the two.
+        // A parent whom a wrong entry displaced returns, unless the two were spouses first.
         let was_parent = |it: &Link| {
             it.person == theirs.person && matches!(it.tie, Role::Parent | Role::AdoptiveParent)
         };
-        let returns = tie == Role::Parent && ours.links.iter().any(was_parent);
+        let mut earlier = ours
+            .links
+            .iter()
+            .take_while(|it| !(it.tie == Role::Spouse && is_kin(it)));
+        let returns = tie == Role::Parent && earlier.any(was_parent);
         at != other
             && is_free(ours)
             && is_free(theirs)

@@ -102,6 +102,7 @@ impl<V: View> Family<'_, V> {
             Command::RegisterHousehold(it) if it.place.is_none() => self.enter_appointment()?,
             Command::Duplicate(it) if it.step == DuplicateStep::Part => self.release_parted()?,
             Command::CorrectPerson(_) => return self.enter_correction(asked),
+            _ if self.change.reverts(crate::CommandName::ChangeHead) => self.restate_members()?,
             _ => {}
         }
         Ok(Ok(()))

@@ -251,8 +251,10 @@ impl<V: View> Family<'_, V> {
                     && Term::of_heads(&self.after(head).data) == Some(term);
                 // A wrong correction may have put the head there for a moment.
                 let was_there = |it: &PersonVersion| {
-                    it.provenance.command != CommandName::CorrectPerson
-                        && Term::of_heads(&it.data) == Some(term)
+                    !matches!(
+                        it.provenance.command,
+                        CommandName::CorrectPerson | CommandName::RequestRevert
+                    ) && Term::of_heads(&it.data) == Some(term)
                 };
                 if !stays
                     && history(self.work.view, person)?.iter().any(was_there)
@@ -290,11 +292,14 @@ impl<V: View> Family<'_, V> {
         Ok(is_lost)
     }
 
+    fn is_correction(&self) -> bool {
+        matches!(self.work.envelope.command, Command::CorrectPerson(_))
+            || self.change.reverts(CommandName::CorrectPerson)
+    }
+
     /// Seats a member again whose correction is taken back, although the head may have left since.
     pub(super) fn return_to_household(&mut self, at: At) -> Result<(), ViewFault> {
-        if self.after(at).data.household.is_none()
-            || !matches!(self.work.envelope.command, Command::CorrectPerson(_))
-        {
+        if self.after(at).data.household.is_none() || !self.is_correction() {
             return Ok(());
         }
         // The wrong correction may have given a former head a household of their own.
@@ -418,7 +423,7 @@ impl<V: View> Family<'_, V> {
         let (before, event) = (before.clone(), *event);
         if after.is_voided() {
             self.release_if_head(at, &before)?;
-        } else if matches!(self.work.envelope.command, Command::CorrectPerson(_)) {
+        } else if self.is_correction() {
             self.follow_correction(at, &before)?;
         } else if let Some(kept) = after
             .merged_into()

@@ -39,10 +39,13 @@ impl<V: View> Family<'_, V> {
         {
             let is_supported = !self.after(at).links[place].from_forms
                 || !decided.contains(&other) && self.forms_agree(at, other, true)?;
-            let end = match is_supported {
-                true => self.derived_end(at, link)?,
-                false => Some(self.unsupported()),
-            };
+            let mut end = self.derived_end(at, link)?;
+            // Later statements are about later marriages, and do not deny one that they follow.
+            let is_replaced = [self.after(at).links[place].ending(), end.map(|it| it.0)]
+                == [Some(LinkEnding::Remarriage); 2];
+            if !is_supported && !is_replaced {
+                end = Some(self.unsupported());
+            }
             if self.set_end(at, link, end) {
                 self.queue_relatives(at, false)?;
                 self.queue_relatives(other, false)?;
@@ -325,6 +328,7 @@ impl<V: View> Family<'_, V> {
         let number = self.marriage_stated(at);
         let spouses = || person.links.iter().filter(|it| it.tie == Role::Spouse);
         let is_newest = spouses()
+            .filter(|it| !it.is_struck_out())
             .flat_map(|it| &it.ended)
             .all(|end| end.recorded < number);
         if links.is_empty() {

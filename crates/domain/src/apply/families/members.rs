@@ -445,6 +445,40 @@ impl<V: View> Family<'_, V> {
         self.queue_household(0)
     }
 
+    /// Names the earlier head on the members' forms again, after an appointment is taken back.
+    pub(super) fn restate_members(&mut self) -> Result<(), ViewFault> {
+        let Some(id) = self
+            .change
+            .amends
+            .as_ref()
+            .and_then(|it| it.event.household())
+        else {
+            return Ok(());
+        };
+        for at in self.members(id, |it| it.from_form)? {
+            let (stated, head) = (
+                self.after(at).data.household.clone(),
+                self.household(id)?.last_head(),
+            );
+            let head = head.map(|it| self.resolve(it)).transpose()?;
+            let named = stated.as_ref().and_then(Household::head);
+            let names_head =
+                self.referred(named, head)?.is_some() || named.is_none() && head == Some(at);
+            let is_restored = self.change.records[at]
+                .before
+                .iter()
+                .any(|it| it.data.household != stated);
+            if !is_restored
+                && !self.after(at).is_gone()
+                && (!names_head || self.has_other_relation(at)?)
+            {
+                self.restate(at)?;
+            }
+            self.introduce(at)?;
+        }
+        self.queue_members(id, |_| true)
+    }
+
     /// Replaces the head and the relation on a member's form with those that an office named.
     fn restate(&mut self, at: At) -> Result<(), ViewFault> {
         let Some((id, to_head)) = self.member(at)?.map(|it| (it.0, it.1.entered().clone())) else {

@@ -1,6 +1,7 @@
 //! What the registry can state about a person's marriage.
 
 use crate::indexes::Term;
+use crate::internal::Standing;
 use crate::{
     FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, Member, PersonVersion, Relation,
     RelationToHead, RelationshipRole, VersionNumber, View, ViewFault,
@@ -27,10 +28,18 @@ pub(super) fn end(view: &impl View, person: &PersonVersion) -> Result<Option<Lin
     else {
         return Ok(None);
     };
-    for number in end.recorded.get() + 1..person.version.get() {
-        // A marriage with a link is accounted for: it was annulled, or it is not the latest.
-        let version = view.version_at(person.person, VersionNumber(number))?;
-        if version.is_some_and(|it| !is_over(&it) && !latest(&it).is_some_and(Link::holds)) {
+    let numbers = (end.recorded.get() + 1..=person.version.get()).map(VersionNumber);
+    let later = numbers.filter_map(|it| view.version_at(person.person, it).transpose());
+    let later = later.collect::<Result<Vec<_>, _>>()?;
+    // A marriage with a link is accounted for: it was annulled, or it is not the latest.
+    let names_another = |it: &PersonVersion| !is_over(it) && !latest(it).is_some_and(Link::holds);
+    for run in later.chunk_by(|one, next| names_another(one) == names_another(next)) {
+        let first = &run[0];
+        if first.version < person.version
+            && names_another(first)
+            && first.revision.amends.is_none()
+            && Standing::of(first, &later) != Standing::Reverted
+        {
             return Ok(None);
         }
     }
@@ -46,6 +55,15 @@ pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bo
             .iter()
             .filter(|it| it.tie == RelationshipRole::Spouse)
     };
+    // A death before the wedding means that one of the two dates is wrong.
+    if latest(person).is_some_and(|it| {
+        !it.from_forms
+            && it.ended.iter().any(|end| {
+                end.how == crate::LinkEnding::Death && end.date.certainly_before(it.since.into())
+            })
+    }) {
+        return Ok(true);
+    }
     let linked = spouses().filter(|it| it.holds()).count();
     if linked > 0 {
         return Ok(linked > 1 || !is_married(person));

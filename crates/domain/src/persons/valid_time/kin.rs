@@ -2,6 +2,7 @@
 
 use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::record::{PersonData, RelatedPerson};
+use crate::persons::revision::Standing;
 use crate::persons::version::PersonVersion;
 use crate::state::features::FeatureLevel;
 use crate::values::codes::MaritalStatus;
@@ -14,9 +15,17 @@ pub(super) fn follow(
     held: &[Link],
     day: CalendarDate,
 ) {
-    if versions.last().is_some_and(|it| is_settled(it, day))
-        && versions.iter().all(|it| it.since <= Some(day))
-    {
+    let is_later = |pair: &[PersonVersion]| {
+        let [old, new] = [&pair[0].data, &pair[1].data].map(|it| {
+            (
+                it.marital_status,
+                it.spouse.as_ref().map(|it| it.pin),
+                it.legal_representative.as_ref().map(|it| it.pin),
+            )
+        });
+        old != new && Standing::of(&pair[1], versions).date() > Some(day)
+    };
+    if versions.last().is_some_and(|it| is_settled(it, day)) && !versions.windows(2).any(is_later) {
         // Nothing has happened since, so the stored values are those of the day.
         return;
     }
@@ -64,6 +73,10 @@ impl Named<'_> {
             .flat_map(|version| &version.links)
             .filter(|link| !link.from_forms || link.ending() != Some(LinkEnding::Corrected))
             .filter(|link| link.tie == self.tie)
+            .filter(|link| {
+                let made = super::at(self.versions, link.recorded).filter(|_| link.is_struck_out());
+                made.is_none_or(|it| Standing::of(it, self.versions) != Standing::Reverted)
+            })
     }
 
     fn holding(&self) -> impl Iterator<Item = &Link> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::true_on;
 use crate::RelationshipRole::{AdoptiveParent, Guardian, Parent, Spouse};
-use crate::internal::Feature;
+use crate::internal::{Feature, Standing};
 use crate::persons::entered::{Words, as_entered, household_number};
 use crate::{
     CalendarDate, CommandName, HouseholdId, HouseholdVersion, Link, Member, PersonId,
@@ -154,11 +154,21 @@ impl<V: View> Past<'_, V> {
             let Some(version) = version.filter(|it| it.time <= self.known_at) else {
                 break;
             };
-            let made = self.view.version_at(version.made_by.0, version.made_by.1)?;
+            let (person, number) = version.made_by;
+            let made = self
+                .view
+                .version_at(person, number)?
+                .filter(|it| it.since.is_some());
+            let mut date = None;
+            if let Some(made) = &made {
+                date = Standing::of(made, &self.versions(person, self.known_at)?).date();
+            }
             entries.push(Entry {
                 version,
-                is_later: made.iter().any(|it| it.since > Some(self.day)),
-                appoints: made.is_some_and(|it| it.provenance.command == CommandName::ChangeHead),
+                is_later: date > Some(self.day),
+                appoints: date
+                    .and(made)
+                    .is_some_and(|it| it.provenance.command == CommandName::ChangeHead),
             });
         }
         Ok(entries)

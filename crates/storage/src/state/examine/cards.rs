@@ -62,7 +62,7 @@ impl<S: Records> StateView<S> {
         }
         for (tag, expected, what) in [
             (cards::CARD, files, "the file numbers have gaps"),
-            (cards::EVENT, events, "a history is incomplete"),
+            (cards::CARD_EVENT, events, "a history is incomplete"),
             (cards::QUEUED, queued, "the queues differ from the files"),
             (
                 cards::PENDING,
@@ -70,7 +70,7 @@ impl<S: Records> StateView<S> {
                 "the biometric backlogs differ from the files",
             ),
             (
-                cards::SUBJECT,
+                cards::MATCHER_SUBJECT,
                 self.subjects(run)?,
                 "the matcher's ids differ from the captures",
             ),

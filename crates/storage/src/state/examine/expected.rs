@@ -52,7 +52,12 @@ pub(super) fn entries_of(
     if level >= FeatureLevel::RELEASE_0_2 {
         entries.extend(level_two_entries(whole, level));
     }
-    if newest.is_test() || newest.is_voided() {
+    if newest.is_test() {
+        return entries;
+    }
+    let tasks = newest.tasks().into_iter();
+    entries.extend(tasks.map(|task| listed(&schema::task_key(&task, person))));
+    if newest.is_voided() {
         return entries;
     }
     let data = &newest.data;
@@ -69,8 +74,6 @@ pub(super) fn entries_of(
     if newest.awaits_number() {
         entries.push(listed(&schema::due_key(person)));
     }
-    let tasks = newest.tasks().into_iter();
-    entries.extend(tasks.map(|task| listed(&schema::task_key(&task, person))));
     let domicile = Census(level).domicile(newest);
     entries.extend(domicile.map(|domicile| listed(&schema::domicile_key(&domicile, person))));
     entries

@@ -121,12 +121,33 @@ impl<S: Records> StateView<S> {
         Ok(kept.map(|kept| self.version(kept)).transpose()?.flatten())
     }
 
+    /// Returns a record's own entries, without a PIN that has passed to a newer record.
+    /// That record must then expect the entry.
+    pub(super) fn own_entries(
+        &self,
+        level: banyan_domain::FeatureLevel,
+        whole: &Whole,
+        kept: Option<&PersonVersion>,
+    ) -> Result<Vec<Entry>, ViewFault> {
+        let mut entries = expected::entries_of(self.units()?, level, whole, kept);
+        let old = &whole.newest;
+        if let Some(pin) = old
+            .pin
+            .filter(|_| old.is_voided() && old.revision.releases_pin)
+            && let Some(holder) = self.person_by_pin(&pin)?
+            && let Some(holder) = self.version(holder)?
+            && holder.all_records().any(|it| it > old.person)
+        {
+            entries.retain(|it| it.key != schema::pin_key(&pin));
+        }
+        Ok(entries)
+    }
+
     /// All entries that lead to a person, with those that the record alone does not tell of: that of a household without a head, which is listed under its first member,
     /// and the numbers of records that were merged into this one.
     pub(super) fn entries_of(&self, whole: &Whole) -> Result<Vec<Entry>, ViewFault> {
         let level = self.features()?.index_level(whole.newest.person);
-        let mut entries =
-            expected::entries_of(self.units()?, level, whole, self.kept(whole)?.as_ref());
+        let mut entries = self.own_entries(level, whole, self.kept(whole)?.as_ref())?;
         let person = &whole.newest;
         let residence = person.residence.as_ref();
         if let Some(household) = residence.and_then(|residence| residence.household())

@@ -26,13 +26,13 @@
 use banyan_domain::cards::{CardId, CardKey, CardState, Queue};
 use banyan_domain::{CalendarDate, ProvinceCode};
 
-pub(in crate::state) const CARD: u8 = 0x40;
-pub(in crate::state) const EVENT: u8 = 0x41;
-pub(in crate::state) const QUEUED: u8 = 0x43;
-pub(in crate::state) const COUNT: u8 = 0x44;
-pub(in crate::state) const RESERVED: u8 = 0x48;
-pub(in crate::state) const SUBJECT: u8 = 0x92;
-pub(in crate::state) const PENDING: u8 = 0x93;
+pub(in crate::state) use super::tags::{
+    CARD, CARD_COUNT, CARD_EVENT, MATCHER_SUBJECT, PENDING, QUEUED, RESERVED_PRINTS,
+};
+use super::tags::{
+    CARD_TARGET, CARD_TOTAL, CHIP_BYTES, ENROLMENT, HOLIDAYS, INHERITED_CARD, LATEST_CARD,
+    MATCHING, PENDING_COUNT, WORKING_DAYS,
+};
 
 /// The stored key of a card entry.
 #[must_use]
@@ -41,9 +41,9 @@ pub fn key(key: &CardKey) -> Vec<u8> {
     match key {
         CardKey::Card(id) => tagged(CARD, &[&id.0.to_be_bytes()]),
         CardKey::Event(id, version) => {
-            tagged(EVENT, &[&id.0.to_be_bytes(), &version.0.to_be_bytes()])
+            tagged(CARD_EVENT, &[&id.0.to_be_bytes(), &version.0.to_be_bytes()])
         }
-        CardKey::Latest(person) => tagged(0x42, &[&person.0.to_be_bytes()]),
+        CardKey::Latest(person) => tagged(LATEST_CARD, &[&person.0.to_be_bytes()]),
         CardKey::Queued(queue, state, day, id) => {
             let mut key = queue_prefix(queue, *state);
             key.extend(day.year().to_be_bytes());
@@ -51,19 +51,21 @@ pub fn key(key: &CardKey) -> Vec<u8> {
             key.extend(id.0.to_be_bytes());
             key
         }
-        CardKey::Count(code, state) => tagged(COUNT, &[province(code.as_ref()), &[*state as u8]]),
-        CardKey::Total => tagged(0x45, &[]),
-        CardKey::Holidays(year) => tagged(0x46, &[&year.to_be_bytes()]),
-        CardKey::Target(code) => tagged(0x47, &[province(Some(code))]),
-        CardKey::ReservedPrints(id) => tagged(RESERVED, &[&id.0.to_be_bytes()]),
-        CardKey::Inherited(person) => tagged(0x49, &[&person.0.to_be_bytes()]),
-        CardKey::WorkingDays(year) => tagged(0x4a, &[&year.to_be_bytes()]),
-        CardKey::ChipBytes => tagged(0x4b, &[]),
-        CardKey::Matching(field) => vec![0x90, *field as u8],
-        CardKey::Enrolment(number) => tagged(0x91, &[&number.to_be_bytes()]),
-        CardKey::Subject(id) => tagged(SUBJECT, &[&id.0.to_be_bytes()]),
+        CardKey::Count(code, state) => {
+            tagged(CARD_COUNT, &[province(code.as_ref()), &[*state as u8]])
+        }
+        CardKey::Total => tagged(CARD_TOTAL, &[]),
+        CardKey::Holidays(year) => tagged(HOLIDAYS, &[&year.to_be_bytes()]),
+        CardKey::Target(code) => tagged(CARD_TARGET, &[province(Some(code))]),
+        CardKey::ReservedPrints(id) => tagged(RESERVED_PRINTS, &[&id.0.to_be_bytes()]),
+        CardKey::Inherited(person) => tagged(INHERITED_CARD, &[&person.0.to_be_bytes()]),
+        CardKey::WorkingDays(year) => tagged(WORKING_DAYS, &[&year.to_be_bytes()]),
+        CardKey::ChipBytes => tagged(CHIP_BYTES, &[]),
+        CardKey::Matching(field) => vec![MATCHING, *field as u8],
+        CardKey::Enrolment(number) => tagged(ENROLMENT, &[&number.to_be_bytes()]),
+        CardKey::Subject(id) => tagged(MATCHER_SUBJECT, &[&id.0.to_be_bytes()]),
         CardKey::Pending(backlog, id) => tagged(PENDING, &[&[*backlog as u8], &id.0.to_be_bytes()]),
-        CardKey::PendingCount(backlog) => vec![0x94, *backlog as u8],
+        CardKey::PendingCount(backlog) => vec![PENDING_COUNT, *backlog as u8],
     }
 }
 
@@ -88,7 +90,7 @@ pub(in crate::state) fn parse_queued(key: &[u8]) -> Option<(CalendarDate, CardId
 }
 
 pub(in crate::state) fn parse_count(key: &[u8]) -> Option<(Option<ProvinceCode>, CardState)> {
-    let (state, code) = key.strip_prefix(&[COUNT])?.split_last()?;
+    let (state, code) = key.strip_prefix(&[CARD_COUNT])?.split_last()?;
     let code = ProvinceCode::new(std::str::from_utf8(code).ok()?).ok();
     Some((code, CardState::from_code((*state).into())?))
 }

@@ -27,30 +27,13 @@
 
 use banyan_domain::directory::DirectoryKey;
 use banyan_domain::moves::MoveList;
-use banyan_domain::{PersonId, Timestamp};
+use banyan_domain::{AreaCode, PersonId, Timestamp};
 
-pub(in crate::state) const CURRENT: u8 = 0x60;
-pub(in crate::state) const REPLACED: u8 = 0x61;
-pub(in crate::state) const SUBJECT: u8 = 0x62;
-pub(in crate::state) const CORRECTION: u8 = 0x63;
-pub(in crate::state) const OPEN: u8 = 0x64;
-pub(in crate::state) const DRAFT: u8 = 0x80;
-pub(in crate::state) const DRAFT_REPLACED: u8 = 0x81;
-pub(in crate::state) const ALIAS: u8 = 0x82;
-const APPROVALS: u8 = 0x98;
-const FIRST_USE: u8 = 0x9a;
-const REGISTERED: u8 = 0x9b;
-const DRAFT_BYTES: u8 = 0x9c;
-pub(in crate::state) const MOVE: u8 = 0xb0;
-const LAST_MOVE: u8 = 0xb1;
-pub(in crate::state) const OPEN_MOVE: u8 = 0xb2;
-pub(in crate::state) const LISTED_MOVE: u8 = 0xb3;
-pub(in crate::state) const ATTACHMENT: u8 = 0xc0;
-pub(in crate::state) const ATTACHMENTS: u8 = 0xc1;
-pub(in crate::state) const IMPORT: u8 = 0xc2;
-pub(in crate::state) const RECEIPT: u8 = 0xc3;
-pub(in crate::state) const DIRECT_OUTCOME: u8 = 0xc4;
-const ARRIVAL: u8 = 0xc5;
+pub(in crate::state) use super::tags::{
+    ALIAS, ATTACHMENT, ATTACHMENTS, CORRECTION, CURRENT, DIRECT_OUTCOME, DRAFT, DRAFT_REPLACED,
+    IMPORT, LISTED_MOVE, MOVE, OPEN, OPEN_MOVE, RECEIPT, REPLACED, SUBJECT,
+};
+use super::tags::{APPROVALS, ARRIVAL, DRAFT_BYTES, FIRST_USE, LAST_MOVE, REGISTERED};
 
 /// The stored form of a key.
 #[must_use]
@@ -119,6 +102,13 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
 /// The person in the key of a correction request.
 pub(in crate::state) fn person(key: &[u8]) -> Option<PersonId> {
     Some(PersonId(u64::from_be_bytes(*key.get(1..)?.first_chunk()?)))
+}
+
+/// The first record and the importer's area in the key of an import.
+pub(in crate::state) fn import(key: &[u8]) -> Option<(PersonId, Option<AreaCode>)> {
+    let (person, area) = key.get(1..)?.split_first_chunk()?;
+    let area = AreaCode::parse(&String::from_utf8_lossy(area)).ok();
+    Some((PersonId(!u64::from_be_bytes(*person)), area))
 }
 
 /// Sorts closed move requests latest first. It is its own inverse.

@@ -10,16 +10,10 @@
 use banyan_domain::indexes::{Measure, QualityCounts, SearchKey, SearchValue, Term};
 use banyan_domain::{Locality, PersonId};
 
-use super::places::{locality_bytes, parse_locality};
+use super::places::locality_bytes;
+pub use super::tags::{QUALITY, SEARCH, TERM};
 
 type EncodedLocality = [u8; 6];
-
-/// Tag of the term index.
-pub const TERM: u8 = 0x58;
-/// Tag of the name search index.
-pub const SEARCH: u8 = 0x59;
-/// Tag of the quality counts.
-pub const QUALITY: u8 = 0x5a;
 
 pub(in crate::state) fn first_term_key(term: &Term) -> Vec<u8> {
     [&[TERM][..], &term.0].concat()
@@ -72,10 +66,6 @@ pub(in crate::state) fn parse<'a>(
 
 pub(in crate::state) fn quality_key(locality: &Locality) -> Vec<u8> {
     [&[QUALITY][..], &locality_bytes(locality)].concat()
-}
-
-pub(in crate::state) fn parse_quality_key(key: &[u8]) -> Option<Locality> {
-    parse_locality(key.get(1..)?.try_into().ok()?)
 }
 
 pub(in crate::state) fn quality_value(counts: &QualityCounts) -> Vec<u8> {

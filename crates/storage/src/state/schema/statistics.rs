@@ -12,11 +12,7 @@ use banyan_domain::statistics::{Cell, Counts, Movement, Period, RowKey, Scope};
 use banyan_domain::{Locality, ProvinceCode, Sex};
 
 use super::places::locality_bytes;
-
-/// Tag of the counts of residents, by birth year.
-pub const COHORT: u8 = 0x70;
-/// Tag of the counts of births, deaths and moves.
-pub const EVENTS: u8 = 0x71;
+pub use super::tags::{COHORT, EVENTS};
 
 pub(in crate::state) fn key(&RowKey(scope, period): &RowKey) -> [u8; 10] {
     let (kind, locality) = match scope {

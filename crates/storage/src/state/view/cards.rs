@@ -69,7 +69,7 @@ impl<S: Records> StateView<S> {
         &self,
     ) -> Result<BTreeMap<(Option<ProvinceCode>, CardState), u64>, ViewFault> {
         let mut counts = BTreeMap::new();
-        let (from, until) = ([cards::COUNT], [cards::COUNT + 1]);
+        let (from, until) = ([cards::CARD_COUNT], [cards::CARD_COUNT + 1]);
         self.records
             .scan(Family::Indexes, &from, &until, |key, plain| {
                 let key = cards::parse_count(key)

@@ -1,5 +1,6 @@
-//! Reads the rows of a statistical report. The work is bounded by the number of localities.
+//! Reads the rows of a statistical report. The work is bounded by the area's localities.
 
+use banyan_domain::internal::Area;
 use banyan_domain::statistics::{Counts, Period, Report, RowKey, Scope};
 use banyan_domain::{AreaCode, CalendarDate, Locality, View as _, ViewFault};
 
@@ -19,30 +20,23 @@ impl<S: Records> StateView<S> {
         year: u16,
         today: CalendarDate,
     ) -> Result<Report, ViewFault> {
-        let (units, localities) = (self.units()?.on(today), self.counted_localities(year)?);
+        let units = self.units()?.on(today);
+        let localities = self.counted_localities(&Area::new(units, area), year)?;
         Report::sum(units, area, today.year(), localities, |scope| {
             self.statistics_rows(scope, year)
         })
     }
 
     /// The localities that ever had a resident, or that had an event in `year`.
-    fn counted_localities(&self, year: u16) -> Result<Vec<Locality>, ViewFault> {
-        let events = [Scope::Locality(Locality::default()), Scope::Province(None)]
-            .map(|scope| statistics::key(&RowKey(scope, Period::Events(year))).to_vec());
-        let residents = [vec![schema::RESIDENTS], vec![schema::RESIDENTS + 1]];
-        let mut encoded = Vec::new();
-        for [from, until] in [residents, events] {
-            self.records
-                .scan(Family::Indexes, &from, &until, |key, _| {
-                    encoded.push(*key.last_chunk().ok_or_else(bad_key)?);
-                    Ok(true)
-                })?;
-        }
+    fn counted_localities(&self, area: &Area<'_>, year: u16) -> Result<Vec<Locality>, ViewFault> {
+        let first = RowKey(Scope::Locality(Locality::default()), Period::Events(year));
+        let [events @ .., _, _, _, _, _, _] = statistics::key(&first);
+        let mut localities = self.localities(&[schema::RESIDENTS], area)?;
+        localities.extend(self.localities(&events, area)?);
         // The stable sort merges the two sorted runs in linear time.
-        encoded.sort();
-        encoded.dedup();
-        let localities = encoded.into_iter().map(schema::parse_locality);
-        localities.collect::<Option<_>>().ok_or_else(bad_key)
+        localities.sort();
+        localities.dedup();
+        Ok(localities)
     }
 
     fn statistics_rows(&self, scope: Scope, year: u16) -> Result<Vec<(RowKey, Counts)>, ViewFault> {

@@ -1,5 +1,6 @@
 //! What offices have to look at, unit by unit.
 
+use banyan_domain::internal::Area;
 use banyan_domain::{CalendarDate, Locality, PersonId, PersonVersion, Task, ViewFault};
 use rocksdb::ReadOptions;
 
@@ -14,20 +15,7 @@ impl ReadView {
     /// # Errors
     /// [`ViewFault`].
     pub fn places_with_tasks(&self) -> Result<Vec<Locality>, ViewFault> {
-        let reader = self.reader();
-        let mut options = ReadOptions::default();
-        options.set_iterate_upper_bound([schema::TASK + 1]);
-        options.fill_cache(false);
-        let mut iterator = reader.snapshot.raw_iterator_cf_opt(reader.indexes, options);
-        let mut places = Vec::new();
-        iterator.seek([schema::TASK]);
-        while let Some((key, _)) = iterator.item() {
-            let (Task { locality, .. }, _) = parse(key)?;
-            places.push(locality);
-            iterator.seek(schema::tasks_after(&locality));
-        }
-        iterator.status().map_err(|error| unread(&error))?;
-        Ok(places)
+        self.localities(&[schema::TASK], &Area::country())
     }
 
     /// Calls `visit` with what ends by the end of a day, or is to be done now, in these places, and with the newest version of each person, until it returns

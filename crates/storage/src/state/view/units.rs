@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use banyan_domain::{ReformNumber, ReformRecord, Units, ViewFault};
+use banyan_domain::internal::replay_reform;
+use banyan_domain::{Provenance, ReformNumber, ReformRecord, Units, ViewFault};
 use banyan_wire::record;
 
 use super::{StateView, fault};
@@ -110,12 +111,23 @@ impl<S: Records> StateView<S> {
             if record.number.0 as usize != next {
                 return Err(fault(format!("reform {next} is missing")));
             }
-            units = units
-                .reformed(&record.reform)
+            let is_withdrawn = self.withdrawal(record.number)?.is_some();
+            units = replay_reform(&units, &record.reform, is_withdrawn)
                 .map_err(|_| fault(format!("reform {next} does not fit the units before it")))?;
             Ok(true)
         })?;
         Ok(units)
+    }
+
+    /// Returns who withdrew a reform and why, if it is withdrawn. Not part of the stable API.
+    ///
+    /// # Errors
+    /// [`ViewFault`].
+    #[doc(hidden)]
+    pub fn withdrawal(&self, reform: ReformNumber) -> Result<Option<Provenance>, ViewFault> {
+        let decode = |plain: &[u8]| record::internal::decode_withdrawal(plain).map_err(fault);
+        self.records
+            .get(Family::Markers, &schema::withdrawal_key(reform), decode)
     }
 
     /// Calls `visit` with the reforms from a number on, in their order, until it returns false.

@@ -3,10 +3,12 @@
 use banyan_domain::attachments::{
     AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
 };
+use banyan_domain::internal::{Amendment, Revision};
 use banyan_domain::{
     BirthDate, Command, CountryCode, Duplicate, DuplicateStep, EndNamedMarriage, ImportId,
     LinkEnding, NameForeigner, NameOfficer, PersonField, Principal, RecordUnidentifiedDeath,
-    RelatedPerson, Sex, VersionNumber, VoidRecord, VoidStep,
+    ReformNumber, RelatedPerson, RevertEvent, RevertStep, Sex, VersionNumber, VoidRecord, VoidStep,
+    WithdrawReform,
 };
 use proptest::option::of;
 use proptest::prelude::*;
@@ -18,8 +20,35 @@ pub(super) fn principal() -> impl Strategy<Value = Principal> {
     "[a-z]{1,9}@[a-z]{1,9}".prop_map(|name| Principal::new(&name).unwrap())
 }
 
+fn amendment() -> impl Strategy<Value = Amendment> {
+    ((1_u32..).prop_map(VersionNumber), of(birth_date()))
+        .prop_map(|(event, date)| Amendment { event, date })
+}
+
+pub(super) fn revision() -> BoxedStrategy<Revision> {
+    let request = (amendment(), (1_u32..).prop_map(VersionNumber));
+    (of(amendment()), of(request), of(pin()), any::<bool>())
+        .prop_map(|(amends, request, entered_under, releases_pin)| Revision {
+            amends,
+            request,
+            entered_under,
+            releases_pin,
+        })
+        .boxed()
+}
+
 pub(super) fn command() -> BoxedStrategy<Command> {
     prop_oneof![
+        (select(RevertStep::ALL), whose(), amendment(), text()).prop_map(
+            |(step, whose, amendment, reason)| {
+                let mut command = RevertEvent::new(step, whose, amendment.event, reason);
+                command.date = amendment.date;
+                Command::RevertEvent(Box::new(command))
+            }
+        ),
+        (1_u32.., text()).prop_map(|(number, reason)| {
+            Command::WithdrawReform(Box::new(WithdrawReform::new(ReformNumber(number), reason)))
+        }),
         (pin(), 1_u32.., of(principal()), text()).prop_map(|(pin, version, principal, reason)| {
             let expected_version = VersionNumber(version);
             Command::NameOfficer(Box::new(NameOfficer {

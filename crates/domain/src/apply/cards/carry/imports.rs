@@ -3,26 +3,19 @@
 
 use std::cmp::Reverse;
 
-use banyan_domain::cards::{
+use crate::Command;
+use crate::apply::registers::{Read, carried_reason, holder};
+use crate::cards::{
     Card, CardCommand, CardKey, CardState, CardStep, CardView as _, ExistingCard, StatedExpiry,
 };
-use banyan_domain::{Command, Reason, ViewFault};
-use banyan_storage::ReadView;
-
-use super::REASON;
-use crate::error::{Result, local};
+use crate::internal::Tables;
 
 /// Final files of the discarded history, and whether each is on hold.
 #[derive(Default)]
 pub(super) struct Imports(Vec<(Card, bool)>);
 
 impl Imports {
-    pub(super) fn consider(
-        &mut self,
-        own: &ReadView,
-        later: Card,
-        on_hold: bool,
-    ) -> std::result::Result<(), ViewFault> {
+    pub(super) fn consider(&mut self, own: &impl Tables, later: Card, on_hold: bool) -> Read<()> {
         if step(own, &later, on_hold)?.is_some() {
             self.0.push((later, on_hold));
         }
@@ -33,10 +26,10 @@ impl Imports {
         self.0.is_empty()
     }
 
-    pub(super) fn commands(mut self, own: &ReadView) -> Result<Vec<(String, Command)>> {
+    pub(super) fn commands(mut self, own: &impl Tables) -> Read<Vec<(String, Command)>> {
         // Newest first: each removal makes the card before it current, for its own steps. A
         // corrected row follows the removal of the mistaken one.
-        let known = own.card_number(&CardKey::Total).map_err(local)?;
+        let known = own.card_number(&CardKey::Total)?;
         self.0.sort_by_key(|(it, on_hold)| {
             (
                 it.id.get() > known,
@@ -51,13 +44,13 @@ impl Imports {
             .dedup_by_key(|(it, _)| (it.id.get() > known, it.applied, it.pin, it.is_removed()));
         let mut commands = Vec::new();
         for (later, on_hold) in &self.0 {
-            if let Some((step, effect)) = step(own, later, *on_hold).map_err(local)? {
+            if let Some((step, effect)) = step(own, later, *on_hold)? {
                 let command = CardCommand {
                     pin: later.pin,
                     card: step.is_management().then_some(later.id),
                     expected_version: None,
                     serial: None,
-                    reason: Some(Reason::new(REASON).map_err(local)?),
+                    reason: Some(carried_reason()?),
                     step,
                 };
                 commands.push((
@@ -70,11 +63,7 @@ impl Imports {
     }
 }
 
-fn step(
-    own: &ReadView,
-    later: &Card,
-    on_hold: bool,
-) -> std::result::Result<Option<(CardStep, &'static str)>, ViewFault> {
+fn step(own: &impl Tables, later: &Card, on_hold: bool) -> Read<Option<(CardStep, &'static str)>> {
     // A state that only the list gave returns with the list.
     if !later.imported || later.version.get() == 1 {
         return Ok(None);
@@ -105,7 +94,7 @@ fn step(
         _ => return Ok(None),
     };
     card.on_hold = on_hold && card.state != CardState::Held;
-    let Some(person) = own.get_by_pin(&later.pin)? else {
+    let Some(person) = holder(own, &later.pin)? else {
         return Ok(None);
     };
     for file in own.files_of(&person)? {

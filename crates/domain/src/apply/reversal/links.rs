@@ -1,0 +1,281 @@
+//! Takes back a link or its end, or corrects the date of either.
+
+use std::sync::Arc;
+
+use super::event::{Event, Party, last_move};
+use super::{Stop, blocked_by};
+use crate::apply::change::Change;
+use crate::apply::death_links::died;
+use crate::apply::work::Work;
+use crate::apply::{link, link_eligibility};
+use crate::internal::EventEffect;
+use crate::law::Rule;
+use crate::persons::entered::DERIVED_FIELDS;
+use crate::{
+    CalendarDate, CommandName, Link, LinkEnd, LinkEnding, LinkPersons, MaritalStatus,
+    PersonVersion, Rejection, RelationshipKind, RelationshipRole as Role, RevertRule,
+    VersionNumber, View,
+};
+
+/// A link in the records of the event's two persons.
+pub(super) struct Pair {
+    pub(super) bond: RelationshipKind,
+    /// Each party and the link's place in its record. The child or ward comes first.
+    pub(super) halves: [(usize, usize); 2],
+}
+
+impl Pair {
+    pub(super) fn of(event: &Event) -> Result<Self, Stop> {
+        let place = |at: usize| {
+            let made = &event.parties.get(at)?.made;
+            Some((
+                at,
+                if event.effect == EventEffect::Link {
+                    made.link_made()?
+                } else {
+                    made.link_ended()?
+                },
+            ))
+        };
+        let (one, other) = place(0).zip(place(1)).ok_or(RevertRule::NoEvent)?;
+        let pair = [[one, other], [other, one]].into_iter().find_map(|halves| {
+            let tie = event.parties[halves[0].0].made.links[halves[0].1].tie;
+            Some(Self {
+                bond: *RelationshipKind::ALL.iter().find(|it| it.tie() == tie)?,
+                halves,
+            })
+        });
+        Ok(pair.ok_or(RevertRule::NoEvent)?)
+    }
+
+    pub(super) fn link<'a>(&self, event: &'a Event) -> &'a Link {
+        &event.parties[self.halves[0].0].next.links[self.halves[0].1]
+    }
+
+    /// Returns the command that would register the link on a day.
+    pub(super) fn command(&self, event: &Event, date: CalendarDate) -> Option<LinkPersons> {
+        let [pin, other] = self
+            .halves
+            .map(|it| super::parting::pin_of(&event.parties[it.0]));
+        let place = self.link(event).place.clone();
+        Some(LinkPersons {
+            bond: self.bond,
+            pin: pin?,
+            other: other?,
+            date,
+            place,
+            parents_consent: true,
+            child_consents: true,
+        })
+    }
+
+    /// Refuses if a later ruling or merge has ended the link, and that end `matters`.
+    fn check_end(
+        &self,
+        event: &Event,
+        matters: impl Fn(&Link, &LinkEnd) -> bool,
+    ) -> Result<(), Stop> {
+        let (party, link) = (&event.parties[self.halves[0].0], self.link(event));
+        let end = link.ended.as_ref().filter(|end| {
+            !link.is_standing() && end.recorded != party.made.version && matters(link, end)
+        });
+        blocked_by(end.and_then(|it| party.version(it.recorded)))
+    }
+}
+
+pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+    let pair = Pair::of(&event)?;
+    pair.check_end(&event, |_, _| true)?;
+    for (at, place) in pair.halves {
+        let party = &mut event.parties[at];
+        // A merge drops the closed record's copy of a link that the kept one has.
+        let link = &party.next.links[place];
+        for merge in party
+            .next
+            .closed_records()
+            .filter(|it| it.recorded > link.recorded)
+        {
+            let had_it = work
+                .record(merge.person)?
+                .links
+                .iter()
+                .any(|it| (it.tie, it.person) == (link.tie, link.person));
+            blocked_by(party.version(merge.recorded).filter(|_| had_it))?;
+        }
+        if let Some(from_forms) = party.before.links.get(place) {
+            party.next.links[place] = from_forms.clone();
+            continue;
+        }
+        check_seat(work, party, link)?;
+        party.next.links[place].ended = Some(struck_out(work, party.next.version));
+        party.next.links[place].findings.clear();
+    }
+    Ok(event.into_change(link::ended(pair.bond), None))
+}
+
+fn struck_out<V: View>(work: &Work<'_, V>, recorded: VersionNumber) -> LinkEnd {
+    LinkEnd {
+        how: LinkEnding::Corrected,
+        date: work.today().into(),
+        recorded,
+    }
+}
+
+/// Refuses if the person has since been registered with the other one as that kind of relative.
+fn check_seat<V: View>(work: &Work<'_, V>, party: &Party, link: &Link) -> Result<(), Stop> {
+    let Some(id) = party.next.household() else {
+        return Ok(());
+    };
+    let household = work.household(id)?;
+    let relies = household.head() == Some(link.person)
+        && household.living().any(|it| {
+            it.person == party.next.person && Some(it.entered().relation()) == link.relation()
+        });
+    blocked_by(last_move(&party.stored).filter(|it| relies && it.version > party.made.version))
+}
+
+pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+    let pair = Pair::of(&event)?;
+    pair.check_end(&event, |_, _| true)?;
+    for (at, place) in pair.halves {
+        let party = &mut event.parties[at];
+        let link = party
+            .before
+            .links
+            .get(place)
+            .ok_or(RevertRule::NoEvent)?
+            .clone();
+        blocked_by(rival(work, party, &link, party.made.version)?)?;
+        // Only the annulment had left room for another link from forms between the two.
+        for other in party
+            .next
+            .links
+            .iter_mut()
+            .filter(|it| it.person == link.person)
+        {
+            if other.recorded == party.made.version && other.is_standing() {
+                other.ended = Some(struck_out(work, party.next.version));
+            }
+        }
+        let now = &mut party.next.links[place];
+        (now.ended, now.findings) = (link.ended, link.findings);
+    }
+    Ok(event.into_change(link::made(pair.bond), None))
+}
+
+/// Returns an event after the version `since` that has taken the place of a link.
+pub(super) fn rival<'a, V: View>(
+    work: &Work<'_, V>,
+    party: &'a Party,
+    link: &Link,
+    since: VersionNumber,
+) -> Result<Option<&'a PersonVersion>, Stop> {
+    if link.is_ruled() {
+        return Ok(None);
+    }
+    for later in party
+        .next
+        .links
+        .iter()
+        .rev()
+        .filter(|it| it.recorded > since && !it.is_void() && !it.tie.is_of_records())
+    {
+        let is_rival = match link.tie {
+            _ if later.person == link.person => true,
+            _ if later.tie != link.tie => false,
+            Role::Parent => {
+                !later.from_forms
+                    && work.record(later.person)?.data.sex == work.record(link.person)?.data.sex
+            }
+            tie => matches!(tie, Role::Spouse | Role::AdoptiveParent | Role::Guardian),
+        };
+        if is_rival {
+            return Ok(party.version(later.recorded));
+        }
+    }
+    Ok(party.later(|old, new| match link.tie {
+        Role::Spouse => {
+            (old.data.marital_status, &old.data.spouse)
+                != (new.data.marital_status, &new.data.spouse)
+        }
+        Role::Parent => {
+            new.provenance.command == CommandName::RecogniseParent && old.data != new.data
+        }
+        _ => false,
+    }))
+}
+
+pub(super) fn redate<V: View>(
+    work: &Work<'_, V>,
+    mut event: Event,
+    day: CalendarDate,
+) -> Result<Change, Stop> {
+    let pair = Pair::of(&event)?;
+    pair.check_end(&event, |link, end| {
+        link.is_void() || end.date.certainly_before(day.into())
+    })?;
+    if pair.link(&event).since == day {
+        return Err(RevertRule::SameDate.into());
+    }
+    // The rules see the family as it was when the link was entered.
+    let [one, other] = pair.halves.map(|(at, _)| {
+        let party = &event.parties[at];
+        let mut then = party.stored[0].clone();
+        then.links.retain(|it| it.recorded < party.made.version);
+        let before = party.version(party.before.version).unwrap_or(&party.before);
+        for field in DERIVED_FIELDS {
+            Arc::make_mut(&mut then.data).copy_field(field, &before.data);
+        }
+        then
+    });
+    let command = pair.command(&event, day).ok_or(RevertRule::NoEvent)?;
+    let findings = link_eligibility::judge(work, &command, &one, &other)?
+        .map_err(|rules| Rejection::LinkRefused { rules })?;
+    for (at, place) in pair.halves {
+        let link = &mut event.parties[at].next.links[place];
+        (link.since, link.findings) = (day, findings.clone());
+    }
+    Ok(event.into_change(link::made(pair.bond), Some(day.into())))
+}
+
+pub(super) fn redate_end(mut event: Event, day: CalendarDate) -> Result<Change, Stop> {
+    let pair = Pair::of(&event)?;
+    pair.check_end(&event, |_, _| true)?;
+    for (at, place) in pair.halves {
+        let party = &mut event.parties[at];
+        let link = &party.next.links[place];
+        let has_died = link.tie.ends_with_life()
+            && died(&party.next).is_some_and(|it| it.certainly_before(day.into()));
+        if has_died || day < link.since && !link.is_undated() {
+            let rules = vec![if has_died {
+                Rule::BothLive
+            } else {
+                Rule::EndsAfterBeginning
+            }];
+            return Err(Rejection::LinkRefused { rules }.into());
+        }
+        let overtaken = party.date()..Some(day);
+        let follows = |it: &&Link| {
+            it.recorded > party.made.version
+                && !it.is_void()
+                && it.tie == link.tie
+                && it.tie == pair.bond.tie()
+        };
+        let next = party
+            .next
+            .links
+            .iter()
+            .filter(follows)
+            .find(|it| overtaken.contains(&Some(it.since)));
+        blocked_by(next.and_then(|it| party.version(it.recorded)))?;
+        blocked_by(party.later(|old, new| {
+            let marries = old.data.spouse != new.data.spouse
+                && new.data.marital_status == Some(MaritalStatus::Married);
+            link.tie == Role::Spouse && marries && overtaken.contains(&new.since)
+        }))?;
+        if let Some(end) = &mut party.next.links[place].ended {
+            end.date = day.into();
+        }
+    }
+    Ok(event.into_change(link::ended(pair.bond), Some(day.into())))
+}

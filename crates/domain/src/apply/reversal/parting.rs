@@ -1,0 +1,348 @@
+//! Parts two merged records, and gives each later event to the PIN that it was entered under.
+//!
+//! The other person's events are taken back, the records are parted, and the events are entered
+//! again with their own documents and authors. Whatever stays with the kept record gives a task.
+
+use std::sync::Arc;
+
+use super::event::{Event, HouseholdPast, Party, standing};
+use super::links::Pair;
+use super::{Stop, amend, fields, separate};
+use crate::apply::change::Change;
+use crate::apply::work::{Decided, Work, history};
+use crate::apply::{correction, death, duplicate, families, link, residence, stay};
+use crate::internal::EventEffect;
+use crate::{
+    Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
+    Envelope, Finding, FindingCode, JoinHousehold, Mutation, NewMember, OverlayView, PersonId,
+    PersonVersion, Pin, RecordDeath, RegisterHousehold, Rejection, RevertEvent, RevertRule,
+    RevertStep, VersionNumber, View, ViewFault,
+};
+
+/// Returns the PIN by which the command names a person, unless it is the record's own.
+pub(super) fn other_pin<V: View>(
+    work: &Work<'_, V>,
+    person: &PersonVersion,
+) -> Result<Option<Pin>, ViewFault> {
+    let (command, subject) = (&work.envelope.command, work.envelope.command.subject());
+    for &pin in subject
+        .iter()
+        .filter_map(|it| it.pin())
+        .chain(command.others())
+    {
+        if Some(pin) != person.pin && work.view.person_by_pin(&pin)? == Some(person.person) {
+            return Ok(Some(pin));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the PIN under which an event was entered for one of its persons.
+pub(super) fn pin_of(party: &Party) -> Option<Pin> {
+    party.made.revision.entered_under.or(party.next.pin)
+}
+
+pub(in crate::apply) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decided {
+    let mut plain = match duplicate::decide(work, command)? {
+        Ok(change) => change,
+        refused => return Ok(refused),
+    };
+    let [kept, closed] = [0, 1].map(|at| plain.records[at].after.person);
+    let (versions, theirs) = (history(work.view, kept)?, history(work.view, closed)?);
+    let merged = versions[0]
+        .closed_records()
+        .find(|it| it.person == closed)
+        .map_or(VersionNumber(1), |it| it.recorded);
+    let merged = work.version_at(kept, merged)?;
+    let is_theirs = |it: &PersonVersion| {
+        it.revision
+            .entered_under
+            .is_some_and(|pin| theirs.iter().any(|it| it.pin == Some(pin)))
+    };
+    let later = Vec::from_iter(standing(&versions).filter(|it| it.0.version > merged.version));
+    let has_birth = versions.iter().any(|it| {
+        it.version > merged.version && it.provenance.command == CommandName::RegisterBirth
+    });
+    let is_used = has_birth
+        || crate::apply::registers::used_since(work, &versions[0], merged.provenance.time)?;
+    // If the events cannot all move, a death still does.
+    for only_deaths in [false, true] {
+        let moved = later
+            .iter()
+            .filter(|it| is_theirs(it.0) && (!only_deaths || it.1 == EventEffect::Death));
+        let moved = Vec::from_iter(moved.map(|it| it.0.version));
+        if moved.is_empty() {
+            break;
+        }
+        let view = OverlayView::new(work.view as &dyn View);
+        let &Work {
+            envelope,
+            sent,
+            position,
+            time,
+            counters,
+            features,
+            units,
+            since,
+            ..
+        } = work;
+        let outer = Work {
+            view: &(),
+            envelope,
+            sent,
+            position,
+            time,
+            counters,
+            features,
+            units,
+            since,
+        };
+        let steps = Steps {
+            outer,
+            view,
+            mutations: Vec::new(),
+            author: None,
+        };
+        if let Ok(change) =
+            separate(steps.hand_over(command, kept, &moved, is_used || moved.len() < later.len()))?
+        {
+            return Ok(Ok(change));
+        }
+    }
+    flag(&mut plain, is_used || !later.is_empty());
+    Ok(Ok(plain))
+}
+
+fn flag(change: &mut Change, needs_officer: bool) {
+    let (findings, finding) = (
+        &mut change.records[0].after.findings,
+        Finding::new(FindingCode::EventsToAssign, "history"),
+    );
+    if needs_officer && !findings.contains(&finding) {
+        findings.push(finding);
+    }
+}
+
+/// The view is dynamic so that the rules are not compiled a second time for each store.
+type Overlay<'a> = OverlayView<'a, dyn View + 'a>;
+
+/// Several changes within one command, each of which sees the earlier ones.
+struct Steps<'a> {
+    outer: Work<'a, ()>,
+    view: Overlay<'a>,
+    mutations: Vec<Mutation>,
+    /// The officer who first entered the event that is being entered again.
+    author: Option<crate::Actor>,
+}
+
+impl<'a> Steps<'a> {
+    /// `events` are versions of the kept record, newest first.
+    fn hand_over(
+        mut self,
+        parting: &Duplicate,
+        kept: PersonId,
+        events: &[VersionNumber],
+        needs_officer: bool,
+    ) -> Result<Change, Stop> {
+        let (head, mut read) = (&self.outer.envelope.head, Vec::new());
+        for &number in events {
+            let command = RevertEvent::new(
+                RevertStep::Revert,
+                parting.pin.into(),
+                number,
+                parting.reason.clone(),
+            );
+            self.run(head, Command::RevertEvent(Box::new(command)), |work| {
+                read.push(Event::read(work, kept, number)?);
+                amend(work, Event::read(work, kept, number)?, None)
+            })?;
+        }
+        let parting = Duplicate {
+            expected: None,
+            ..parting.clone()
+        };
+        let accepted = self.run(head, self.outer.envelope.command.clone(), |work| {
+            let mut change = duplicate::decide(work, &parting)??;
+            flag(&mut change, needs_officer);
+            Ok(change)
+        })?;
+        for event in read.iter().rev() {
+            let source = event.subject().made.provenance.clone();
+            self.author = Some(source.actor);
+            let head = CommandHead {
+                office: source.office,
+                legal_basis: source.legal_basis,
+                document: source.document,
+            };
+            let command = command_of(&self.work(self.outer.envelope), event)?
+                .ok_or(RevertRule::NotReversible)?;
+            self.run(&head, command, |work| {
+                Ok(match &work.envelope.command {
+                    Command::RecordDeath(it) => death::decide(work, it),
+                    Command::LinkPersons(it) => link::make(work, it),
+                    Command::EndLink(it) => link::end(work, it),
+                    Command::CorrectPerson(it) => correction::decide(work, it),
+                    Command::RegisterStay(it) => stay::register(work, it),
+                    Command::RegisterHousehold(it) => residence::register(work, it),
+                    Command::JoinHousehold(it) => residence::join(work, it),
+                    Command::EndResidence(it) => residence::end(work, it),
+                    _ => return Err(RevertRule::NotReversible.into()),
+                }??)
+            })?;
+        }
+        Ok(Change::finished(
+            accepted,
+            self.mutations,
+            self.outer.counters,
+        ))
+    }
+
+    fn work<'b>(&'b self, envelope: &'b Envelope) -> Work<'b, Overlay<'a>> {
+        let Work {
+            position,
+            time,
+            counters,
+            features,
+            units,
+            ..
+        } = self.outer;
+        let since = envelope
+            .command
+            .since(crate::CalendarDate::in_viet_nam(time));
+        Work {
+            view: &self.view,
+            envelope,
+            sent: envelope,
+            position,
+            time,
+            counters,
+            features,
+            units,
+            since,
+        }
+    }
+
+    fn run(
+        &mut self,
+        head: &CommandHead,
+        command: Command,
+        decide: impl FnOnce(&Work<'_, Overlay<'a>>) -> Result<Change, Stop>,
+    ) -> Result<Accepted, Stop> {
+        let envelope = Envelope {
+            head: head.clone(),
+            command,
+            ..self.outer.envelope.clone()
+        };
+        let (work, mut counters) = (&self.work(&envelope), self.outer.counters);
+        let mut change = decide(work)?;
+        families::follow(work, &mut change)??;
+        if let Some(author) = &self.author {
+            for staged in &mut change.records {
+                staged.after.provenance.actor.clone_from(author);
+            }
+        }
+        let (accepted, mutations) = change.finish(work, &mut counters)?;
+        self.outer.counters = counters;
+        self.view.absorb(mutations.clone());
+        self.mutations.extend(mutations);
+        Ok(accepted)
+    }
+}
+
+/// Returns the command that enters an event again, under the PINs that it was entered under.
+fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Command>, Stop> {
+    let party = event.subject();
+    let pin = pin_of(party).ok_or(Rejection::PersonNotFound)?;
+    let (whose, date) = (pin.into(), party.date().unwrap_or(party.made.day_entered()));
+    Ok(match event.effect {
+        EventEffect::Death => party
+            .next
+            .death
+            .clone()
+            .map(|death| Command::RecordDeath(Box::new(RecordDeath { whose, death }))),
+        EventEffect::Link | EventEffect::LinkEnd => {
+            let pair = Pair::of(event)?;
+            let link = pair.link(event);
+            pair.command(event, link.since).map(|it| {
+                match link.ended.as_ref().filter(|_| link.is_ruled()) {
+                    Some(end) => Command::EndLink(Box::new(EndLink {
+                        bond: it.bond,
+                        pin: it.pin,
+                        other: it.other,
+                        how: end.how,
+                        date: end.date.latest(),
+                    })),
+                    None => Command::LinkPersons(Box::new(it)),
+                }
+            })
+        }
+        EventEffect::Fields if let Some(stay) = fields::stay_begun(party) => {
+            Some(Command::RegisterStay(Box::new(stay)))
+        }
+        EventEffect::Fields
+            if matches!(
+                party.made.provenance.command,
+                CommandName::CorrectPerson | CommandName::ChangePerson
+            ) =>
+        {
+            let PersonVersion {
+                version, mut data, ..
+            } = work.person(&pin)?.ok_or(Rejection::PersonNotFound)?;
+            for item in fields::items(party) {
+                item.copy(item.stated_by(&party.made), Arc::make_mut(&mut data));
+            }
+            party.made.provenance.reason.clone().map(|reason| {
+                Command::CorrectPerson(Box::new(CorrectPerson {
+                    whose,
+                    expected_version: version,
+                    since: party.date(),
+                    data,
+                    reason,
+                }))
+            })
+        }
+        EventEffect::Residence => match party.made.household() {
+            None => party
+                .made
+                .residence
+                .and_then(|it| it.ending())
+                .map(|how| Command::EndResidence(Box::new(EndResidence { pin, how, date }))),
+            Some(id) => {
+                let past = HouseholdPast::read(work, id, &party.made)?;
+                let household = past.made.ok_or(RevertRule::NoEvent)?;
+                let members = Vec::from_iter(household.members.iter().filter_map(|member| {
+                    let pin = pin_of(event.own().find(|it| it.next.person == member.person)?)?;
+                    Some(NewMember {
+                        pin,
+                        to_head: member.entered().clone(),
+                    })
+                }));
+                let host = work
+                    .household(id)?
+                    .head()
+                    .map(|it| work.record(it))
+                    .transpose()?;
+                match (&members[..], host.and_then(|it| it.pin)) {
+                    ([one], Some(with)) => Some(Command::JoinHousehold(Box::new(JoinHousehold {
+                        pin,
+                        with,
+                        to_head: one.to_head.clone(),
+                        date,
+                        consented: true,
+                    }))),
+                    ([head, others @ ..], None) if head.to_head == crate::RelationToHead::HEAD => {
+                        Some(Command::RegisterHousehold(Box::new(RegisterHousehold {
+                            pin: head.pin,
+                            place: Some(household.place),
+                            members: others.to_vec(),
+                            date,
+                            consented: true,
+                        })))
+                    }
+                    _ => None,
+                }
+            }
+        },
+        EventEffect::Fields | EventEffect::Head | EventEffect::Void => None,
+    })
+}

@@ -1,0 +1,106 @@
+//! Finds an area's localities in any index whose keys are a prefix, a locality and more.
+//!
+//! A ward costs one seek for each of its localities, and about one for each district of its
+//! province: after a reform, an address under the wrong district can lie in the ward.
+
+use banyan_domain::indexes::QualityCounts;
+use banyan_domain::internal::Area;
+use banyan_domain::{Locality, ViewFault};
+
+use super::{StateView, decode_residents, fault};
+use crate::state::records::Records;
+use crate::state::schema::{self, Family, locality_bytes, parse_locality};
+
+impl<S: Records> StateView<S> {
+    /// Returns the localities of an area that have a key under `prefix`, in ascending order.
+    pub(in crate::state) fn localities(
+        &self,
+        prefix: &[u8],
+        area: &Area<'_>,
+    ) -> Result<Vec<Locality>, ViewFault> {
+        let found = self.first_values(prefix, area, |it| area.contains(it), |_| Ok(()))?;
+        Ok(found.into_iter().map(|it| it.0).collect())
+    }
+
+    /// Returns each `wanted` candidate of an area with its first value under `prefix`.
+    fn first_values<T>(
+        &self,
+        prefix: &[u8],
+        area: &Area<'_>,
+        wanted: impl Fn(Locality) -> bool,
+        decode: impl Fn(&[u8]) -> Result<T, ViewFault>,
+    ) -> Result<Vec<(Locality, T)>, ViewFault> {
+        // No province is encoded as 0xff.
+        let until = [prefix, &[u8::MAX]].concat();
+        let (mut found, mut next) = (Vec::new(), Some(Locality::default()));
+        while let Some(from) = next.take() {
+            let from = [prefix, &locality_bytes(&from)].concat();
+            self.records
+                .scan(Family::Indexes, &from, &until, |key, plain| {
+                    let (locality, rest) = key[prefix.len()..]
+                        .split_first_chunk()
+                        .and_then(|(bytes, rest)| Some((parse_locality(*bytes)?, rest)))
+                        .ok_or_else(|| fault("the locality in a key does not parse"))?;
+                    if wanted(locality) {
+                        found.push((locality, decode(plain)?));
+                        // With one key for each locality, a step is cheaper than a seek.
+                        if rest.is_empty() {
+                            return Ok(true);
+                        }
+                    }
+                    next = area.candidate_after(locality);
+                    Ok(false)
+                })?;
+        }
+        Ok(found)
+    }
+}
+
+/// Returns the localities of an area that ever had residents, with their current counts.
+///
+/// # Errors
+/// A record cannot be read.
+pub fn resident_counts(
+    view: &StateView<impl Records>,
+    area: &Area<'_>,
+) -> Result<Vec<(Locality, u32)>, ViewFault> {
+    view.first_values(
+        &[schema::RESIDENTS],
+        area,
+        |it| area.contains(it),
+        decode_residents,
+    )
+}
+
+/// Like [`resident_counts`], for the localities whose residents may have to settle in the area.
+///
+/// # Errors
+/// A record cannot be read.
+pub fn unsettled_counts(
+    view: &StateView<impl Records>,
+    area: &Area<'_>,
+) -> Result<Vec<(Locality, u32)>, ViewFault> {
+    view.first_values(
+        &[schema::RESIDENTS],
+        area,
+        |it| area.may_settle(it),
+        decode_residents,
+    )
+}
+
+/// Returns the quality counts of an area's localities.
+///
+/// # Errors
+/// A record cannot be read.
+pub fn quality_counts(
+    view: &StateView<impl Records>,
+    area: &Area<'_>,
+) -> Result<Vec<(Locality, QualityCounts)>, ViewFault> {
+    let decode = |plain: &[u8]| Ok(schema::search::parse_quality_value(plain));
+    view.first_values(
+        &[schema::search::QUALITY],
+        area,
+        |it| area.contains(it),
+        decode,
+    )
+}

@@ -1,0 +1,161 @@
+//! The work index and the indexes by office: migration, verification and a ward's read cost.
+
+use std::cell::Cell;
+use std::sync::Arc;
+
+use banyan_domain::internal::{Area, WorkQueue};
+use banyan_domain::{
+    AreaCode, Command, FeatureLevel, Numbering, Place, Principal, Role, Units, View as _,
+    ViewFault, WardCode,
+};
+use banyan_storage::internal::{WorkRange, has_work_index, last_entry_by, work_localities};
+use banyan_storage::schema::Family;
+use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep};
+
+use crate::memory::Memory;
+use crate::workload::Workload;
+
+#[derive(Default)]
+struct State(Memory, Option<Applied>);
+
+impl State {
+    fn apply(&mut self, kind: EntryKind) {
+        let mut position = self.1.map(|it| it.position).unwrap_or_default();
+        position.index += 1;
+        self.0.apply(&mut self.1, StateEntry { position, kind });
+    }
+
+    fn upgrade(&mut self, target: FeatureLevel, records: u32) {
+        self.apply(EntryKind::Upgrade(UpgradeStep { target, records }));
+    }
+
+    fn view(&self) -> StateView<Memory> {
+        StateView::over(self.0.clone())
+    }
+
+    /// One officer registers a person without a PIN in each of these wards.
+    fn register(&mut self, workload: &mut Workload, officer: &str, wards: &[WardCode]) {
+        let mut kind = workload.entry(wards.len()).0.kind;
+        if let EntryKind::Commands {
+            envelopes, records, ..
+        } = &mut kind
+        {
+            records.clear();
+            for (envelope, ward) in envelopes.iter_mut().zip(wards) {
+                (envelope.actor.principal, envelope.actor.role) =
+                    (Principal::new(officer).unwrap(), Role::Centre);
+                if let Command::RegisterPerson(it) = &mut envelope.command {
+                    it.number = Numbering::Later;
+                    Arc::make_mut(&mut it.data).permanent_residence = Place {
+                        ward: Some(*ward),
+                        ..Place::default()
+                    };
+                }
+            }
+        }
+        self.apply(kind);
+    }
+}
+
+/// Counts look-ups, seeks and the keys that scans pass.
+struct Counted<'a>(&'a Memory, &'a Cell<usize>);
+
+impl Records for Counted<'_> {
+    fn get<T>(
+        &self,
+        family: Family,
+        key: &[u8],
+        decode: impl FnOnce(&[u8]) -> Result<T, ViewFault>,
+    ) -> Result<Option<T>, ViewFault> {
+        self.1.update(|it| it + 1);
+        self.0.get(family, key, decode)
+    }
+
+    fn scan(
+        &self,
+        family: Family,
+        from: &[u8],
+        until: &[u8],
+        mut visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        self.1.update(|it| it + 1);
+        self.0.scan(family, from, until, |key, value| {
+            self.1.update(|it| it + 1);
+            visit(key, value)
+        })
+    }
+}
+
+#[test]
+fn a_ward_reads_no_more_keys_when_the_nation_grows_tenfold() {
+    let (units, own) = (Units::first_list(), WardCode::new("16681").unwrap());
+    let others = Vec::from_iter(units.all().filter_map(|it| match it {
+        AreaCode::Ward(ward) if ward != own => Some(ward),
+        _ => None,
+    }));
+    let [small, large] = [200, 20].map(|step| {
+        let (mut state, mut workload) = (State::default(), Workload::import(1));
+        state.upgrade(FeatureLevel::LATEST, 0);
+        state.register(&mut workload, "lan", &[own; 5]);
+        let ours = state.view().count_persons().unwrap();
+        assert!(ours > 0);
+        state.register(
+            &mut workload,
+            "lan-anh",
+            &Vec::from_iter(others.iter().copied().step_by(step)),
+        );
+        let reads = Cell::new(0);
+        let (view, pins) = (
+            StateView::over(Counted(&state.0, &reads)),
+            WorkRange::of(WorkQueue::Pins),
+        );
+        let places = work_localities(&view, &Area::new(units, Some(AreaCode::Ward(own)))).unwrap();
+        assert_eq!(pins.count(&view, Some(&places), |_| true), Ok(ours));
+        assert_eq!(pins.count(&view, None, |_| true), view.count_persons());
+        assert!(
+            pins.first(&view, &places, (None, 0), 25)
+                .unwrap()
+                .iter()
+                .map(|it| it.1)
+                .eq(1..=ours)
+        );
+        assert_eq!(last_entry_by(&view, "lan", u64::MAX), Ok(Some(2)));
+        reads.get()
+    });
+    assert_eq!(small, large);
+}
+
+#[test]
+fn the_migration_builds_the_indexes_between_writes_and_verify_checks_them() {
+    // With 16 records, a step indexes only part of the audit trail.
+    for records in [16, u32::MAX] {
+        let (mut state, mut workload) = (State::default(), Workload::new(5));
+        state.upgrade(FeatureLevel::RELEASE_0_3, 0);
+        for _ in 0..50 {
+            state.apply(workload.entry(8).0.kind);
+        }
+        assert_eq!(state.0.0.range(vec![0xd0]..).count(), 0);
+        while !has_work_index(&state.view()).unwrap() {
+            state.upgrade(FeatureLevel::RELEASE_0_4, records);
+            state.apply(workload.entry_of_life_events().kind);
+            assert_eq!(state.view().examine(1, |_| true).unwrap().breaches, []);
+        }
+        let view = state.view();
+        assert_eq!(view.features().unwrap().migration, None);
+        for record in view.audit_from(0, 0, usize::MAX).unwrap() {
+            let index = record.position.index;
+            assert_eq!(
+                last_entry_by(&view, record.actor.principal.as_str(), index),
+                Ok(Some(index))
+            );
+        }
+        for tag in 0xd0..=0xd2 {
+            let mut damaged = state.0.clone();
+            damaged
+                .0
+                .remove(state.0.0.keys().find(|it| it[0] == tag).unwrap());
+            let found = StateView::over(damaged).examine(1, |_| true).unwrap();
+            assert_eq!(found.breaches.len(), 1, "{tag:#x}");
+        }
+    }
+}

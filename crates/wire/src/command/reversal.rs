@@ -1,0 +1,56 @@
+//! Taking back an event or a reform.
+
+use banyan_domain::{
+    Command, PersonRef, ReformNumber, RevertEvent, RevertStep, Text, VersionNumber, WithdrawReform,
+};
+
+use super::Faults;
+use crate::gather::Gather;
+use crate::person::{birth_date_to_wire, read_birth_date};
+use crate::v1::{self, command::Kind};
+
+pub(super) fn read(step: RevertStep, revert: &v1::RevertEvent) -> Result<Command, Faults> {
+    let mut gather = Gather::default();
+    let whose = gather.value("pin", PersonRef::parse(&revert.pin));
+    if revert.version == 0 {
+        gather.missing("version");
+    }
+    let date = gather.maybe("date", revert.date.as_ref(), read_birth_date);
+    let reason = gather.value("reason", Text::new(&revert.reason));
+    gather.finish(whose.zip(reason).map(|(whose, reason)| {
+        let mut command = RevertEvent::new(step, whose, VersionNumber(revert.version), reason);
+        command.date = date;
+        Command::RevertEvent(Box::new(command))
+    }))
+}
+
+pub(super) fn to_kind(revert: &RevertEvent) -> Kind {
+    let message = Box::new(v1::RevertEvent {
+        pin: revert.whose.text(),
+        version: revert.event.get(),
+        date: revert.date.map(birth_date_to_wire),
+        reason: revert.reason.as_str().to_owned(),
+    });
+    match revert.step {
+        RevertStep::Revert => Kind::RevertEvent(message),
+        RevertStep::Withdraw => Kind::WithdrawRevert(message),
+        _ => Kind::RequestRevert(message),
+    }
+}
+
+pub(super) fn read_withdrawal(withdraw: &v1::WithdrawReform) -> Result<Command, Faults> {
+    let mut gather = Gather::default();
+    if withdraw.number == 0 {
+        gather.missing("number");
+    }
+    let reason = gather.value("reason", Text::new(&withdraw.reason));
+    let command = reason.map(|it| WithdrawReform::new(ReformNumber(withdraw.number), it));
+    gather.finish(command.map(Box::new).map(Command::WithdrawReform))
+}
+
+pub(super) fn withdrawal_to_kind(withdraw: &WithdrawReform) -> Kind {
+    Kind::WithdrawReform(Box::new(v1::WithdrawReform {
+        number: withdraw.number.0,
+        reason: withdraw.reason.as_str().to_owned(),
+    }))
+}
