@@ -71,6 +71,14 @@ async fn live(seed: u64, upgrades: bool) {
         history
             .take(&events.step(&history.town, &history.model.view))
             .await;
+        // A node's clock is real, so the date of a planned reform would not stay in the future.
+        if seed > 0
+            && number > 50
+            && let Some(step) = events.amendment(&history.town, &history.model.view)
+            && !step.blocks[0].contains("ReformUnits")
+        {
+            history.take(&step).await;
+        }
         if upgrades && number == 50 {
             history.upgrade(&mut cluster).await;
         }
@@ -123,11 +131,12 @@ impl History<'_> {
         }
         let who = envelope.actor.principal.as_str();
         let client = self.clients.entry(who.to_owned()).or_insert_with(|| {
-            if let Some(area) = who.strip_prefix("registrar@") {
+            let area = who
+                .strip_prefix("registrar@")
+                .map(|it| format!("--area {it}"));
+            if let Some(role) = area.or((who == "third@central").then(|| "--role centre".into())) {
                 self.desk
-                    .types(&format!(
-                        "banyan pki issue {who} --area {area} --dir cluster/pki"
-                    ))
+                    .types(&format!("banyan pki issue {who} {role} --dir cluster/pki"))
                     .ends_with(0);
             }
             let contexts = Contexts::load(&readers::issued(self.desk).contexts).unwrap();

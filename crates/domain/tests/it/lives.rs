@@ -9,6 +9,7 @@ mod entries;
 mod events;
 mod family;
 mod past;
+mod reversals;
 mod town;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -62,6 +63,16 @@ enum Rules {
     /// Level 3 for the first half. The laws apply from the upgrade on.
     Upgraded,
     Level3,
+    /// Like `Latest`, and officers also amend events from the history.
+    Amended,
+    /// Like `Upgraded`, with amendments after the upgrade.
+    UpgradedAndAmended,
+}
+
+impl Rules {
+    fn upgrades(self) -> bool {
+        matches!(self, Self::Upgraded | Self::UpgradedAndAmended)
+    }
 }
 
 /// The laws that a history has broken.
@@ -108,19 +119,34 @@ struct History {
     /// Every block that was sent, including reversals.
     blocks: Vec<String>,
     accepted: BTreeSet<CommandName>,
+    /// The blocks that took effect, each with its log index.
+    applied: Vec<(u64, String)>,
     is_replay: bool,
+    checks_from: usize,
+    amends: bool,
 }
 
 impl History {
     fn replay(rules: Rules, steps: impl IntoIterator<Item = Step>) -> Self {
+        Self::replay_from(rules, steps, 0)
+    }
+
+    /// Checks the state only from the step `checks_from` on, which makes shrinking fast.
+    fn replay_from(
+        rules: Rules,
+        steps: impl IntoIterator<Item = Step>,
+        checks_from: usize,
+    ) -> Self {
         let mut history = Self {
             is_replay: true,
+            checks_from,
+            amends: rules >= Rules::Amended,
             ..Self::default()
         };
-        if rules != Rules::Latest {
+        if rules == Rules::Level3 || rules.upgrades() {
             history.send(LEVEL_3).unwrap();
         }
-        history.verdict.applies = rules != Rules::Upgraded;
+        history.verdict.applies = !rules.upgrades();
         steps.into_iter().for_each(|step| history.take(step));
         history
     }
@@ -130,10 +156,16 @@ impl History {
         let mut history = Self::replay(rules, events.import());
         history.is_replay = false;
         for step in 0..STEPS {
-            if rules == Rules::Upgraded && step == STEPS / 2 {
+            if rules.upgrades() && step == STEPS / 2 {
                 history.take(UPGRADE.to_owned().into());
             }
             history.take(events.step(&history.town, &history.registry.view));
+            if history.amends
+                && history.verdict.applies
+                && let Some(step) = events.amendment(&history.town, &history.registry.view)
+            {
+                history.take(step);
+            }
         }
         history
     }
@@ -146,6 +178,9 @@ impl History {
     }
 
     fn enter(&mut self, step: &Step) {
+        if self.amends && self.verdict.applies && self.enter_amended(step) {
+            return;
+        }
         let before = step.mistaken.then(|| self.town.clone());
         let accepted = Vec::from_iter(step.blocks.iter().filter(|it| self.send(it).is_ok()));
         let Some(before) = before else { return };
@@ -168,14 +203,7 @@ impl History {
                     .law(&format!("{names} can be taken back"), false);
             }
         }
-        // A reform changes no record, so a form that fits its head only since the wards merged
-        // joins the household with the next change, and stays.
-        let was_waiting = |it: &PersonVersion| {
-            let joined = self.town.household(self.town.record(it.person));
-            it.residence.is_none()
-                && joined.is_some_and(|to| to.place.ward != it.data.permanent_residence.ward)
-        };
-        if before.wards_merged && before.open().any(was_waiting) {
+        if self.has_seated_waiting(&before) {
             return;
         }
         let [old, new] = [&before, &self.town].map(|town| {
@@ -195,6 +223,17 @@ impl History {
         );
     }
 
+    /// A reform changes no record, so a form that fits its head only since the wards merged joins
+    /// the household with the next change, and stays.
+    fn has_seated_waiting(&self, before: &Town) -> bool {
+        let was_waiting = |it: &PersonVersion| {
+            let joined = self.town.household(self.town.record(it.person));
+            it.residence.is_none()
+                && joined.is_some_and(|to| to.place.ward != it.data.permanent_residence.ward)
+        };
+        before.wards_merged && before.open().any(was_waiting)
+    }
+
     fn send(&mut self, block: &str) -> Result<(), Rejection> {
         self.blocks.push(block.to_owned());
         let fields = fields(block);
@@ -204,7 +243,10 @@ impl History {
             None
         } else {
             let (time, envelope) = self.registry.next(&Given(&fields));
-            self.registry.decide(time, &envelope).outcome.result?;
+            let outcome = self.registry.decide(time, &envelope).outcome;
+            outcome.result?;
+            self.applied
+                .push((outcome.position.index, block.to_owned()));
             Some(envelope.command)
         };
         let (view, verdict) = (&self.registry.view, &mut self.verdict);
@@ -213,8 +255,9 @@ impl History {
         if let Some(command) = &command {
             self.accepted.insert(command.name());
             self.entries.note(command, &self.town, &town, verdict);
+            self.entries.follow_amendments(view, &self.town, &town);
         }
-        if verdict.applies && !town.records.is_empty() {
+        if verdict.applies && !town.records.is_empty() && verdict.step + 1 >= self.checks_from {
             family::check(&town, verdict);
             self.entries.check(&town, verdict);
             // Deriving everybody is slow, and most drift lasts.
@@ -249,7 +292,8 @@ impl History {
         let attempt = |steps: &mut Vec<Step>, edit: &dyn Fn(&mut Vec<Step>)| {
             let mut fewer = steps.clone();
             edit(&mut fewer);
-            let history = Self::replay(rules, fewer);
+            let last = fewer.len().saturating_sub(1);
+            let history = Self::replay_from(rules, fewer, last);
             if history.verdict.broken.contains_key(law) {
                 *steps = history.steps;
             }
@@ -321,7 +365,13 @@ fn mixed_rules(seed: u64) -> Rules {
 #[test]
 fn random_histories_break_no_law() {
     let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 200));
-    let failures = failures(first..first + count, mixed_rules);
+    let failures = failures(first..first + count, |seed| {
+        match (mixed_rules(seed), seed % 3) {
+            (rules, 0 | 1) => rules,
+            (Rules::Latest, _) => Rules::Amended,
+            _ => Rules::UpgradedAndAmended,
+        }
+    });
     let wanted = setting("LIVES_LAW", String::new());
     let mut summary = String::new();
     for (law, histories) in &failures {
@@ -330,7 +380,7 @@ fn random_histories_break_no_law() {
         if !law.contains(&wanted) {
             continue;
         }
-        for &(rules, _, seed) in histories.iter().take(3) {
+        for &(rules, _, seed) in histories.iter().take(1) {
             let shrunk = History::shrunk(rules, seed, law);
             let subject = &shrunk.verdict.broken[law].1;
             println!(
@@ -353,6 +403,16 @@ fn rare_histories_break_no_law() {
         let broken = History::random(mixed_rules(seed), seed).verdict.broken;
         assert!(broken.is_empty(), "seed {seed}: {broken:?}");
     }
+}
+
+#[test]
+fn rare_amendments_break_no_law() {
+    let seeds = [
+        23, 295, 367, 470, 710, 776, 812, 836, 995, 1097, 1130, 1247, 1373, 1481, 2366, 2501, 2540,
+        2660,
+    ];
+    let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
+    assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
 }
 
 #[test]
@@ -397,7 +457,7 @@ fn every_command_has_a_generator_and_is_accepted() {
             .filter(|it| !NOT_EVENTS.contains(it)),
     );
     let all_accepted = (0..100).any(|seed| {
-        let accepted = History::random(Rules::Latest, seed).accepted;
+        let accepted = History::random(Rules::Amended, seed).accepted;
         missing.retain(|it| !accepted.contains(it));
         missing.is_empty()
     });

@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::RelationshipRole::{self, AdoptiveParent, Parent, Spouse};
 use banyan_domain::cards::{CardId, CardState, CardStep};
+use banyan_domain::internal::Standing;
 use banyan_domain::{
-    CalendarDate, Command, CorrectPerson, DuplicateStep, FindingCode, LinkEnding, PersonId,
-    PersonName, PersonVersion, RelatedPerson, Relation, TaskKind,
+    CalendarDate, Command, CommandName, CorrectPerson, DuplicateStep, FindingCode, LinkEnding,
+    MemoryView, PersonId, PersonName, PersonVersion, RelatedPerson, Relation, TaskKind,
 };
 
 use super::Verdict;
 use super::town::{Town, is_dead, links};
+use crate::story::standing;
 use crate::told::told_place;
 
 type Pair = (PersonId, RelationshipRole, PersonId);
@@ -135,6 +137,57 @@ impl Entries {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Strikes out the notes about events that have just been amended.
+    pub(super) fn follow_amendments(&mut self, view: &MemoryView, before: &Town, town: &Town) {
+        for (old, new) in before
+            .records
+            .iter()
+            .zip(&town.records)
+            .filter(|it| it.0.version != it.1.version)
+        {
+            let (id, all) = (new.person, Vec::from_iter(view.history(new.person)));
+            for amends in all[old.version.0 as usize..]
+                .iter()
+                .filter_map(|it| it.revision.amends)
+            {
+                let is_amended = |it: &&banyan_domain::Link| {
+                    amends.date.is_none()
+                        && (it.recorded == amends.event && !it.from_forms
+                            || it.ended.iter().any(|end| end.recorded == amends.event))
+                };
+                for link in old.links.iter().filter(is_amended).filter(|_| {
+                    all[amends.event.0 as usize - 1]
+                        .provenance
+                        .command
+                        .is_of_links()
+                }) {
+                    let pairs = if link.recorded == amends.event {
+                        &mut self.registered
+                    } else {
+                        &mut self.ended
+                    };
+                    pairs.retain(|it| {
+                        (before.kept(it.0).person, it.1, before.kept(it.2).person)
+                            != (id, link.tie, link.person)
+                    });
+                }
+                let changes = standing(view, id)
+                    .into_iter()
+                    .filter(|it| it.provenance.command == CommandName::ChangePerson);
+                if all[amends.event.0 as usize - 1].provenance.command == CommandName::ChangePerson
+                {
+                    self.renamed.remove(&id);
+                    self.renamed.extend(
+                        changes
+                            .filter_map(|it| Standing::of(it, all.iter().copied()).date())
+                            .max()
+                            .map(|day| (id, day)),
+                    );
+                }
+            }
         }
     }
 
@@ -313,11 +366,13 @@ pub(super) fn facts(town: &Town) -> BTreeSet<String> {
             ));
         }
         // Annulling a death leaves the card revoked, and parting settles a suspected duplicate.
-        // A missing head shows in the members above.
+        // A missing head shows in the members above. Entries of one day have one time here, so a
+        // parting cannot tell that a card came before the merge.
         let excepted = [
             TaskKind::CardStaysRevoked,
             TaskKind::MayBeDuplicate,
             TaskKind::HeadMissing,
+            TaskKind::EventsToAssign,
         ];
         for (task, _) in town
             .tasks

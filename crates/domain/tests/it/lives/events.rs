@@ -176,6 +176,14 @@ pub(crate) fn reversal(before: &Town, block: &str) -> Option<String> {
     ))
 }
 
+/// A request, and another officer's decision.
+pub(crate) fn by_two(words: &str) -> [String; 2] {
+    [
+        format!("RequestRevert; {words}"),
+        format!("RevertEvent; {words}; as: centre named third@central"),
+    ]
+}
+
 /// A collected form, without its PIN.
 #[derive(Clone)]
 struct Form {
@@ -381,6 +389,73 @@ impl Events {
                 };
             }
         }
+    }
+
+    /// Sometimes amends any earlier event, or parts two records after events under the closed PIN.
+    pub(crate) fn amendment(&mut self, town: &Town, view: &MemoryView) -> Option<Step> {
+        let lines = match self.below(40) {
+            0 => format!(
+                "ReformUnits; since: 2027-01-15; units: 00004 Phường Mới in 001 <- 00004\nWithdrawReform; number: {}",
+                view.reforms().len() + 1
+            ),
+            1..=4 => {
+                let closed =
+                    self.pick(town.records.iter().filter(|it| it.merged_into().is_some()))?;
+                let (kept, closed) = (pin(town.kept(closed.person)), pin(closed));
+                let names = [
+                    RecordDeath,
+                    RegisterMarriage,
+                    EndMarriage,
+                    CorrectPerson,
+                    RegisterHousehold,
+                    JoinHousehold,
+                    EndResidence,
+                    ChangeHead,
+                ];
+                let drawn = Vec::from_iter(
+                    names
+                        .repeat(3)
+                        .into_iter()
+                        .filter_map(|it| self.command(it, town, view)),
+                );
+                let events = drawn
+                    .iter()
+                    .filter(|it| it.contains(kept))
+                    .map(|it| it.replace(kept, closed) + "\n");
+                format!(
+                    "{}PartRecords; pin: {kept}; with: {closed}",
+                    String::from_iter(events)
+                )
+            }
+            5..=16 => {
+                let event = self.pick(
+                    town.records
+                        .iter()
+                        .flat_map(|it| crate::story::standing(view, it.person)),
+                )?;
+                let (whose, name) = (pin(town.record(event.person)), event.provenance.command);
+                let mut words = format!(
+                    "pin: {whose}; event: {name} {}",
+                    usize::from(self.one_in(5))
+                );
+                if self.one_in(3) {
+                    let days = self.below(self.days);
+                    words += &format!("; on: {}", self.days_ago(days));
+                }
+                by_two(&words).join("\n")
+            }
+            17 => {
+                let words = format!("pin: {}", pin(self.living(town, |_| true)?));
+                format!(
+                    "RequestRevert; {words}; event: CorrectPerson\nWithdrawRevert; {words}; event: CorrectPerson\nEndResidence; {words}; how: ANNULLED"
+                )
+            }
+            _ => return None,
+        };
+        Some(Step {
+            blocks: lines.lines().map(|it| self.block(it)).collect(),
+            mistaken: false,
+        })
     }
 
     /// One block per line, or `None` if the command fits nobody.

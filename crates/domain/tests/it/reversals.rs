@@ -1,0 +1,220 @@
+//! Who may amend an event and when that is refused. The random histories check the results.
+
+use banyan_domain::{
+    CommandName, LifeStatus, PersonId, PersonVersion, Pin, Reversal, TaskKind, View as _,
+};
+
+use crate::story::Registry;
+use crate::words::Given;
+
+const PINS: [(&str, &str); 4] = [
+    ("$man", "040060700201"),
+    ("$wife", "040162700202"),
+    ("$twin", "040060700203"),
+    ("$other", "040061700204"),
+];
+const MAN: &str = "name: Tạ Văn Giáp; born: 1960-02-01; sex: MALE; lives-at: 40/412/16663";
+const SECOND: &str = "as: centre named second@central";
+
+/// Applies each line. One that ends in ` => TEXT` must be refused with that text.
+#[track_caller]
+fn enter(registry: &mut Registry, lines: &str) {
+    let lines = PINS.iter().fold(
+        lines.replace("$second", SECOND).replace("$form", MAN),
+        |text, (word, pin)| text.replace(word, pin),
+    );
+    for line in lines.lines().map(str::trim) {
+        let (block, refusal) = line.split_once(" => ").unwrap_or((line, "accepted"));
+        let block = format!("command: {block}");
+        let fields = Vec::from_iter(block.split("; ").filter_map(|it| it.split_once(": ")));
+        let (time, envelope) = registry.next(&Given(&fields));
+        // The retry must get the same answer.
+        let [first, retry] = [(); 2].map(|()| registry.decide(time, &envelope).outcome.result);
+        assert_eq!(first, retry, "{line}");
+        let answer = first.map_or_else(|it| format!("{}: {it}", it.name()), |_| "accepted".into());
+        assert!(answer.contains(refusal), "{line}\n{answer}");
+    }
+}
+
+#[track_caller]
+fn story(lines: &str) -> Registry {
+    let mut registry = Registry::default();
+    enter(&mut registry,
+        "RegisterPerson; pin: $man; $form; import: 7; household: HK1001 HEAD
+        RegisterPerson; pin: $wife; name: Lê Thị Ất; born: 1962-03-02; lives-at: 40/412/16663; household: HK1001 SPOUSE; head: Tạ Văn Giáp $man
+        RegisterPerson; pin: $other; name: Hồ Văn Bính; born: 1961-02-01; sex: MALE; lives-at: 40/412/16666; household: HK1002 HEAD");
+    enter(&mut registry, lines);
+    registry
+}
+
+fn record(registry: &Registry, person: u64) -> PersonVersion {
+    registry.view.version(PersonId(person)).unwrap().unwrap()
+}
+
+fn has_task(registry: &Registry, kind: TaskKind) -> bool {
+    registry.view.tasks().iter().any(|it| it.0.kind == kind)
+}
+
+#[test]
+fn a_reversal_is_open_to_no_more_roles_than_its_event() {
+    for name in CommandName::ALL {
+        if let Reversal::Revert(other) | Reversal::RevertByTwo(other) = name.metadata().reversal {
+            assert_eq!(
+                name.metadata().submitters,
+                other.metadata().submitters,
+                "{name}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_ward_asks_the_province_to_correct_a_date_of_death() {
+    let mut registry = story(
+        "RecordDeath; pin: $man; died: DECEASED 2026-10-01; as: registrar 16663
+        RevertEvent; pin: $man; event: RecordDeath; on: 2026-01-10; as: registrar 16663 named colleague => above ward level
+        RevertEvent; pin: $man; event: 99; as: registrar 01 => outside the actor's area
+        RequestRevert; pin: $man; event: RecordDeath; on: 1950-01-10; as: registrar 16663 => DEATH_BEFORE_BIRTH
+        RequestRevert; pin: $man; event: RecordDeath; on: 2026-01-10; as: registrar 16663");
+    assert!(has_task(&registry, TaskKind::RevertRequested));
+    enter(&mut registry,
+        "RevertEvent; pin: $man; event: RecordDeath; on: 2026-01-10; document: OTHER 1 => DOCUMENT_INSUFFICIENT
+        RevertEvent; pin: $man; event: RecordDeath; on: 2026-01-10; as: registrar 40 named province");
+    assert!(!has_task(&registry, TaskKind::RevertRequested));
+    let widowed = record(&registry, 2).links[0].ended.clone().unwrap();
+    assert_eq!(widowed.date.to_string(), "2026-01-10");
+}
+
+#[test]
+fn a_refusal_names_the_event_that_depends_on_the_mistake() {
+    let registry = story(
+        "RecordDeath; pin: $man; died: DECEASED 2026-01-10
+        RegisterMarriage; pin: $wife; with: $other; on: 2026-06-01
+        JoinHousehold; pin: $wife; with: $other; relation: SPOUSE
+        RevertEvent; pin: $man; event: RecordDeath => who recorded it
+        RevertEvent; pin: $man; event: RecordDeath; $second => RegisterMarriage, version 3 of record R2
+        RevertEvent; pin: $man; event: RecordDeath; on: 2026-07-01; $second => RegisterMarriage, version 3
+        RevertEvent; pin: $wife; event: 2 => a relative's history
+        RevertEvent; pin: $wife; event: 3 => JoinHousehold, version 4
+        RevertEvent; pin: $wife; event: 4
+        RevertEvent; pin: $wife; event: 4 => already been taken back
+        RevertEvent; pin: $wife; event: 5 => enter the event again
+        RevertEvent; pin: $other; event: RegisterMarriage
+        RevertEvent; pin: $man; event: RecordDeath; $second");
+    let first = registry.view.history(PersonId(2)).next().unwrap();
+    assert_eq!(record(&registry, 2).data, first.data);
+}
+
+#[test]
+fn annulling_a_move_returns_only_that_person() {
+    let registry = story(
+        "RegisterHousehold; pin: $man; members: $wife SPOUSE, $other CO_TENANT; place: 40/412/16669
+        EndResidence; pin: $other; how: ANNULLED",
+    );
+    let households = [1, 2, 3].map(|it| {
+        record(&registry, it)
+            .residence
+            .unwrap()
+            .household()
+            .unwrap()
+            .0
+    });
+    assert_eq!(households, [3, 3, 2]);
+}
+
+#[test]
+fn a_confirmed_move_is_taken_back_by_two_officers() {
+    story(
+        "RequestMove; pin: $other; members: $other HEAD; place: 40/412/16669; as: registrar 16669
+        ConfirmMove; pin: $other; number: 1; as: registrar 16666
+        RevertEvent; pin: $other; event: ConfirmMove => needs two officers
+        RequestRevert; pin: $other; event: ConfirmMove
+        RevertEvent; pin: $other; event: ConfirmMove => who recorded it
+        RevertEvent; pin: $other; event: ConfirmMove; on: 2026-11-01; $second => needs two officers
+        RevertEvent; pin: $other; event: ConfirmMove; $second",
+    );
+}
+
+#[test]
+fn a_voided_record_returns_with_two_officers() {
+    let registry = story(
+        "RequestRevert; pin: $man; event: 1; basis: CORRECTION
+        RevertEvent; pin: $man; event: 1; $second
+        RegisterPerson; pin: $man; $form => PIN_ALREADY_REGISTERED
+        RevertEvent; pin: $man; event: VoidRecord => needs two officers
+        RequestRevert; pin: $man; event: VoidRecord; as: registrar 16663
+        RevertEvent; pin: $man; event: VoidRecord; as: registrar 40 named province => the role
+        RevertEvent; pin: $man; event: VoidRecord",
+    );
+    assert_eq!(record(&registry, 1).life_status(), LifeStatus::Alive);
+    assert!(record(&registry, 2).links[0].holds());
+}
+
+#[test]
+fn an_undone_import_returns_a_pin_only_to_the_same_person() {
+    let registry = story(
+        "RequestVoid; pin: $man; import: 7
+        RegisterPerson; pin: $man; $form => PIN_ALREADY_REGISTERED
+        VoidRecord; pin: $man; import: 7
+        RegisterPerson; pin: $man; name: Tạ Văn Giáp; born: 1960-02-02; sex: MALE => PIN_ALREADY_REGISTERED
+        RegisterPerson; pin: $man; name: Tạ Văn Đinh; born: 1960-02-01; sex: MALE => PIN_ALREADY_REGISTERED
+        RegisterPerson; pin: $man; $form; household: HK1001 HEAD
+        RegisterPerson; pin: $man; $form => PIN_ALREADY_REGISTERED
+        RequestRevert; pin: record 1; event: VoidRecord => PERSON_NOT_FOUND");
+    assert_eq!(
+        registry.view.person_by_pin(&Pin::parse(PINS[0].1).unwrap()),
+        Ok(Some(PersonId(4)))
+    );
+    assert_eq!(
+        record(&registry, 2).residence.unwrap().household(),
+        record(&registry, 4).residence.unwrap().household()
+    );
+}
+
+#[test]
+fn a_parting_gives_events_to_their_pin_or_to_an_officer() {
+    let merge = "RegisterPerson; pin: $twin; $form
+        ReportDuplicate; pin: $man; with: $twin
+        MergeRecords; pin: $man; with: $twin; as: centre named merger";
+    let mut registry = story(merge);
+    enter(
+        &mut registry,
+        "JoinHousehold; pin: $twin; with: $other; relation: CO_TENANT; on: 2026-09-01
+        RecordDeath; pin: $twin; died: DECEASED 2026-10-01; document: DEATH_CERTIFICATE KT-9
+        RevertEvent; pin: $man; event: 4; $second",
+    );
+    let [man, wife, other, twin] = [1, 2, 3, 4].map(|it| record(&registry, it));
+    assert!(man.death.is_none() && wife.links[0].holds() && twin.death.is_some());
+    assert_eq!(twin.provenance.document.number.as_str(), "KT-9");
+    assert_eq!(
+        [man, twin].map(|it| it.data.permanent_residence.ward),
+        [wife, other].map(|it| it.data.permanent_residence.ward)
+    );
+    assert!(!has_task(&registry, TaskKind::EventsToAssign));
+
+    let mut registry = story(merge);
+    enter(
+        &mut registry,
+        "RecordDeath; pin: $man; died: DECEASED 2026-10-01\nPartRecords; pin: $man; with: $twin; $second",
+    );
+    assert!(record(&registry, 1).death.is_some() && has_task(&registry, TaskKind::EventsToAssign));
+    enter(&mut registry, "CorrectPerson; pin: $man");
+    assert!(!has_task(&registry, TaskKind::EventsToAssign));
+}
+
+#[test]
+fn a_reform_is_withdrawn_until_it_is_in_force() {
+    story(
+        "ReformUnits; since: 2027-10-01; units: 16700 Phường Mới in 412 <- + 16669
+        ReformUnits; since: 2027-11-01; units: 16700 Phường Khác in 412 <- 16700
+        ReformUnits; since: 2026-11-22; countries: FR=150
+        WithdrawReform; number: 1 => first: reform 2
+        WithdrawReform; number: 2; as: registrar 40 => the role
+        WithdrawReform; number: 2
+        WithdrawReform; number: 2 => already been taken back
+        WithdrawReform; number: 9 => no such
+        WithdrawReform; number: 1
+        ReformUnits; since: 2026-10-01; units: 16700 Phường Mới in 412 <- + 16669
+        WithdrawReform; number: 4 => is in force",
+    );
+}
