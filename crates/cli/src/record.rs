@@ -3,6 +3,7 @@
 pub(crate) mod effects;
 pub(crate) mod outbox;
 pub(crate) mod residence;
+mod revision;
 
 use banyan_domain::{CalendarDate, FIELDS, PersonField, Section, Timestamp};
 use banyan_wire::person::{Entry, Slot, date_to_wire, slot};
@@ -143,6 +144,10 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
         }
     }
     rows.row("acts as", &person.officer);
+    rows.row(
+        "open request",
+        &revision::request(person).unwrap_or_default(),
+    );
     rows
 }
 
@@ -345,7 +350,7 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
         table.add_row([
             version.version.to_string(),
             when(&provenance),
-            provenance.command,
+            provenance.command + &revision::remarks(version),
             provenance.principal,
             provenance.office,
             document.unwrap_or_default(),
@@ -358,11 +363,15 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
             why,
         ]);
     }
+    let open = versions.last().and_then(revision::request);
     text_of(&table)
+        + &open
+            .map(|it| format!("\n\nOpen request: {it}."))
+            .unwrap_or_default()
 }
 
 /// What another person is or was to this one, and who it is.
-fn linked(link: &v1::Link) -> (String, String) {
+pub(crate) fn linked(link: &v1::Link) -> (String, String) {
     let tie = word(link.tie().as_str_name(), "TIE_").replace('_', " ");
     let since = link.since.as_ref().map(date).unwrap_or_default();
     // A closed record is called up by its own key, for its number leads to this one.
@@ -380,7 +389,10 @@ fn linked(link: &v1::Link) -> (String, String) {
     if let Some(end) = &link.ended {
         let how = word(end.how().as_str_name(), "LINK_ENDING_");
         let until = end.date.as_ref().map(date).unwrap_or_default();
-        text.push_str(&format!(", until {until} ({how})"));
+        text += &match end.how() {
+            v1::LinkEnding::Corrected if !link.from_forms => format!(", taken back on {until}"),
+            _ => format!(", until {until} ({how})"),
+        };
     }
     (format!("link: {tie}"), text)
 }

@@ -38,7 +38,7 @@ pub(crate) struct Correct {
     by_court: bool,
     #[command(flatten)]
     items: FieldFlags<false>,
-    /// Change nothing, but close the task about a death recorded elsewhere or an annulled one
+    /// Change nothing, but close a task that asks for a review, as after a death or a parting
     #[arg(long, group = GROUP)]
     reviewed: bool,
     #[command(flatten)]

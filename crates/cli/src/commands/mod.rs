@@ -43,6 +43,7 @@ pub(crate) mod query;
 pub(crate) mod read;
 pub(crate) mod recover;
 pub(crate) mod residence;
+mod revert;
 mod source;
 pub(crate) mod stats;
 pub(crate) mod stay;

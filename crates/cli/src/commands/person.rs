@@ -32,6 +32,8 @@ pub(crate) enum Command {
     Correct(Box<Correct>),
     /// Cancel a registration made in error; one officer asks, and another approves
     Void(super::void::Void),
+    /// Take back an event that was entered in error, or correct its date
+    Revert(super::revert::Revert),
     /// List all persons, or filter by PIN province, administrative unit or household
     Scan(Scan),
     /// Write residents to a workbook, a CSV file or a QCVN 109 XML file
@@ -150,6 +152,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Query(query) => Box::pin(super::query::run(global, *query)).await,
         Command::Export(export) => Box::pin(super::export::run(global, export)).await,
         Command::Void(void) => super::void::run(global, void).await,
+        Command::Revert(revert) => revert.run(global).await,
         Command::Scan(arguments) => scan(global, arguments).await,
     }
 }

@@ -40,6 +40,8 @@ pub(crate) enum Command {
     Country(reform::Country),
     /// Apply an administrative reform from a file
     Reform(reform::File),
+    /// Withdraw a reform that is not yet in force
+    Withdraw(reform::Withdraw),
 }
 
 #[derive(Debug, Args)]
@@ -130,6 +132,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Country(country) => country.run(global).await,
         Command::Move(moved) => moved.run(global).await,
         Command::Reform(file) => file.run(global).await,
+        Command::Withdraw(withdraw) => withdraw.run(global).await,
     }
 }
 
@@ -230,7 +233,8 @@ async fn reforms(global: &Global, arguments: Reforms) -> Result<Exit, Failure> {
         ]);
         for reform in &shape.reforms {
             // The digits of countries count from the decision on.
-            let since = match (reform.units, reform.ended) {
+            let since: &str = match (reform.units, reform.ended) {
+                _ if reform.withdrawn.is_some() => &format!("{} (withdrawn)", reform.since),
                 (0, 0) => "at once",
                 _ => &reform.since,
             };

@@ -28,7 +28,11 @@ pub(crate) struct Void {
 // Shared with `import --undo`.
 #[derive(Debug, Args)]
 pub(super) struct Step {
-    /// As a second officer, of the centre: carry out the request to void. This cannot be undone
+    /// As a second officer, of the centre: carry out the request to void
+    ///
+    /// From feature level 4, undoing an import also approves that the same persons are registered
+    /// under their PINs again. Any other record returns only if two officers take back its voiding
+    /// with `person revert`.
     #[arg(long)]
     pub(super) approve: bool,
     /// Withdraw or decline the request to void

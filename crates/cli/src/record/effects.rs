@@ -5,7 +5,7 @@ use banyan_wire::json::{cards, full_name};
 use banyan_wire::person::select;
 use banyan_wire::v1;
 
-use super::{Change, called, difference};
+use super::{Change, called, difference, revision};
 use crate::output::{printable, table, text_of};
 use crate::units::Named;
 
@@ -75,6 +75,12 @@ fn record(before: &v1::PersonVersion, after: &v1::PersonVersion) -> String {
         after: only_in(after, before),
     };
     changes.extend((findings.before != findings.after).then_some(findings));
+    let amends = after.revision.as_ref().and_then(|it| it.amends);
+    changes.extend(amends.map(|it| Change {
+        item: format!("version {}", it.version),
+        before: String::new(),
+        after: revision::result(it),
+    }));
     compared(&title(before), ["now", "afterwards"], &changes)
 }
 

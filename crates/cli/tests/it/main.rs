@@ -27,6 +27,7 @@ mod images;
 mod live;
 mod lives;
 mod lost_majority;
+mod mistakes;
 mod offline;
 mod operations;
 mod outbox;

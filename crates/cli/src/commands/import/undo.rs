@@ -223,7 +223,11 @@ fn text(import: &Import, shape: &Shape) -> String {
     }
     if import.step.is_request() && *done > 0 {
         text += "\nThe records stay valid until another officer, of the centre, repeats this with --approve.\n\
-                 Their PINs can then never be registered again. To fix wrong values, use --update instead.";
+                 To fix wrong values, use --update instead.";
+    }
+    if !import.step.withdraw && *done > 0 {
+        text += "\nFrom feature level 4, both officers thereby approve that each PIN may be registered again for\n\
+                 the same person: the same name, birth date and sex, and no other parents.";
     }
     text
 }

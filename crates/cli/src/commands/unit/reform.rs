@@ -103,6 +103,18 @@ pub(crate) struct Country {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Withdraw {
+    /// Number of the reform, as `unit reforms` shows it
+    #[arg(value_name = "NUMBER")]
+    number: u32,
+    /// Brief reason, stored with the reform
+    #[arg(long, value_name = "WORDS")]
+    reason: String,
+    #[command(flatten)]
+    filing: Filing,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct File {
     /// A CSV or .xlsx file, or builtin:2025-07 for the national merger of July 2025
     ///
@@ -188,6 +200,20 @@ impl Country {
         };
         let kind = Kind::ReformUnits(Box::new(changes));
         self.filing
+            .send(global, RESOLUTION, kind, Faults::default())
+            .await
+    }
+}
+
+impl Withdraw {
+    pub(super) async fn run(self, global: &Global) -> Result<Exit, Failure> {
+        let Self {
+            number,
+            reason,
+            filing,
+        } = self;
+        let kind = Kind::WithdrawReform(Box::new(v1::WithdrawReform { number, reason }));
+        filing
             .send(global, RESOLUTION, kind, Faults::default())
             .await
     }

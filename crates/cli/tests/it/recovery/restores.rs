@@ -236,7 +236,9 @@ async fn a_person_who_was_deleted_after_the_restore_point_stays_deleted() {
     let restore = format!("backup restore --from repo --confirm banyan-typed --until {point}");
     assert_eq!(
         json(&desk, &restore, 0)["state"]["carried_forward"],
-        serde_json::json!(["record R2: deleted"])
+        serde_json::json!([
+            "record R2: valid, with an open request to void; a second officer must run `person void` with --approve or --withdraw"
+        ])
     );
     let cluster = start(&desk, &[]).await;
     assert_eq!(
