@@ -5,7 +5,7 @@ mod correction;
 mod decisions;
 pub(crate) mod duplicates;
 mod events;
-mod family;
+pub(crate) mod family;
 mod history;
 mod households;
 pub(crate) mod jobs;
@@ -19,6 +19,7 @@ mod registration;
 mod relatives;
 mod requests;
 mod residence;
+pub(crate) mod reversal;
 pub(crate) mod saved;
 pub(crate) mod search;
 mod short_stays;
@@ -37,6 +38,7 @@ pub(crate) const GROUP: Group = Group {
     messages: concat!(
         include_str!("counter/messages.txt"),
         include_str!("counter/civil.txt"),
+        include_str!("counter/reversal.txt"),
         include_str!("counter/moves/messages.txt")
     ),
     style: include_str!("counter/style.css"),
@@ -70,6 +72,10 @@ fn routes() -> Router<Console> {
         )
         .route("/console/persons/{id}", get(record::show))
         .route("/console/persons/{id}/history", get(history::show))
+        .route(
+            "/console/persons/{id}/revert/{version}/{action}",
+            get(reversal::form).post(reversal::form),
+        )
         .route("/console/persons/{id}/duplicate", get(duplicates::compare))
         .route(
             "/console/persons/{id}/correct",

@@ -224,11 +224,10 @@ impl Form {
             Box::pin(failure::problems(page, command, detail)).await
         };
         let problems = self.place(problems, reasons);
-        if spends_key(detail, submitted) {
-            self.edit(page, &with_new_key(page, input), &problems).await
-        } else {
-            self.edit(page, input, &problems).await
-        }
+        let renewed = spends_key(detail, submitted).then(|| with_new_key(page, input));
+        let advice = crate::counter::reversal::obstacle(page, detail);
+        self.edit_with(page, renewed.as_ref().unwrap_or(input), &problems, advice)
+            .await
     }
 
     /// Adds reasons, given with the paths of their fields. A field shows only its first problem.

@@ -55,6 +55,7 @@ fn routes() -> Router<Console> {
         .route("/console/admin/units", get(units::show))
         .route("/console/admin/units/upload", get(reform_file::choose).post(reform_file::upload))
         .route("/console/admin/units/reform", get(reform_file::enter).post(reform_file::enter))
+        .route("/console/admin/units/withdraw/{number}", get(units::withdraw).post(units::withdraw))
         .route("/console/admin/units/{action}", get(units::change).post(units::change))
         .route("/console/admin/cards", get(card_settings::show))
         .route("/console/admin/cards/{action}", get(card_settings::change).post(card_settings::change))
@@ -114,7 +115,8 @@ impl Decision {
     async fn run(mut self, page: &Page, input: &mut Input) -> Reply {
         self.fields.extend(source_fields(page, self.command, input));
         let mut form = form(page, &self.title, self.fields, self.about);
-        if matches!(&self.kind, Kind::ReformUnits(it) if it.countries.is_empty()) {
+        if matches!(&self.kind, Kind::ReformUnits(it) if it.countries.is_empty() && !units::can_withdraw(page, it.since))
+        {
             form = form.danger();
         }
         Box::pin(form.run(page, input, input.command(self.kind))).await?;

@@ -143,7 +143,9 @@ pub(super) async fn enter(page: Page, mut input: Input) -> Reply {
     let (total, decided) = (plan.len(), units::reforms(&page).await?);
     plan.retain_mut(|reform| {
         reform.since = input.date("since");
-        decided.iter().all(|it| it.reform.as_ref() != Some(reform))
+        decided
+            .iter()
+            .all(|it| it.withdrawn.is_some() || it.reform.as_ref() != Some(reform))
     });
     let form = |input: &mut Input, left: &[ReformUnits]| {
         let mut fields = vec![
@@ -157,7 +159,12 @@ pub(super) async fn enter(page: Page, mut input: Input) -> Reply {
                 @if let Some(next) = left.first() { " " (page.tf("admin.plan_next", &[&units::describe(&page, next)])) }
             }
         };
-        form(&page, "admin.units.reform", fields, about).danger()
+        let form = form(&page, "admin.units.reform", fields, about);
+        if units::can_withdraw(&page, input.date("since")) {
+            form
+        } else {
+            form.danger()
+        }
     };
     form(&mut input, &plan).confirm(&page, &input).await?;
     let until = page.now_ms() + ROUND_MS;

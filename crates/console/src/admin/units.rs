@@ -107,7 +107,18 @@ async fn decisions(page: &Page) -> Result<Markup, Failure> {
         let (reform, source) = (it.reform.unwrap_or_default(), decided(it.provenance.as_ref()));
         // A prefix applies at once, whatever date is stored with it.
         let is_dated = !reform.units.is_empty() || !reform.ended.is_empty();
-        let cells = html! { td { (describe(page, &reform)) } td { @if is_dated { (ui::date(reform.since.as_ref())) } } td { (source) } };
+        let cells = html! {
+            td { (describe(page, &reform)) }
+            td { @if is_dated { (ui::date(reform.since.as_ref())) } }
+            td {
+                (it.number) " · " (source)
+                @if let Some(by) = &it.withdrawn {
+                    br; span.tag.bad { (page.t("admin.reform_withdrawn")) } " " (decided(Some(by))) " · " (by.reason)
+                } @else if is_dated && can_withdraw(page, reform.since) {
+                    br; a href={ "/console/admin/units/withdraw/" (it.number) } { (page.t("admin.units.withdraw")) }
+                }
+            }
+        };
         (format!("{} {source}", names(page, &reform).join(" ")), cells)
     });
     let heads = ["admin.changed", "counter.effective", "admin.decision"];
@@ -205,6 +216,31 @@ pub(super) async fn change(page: Page, Path(action): Path<String>, mut input: In
         fields,
         about,
         kind: Kind::ReformUnits(reform.into()),
+        then: "/console/admin/units?saved=1".into(),
+    };
+    decision.run(&page, &mut input).await
+}
+
+/// Whether to offer the withdrawal of a reform that takes effect on this day.
+pub(super) fn can_withdraw(page: &Page, since: Option<v1::Date>) -> bool {
+    let day = |it: v1::Date| (it.year, it.month, it.day);
+    since.map(day) > Some(day(page.today())) && page.service().has_reversals()
+}
+
+pub(super) async fn withdraw(page: Page, Path(number): Path<u32>, mut input: Input) -> Reply {
+    page.require(CENTRE)?;
+    let found = reforms(&page)
+        .await?
+        .into_iter()
+        .find(|it| it.number == number);
+    let reform = found.and_then(|it| it.reform).ok_or(Failure::NotFound)?;
+    let reason = input.get("reason").into();
+    let decision = Decision {
+        title: "admin.units.withdraw".into(),
+        command: CommandName::WithdrawReform,
+        fields: vec![Field::textarea("reason", "field.reason")],
+        about: html! { h2 { (describe(&page, &reform)) " · " (ui::date(reform.since.as_ref())) } },
+        kind: Kind::WithdrawReform(v1::WithdrawReform { number, reason }.into()),
         then: "/console/admin/units?saved=1".into(),
     };
     decision.run(&page, &mut input).await

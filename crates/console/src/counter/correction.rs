@@ -30,7 +30,8 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
         .filter(|it| is_ticked(it.name))
         .flat_map(Entry::of)
         .collect();
-    let is_review = is_ticked(REVIEWED) && due_review(&before).is_some();
+    // The queue also links here for tasks that the record's findings do not show.
+    let is_review = is_ticked(REVIEWED);
     if entries.is_empty() && !is_review {
         return Ok(choose(&page, &input, &before, about));
     }
@@ -112,7 +113,9 @@ fn items(subject: &v1::PersonVersion) -> impl Iterator<Item = &'static FieldInfo
 fn due_review(subject: &v1::PersonVersion) -> Option<&'static str> {
     let has = |code: FindingCode| subject.findings.iter().any(|it| it.code == code.label());
     let death = has(FindingCode::DeathNotReviewed).then_some("civil.reviewed");
-    death.or(has(FindingCode::CardStaysRevoked).then_some("civil.card_told"))
+    death
+        .or(has(FindingCode::CardStaysRevoked).then_some("civil.card_told"))
+        .or(has(FindingCode::EventsToAssign).then_some("mistake.assigned"))
 }
 
 fn choose(page: &Page, input: &Input, subject: &v1::PersonVersion, about: Markup) -> Response {

@@ -151,7 +151,7 @@ fn linked(
     (label, value)
 }
 
-pub(super) fn period(page: &Page, link: &v1::Link) -> String {
+pub(crate) fn period(page: &Page, link: &v1::Link) -> String {
     let end = link.ended.unwrap_or_default();
     // Forms do not say when a marriage began.
     let since = link

@@ -4,12 +4,12 @@ use axum::extract::Path;
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
 use maud::{Markup, html};
 
-use super::{OFFICES, family, record};
+use super::{OFFICES, family, record, reversal};
 use crate::person::{self, ByNumber, Row, word};
 use crate::{Input, Page, Reply, ui};
 
 /// Few enough that the largest records fit into one response.
-const VERSIONS_PER_PAGE: u32 = 20;
+pub(super) const VERSIONS_PER_PAGE: u32 = 20;
 
 pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply {
     page.require(OFFICES)?;
@@ -22,7 +22,11 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     // The version below the page is read too, as the base of the last difference.
     let base = newest.saturating_sub(VERSIONS_PER_PAGE);
     let after = base.saturating_sub(1);
-    let versions = read(&page, &person::number(&subject), after, newest - after).await?;
+    let v1::GetHistoryResponse {
+        versions,
+        reversible,
+        ..
+    } = read_page(&page, &person::number(&subject), after, newest - after).await?;
     let linked = versions
         .windows(2)
         .flat_map(|it| person::changed_links(&it[0], &it[1]))
@@ -38,12 +42,14 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
                 @for (at, version) in versions.iter().enumerate().rev().filter(|(_, it)| it.version > base) {
                     li {
                         (provenance(&page, versions[..at].last(), version))
+                        (reversal::marks(&page, version))
                         @if let Some(before) = versions[..at].last() {
                             (named_differences(&page, before, version, &linked))
                         } @else {
                             details { summary { (page.t("counter.first_version")) } (person::details(&page, version)) }
                         }
                         (scans.of_version(&page, version))
+                        (reversal::links(&page, &subject, version, &reversible))
                     }
                 }
             }
@@ -60,6 +66,17 @@ pub(super) async fn read(
     after_version: u32,
     limit: u32,
 ) -> Result<Vec<v1::PersonVersion>, ErrorDetail> {
+    Ok(read_page(page, number, after_version, limit)
+        .await?
+        .versions)
+}
+
+pub(super) async fn read_page(
+    page: &Page,
+    number: &str,
+    after_version: u32,
+    limit: u32,
+) -> Result<v1::GetHistoryResponse, ErrorDetail> {
     let request = v1::GetHistoryRequest {
         pin: number.to_owned(),
         purpose: page.purpose(),
@@ -69,7 +86,7 @@ pub(super) async fn read(
     };
     let response = page.call(request).await?;
     page.saw(response.as_of.as_ref());
-    Ok(response.versions)
+    Ok(response)
 }
 
 /// The message that describes a version made by an upgrade, whose stored texts are English.
@@ -99,7 +116,7 @@ fn is_about_another(command: &str, before: &v1::PersonVersion, after: &v1::Perso
     }
 }
 
-fn provenance(
+pub(super) fn provenance(
     page: &Page,
     before: Option<&v1::PersonVersion>,
     version: &v1::PersonVersion,

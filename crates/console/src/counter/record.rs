@@ -20,6 +20,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     let details = details(&page, &subject, &residence).await?;
     let cards = cards(&page, &subject).await;
     let mut notices = vec![jobs::next_steps(&page, &subject)];
+    notices.push(Box::pin(super::reversal::notice(&page, &subject)).await?);
     if person::number(&subject) == subject.pin {
         notices.push(requests::notice(&page, &subject.pin).await);
         notices.push(moves::notice(&page, &subject.pin).await);

@@ -107,7 +107,10 @@ fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::Wo
         } @else {
             td {
                 @match &item.task {
-                    Some(task) => (person::word(page, task.kind().as_str_name())),
+                    Some(task) => {
+                        (person::word(page, task.kind().as_str_name()))
+                        @if !task.other.is_empty() { ": " (task.other) }
+                    },
                     None => (page.t(if subject.pin.is_empty() { "finding.PIN_MISSING" } else { "finding.PIN_REESTABLISHMENT_DUE" })),
                 }
             }
@@ -174,9 +177,21 @@ fn actions(
         Some(TaskKind::DeathRecordedElsewhere) => {
             vec![tab("tasks.review", "correct?change.reviewed=on")]
         }
-        Some(TaskKind::CardStaysRevoked) => {
+        Some(TaskKind::FingerprintDuplicate) => vec![
+            form("command.ReportDuplicate", "duplicate"),
+            tab("tasks.review", "correct?change.reviewed=on"),
+        ],
+        Some(TaskKind::MoveUnanswered) => {
+            vec![("tasks.answer_move", "/console/counter/moves".to_owned())]
+        }
+        Some(TaskKind::CardStaysRevoked | TaskKind::PinReplaced) => {
             vec![tab("civil.mark_told", "correct?change.reviewed=on")]
         }
+        Some(TaskKind::RevertRequested) => super::reversal::answers(subject),
+        Some(TaskKind::EventsToAssign) => vec![
+            tab("counter.history", "history"),
+            tab("mistake.mark_checked", "correct?change.reviewed=on"),
+        ],
         Some(_) => vec![tab("tasks.review", "correct")],
     }
 }

@@ -6,6 +6,7 @@ use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, Tie};
 use maud::{Markup, html};
 
 use crate::Page;
+use crate::counter::{family, reversal};
 use crate::person::{self, ByNumber, word};
 
 #[derive(Default)]
@@ -170,9 +171,17 @@ impl Writer<'_> {
                 lines.push(format!("{label}: {} → {}", shown(&old), shown(&new)));
             }
         }
+        let revision = after.revision.clone().unwrap_or_default();
+        let redates = revision.amends.filter(|it| it.date.is_some());
+        lines.extend(redates.map(|it| reversal::describe(page, it)));
+        let was_void = before.life_status() == LifeStatus::Voided;
         let facts = [
-            ("effects.alive", status == Some(LifeStatus::Alive)),
-            ("effects.reopened", person::is_closed(before)),
+            (
+                "effects.alive",
+                status == Some(LifeStatus::Alive) && !was_void,
+            ),
+            ("effects.reopened", person::is_closed(before) && !was_void),
+            ("effects.reinstated", was_void),
             ("effects.first_pin", effect.new_pin && before.pin.is_empty()),
             ("effects.pin_due", effect.pin_due),
             ("effects.officer", before.officer != after.officer),
@@ -201,6 +210,24 @@ impl Writer<'_> {
             id => self.other(person::pin_or_record(page, &link.pin, id)),
         });
         let tie = word(page, link.tie().as_str_name());
+        let identity = |it: &v1::Link| {
+            (
+                it.person_id,
+                it.tie,
+                it.recorded,
+                it.from_forms,
+                it.ended.map(|end| end.how),
+            )
+        };
+        if let Some(old) = owner.links.iter().find(|it| identity(it) == identity(link))
+            && let [old, new] = [old, link].map(|it| family::period(page, it))
+            && old != new
+        {
+            return Some(page.tf(
+                "effects.link_dates",
+                &[&tie.to_lowercase(), &other, &old, &new],
+            ));
+        }
         let step = match (link.tie(), link.ended.as_ref().map(v1::LinkEnd::how)) {
             (Tie::KeptRecord, None) => "effects.merged",
             (Tie::KeptRecord | Tie::ClosedRecord, _) | (_, Some(LinkEnding::Moved)) => return None,

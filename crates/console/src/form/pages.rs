@@ -12,6 +12,17 @@ use crate::{Input, Page, ui};
 
 impl Form {
     pub(super) async fn edit(&self, page: &Page, input: &Input, problems: &[Problem]) -> Response {
+        self.edit_with(page, input, problems, None).await
+    }
+
+    /// Shows the fields, with `advice` below the list of problems.
+    pub(super) async fn edit_with(
+        &self,
+        page: &Page,
+        input: &Input,
+        problems: &[Problem],
+        advice: Option<Markup>,
+    ) -> Response {
         let step = match problems {
             [] if input.is_new() => Step::New,
             [] => Step::Edit,
@@ -67,6 +78,7 @@ impl Form {
                             }
                         }
                     }
+                    @if let Some(advice) = advice { (advice) }
                 }
             }
             (self.frame(page, input, fields, buttons))

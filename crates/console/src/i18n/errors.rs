@@ -90,6 +90,9 @@ impl Language {
         };
         match reason {
             _ if text.parse::<u64>().is_ok() => text.to_owned(),
+            ("entry", "event") if let Some(name) = self.find(&format!("command.{text}")) => {
+                name.to_owned()
+            }
             ("import", "header_faults") => {
                 ui::join(" ", text.split("; ").filter_map(|it| self.parsed(it)))
             }

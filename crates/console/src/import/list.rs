@@ -1,7 +1,8 @@
 //! Earlier imports, and the records that each one made.
 
 use axum::extract::Path;
-use banyan_domain::{FindingCode, ImportId};
+use banyan_domain::{FindingCode, ImportId, PersonId};
+use banyan_service::internal::is_requested_outside_undo;
 use banyan_wire::cards::given;
 use banyan_wire::v1;
 use maud::{Markup, html};
@@ -21,8 +22,8 @@ pub(super) enum State {
 }
 
 impl State {
-    fn of(record: &v1::PersonVersion) -> Self {
-        if record.life_status() == v1::LifeStatus::Voided {
+    fn of(page: &Page, record: &v1::PersonVersion) -> Result<Self, v1::ErrorDetail> {
+        Ok(if record.life_status() == v1::LifeStatus::Voided {
             Self::Voided
         } else if person::is_closed(record) {
             Self::Merged
@@ -30,11 +31,12 @@ impl State {
             .findings
             .iter()
             .any(|it| it.code == FindingCode::VoidRequested.label())
+            && !is_requested_outside_undo(page.service(), PersonId(record.person_id))?
         {
             Self::Requested
         } else {
             Self::Valid
-        }
+        })
     }
 
     fn text(self, page: &Page) -> &'static str {
@@ -72,19 +74,21 @@ pub(super) async fn read(page: &Page, id: &str) -> Result<(Vec<Record>, bool), F
     loop {
         let response = page.call(request.clone()).await?;
         page.saw(response.as_of.as_ref());
-        records.extend(response.persons.iter().map(|it| {
-            Record {
+        for it in &response.persons {
+            let state = State::of(page, it)?;
+            records.push(Record {
                 number: person::number(it),
                 identity: person::identity(it),
                 path: ui::person_path(it.person_id),
-                state: State::of(it),
+                state,
                 request: it
                     .provenance
                     .as_ref()
+                    .filter(|_| state == State::Requested)
                     .filter(|by| by.command == banyan_domain::CommandName::RequestVoid.label())
                     .map(|by| page.tf("import.requested_by", &[&by.principal, &by.reason])),
-            }
-        }));
+            });
+        }
         request.resume = response.resume;
         let is_large = records.len() as u64 > ROWS_MAX;
         if is_large || request.resume.is_empty() {

@@ -78,9 +78,18 @@ pub(super) async fn form(
     input.suggest("document.kind", v1::DocumentKind::AuthorityDecision as i32);
     let mut fields = vec![Field::text("reason", "field.reason")];
     fields.extend(source_fields(&page, step.command, &mut input));
-    let intro = html! { p.lead { (page.t(step.lead)) } (list::requests(&records)) };
+    let may_return = page.service().has_reversals();
+    let pins = if may_return {
+        "import.pins_return"
+    } else {
+        "import.pins_stay"
+    };
+    let intro = html! {
+        p.lead { (page.t(step.lead)) @if step.command != CommandName::WithdrawVoid { " " (page.t(pins)) } }
+        (list::requests(&records))
+    };
     let mut form = Form::new(step.title, fields).intro(intro);
-    if step.command == CommandName::VoidRecord {
+    if step.command == CommandName::VoidRecord && !may_return {
         form = form.danger();
     }
     let command = |record: &Record| {

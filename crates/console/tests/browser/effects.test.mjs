@@ -107,7 +107,7 @@ test("reviews and refusals", async (t) => {
     await giveCard(HUSBAND);
     await follow(page, "Confirm and save");
     await shows(page, /Nothing was saved[^]*Lê Thị Hòa[^]*left without a head/);
-    assert.match(await page.innerText(".irreversible"), /dead[^]*marriage[^]*is revoked/);
+    assert.match(await page.innerText(".irreversible"), /Hard or impossible to undo[^]*dead[^]*marriage[^]*is revoked/);
     await inspectBoth(page, "death");
     await inspectPhone(page, "death");
     assert.ok(await page.isVisible(".button.danger"));

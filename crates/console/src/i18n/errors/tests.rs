@@ -38,6 +38,7 @@ fn every_rejection_rule_denial_and_fault_is_translated() {
         family("rule", law::Rule::ALL),
         family("merge", MergeObstacle::ALL),
         family("void", VoidRule::ALL),
+        family("revert", banyan_domain::RevertRule::ALL),
         family("unit", UnitProblem::ALL),
         family("card", cards::CardRule::ALL),
         family("directory", directory::DirectoryRule::ALL),
