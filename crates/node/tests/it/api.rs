@@ -175,6 +175,19 @@ impl Api {
         self.ok(who, "/commands", &self.submission(kind, content))
     }
 
+    /// Deletes a record through OSIA, with a decision. The second officer to do so voids it.
+    pub(crate) fn delete(&self, who: &str, record: &str) {
+        let line = format!("DELETE /osia/pr/v1/persons/{record}?transactionId=1");
+        let response = self.raw(
+            0,
+            who,
+            &line,
+            "Banyan-Document: authority_decision QD-9\r\n",
+            "{}",
+        );
+        assert_eq!(&response[9..12], "204", "{response}");
+    }
+
     /// Registers a person, and returns the PIN.
     pub(crate) fn person(&self, data: Value) -> String {
         let made = self.accepts(CENTRE, "register_person", json!({"data": data}));

@@ -187,8 +187,9 @@ impl TestCluster {
             cluster.renew(index);
             let config = cluster.folder.path().join(format!("{name}.toml"));
             let (extra, tls) = extra.split_once("[tls]\n").unwrap_or((extra, ""));
+            let (extra, node) = extra.split_once("[node]\n").unwrap_or((extra, ""));
             let text = format!(
-                "{extra}\n[node]\nname = \"{name}\"\ntopology = \"topology.toml\"\n\
+                "{extra}\n[node]\n{node}name = \"{name}\"\ntopology = \"topology.toml\"\n\
                  data_dir = \"data/{name}\"\n[encryption]\nkey_file = \"master.key\"\n\
                  [tls]\ndir = \"tls/{name}\"\n{tls}"
             );

@@ -314,8 +314,9 @@ fn a_deleted_person_has_no_valid_document() {
     };
     let confirmation = confirm();
     assert_eq!(validity(&api, &confirmation), "valid");
-    let deletion = "DELETE /osia/pr/v1/persons/R1?transactionId=1";
-    assert_eq!(api.call(0, CENTRE, deletion, &json!({})).0, 204);
+    api.delete(CENTRE, "R1");
+    refuses(&api, "pin-notice", &pin, "request to void");
+    api.delete(SECOND, "R1");
     assert_eq!(validity(&api, &notice), "outdated");
     assert_eq!(validity(&api, &confirmation), "outdated");
     refuses(&api, "pin-notice", &pin, "deleted");

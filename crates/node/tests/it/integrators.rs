@@ -543,13 +543,11 @@ fn a_relative_verifies_by_either_pin_and_the_current_name_and_has_none_once_dele
         let answer = query(&api, json!({"pin": wife, "claimed": claimed})).1;
         assert_eq!(answer["verified"]["spouse"], is_right, "{given}");
     }
-    let deleted = api.call(
-        0,
-        CENTRE,
-        "DELETE /osia/pr/v1/persons/R1?transactionId=1",
-        &json!({}),
-    );
-    assert_eq!(deleted.0, 204);
+    for who in [CENTRE, SECOND] {
+        api.delete(who, "R1");
+    }
+    let recent = api.ok(CENTRE, "/queues/list", &json!({"queue": "recent"}));
+    assert_eq!(recent["items"][0]["command"], "RequestVoid");
     let answer = query(&api, json!({"pin": wife})).1.to_string();
     assert!(answer.contains("Mới") && !answer.contains(new.as_str().unwrap()));
 }
@@ -580,6 +578,79 @@ fn a_customer_who_is_added_during_a_wrong_merge_is_followed_after_the_parting() 
     );
     api.accepts(CENTRE, "part_records", pair);
     assert_eq!(api.ok(BANK, "/customers/list", &list)["pins"], json!([own]));
+}
+
+#[test]
+fn a_customer_whose_import_is_undone_must_be_added_again() {
+    let api = Api::start(1, "");
+    let feed = json!({"kinds": ["DeathRecorded"], "area": "all", "daily_limit": 9});
+    api.bank(
+        json!({"released": ["name"], "feed": feed}),
+        json!({"customers_only": true}),
+    );
+    let (pin, import) = ("001075930001", "0000000000000007");
+    let form = json!({"pin": pin, "data": data("Một", "1975-05-05", "male", &ha_noi())});
+    let mut row = api.submission("register_person", form.clone());
+    row["idempotency_key"] = api.key().into();
+    let batch = json!({"submissions": [row], "import_id": import});
+    api.ok(CENTRE, "/commands/batch", &batch);
+    let list = json!({"purpose": "bank"});
+    let listed = || api.ok(BANK, "/customers/list", &list)["pins"].take();
+    let change = |it| {
+        api.ok(BANK, "/customers/change", &with(list.clone(), it));
+        listed()
+    };
+    assert_eq!(change(json!({"add": [{"pin": pin}]})), json!([pin]));
+    let undo = json!({"pin": pin, "import_id": import, "reason": "Test"});
+    api.accepts(CENTRE, "request_void", undo.clone());
+    api.accepts(SECOND, "confirm_void", undo);
+    api.accepts(CENTRE, "register_person", form);
+    assert_eq!(listed(), json!([]));
+    assert_eq!(change(json!({"add": [{"pin": pin}]})), json!([pin]));
+    assert_eq!(change(json!({"remove": [pin]})), json!([]));
+}
+
+#[test]
+fn a_customers_events_are_the_same_for_a_short_and_a_long_backlog() {
+    let api = Api::start(1, "");
+    let feed = json!({"kinds": ["DeathRecorded"], "area": "all", "daily_limit": 9});
+    api.bank(
+        json!({"released": ["name"], "feed": feed}),
+        json!({"customers_only": true}),
+    );
+    let [kept, closed, living, stranger] =
+        ["Một", "Một", "Hai", "Ba"].map(|it| api.person(data(it, "1975-05-05", "male", &ha_noi())));
+    api.ok(
+        BANK,
+        "/customers/change",
+        &json!({"purpose": "bank", "add": [{"pin": closed}, {"pin": living}]}),
+    );
+    let pair = json!({"pin": kept, "other_pin": closed, "reason": "Test"});
+    api.accepts(CENTRE, "report_duplicate", pair.clone());
+    api.accepts(
+        SECOND,
+        "merge_records",
+        with(pair, json!({"expected_version": 2, "other_version": 2})),
+    );
+    let read = |cursor: &Value| {
+        api.ok(
+            BANK,
+            "/events/read",
+            &json!({"purpose": "bank", "cursor": cursor}),
+        )
+    };
+    let (start, mut heard) = (json!("start"), Vec::new());
+    for pin in [&stranger, &kept] {
+        let cursor = read(&start)["cursor"].take();
+        let death = json!({"kind": "deceased", "date": "2020-01-05", "place": ha_noi()});
+        api.accepts(CENTRE, "record_death", json!({"pin": pin, "death": death}));
+        heard.extend(read(&cursor)["events"].as_array().unwrap().clone());
+    }
+    assert_eq!(
+        Vec::from_iter(heard.iter().map(|it| &it["pin"])),
+        [&json!(kept)]
+    );
+    assert_eq!(read(&start)["events"], json!(heard));
 }
 
 #[test]

@@ -19,7 +19,10 @@ fn link(pin: &str, other: &str, date: &str) -> Value {
 
 /// With `has_secrets`, the strangers have a marriage, an adoption and more.
 fn registry(has_secrets: bool) -> Api {
-    let api = Api::start(1, "");
+    registry_in(Api::start(1, ""), has_secrets)
+}
+
+fn registry_in(api: Api, has_secrets: bool) -> Api {
     api.person(data("Lộc", "1980-02-02", "male", &vinh()));
     let secrets = json!({"cmnd": CMND, "ethnicity": "03", "blood_group": "AB"});
     let adult = with(
@@ -108,6 +111,9 @@ fn commands(own: &str) -> Vec<(&'static str, Value)> {
         ("request_void", json!({"pin": ADULT, "reason": "Test"})),
         ("withdraw_void", json!({"pin": ADULT, "reason": "Test"})),
         ("confirm_void", json!({"pin": ADULT, "reason": "Test"})),
+        ("request_revert", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
+        ("withdraw_revert", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
+        ("revert_event", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
         ("marry_foreigner", foreigner.clone()),
         ("recognise_foreign_parent", with(foreigner, json!({"sex": "male"}))),
         ("end_named_marriage", json!({"pin": ADULT, "spouse": {"given": "Lee"}, "date": DAY, "how": "divorce"})),
@@ -125,7 +131,7 @@ fn commands(own: &str) -> Vec<(&'static str, Value)> {
 
 /// The commands that name no person.
 const IMPERSONAL: &str = "office legal_basis document reform_units configure_cards change_directory \
-    reserve_pin search_approval record_unidentified_death";
+    reserve_pin search_approval record_unidentified_death withdraw_reform";
 
 /// Removes times, log positions and the numbers that the registry draws.
 fn comparable(value: &mut Value) {
@@ -402,8 +408,14 @@ fn small_counts_follow_one_rule() {
 
 #[test]
 fn deleted_and_voided_persons_leave_exports_queues_and_answers() {
+    // Below feature level 4, one officer's deletion withdraws the person.
     for is_voided in [false, true] {
-        let api = registry(false);
+        let config = if is_voided {
+            ""
+        } else {
+            "[node]\nfeature_level_max = 3\n"
+        };
+        let api = registry_in(Api::start(1, config), false);
         api.accepts(
             CENTRE,
             "card",

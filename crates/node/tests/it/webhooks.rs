@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use axum::http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 
-use super::api::{Api, BANK, CENTRE, data, eventually, vinh, with};
+use super::api::{Api, BANK, CENTRE, SECOND, data, eventually, vinh, with};
 
 /// The given name in an event, the status of the response, the signatures, and when it arrived.
 type Attempt = (String, u16, usize, Instant);
@@ -134,17 +134,9 @@ fn a_rejected_event_is_parked_until_it_is_retried_or_is_skipped() {
 fn a_failing_event_can_be_skipped_and_a_waiting_one_of_a_deleted_person_is_dropped() {
     let it = Story::start(422, json!({"on_reject": "retry"}));
     it.until("failing", json!(1));
-    assert_eq!(
-        it.api
-            .call(
-                0,
-                CENTRE,
-                "DELETE /osia/pr/v1/persons/R2?transactionId=1",
-                &json!({})
-            )
-            .0,
-        204
-    );
+    for who in [CENTRE, SECOND] {
+        it.api.delete(who, "R2");
+    }
     assert_ne!(it.change(BANK, "skip", json!({"sequence": 3})), 200);
     assert_eq!(it.change(BANK, "skip", json!({"sequence": 1})), 200);
     assert_eq!(it.names(1), "Ba");

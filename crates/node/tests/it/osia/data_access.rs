@@ -38,7 +38,7 @@ fn offices_read_by_area_and_agencies_by_purpose() {
     cluster.run(the_document_is_a_pdf(&home, &pin));
     let agency = Osia::new(&cluster, AGENCY);
     cluster.run(an_agency_gets_only_its_fields(&agency, &pin));
-    cluster.run(deleting_hides_and_keeps_the_record(
+    cluster.run(deleting_needs_two_officers(
         &agency.with("Banyan-Identity", IDENTITY),
         &pin,
     ));
@@ -260,7 +260,7 @@ async fn an_agency_gets_only_its_fields(agency: &Osia<'_>, pin: &str) {
     agency.verified(&["verify", "readAttributeSet", "readAttributes"]);
 }
 
-async fn deleting_hides_and_keeps_the_record(agency: &Osia<'_>, pin: &str) {
+async fn deleting_needs_two_officers(agency: &Osia<'_>, pin: &str) {
     let (centre, set) = (
         Osia::new(agency.cluster, CENTRE),
         format!("GET /3rdparty/v1/attributes/tax/{pin}"),
@@ -282,9 +282,15 @@ async fn deleting_hides_and_keeps_the_record(agency: &Osia<'_>, pin: &str) {
         centre.fails(&format!("GET {path}"), Null, (404, 305)).await;
     }
     assert_eq!(centre.get("/pr/v1/galleries/01").await, json!([]));
-    agency.fails(&set, Null, (403, 210)).await;
-    assert_eq!(query(agency, pin).await, None);
-    assert_eq!(centre.record(pin).await, *before);
+    let new = json!({"status": "ACTIVE", "physicalStatus": "ALIVE"});
+    assert_eq!(centre.send("POST /pr/v1/persons/a", new).await.status, 409);
+    Osia::new(agency.cluster, HOME)
+        .get("/pr/v1/persons/a")
+        .await;
+    agency.ok(&set, Null).await;
+    let after = Box::new(centre.record(pin).await);
+    assert_eq!(after.data, before.data);
+    assert!(after.findings.iter().any(|it| it.code == "VOID_REQUESTED"));
     centre.verified(&["deletePerson"]);
 
     let shown = v1::Draft {
@@ -293,7 +299,39 @@ async fn deleting_hides_and_keeps_the_record(agency: &Osia<'_>, pin: &str) {
     };
     let show = decision(v1::LegalBasis::Collection, Kind::SaveDraft(Box::new(shown)));
     accepted_pins(&mut agency.cluster.centre(0).await, 1, [show]).await;
-    agency.ok(&set, Null).await;
+    centre.get("/pr/v1/persons/a").await;
+    assert_eq!(centre.record(pin).await.findings, before.findings);
+    Box::pin(a_second_officer_confirms(agency, pin, &set)).await;
+}
+
+async fn a_second_officer_confirms(agency: &Osia<'_>, pin: &str, set: &str) {
+    let centre = Osia::new(agency.cluster, CENTRE);
+
+    let reviewer = Osia::new(agency.cluster, "client/reviewer/centre/-")
+        .with("Banyan-Document", "authority_decision QD-9");
+    let undecided =
+        Osia::new(agency.cluster, "client/reviewer/centre/-").with("Banyan-Document", "other X-1");
+    for officer in [&centre, &undecided] {
+        officer.ok("DELETE /pr/v1/persons/a", Null).await;
+    }
+    let requester =
+        Osia::new(agency.cluster, CENTRE).with("Banyan-Document", "authority_decision QD-9");
+    for officer in [&requester, &undecided] {
+        officer
+            .fails("DELETE /pr/v1/persons/a", Null, (404, 305))
+            .await;
+    }
+    for _ in 0..2 {
+        reviewer
+            .ok("DELETE /pr/v1/persons/a?transactionId=u", Null)
+            .await;
+    }
+    assert_eq!(
+        centre.record(pin).await.life_status(),
+        v1::LifeStatus::Voided
+    );
+    agency.fails(set, Null, (403, 210)).await;
+    assert_eq!(query(agency, pin).await, None);
     // The third miss reaches the limit.
     agency
         .fails(
@@ -302,5 +340,5 @@ async fn deleting_hides_and_keeps_the_record(agency: &Osia<'_>, pin: &str) {
             (403, 210),
         )
         .await;
-    agency.fails(&set, Null, (429, 212)).await;
+    agency.fails(set, Null, (429, 212)).await;
 }

@@ -175,7 +175,10 @@ async fn publish_until_full(osia: &Osia<'_>, feed: &mut FeedClient<Channel>, rec
     }
 }
 
-async fn deleted_person_leaves_the_feed(cluster: &TestCluster, feed: &mut FeedClient<Channel>) {
+async fn merged_person_is_not_deleted_from_the_feed(
+    cluster: &TestCluster,
+    feed: &mut FeedClient<Channel>,
+) {
     let mut duplicate = people::register(2, HA_NOI);
     duplicate.kind = people::register(1, HA_NOI).kind;
     accepted_pins(&mut cluster.centre(0).await, 2, [duplicate]).await;
@@ -199,9 +202,18 @@ async fn deleted_person_leaves_the_feed(cluster: &TestCluster, feed: &mut FeedCl
         2
     );
     centre.ok("DELETE /pr/v1/persons/R1", Null).await;
+    // A record that holds another one cannot be voided.
+    reviewer
+        .fails("DELETE /pr/v1/persons/R1", Null, (400, 356))
+        .await;
     assert_eq!(
-        feed.read_events(request).await.unwrap().into_inner().events,
-        []
+        feed.read_events(request)
+            .await
+            .unwrap()
+            .into_inner()
+            .events
+            .len(),
+        2
     );
 }
 
@@ -216,7 +228,7 @@ fn confirmed_subscribers_receive_events_and_published_messages() {
     let mut feed = cluster.run(Box::pin(onboard(&cluster)));
     cluster.run(Box::pin(events(&cluster, &mut feed, &receiver)));
     cluster.run(Box::pin(topics(&cluster, &mut feed, &receiver)));
-    cluster.run(Box::pin(deleted_person_leaves_the_feed(
+    cluster.run(Box::pin(merged_person_is_not_deleted_from_the_feed(
         &cluster, &mut feed,
     )));
 }
