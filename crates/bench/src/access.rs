@@ -79,7 +79,7 @@ pub(crate) async fn run(arguments: &Access) -> anyhow::Result<()> {
     });
     let url = format!("https://{}/api/v1/persons/get", node.http_endpoint()).parse()?;
     let http = Arc::new(HttpReads {
-        client: http_client(cluster)?,
+        client: http_client(cluster, &cluster.centre_name())?,
         url,
         pins,
     });
@@ -133,7 +133,7 @@ async fn rate(target: &Arc<impl Target>, window: Window) -> anyhow::Result<f64> 
     Ok(figures.per_second)
 }
 
-fn percentile(mut values: Vec<f64>, rank: usize) -> f64 {
+pub(crate) fn percentile(mut values: Vec<f64>, rank: usize) -> f64 {
     values.sort_by(f64::total_cmp);
     values[values.len() * rank / 100]
 }
@@ -226,10 +226,13 @@ impl Target for HttpReads {
     }
 }
 
-fn http_client(cluster: &LocalCluster) -> anyhow::Result<reqwest::Client> {
+pub(crate) fn http_client(
+    cluster: &LocalCluster,
+    principal: &str,
+) -> anyhow::Result<reqwest::Client> {
     let (pki, mut roots) = (cluster.layout().pki(), rustls::RootCertStore::empty());
     roots.add(CertificateDer::from_pem_file(pki.join("server-ca.pem"))?)?;
-    let file = |ending| pki.join(format!("clients/{}.{ending}", cluster.centre_name()));
+    let file = |ending| pki.join(format!("clients/{principal}.{ending}"));
     let tls = banyan_io::https::tls()
         .with_root_certificates(roots)
         .with_client_auth_cert(

@@ -45,8 +45,14 @@ pub(crate) async fn run(folder: &Path, arguments: &str) -> Result<Finished> {
         "banyan {arguments}: {}\n{errors}{output:.4000}",
         ended.status
     );
+    // A command with several steps prints a document for each.
+    let first = serde_json::Deserializer::from_str(&output)
+        .into_iter()
+        .next();
     Ok(Finished {
-        output: serde_json::from_str(&output).with_context(|| format!("banyan {arguments}"))?,
+        output: first
+            .context("no output")?
+            .with_context(|| format!("banyan {arguments}"))?,
         seconds: started.elapsed().as_secs_f64(),
         peak_mb: peak as f64 / 1e6,
     })

@@ -101,6 +101,19 @@ pub(crate) async fn wait_until_idle() {
     }
 }
 
+/// Returns the microseconds that a process's current threads have run, more precisely than [`Cpu`].
+pub(crate) fn threads_us(process: i32) -> f64 {
+    let threads = fs::read_dir(format!("/proc/{process}/task"))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let nanoseconds = threads.filter_map(|thread| {
+        let stat = fs::read_to_string(thread.path().join("schedstat")).ok()?;
+        stat.split(' ').next()?.parse::<f64>().ok()
+    });
+    nanoseconds.sum::<f64>() / 1e3
+}
+
 /// Returns the parent of a running process.
 pub(crate) fn parent(process: i32) -> Option<i32> {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;

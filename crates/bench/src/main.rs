@@ -32,6 +32,7 @@ mod scale;
 mod search;
 mod sheet;
 mod systems;
+mod ward;
 mod watched;
 mod webhooks;
 
@@ -59,6 +60,8 @@ enum Command {
     Webhooks(webhooks::Webhooks),
     /// Measures name search at several registry sizes.
     Search(search::Search),
+    /// Measures how the cost of a ward's pages grows with the rest of the country.
+    Ward(ward::Ward),
     /// Starts etcd, PostgreSQL and this cluster, and measures them in turn.
     Peers(peers::Peers),
     /// Loads seven nodes of this cluster with a mix of calls for hours, and looks for drift.
@@ -93,6 +96,7 @@ fn main() -> anyhow::Result<()> {
     runtime.block_on(process::until_told_to_end(async {
         match line.command {
             Command::Search(arguments) => Box::pin(search::run(&arguments)).await,
+            Command::Ward(arguments) => Box::pin(ward::run(&arguments)).await,
             Command::Webhooks(arguments) => Box::pin(webhooks::run(&arguments)).await,
             Command::Access(arguments) => Box::pin(access::run(&arguments)).await,
             Command::Peers(arguments) => Box::pin(peers::run(&arguments)).await,
