@@ -93,7 +93,10 @@ impl<W: Target> List<W> {
                 .get(&id)
                 .cloned()
                 .unwrap_or_else(|| format!("#{id}"));
-            if let Some(at) = self.header.iter().position(|it| it == "household_number") {
+            // A missing person may have no relation, and a number without one cannot be imported.
+            if resident.relation != v1::Relation::Unspecified
+                && let Some(at) = self.header.iter().position(|it| it == "household_number")
+            {
                 resident.cells[at].clone_from(&resident.number);
             }
         }
