@@ -323,6 +323,19 @@ fn remove_shipped_holidays(old: &Value, new: &mut Value) {
     }
 }
 
+/// Level 4 gives the ward a task for each replaced PIN, which no release listed.
+fn remove_pin_tasks(new: &mut Value) {
+    let is_new = |task: &Value| task["kind"] == "pin_replaced";
+    while let Some(at) = new[0]["tasks"]
+        .as_array()
+        .and_then(|it| it.iter().position(is_new))
+    {
+        let [_, person] =
+            ["tasks", "persons"].map(|key| new[0][key].as_array_mut().unwrap().remove(at));
+        assert_eq!(person["provenance"]["command"], "ReestablishPin");
+    }
+}
+
 /// Like [`assert_same_records`], after the migration has added versions that link families.
 fn assert_same_records_with_families(release: &Release, desk: &Desk) {
     let counts_emigrants = release.0 < "format-13";
@@ -331,6 +344,7 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
+        remove_pin_tasks(&mut output);
         linked += remove_linking(&recorded["output"], &mut output);
         let old = &recorded["output"];
         remove_shipped_holidays(old, &mut output);

@@ -125,6 +125,10 @@ impl History<'_> {
     async fn send(&mut self, block: &str) -> bool {
         println!("{block}");
         let (_, mut envelope) = self.model.next(&Given(&fields(block)));
+        // The history has no such event, and the protocol has no version 0.
+        if matches!(&envelope.command, Command::RevertEvent(it) if it.event.get() == 0) {
+            return false;
+        }
         // Only a batch carries the id of an import.
         if let Command::ImportPerson(form, _) = &envelope.command {
             envelope.command = Command::RegisterPerson(form.clone());

@@ -51,7 +51,7 @@ pub(super) async fn form(
         "request" => ("command.RequestRevert", Kind::RequestRevert(revert)),
         _ => ("command.RevertEvent", Kind::RevertEvent(revert)),
     };
-    let intro = html! { p.lead { (page.label("mistake.help", &action)) } (about) };
+    let intro = html! { p.lead { (page.label("mistake_help", &action)) } (about) };
     let form = Form::new(&format!("mistake.{action}"), fields).intro(intro);
     let accepted = Box::pin(form.run(&page, &input, input.command(kind))).await?;
     Ok(Box::pin(events::saved(&page, &input, done, &accepted)).await)

@@ -543,13 +543,17 @@ fn a_relative_verifies_by_either_pin_and_the_current_name_and_has_none_once_dele
         let answer = query(&api, json!({"pin": wife, "claimed": claimed})).1;
         assert_eq!(answer["verified"]["spouse"], is_right, "{given}");
     }
-    for who in [CENTRE, SECOND] {
-        api.delete(who, "R1");
-    }
+    api.delete(CENTRE, "R1");
+    assert_eq!(
+        query(&api, json!({"pin": wife})).1["data"]["spouse"]["pin"],
+        new
+    );
+    api.delete(SECOND, "R1");
     let recent = api.ok(CENTRE, "/queues/list", &json!({"queue": "recent"}));
     assert_eq!(recent["items"][0]["command"], "RequestVoid");
     let answer = query(&api, json!({"pin": wife})).1.to_string();
-    assert!(answer.contains("Mới") && !answer.contains(new.as_str().unwrap()));
+    // Voiding a record strikes out its marriage.
+    assert!(!answer.contains("Mới") && !answer.contains(new.as_str().unwrap()));
 }
 
 #[test]

@@ -218,7 +218,7 @@ impl<'a> Osia<'a> {
         response.unwrap().into_inner().person.unwrap()
     }
 
-    fn leaf(&self) -> Leaf {
+    pub(super) fn leaf(&self) -> Leaf {
         Leaf::new(&[&self.identity], Signer::Client)
     }
 }

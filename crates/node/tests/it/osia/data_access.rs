@@ -298,7 +298,15 @@ async fn deleting_needs_two_officers(agency: &Osia<'_>, pin: &str) {
         ..centre.draft(v1::DraftKind::Person, "a").await
     };
     let show = decision(v1::LegalBasis::Collection, Kind::SaveDraft(Box::new(shown)));
-    accepted_pins(&mut agency.cluster.centre(0).await, 1, [show]).await;
+    accepted_pins(
+        &mut agency
+            .cluster
+            .registry(0, agency.cluster.pki.identity(&centre.leaf()))
+            .await,
+        1,
+        [show],
+    )
+    .await;
     centre.get("/pr/v1/persons/a").await;
     assert_eq!(centre.record(pin).await.findings, before.findings);
     Box::pin(a_second_officer_confirms(agency, pin, &set)).await;
