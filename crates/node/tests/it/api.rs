@@ -147,6 +147,7 @@ impl Api {
                 ("local_government", "authority_decision")
             }
             "card" => ("identity_card", "other"),
+            "revert_event" => ("correction", "court_decision"),
             _ if ["household", "residence", "stay", "_move"]
                 .iter()
                 .any(|it| kind.ends_with(it)) =>
