@@ -292,7 +292,9 @@ impl History {
         let attempt = |steps: &mut Vec<Step>, edit: &dyn Fn(&mut Vec<Step>)| {
             let mut fewer = steps.clone();
             edit(&mut fewer);
-            let last = fewer.len().saturating_sub(1);
+            // The laws of counts compare each step with the one before.
+            let is_local = law.starts_with("reverting") || law.ends_with("no trace");
+            let last = fewer.len().saturating_sub(1) * usize::from(is_local);
             let history = Self::replay_from(rules, fewer, last);
             if history.verdict.broken.contains_key(law) {
                 *steps = history.steps;
@@ -409,7 +411,7 @@ fn rare_histories_break_no_law() {
 fn rare_amendments_break_no_law() {
     let seeds = [
         23, 295, 367, 470, 710, 776, 812, 836, 995, 1097, 1130, 1247, 1373, 1481, 2366, 2501, 2540,
-        2660,
+        2660, 3641,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
     assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");

@@ -234,6 +234,22 @@ pub(super) fn redate<V: View>(
     for (at, place) in pair.halves {
         let link = &mut event.parties[at].next.links[place];
         (link.since, link.findings) = (day, findings.clone());
+        // A marriage before the former spouse's death is a second one, and does not end the first.
+        let party = &mut event.parties[at];
+        for added in party
+            .made
+            .remarriages()
+            .iter()
+            .filter(|it| !party.before.remarriages().contains(it))
+        {
+            if died(&work.record(added.former)?).is_some_and(|it| it.certainly_after(day)) {
+                party
+                    .next
+                    .entered_mut()
+                    .remarriages
+                    .retain(|it| it != added);
+            }
+        }
     }
     Ok(event.into_change(link::made(pair.bond), Some(day.into())))
 }
