@@ -400,7 +400,7 @@ fn random_histories_break_no_law() {
 #[test]
 fn rare_histories_break_no_law() {
     for seed in [
-        1827, 2632, 2909, 2976, 3688, 4587, 4674, 5404, 5612, 5731, 7412, 8953, 9147,
+        1827, 2632, 2909, 2976, 3615, 3688, 4587, 4674, 5404, 5612, 5731, 7412, 8953, 9147,
     ] {
         let broken = History::random(mixed_rules(seed), seed).verdict.broken;
         assert!(broken.is_empty(), "seed {seed}: {broken:?}");
@@ -411,7 +411,7 @@ fn rare_histories_break_no_law() {
 fn rare_amendments_break_no_law() {
     let seeds = [
         23, 295, 367, 470, 710, 776, 812, 836, 995, 1097, 1130, 1247, 1373, 1481, 2366, 2501, 2540,
-        2660, 3641,
+        2660, 3215, 3641, 4157, 4976,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
     assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");

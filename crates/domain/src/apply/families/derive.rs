@@ -359,7 +359,13 @@ impl<V: View> Family<'_, V> {
         other: At,
     ) -> Result<RelatedPerson, ViewFault> {
         let versions = history(self.work.view, self.after(at).person)?;
-        for named in versions.iter().filter_map(|it| field(&it.data)) {
+        // While the relative was voided, the record showed its form's words.
+        let shown = versions.iter().filter(|it| {
+            it.provenance.command != crate::CommandName::VoidRecord
+                || other > 0
+                || !self.change.reverts(crate::CommandName::VoidRecord)
+        });
+        for named in shown.filter_map(|it| field(&it.data)) {
             if self.refers(named, other)? {
                 // A name that is taken back was never the relative's.
                 let mut reverted = self

@@ -41,8 +41,15 @@ impl<V: View> Family<'_, V> {
                 || !decided.contains(&other) && self.forms_agree(at, other, true)?;
             let mut end = self.derived_end(at, link)?;
             // Later statements are about later marriages, and do not deny one that they follow.
-            let is_replaced = [self.after(at).links[place].ending(), end.map(|it| it.0)]
-                == [Some(LinkEnding::Remarriage); 2];
+            let endings = [self.after(at).links[place].ending(), end.map(|it| it.0)];
+            let mut later = self
+                .later_spouses(at, other)
+                .chain(self.later_spouses(other, at));
+            let married_again =
+                decided.contains(&other) && later.any(|it| matches!(it, LaterSpouse::Linked(_)));
+            let is_replaced = endings == [Some(LinkEnding::Remarriage); 2]
+                || married_again && !endings.contains(&None);
+            drop(later);
             if !is_supported && !is_replaced {
                 end = Some(self.unsupported());
             }

@@ -160,6 +160,44 @@ pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
         let now = &mut party.next.links[place];
         (now.ended, now.findings) = (link.ended, link.findings);
     }
+    // A former spouse does not follow a correction of the household's address.
+    let [one, other] = [0, 1].map(|at| event.parties[at].made.household());
+    for party in event
+        .own()
+        .filter(|_| pair.bond == RelationshipKind::Marriage && one.is_some() && one == other)
+    {
+        blocked_by(party.later(|old, new| {
+            new.provenance.command == CommandName::CorrectPerson
+                && new.household() == one
+                && old.data.permanent_residence != new.data.permanent_residence
+        }))?;
+    }
+    // Annulling a remarriage may have dropped the marriage from forms that it had ended.
+    let open = Vec::from_iter(
+        event
+            .parties
+            .iter()
+            .filter(|it| !it.next.is_closed())
+            .map(|it| it.next.person),
+    );
+    for party in event
+        .parties
+        .iter_mut()
+        .filter(|it| open.contains(&it.next.person))
+    {
+        for (now, before) in party.next.links.iter_mut().zip(&party.before.links) {
+            let was_dropped = now
+                .ended
+                .iter()
+                .any(|it| (it.how, it.recorded) == (LinkEnding::Corrected, party.made.version));
+            if was_dropped
+                && before.ending() == Some(LinkEnding::Remarriage)
+                && open.contains(&now.person)
+            {
+                now.clone_from(before);
+            }
+        }
+    }
     Ok(event.into_change(link::made(pair.bond), None))
 }
 

@@ -245,6 +245,8 @@ pub(super) fn forbids_arrival(
             .all(|it| ward(it) == ward(town.record(it.person)))
     };
     match command {
+        // An annulment brings back the earlier residence, with its arrival.
+        Command::EndResidence(it) if it.how == banyan_domain::ResidenceEnding::Annulled => None,
         Command::EndResidence(_) => Some("losing a residence is no arrival"),
         _ if command.name().is_of_residence()
             && command.since(today) == Some(today)
