@@ -146,17 +146,6 @@ pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
             .ok_or(RevertRule::NoEvent)?
             .clone();
         blocked_by(rival(work, party, &link, party.made.version)?)?;
-        // Only the annulment had left room for another link from forms between the two.
-        for other in party
-            .next
-            .links
-            .iter_mut()
-            .filter(|it| it.person == link.person)
-        {
-            if other.recorded == party.made.version && other.is_standing() {
-                other.ended = Some(struck_out(work, party.next.version));
-            }
-        }
         let now = &mut party.next.links[place];
         (now.ended, now.findings) = (link.ended, link.findings);
     }
@@ -185,6 +174,17 @@ pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
         .iter_mut()
         .filter(|it| open.contains(&it.next.person))
     {
+        // Only the ruling had left room for the links from forms that came with it.
+        for new in party
+            .next
+            .links
+            .iter_mut()
+            .filter(|it| open.contains(&it.person))
+        {
+            if new.recorded == party.made.version && new.is_standing() {
+                new.ended = Some(struck_out(work, party.next.version));
+            }
+        }
         for (now, before) in party.next.links.iter_mut().zip(&party.before.links) {
             let was_dropped = now
                 .ended
