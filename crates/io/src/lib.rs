@@ -13,4 +13,6 @@ pub mod revocation;
 #[doc(hidden)]
 pub mod internal {
     pub mod expansion;
+    #[cfg(feature = "progress")]
+    pub mod progress;
 }

@@ -1,0 +1,191 @@
+//! A TCP connection that fails when it stops making progress, however slow the line is.
+//!
+//! HTTP/2's keep-alive alone cannot tell a slow line from a dead one: its ping waits behind an
+//! upload, and only received data counts as a sign of life. Here, a write that had to wait and then
+//! succeeds counts too, because the other side must have acknowledged earlier bytes.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, Sleep, sleep};
+
+/// The keep-alive timeout for HTTP/2 on a [`Watched`] connection, which leaves the decision to it.
+pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(3_600);
+
+/// Unsent bytes that the kernel accepts. More would hide progress, and delay pings and small calls.
+const UNSENT_BYTES_MAX: u32 = 32 << 10;
+
+/// Keeps unsent data out of the kernel's buffer. This does not limit the data in flight.
+pub fn limit_unsent(stream: &TcpStream) {
+    #[cfg(target_os = "linux")]
+    let _unsupported = socket2::SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
+}
+
+/// When a connection last moved part of an upload that the line was holding back. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub struct Progress(Arc<Mutex<Option<Instant>>>);
+
+impl Progress {
+    /// Whether an upload has moved within this time.
+    #[must_use]
+    pub fn moved_within(&self, time: Duration) -> bool {
+        let moved = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        moved.is_some_and(|at| at.elapsed() < time)
+    }
+}
+
+/// Fails after `silence_max` without progress. The protocol above must ping when it is idle.
+#[derive(Debug)]
+pub struct Watched {
+    stream: TcpStream,
+    silence_max: Duration,
+    progress: Progress,
+    alive_at: Instant,
+    is_blocked: bool,
+    timer: Pin<Box<Sleep>>,
+}
+
+impl Watched {
+    /// Watches a new connection.
+    #[must_use]
+    pub fn new(stream: TcpStream, silence_max: Duration, progress: Progress) -> Self {
+        limit_unsent(&stream);
+        Self {
+            stream,
+            silence_max,
+            progress,
+            alive_at: Instant::now(),
+            is_blocked: false,
+            timer: Box::pin(sleep(silence_max)),
+        }
+    }
+
+    fn poll_silence<T>(&mut self, context: &mut Context<'_>) -> Poll<io::Result<T>> {
+        while self.timer.as_mut().poll(context).is_ready() {
+            let deadline = self.alive_at + self.silence_max;
+            if deadline <= Instant::now() {
+                let text = format!("the connection made no progress for {:?}", self.silence_max);
+                return Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, text)));
+            }
+            self.timer.as_mut().reset(deadline);
+        }
+        Poll::Pending
+    }
+
+    fn written(
+        &mut self,
+        context: &mut Context<'_>,
+        result: Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
+        let was_blocked = std::mem::replace(&mut self.is_blocked, result.is_pending());
+        if self.is_blocked {
+            return self.poll_silence(context);
+        }
+        if was_blocked {
+            self.alive_at = Instant::now();
+            let moved = self.progress.0.lock();
+            *moved.unwrap_or_else(PoisonError::into_inner) = Some(self.alive_at);
+        }
+        result
+    }
+}
+
+impl AsyncRead for Watched {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let result = Pin::new(&mut self.stream).poll_read(context, buffer);
+        if result.is_pending() {
+            return self.poll_silence(context);
+        }
+        self.alive_at = Instant::now();
+        result
+    }
+}
+
+impl AsyncWrite for Watched {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let result = Pin::new(&mut self.stream).poll_write(context, bytes);
+        self.written(context, result)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let result = Pin::new(&mut self.stream).poll_write_vectored(context, bytes);
+        self.written(context, result)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpSocket;
+
+    use super::*;
+
+    const SILENCE: Duration = Duration::from_secs(2);
+
+    async fn pair(progress: &Progress) -> (Watched, TcpStream) {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.set_recv_buffer_size(16 << 10).unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let listener = socket.listen(1).unwrap();
+        let stream = TcpStream::connect(listener.local_addr().unwrap()).await;
+        let watched = Watched::new(stream.unwrap(), SILENCE, progress.clone());
+        (watched, listener.accept().await.unwrap().0)
+    }
+
+    #[tokio::test]
+    async fn a_slow_upload_outlasts_the_limit_and_a_stalled_one_fails() {
+        let progress = Progress::default();
+        let (mut watched, mut other) = pair(&progress).await;
+        let began = Instant::now();
+        let read_slowly = async {
+            while began.elapsed() < 2 * SILENCE {
+                other.read_exact(&mut [0; 16 << 10]).await.unwrap();
+                sleep(Duration::from_millis(20)).await;
+            }
+        };
+        let upload = vec![0; 64 << 20];
+        let (sent, ()) = tokio::join!(watched.write_all(&upload), read_slowly);
+        assert_eq!(sent.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        assert!(began.elapsed() >= 2 * SILENCE);
+        assert!(progress.moved_within(began.elapsed()) && !progress.moved_within(SILENCE / 2));
+    }
+
+    #[tokio::test]
+    async fn small_writes_into_the_buffer_are_no_sign_of_life() {
+        let progress = Progress::default();
+        let (mut watched, _silent) = pair(&progress).await;
+        watched.write_all(b"ping").await.unwrap();
+        let error = watched.read_u8().await.unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::TimedOut);
+        assert!(!progress.moved_within(Duration::MAX));
+    }
+}
