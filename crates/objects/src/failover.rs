@@ -1,6 +1,7 @@
 //! Failover: sends a request to sites, healthy ones first, until enough of them succeed.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -11,6 +12,7 @@ use crate::error::{Error, SiteError};
 use crate::site::Site;
 
 /// After this long without a reply, other sites are tried while the slow requests continue.
+/// A large transfer is not repeated elsewhere, since that would only slow it on a shared line.
 const HEDGE_DELAY: Duration = Duration::from_secs(1);
 
 /// Replies by site name.
@@ -58,7 +60,7 @@ impl<T> Replies<'_, T> {
 
 /// Returns when `wanted` sites have succeeded or all sites have replied or timed out.
 pub(crate) async fn gather<'a, T, F: Future<Output = Result<T, SiteError>>>(
-    sites: impl IntoIterator<Item = &'a Site>,
+    sites: impl IntoIterator<Item = &'a Arc<Site>>,
     wanted: usize,
     request: impl Fn(&'a Site) -> F,
 ) -> Replies<'a, T> {
@@ -71,7 +73,7 @@ pub(crate) async fn gather<'a, T, F: Future<Output = Result<T, SiteError>>>(
     };
     let mut running = FuturesUnordered::new();
     // The sites with a running request that is not yet overdue.
-    let mut expected = Vec::new();
+    let mut expected: Vec<&Arc<Site>> = Vec::new();
     while replies.succeeded.len() < wanted {
         while replies.succeeded.len() + expected.len() < wanted
             && let Some(site) = untried.next()
@@ -81,7 +83,8 @@ pub(crate) async fn gather<'a, T, F: Future<Output = Result<T, SiteError>>>(
             expected.push(site);
         }
         let Ok(next) = timeout(HEDGE_DELAY, running.next()).await else {
-            expected.drain(..).for_each(Site::demote);
+            expected.iter().for_each(|site| site.demote());
+            expected.retain(|site| site.is_transferring());
             continue;
         };
         let Some((name, reply)) = next else { break };

@@ -66,7 +66,7 @@ impl Keys {
 
     /// Names the first key without revealing it.
     pub fn current_id(&self) -> String {
-        format!("{:016x}", u64::from_be_bytes(self.0[0].id))
+        self.0[0].name()
     }
 
     /// Whether an object was encrypted with the first key.
@@ -122,6 +122,12 @@ impl Keys {
     }
 }
 
+/// Names all keys without revealing them, the current one first.
+#[must_use]
+pub fn key_ids(keys: &Keys) -> Vec<String> {
+    keys.0.iter().map(Key::name).collect()
+}
+
 impl fmt::Debug for Keys {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Keys").finish_non_exhaustive()
@@ -135,6 +141,10 @@ struct Key {
 }
 
 impl Key {
+    fn name(&self) -> String {
+        format!("{:016x}", u64::from_be_bytes(self.id))
+    }
+
     fn parse(hex: &str) -> Option<Self> {
         if hex.len() != 2 * KEY_BYTES || !hex.bytes().all(|digit| digit.is_ascii_hexdigit()) {
             return None;

@@ -22,3 +22,11 @@ pub use keys::Keys;
 pub use objects::{Listing, Objects};
 pub use s3::parse_endpoint;
 pub use store::Store;
+
+/// For this workspace only, and outside the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::keys::key_ids;
+    pub use crate::objects::{exclude, keys_of, stores_of};
+    pub use crate::store::location_of;
+}

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use object_store::path::Path;
 
+use crate::error::SiteError;
 use crate::failover::{Replies, gather};
 use crate::name::parse_name;
 use crate::site::Site;
-use crate::{Error, Keys, OpenError, SiteConfig};
+use crate::{Error, Keys, OpenError, SiteConfig, Store};
 
 const COPIES: usize = 2;
 
@@ -22,7 +24,7 @@ const COPIES: usize = 2;
 /// Always store the same data under a given name. Copies have no version, so after an overwrite
 /// with different data a read can return either value.
 pub struct Objects {
-    sites: Vec<Site>,
+    sites: Vec<Arc<Site>>,
     keys: Keys,
 }
 
@@ -41,7 +43,7 @@ impl Objects {
         if configs.len() < COPIES {
             return Err(OpenError::TooFewSites(configs.len()));
         }
-        let mut sites: Vec<Site> = Vec::new();
+        let mut sites: Vec<Arc<Site>> = Vec::new();
         for config in configs {
             let invalid = |cause| OpenError::Site {
                 site: config.site.clone(),
@@ -54,7 +56,7 @@ impl Objects {
             if let Some(other) = sites.iter().find(|other| other.address == site.address) {
                 return Err(invalid(format!("same location as site {}", other.name)));
             }
-            sites.push(site);
+            sites.push(Arc::new(site));
         }
         Ok(Self { sites, keys })
     }
@@ -180,8 +182,42 @@ impl fmt::Debug for Objects {
     }
 }
 
-async fn write(sites: Vec<&Site>, copies: usize, path: &Path, object: Bytes) -> Result<(), Error> {
-    let replies = gather(sites, copies, |site| site.put(path, object.clone())).await;
+/// Each site by itself, with its name, in order of preference.
+#[must_use]
+pub fn stores_of(objects: &Objects) -> Vec<(String, Store)> {
+    let store = |site| Store::at(Arc::clone(site), String::new(), objects.keys.clone());
+    let sites = objects.sites.iter();
+    sites.map(|site| (site.name.clone(), store(site))).collect()
+}
+
+/// The keys in use.
+#[must_use]
+pub const fn keys_of(objects: &Objects) -> &Keys {
+    &objects.keys
+}
+
+/// Stores no new copies at a site while a cause is given. Its copies can still be read.
+pub fn exclude(objects: &Objects, site: &str, cause: Option<String>) {
+    if let Some(site) = objects.sites.iter().find(|it| it.name == site) {
+        site.state().excluded = cause;
+    }
+}
+
+async fn write(
+    sites: Vec<&Arc<Site>>,
+    copies: usize,
+    path: &Path,
+    object: Bytes,
+) -> Result<(), Error> {
+    let object = &object;
+    let replies = gather(sites, copies, |site| async move {
+        let excluded = site.state().excluded.clone();
+        match excluded {
+            Some(cause) => Err(SiteError::Unreachable(cause)),
+            None => site.put(path, object.clone()).await,
+        }
+    })
+    .await;
     if replies.succeeded.len() < copies {
         return Err(replies.unavailable());
     }

@@ -1,4 +1,7 @@
 //! Requests to one site, with a timeout and a record of recent failure.
+//!
+//! A transfer may outlast the timeout as long as the site answers small requests. That works for
+//! both backends, neither of which reports the progress of a write.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -7,7 +10,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::directory::Directory;
 use crate::error::SiteError;
@@ -16,6 +19,10 @@ use crate::{Location, SiteConfig, s3};
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a site is tried last after it fails or hangs.
 const DEMOTION: Duration = Duration::from_secs(10);
+/// A site that answers, but moves fewer bytes per second than this, has stalled.
+const RATE_MIN: u64 = 8_000;
+/// With this much in transit, a slow reply says more about the line than about the site.
+const LARGE_BYTES: u64 = 128 << 10;
 
 pub(crate) struct Site {
     pub(crate) name: String,
@@ -23,7 +30,25 @@ pub(crate) struct Site {
     pub(crate) address: String,
     pub(crate) timeout: Duration,
     backend: Backend,
-    demoted_at: Mutex<Option<Instant>>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+pub(crate) struct State {
+    demoted_at: Option<Instant>,
+    /// The size of the objects that are being sent or received.
+    transit_bytes: u64,
+    /// Why the site takes no new copies.
+    pub(crate) excluded: Option<String>,
+}
+
+/// Counts an object as in transit until it is dropped.
+struct InTransit<'a>(&'a Site, u64);
+
+impl Drop for InTransit<'_> {
+    fn drop(&mut self) {
+        self.0.state().transit_bytes -= self.1;
+    }
 }
 
 enum Backend {
@@ -61,20 +86,24 @@ impl Site {
             address,
             timeout: REQUEST_TIMEOUT,
             backend,
-            demoted_at: Mutex::default(),
+            state: Mutex::default(),
         })
     }
 
     pub(crate) fn demote(&self) {
-        *self.demoted_at() = Some(Instant::now());
+        self.state().demoted_at = Some(Instant::now());
     }
 
     pub(crate) fn recent_demotion(&self) -> Option<Instant> {
-        self.demoted_at().filter(|at| at.elapsed() < DEMOTION)
+        self.state().demoted_at.filter(|at| at.elapsed() < DEMOTION)
+    }
+
+    pub(crate) fn is_transferring(&self) -> bool {
+        self.state().transit_bytes >= LARGE_BYTES
     }
 
     pub(crate) async fn put(&self, path: &Path, object: Bytes) -> Result<(), SiteError> {
-        self.request(async {
+        self.transfer(path, object.len() as u64, async {
             match &self.backend {
                 Backend::Directory(directory) => directory.put(path.as_ref(), object).await,
                 Backend::S3(store) => Ok(store.put(path, object.into()).await.map(drop)?),
@@ -84,7 +113,9 @@ impl Site {
     }
 
     pub(crate) async fn get(&self, path: &Path) -> Result<Bytes, SiteError> {
-        self.with_store(|store| async move { store.get(path).await?.bytes().await })
+        let found = self.with_store(|store| async move { store.get(path).await });
+        let found = found.await?;
+        self.transfer(path, found.meta.size, async { Ok(found.bytes().await?) })
             .await
     }
 
@@ -134,36 +165,76 @@ impl Site {
         &self,
         operation: impl FnOnce(Arc<dyn ObjectStore>) -> F,
     ) -> Result<T, SiteError> {
-        self.request(async {
-            match &self.backend {
-                Backend::S3(store) => Ok(operation(store.clone()).await?),
-                Backend::Directory(directory) => {
-                    let result = operation(Arc::new(directory.store().await?)).await;
-                    // A root that disappeared meanwhile must not look like an empty site.
-                    directory.store().await?;
-                    Ok(result?)
-                }
+        self.request(self.run(operation)).await
+    }
+
+    async fn run<T, F: Future<Output = object_store::Result<T>>>(
+        &self,
+        operation: impl FnOnce(Arc<dyn ObjectStore>) -> F,
+    ) -> Result<T, SiteError> {
+        match &self.backend {
+            Backend::S3(store) => Ok(operation(store.clone()).await?),
+            Backend::Directory(directory) => {
+                let result = operation(Arc::new(directory.store().await?)).await;
+                // A root that disappeared meanwhile must not look like an empty site.
+                directory.store().await?;
+                Ok(result?)
             }
-        })
-        .await
+        }
     }
 
     async fn request<T>(
         &self,
         request: impl Future<Output = Result<T, SiteError>>,
     ) -> Result<T, SiteError> {
-        let result = timeout(self.timeout, request)
-            .await
-            .unwrap_or_else(|_| Err(SiteError::Unreachable("timed out".into())));
+        self.until(sleep(self.timeout), request).await
+    }
+
+    async fn transfer<T>(
+        &self,
+        path: &Path,
+        bytes: u64,
+        request: impl Future<Output = Result<T, SiteError>>,
+    ) -> Result<T, SiteError> {
+        self.state().transit_bytes += bytes;
+        let (_counted, began) = (InTransit(self, bytes), Instant::now());
+        let stalled = async {
+            let mut allowed = Duration::ZERO;
+            loop {
+                sleep(self.timeout).await;
+                // Concurrent transfers share the line.
+                allowed = allowed.max(Duration::from_secs(self.state().transit_bytes / RATE_MIN));
+                if began.elapsed() >= allowed {
+                    return;
+                }
+                let head = self.run(|store| async move { store.head(path).await });
+                if let Err(_) | Ok(Err(SiteError::Unreachable(_))) =
+                    timeout(2 * self.timeout, head).await
+                {
+                    return;
+                }
+            }
+        };
+        self.until(Box::pin(stalled), request).await
+    }
+
+    async fn until<T>(
+        &self,
+        stalled: impl Future<Output = ()>,
+        request: impl Future<Output = Result<T, SiteError>>,
+    ) -> Result<T, SiteError> {
+        let result = tokio::select! {
+            biased;
+            result = request => result,
+            () = stalled => Err(SiteError::Unreachable("timed out".into())),
+        };
         if matches!(result, Err(SiteError::Unreachable(_))) {
             self.demote();
         }
         result
     }
 
-    fn demoted_at(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.demoted_at
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,5 +1,6 @@
 //! Encrypted objects at a single location.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use object_store::path::Path;
@@ -14,7 +15,7 @@ const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(100), Duration::from_
 
 /// Like [`Objects`](crate::Objects), but with one copy, so an object may be overwritten.
 pub struct Store {
-    site: Site,
+    site: Arc<Site>,
     /// Empty or ending in `/`. It is not authenticated, so the objects can be moved together.
     prefix: String,
     keys: Keys,
@@ -34,7 +35,11 @@ impl Store {
         };
         let mut site = Site::open(&config)?;
         site.timeout = REQUEST_TIMEOUT;
-        Ok(Self { site, prefix, keys })
+        Ok(Self::at(Arc::new(site), prefix, keys))
+    }
+
+    pub(crate) const fn at(site: Arc<Site>, prefix: String, keys: Keys) -> Self {
+        Self { site, prefix, keys }
     }
 
     /// Stores an object atomically and durably.
@@ -121,6 +126,13 @@ impl Store {
     fn path(&self, name: &str) -> Result<Path, Error> {
         Ok(format!("{}{}", self.prefix, parse_name(name)?).into())
     }
+}
+
+/// The directory or bucket of a store, with its prefix.
+#[must_use]
+pub fn location_of(store: &Store) -> String {
+    let location = format!("{}/{}", store.site.address, store.prefix);
+    location.trim_end_matches('/').to_owned()
 }
 
 fn found(result: Result<(), Error>) -> Result<bool, Error> {
