@@ -24,7 +24,8 @@
 //!           /loaded.txt          what was loaded last
 //!           /verification.notes  only where `banyand verify` was interrupted: where it goes on
 //!           /timeline.json       only after a restore: which restore the data descends from
-//!           /backup-target.json  the repository that the node archives to
+//!           /backup-target.json  the repository that an operator last named to this node
+//!           /voters.json         a copy of the voters' addresses, for repairing a damaged state
 //!           /taken-out.txt       only where a voter said that the node was taken out of the cluster: likewise
 //!           /rolled-back.txt     only if the directory was found to be an older copy: likewise
 //! ```
@@ -97,6 +98,7 @@ pub use stores::{OpenError, Stores, purge_allowed};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::repair::repair_times;
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
     pub use crate::state::{
         WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, visit_all_tasks,

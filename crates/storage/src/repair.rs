@@ -23,6 +23,12 @@ pub fn needs_repair(directory: &Path) -> bool {
     matches!(damage::found(directory), Ok(Some(what)) if damage::is_of_state(&what))
 }
 
+/// When the state of a data directory was last repaired, in Unix milliseconds, oldest first.
+#[must_use]
+pub fn repair_times(directory: &Path) -> Setting<Vec<i64>> {
+    Setting::at(directory, "repairs.json")
+}
+
 impl OpenError {
     /// If the state could not be opened because it is damaged, marks the directory for repair.
     pub fn mark_for_repair(&self, directory: &Path) {
@@ -77,7 +83,7 @@ pub(crate) fn set_aside(directory: &Path, what: &str, now_ms: i64) -> Result<(),
     };
     let (state, refilling) = (directory.join("state"), directory.join(REFILLING));
     if !refilling.exists() {
-        let repairs = Setting::<Vec<i64>>::at(directory, "repairs.json");
+        let repairs = repair_times(directory);
         let mut times = repairs.read().unwrap_or_default();
         times.retain(|time| now_ms.abs_diff(*time) < DAY_MS);
         if times.len() >= PER_DAY_MAX {

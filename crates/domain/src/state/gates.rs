@@ -107,6 +107,8 @@ features! {
     OfficeIndexes: RELEASE_0_4, Migration;
     /// Hiding a person's draft is a request to void, and hides the person only from its author.
     DeletionIsRequest: RELEASE_0_4, Migration;
+    /// The log records the members' sites and the backup repository.
+    ClusterFacts: RELEASE_0_4, Enabled;
 }
 
 impl Feature {
