@@ -22,6 +22,7 @@ const FILES: &[&str] = &[
     "banyan/v1/work.proto",
     "banyan/v1/registry.proto",
     "banyan/v1/cluster.proto",
+    "banyan/v1/health.proto",
     "banyan/v1/upgrade.proto",
     "banyan/v1/backup.proto",
     "banyan/v1/jobs.proto",
@@ -35,6 +36,8 @@ const FILES: &[&str] = &[
     "banyan/internal/v1/record.proto",
     "banyan/internal/v1/outbox.proto",
     "banyan/internal/v1/peer.proto",
+    "banyan/internal/v1/facts.proto",
+    "banyan/internal/v1/links.proto",
     "banyan/internal/v1/replicas.proto",
     "banyan/internal/v1/values.proto",
 ];
@@ -58,17 +61,27 @@ const WITH_DEBUG: &[&str] = &[
     "v1.AsOf",
     "v1.ChangeMembersRequest",
     "v1.ChangeVoters",
+    "v1.Evidence",
+    "v1.Forecast",
     "v1.HealthCondition",
     "v1.Job",
     "v1.KeyStatus",
     "v1.KeyUsage",
+    "v1.LinkProbe",
+    "v1.Loss",
     "v1.MemberStatus",
     "v1.NewMember",
     "v1.OutboxStatus",
+    "v1.Probe",
+    "v1.SharedKey",
     "v1.StatusResponse",
+    "v1.Stop",
+    "v1.StoreProbe",
     "v1.UpgradeProgress",
     "internal.v1.Ballot",
+    "internal.v1.ClusterFacts",
     "internal.v1.LogPosition",
+    "internal.v1.MemberSite",
 ];
 
 #[expect(
@@ -143,6 +156,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".banyan.internal.v1.FeedUpdate.change.put_subscription")
         .type_attribute(".banyan.v1.BackupTarget", SERDE)
         .type_attribute(".banyan.v1.BackupSummary", SERDE)
+        .type_attribute(".banyan.internal.v1.ClusterFacts", SERDE)
+        .type_attribute(".banyan.internal.v1.MemberSite", SERDE)
+        .boxed(".banyan.v1.StatusResponse.evidence")
         .skip_debug(hidden)
         .emit_rerun_if_changed(false)
         .compile_fds_with_config(compiler.file_descriptor_set(), config)?;

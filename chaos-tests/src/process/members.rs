@@ -178,6 +178,7 @@ impl Storm {
             peer_endpoint: member.peer_endpoint(),
             client_endpoint: member.client_endpoint(),
             will_vote: votes,
+            ..v1::NewMember::default()
         });
         if !self.change(add, &one).await? {
             return Ok(None);

@@ -5,6 +5,7 @@ mod archiving;
 mod operator;
 mod schedule;
 mod survey;
+pub(crate) mod target;
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -21,7 +22,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
-use crate::error::{BackupError, Result, local};
+use crate::error::{Result, local};
 use crate::settings::resolved;
 use crate::{Repository, Schedule, Settings};
 
@@ -165,23 +166,6 @@ impl Agent {
         let repository = Repository::open(target, &self.settings.key_file)?;
         self.known().repository = Some((repository.clone(), written));
         Ok(Some(repository))
-    }
-
-    /// The repository that a request means; `None` if it names none and none is in use.
-    fn resolve(&self, requested: &BackupTarget) -> Result<Option<BackupTarget>> {
-        let configured = &self.settings.target;
-        let [url, fixed] = [requested, configured].map(|it| it.url.trim_end_matches('/'));
-        let target = match (url, fixed) {
-            ("", "") => self.replica.stores.backup_target().read().map_err(local)?,
-            (_, "") => self.settings.complete(requested),
-            _ if url.is_empty() || resolved(url) == resolved(fixed) => configured.clone(),
-            _ => {
-                return Err(BackupError::Invalid(format!(
-                    "backup.url restricts this node to {fixed}"
-                )));
-            }
-        };
-        Ok(Some(target).filter(|target| !target.url.is_empty()))
     }
 
     /// Whether this node has found a repository at this place before.

@@ -15,6 +15,7 @@
 //! spares/...               copies of the marker and the manifests, and parity of state files
 //! verified                 the result of the latest scheduled verification
 //! conflict                 left by a cluster whose log does not continue the archive
+//! probes/NODE              written by each voter and read by the others, to prove that they share it
 //! locks/...                leases that keep `create` and `prune` apart
 //! ```
 #![deny(missing_docs)]
@@ -42,3 +43,9 @@ pub use agent::{Agent, BackupStatus, Replica};
 pub use repository::Repository;
 pub use restore::{Destination, Surroundings};
 pub use settings::{Schedule, Settings};
+
+/// For this workspace only, and outside the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::agent::target::{Opened, open_for_probe, target_in_use};
+}

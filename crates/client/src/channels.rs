@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use banyan_io::internal::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
+use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Error, Identity};
+use tower::ServiceExt as _;
 
 use crate::context::Context;
 use crate::link::Link;
@@ -18,8 +21,8 @@ pub(crate) type Channel = InterceptedService<tonic::transport::Channel, AddToken
 
 /// Idle connections are probed this often, so that a node that vanished is noticed before the next call.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
-/// A probe that is not answered for this long ends the connection.
-const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(3);
+/// A connection that neither receives nor moves an upload for this long is closed.
+const SILENCE_MAX: Duration = Duration::from_secs(20);
 /// Flow-control windows: a batch of 1000 commands (about 1 MiB) goes out without waiting for the node's credit.
 const STREAM_WINDOW_BYTES: u32 = 2 * 1024 * 1024;
 const CONNECTION_WINDOW_BYTES: u32 = 8 * 1024 * 1024;
@@ -44,7 +47,7 @@ impl Channels {
     /// Checks that the context's certificate, key and authority can be used; connects to nothing.
     pub(crate) fn new(context: &Context, options: &Options) -> Result<Self, Error> {
         let tls = ClientTlsConfig::new()
-            // `Endpoint::connect_timeout` covers TCP only.
+            // The connector's timeout covers TCP only.
             .timeout(options.connect_timeout)
             .ca_certificate(Certificate::from_pem(context.authority_pem()));
         let identity = Identity::from_pem(context.certificate_pem(), context.key_pem());
@@ -81,9 +84,17 @@ impl Channels {
             }
             return Ok(self.link(known));
         }
+        let mut tcp = HttpConnector::new();
+        tcp.enforce_http(false);
+        tcp.set_nodelay(true);
+        tcp.set_connect_timeout(Some(self.connect_timeout));
+        let connector = tcp.map_response(|stream: TokioIo<_>| {
+            let watched = Watched::new(stream.into_inner(), SILENCE_MAX, Progress::default());
+            TokioIo::new(watched)
+        });
         let mut new = Open {
             channel: Arc::new(Channel::new(
-                self.endpoint(url)?.connect_lazy(),
+                self.endpoint(url)?.connect_with_connector_lazy(connector),
                 self.token.clone(),
             )),
             stream: None,
@@ -113,8 +124,6 @@ impl Channels {
     fn endpoint(&self, url: &str) -> Result<Endpoint, Error> {
         let endpoint = Endpoint::from_shared(url.to_owned())?
             .user_agent(concat!("banyan-client/", env!("CARGO_PKG_VERSION")))?
-            .connect_timeout(self.connect_timeout)
-            .tcp_nodelay(true)
             .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
             .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
             .keep_alive_while_idle(true)

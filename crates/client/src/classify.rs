@@ -106,6 +106,15 @@ impl Trouble {
         code == Some(Code::MessageTooLarge)
     }
 
+    /// Whether the leader named a failing dependency, which every endpoint would run into.
+    pub(crate) fn names_a_cause(&self) -> bool {
+        let code = self.detail.as_deref().and_then(ErrorDetail::known_code);
+        matches!(
+            code,
+            Some(Code::ImageStoreUnavailable | Code::MatcherUnavailable)
+        )
+    }
+
     /// A try that was not answered within its time.
     pub(crate) fn silence(timeout: Duration) -> Self {
         Self {

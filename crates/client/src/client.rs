@@ -238,14 +238,20 @@ impl Client {
         settle(&journey, key, options, answer).inspect(|_| journey.note_leader())
     }
 
-    /// The way of a write: the endpoint asked for, then the node that led last, then the context's order.
+    /// The route of a write: the endpoint asked for, the last leader, home, then the context's order.
+    /// An office may be unable to reach any node but its own.
     pub(crate) fn write_journey(&self, options: &SubmitOptions) -> Result<Journey<'_>, CallError> {
         let first = options
             .first
             .as_deref()
             .map(|name| self.target(name))
             .transpose()?;
-        let head = first.into_iter().chain(self.shared.leader());
+        let context = &self.shared.context;
+        let home = context
+            .home()
+            .iter()
+            .map(|it| context.targets()[*it].clone());
+        let head = first.into_iter().chain(self.shared.leader()).chain(home);
         let deadline = options.deadline.unwrap_or(self.shared.options.deadline);
         Ok(Journey::preferring(
             &self.shared,

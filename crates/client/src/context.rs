@@ -120,7 +120,7 @@ pub struct ContextParts {
     pub authority_pem: Vec<u8>,
     /// Name and `https` URL of each node; at least one.
     pub endpoints: Vec<(String, String)>,
-    /// Endpoint or site that reads go to first.
+    /// Endpoint or site that calls go to first.
     pub home: Option<String>,
 }
 
@@ -203,7 +203,7 @@ impl Context {
         &self.targets
     }
 
-    /// Places in [`Context::targets`] that reads go to first. Empty where no home is given.
+    /// Places in [`Context::targets`] that calls go to first. Empty where no home is given.
     #[must_use]
     pub fn home(&self) -> &[usize] {
         &self.home
@@ -251,7 +251,7 @@ impl Context {
 ///
 /// `token_file`, a file that holds an access token, may replace `cert` and `key`.
 /// `endpoints` may also be a plain list of URLs; an endpoint is then named by its URL, and the first one is the home's.
-/// A site as `home` means the endpoints named `<site>-<number>`. Reads go to the home endpoints first.
+/// A site as `home` means the endpoints named `<site>-<number>`. Calls go to the home endpoints first.
 #[derive(Debug, Clone)]
 pub struct Contexts {
     path: PathBuf,

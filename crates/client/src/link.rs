@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_wire::bounded::BoundedCodec;
+use banyan_wire::internal::transfers;
 use banyan_wire::operations::Rpc;
 use banyan_wire::v1;
 use banyan_wire::v1::call::Method;
@@ -56,7 +57,15 @@ impl Link {
         Box::pin(async {
             let (path, codec) = (PathAndQuery::from_static(R::PATH), BoundedCodec::default());
             let mut client = boxed::ready(self.channel()).await?;
-            let response = client.unary(timed(request, time), path, codec).await?;
+            let mut request = timed(request, time);
+            if transfers::is_transfer(R::PATH)
+                && let Some(time) = request.metadata_mut().remove("grpc-timeout")
+            {
+                request
+                    .metadata_mut()
+                    .insert(transfers::TIMEOUT_HEADER, time);
+            }
+            let response = client.unary(request, path, codec).await?;
             Ok(response.into_inner())
         })
         .await

@@ -1,5 +1,6 @@
 //! The client's methods, generated from the [operation table](banyan_wire::operations!).
 
+use banyan_wire::internal::transfers;
 use banyan_wire::operations::Rpc;
 use banyan_wire::v1;
 use futures::future::{BoxFuture, FutureExt as _};
@@ -65,10 +66,12 @@ impl Client {
             None if at_leader => self.write_journey(&SubmitOptions::default())?,
             _ => self.read_journey(endpoint)?,
         };
-        if sending == Sending::Slow {
+        if transfers::is_transfer(R::PATH) {
+            journey = journey.for_transfer();
+        } else if sending == Sending::Slow {
             journey = journey.without_try_timeout();
         } else if sending == Sending::Unary {
-            // Image uploads can queue for longer than the try timeout.
+            // Requests with images can queue for longer than the try timeout.
             journey = journey.with_growing_try_timeout();
         }
         read(journey, |link, time| {

@@ -13,13 +13,14 @@ use std::time::Duration;
 /// calls refill.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// Time for a whole call with all its tries. 30 s by default.
+    /// Time for a whole call with all its tries. 30 s by default. A try that sends or receives
+    /// images or a scan may outlast it, as long as the transfer makes progress.
     pub deadline: Duration,
     /// Tries of one call at most; past them it ends as at its deadline, without the rest of the time being waited for. `None`, the default: as
     /// many as the deadline has room for. For callers that see to refusals and leader hints themselves.
     pub tries_max: Option<NonZeroU32>,
     /// Time for one try; the node is told it as `grpc-timeout`. 5 s by default. For a batch or
-    /// a call that is never streamed, such as an upload, it doubles each time it expires.
+    /// a call that is never streamed, it doubles each time it expires.
     pub try_timeout: Duration,
     /// Time for a connection to be made, the TLS handshake included. 2 s by default.
     pub connect_timeout: Duration,
@@ -30,7 +31,7 @@ pub struct Options {
     /// How calls travel. [`Transport::Streams`] by default.
     pub transport: Transport,
     /// Whether a node that does not lead is asked to send writes on to the leader (ADR 0024). `false` by default: it says where the leader is,
-    /// and the client goes there. `true` is for callers that reach a part of the nodes only.
+    /// and the client goes there, unless the node is provincial or the leader is unreachable.
     pub forward: bool,
 }
 

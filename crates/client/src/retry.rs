@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use banyan_wire::internal::transfers;
 use rand::Rng as _;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
@@ -62,6 +63,12 @@ pub(crate) struct Journey<'a> {
     at_most_once: bool,
     try_timeout: Duration,
     try_timeout_grows: bool,
+    /// How long a try may outlast its time, for a transfer.
+    overtime: Duration,
+    /// The endpoint that last named a leader.
+    referrer: Option<usize>,
+    /// The latest error from a node, which says more than a later failure to connect.
+    reported: Option<Trouble>,
     /// Writes are forwarded by the nodes that are called.
     forwarding: bool,
     stats: Stats,
@@ -91,6 +98,9 @@ impl<'a> Journey<'a> {
             at_most_once: false,
             try_timeout: shared.options.try_timeout,
             try_timeout_grows: false,
+            overtime: Duration::ZERO,
+            referrer: None,
+            reported: None,
             forwarding: shared.forwards(),
             stats: Stats::default(),
         }
@@ -119,6 +129,14 @@ impl<'a> Journey<'a> {
         Self {
             try_timeout: Duration::MAX,
             ..self
+        }
+    }
+
+    /// Lets an attempt run while its connection makes progress. The node still gets the deadline.
+    pub(crate) fn for_transfer(self) -> Self {
+        Self {
+            overtime: transfers::TIME_MAX,
+            ..self.without_try_timeout()
         }
     }
 
@@ -212,7 +230,7 @@ impl<'a> Journey<'a> {
         let started = Instant::now();
         // The node answers a little before this time is up, so that its own words arrive.
         // Boxed: tonic's future is some 20 KiB, and callers keep many of ours side by side.
-        let result = timeout(time, Box::pin(attempt(link, time))).await;
+        let result = timeout(time + self.overtime, Box::pin(attempt(link, time))).await;
         if self.try_timeout_grows {
             self.try_timeout = self.try_timeout.max(2 * started.elapsed());
         }
@@ -243,9 +261,10 @@ impl<'a> Journey<'a> {
         if !matches!(trouble.next, Next::Wait(_)) {
             self.shared.forget_leader(&self.route[self.here]);
         }
-        if self.hints_in_row > 0 && trouble.detail.is_none() {
-            // The leader cannot be reached from here, or does not answer: the nodes that can be reached send the write on.
-            self.forwarding = true;
+        let forwarder = self.forwarder(&trouble);
+        self.forwarding |= forwarder.is_some();
+        if trouble.names_a_cause() {
+            self.reported = Some(trouble.clone());
         }
         if self.roaming == Roaming::Once {
             return Err(match trouble.next {
@@ -264,12 +283,18 @@ impl<'a> Journey<'a> {
         if tries_max.is_some_and(|most| self.stats.tries >= most.get()) {
             return Err(End::Expired(Some(trouble)));
         }
-        let pause = self.choose(&trouble.next);
+        let pause = match forwarder {
+            Some(place) => {
+                (self.here, self.hints_in_row) = (place, 0);
+                Duration::ZERO
+            }
+            None => self.choose(&trouble.next),
+        };
         if pause + TRY_TIME_MIN >= self.left() {
             // The rest of the deadline is still spent waiting: a caller that gives up early learns nothing sooner,
             // and one that reads "unknown" must be able to rely on the whole time having been used.
             sleep(self.left()).await;
-            return Err(End::Expired(Some(trouble)));
+            return Err(End::Expired(self.reported.take().or(Some(trouble))));
         }
         if !pause.is_zero() {
             sleep(pause).await;
@@ -285,6 +310,16 @@ impl<'a> Journey<'a> {
             }
         }
         Ok(())
+    }
+
+    /// The endpoint that should forward the write from now on: one that offers to, or the one that
+    /// named a leader that cannot be reached from here.
+    fn forwarder(&self, trouble: &Trouble) -> Option<usize> {
+        match &trouble.detail {
+            _ if self.forwarding => None,
+            Some(detail) => detail.offers_forwarding.then_some(self.here),
+            None => self.referrer.filter(|_| self.hints_in_row > 0),
+        }
     }
 
     /// Moves to the next endpoint and says how long to wait before calling it.
@@ -310,6 +345,7 @@ impl<'a> Journey<'a> {
             }
         };
         let moved = place != self.here;
+        self.referrer = Some(self.here);
         self.here = place;
         self.stats.redirects += 1;
         self.hints_in_row += 1;

@@ -175,7 +175,8 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             .map_err(|error| StartError::Recovery(error.to_string()))?;
         network.set_fence(Arc::clone(&fence));
         admission.fence = Some(fence);
-        let peers = Peers::new(network.tls()?, network.clone(), admission, stores.clone());
+        let (tls, facts) = (network.tls()?, state.facts());
+        let peers = Peers::new(tls, network.clone(), admission, stores.clone(), facts);
         let log = LogAdapter::new(stores.clone());
         let written = stores.log.clone();
         let parts = Parts {
@@ -421,6 +422,12 @@ where
             && is_province(metrics.membership_config.membership(), metrics.id)
     }
 
+    pub(crate) fn member(&self, node: NodeId) -> Option<Member> {
+        let metrics = self.inner.raft.server_metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.membership_config.get_node(&node.get()).cloned()
+    }
+
     pub(crate) fn has_stopped(&self) -> bool {
         let metrics = self.inner.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -658,7 +665,7 @@ where
     }
 
     /// Refuses early, before anything is encoded or queued.
-    fn check_leads(&self) -> Result<(), ProposeError> {
+    pub(crate) fn check_leads(&self) -> Result<(), ProposeError> {
         if self.inner.stopping.load(Ordering::Acquire) {
             return Err(ProposeError::ShuttingDown);
         }

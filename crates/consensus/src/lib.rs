@@ -68,8 +68,11 @@ pub use writes::retry_hint::RetryHint;
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::cluster::facts::{facts, member, propose_facts, record_facts, stored_facts};
     pub use crate::cluster::log_check::{Witnesses, has_quorum, witness_of};
     pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
+    pub use crate::network::link_probes::exchange;
+    pub use crate::network::relays::relay;
 }
 
 // Tests outside of this crate name the runtime that production uses.

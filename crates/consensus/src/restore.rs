@@ -59,6 +59,10 @@ pub async fn begin(
     let state = &stores.state;
     let mut past = past_from_bytes(&state.membership().unwrap_or_default())?;
     past.incarnation = incarnation;
+    // The restored cluster may have other sites and another repository. Its leader records them.
+    past.facts.repository = None;
+    let is_reused = |id| members.contains_key(&NodeId(id));
+    past.facts.members.retain(|it| !is_reused(it.node_id));
     past.retired
         .retain(|id| !members.contains_key(&NodeId(*id)));
     let last = state.applied().map(|it| it.position).unwrap_or_default();

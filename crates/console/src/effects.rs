@@ -110,7 +110,9 @@ pub(crate) async fn submit(
         consistency,
         ..Default::default()
     };
-    if !may_queue {
+    if banyan_service::internal::is_relaying(page.service()) {
+        // This copy is not being updated, so the leader makes the dry run.
+    } else if !may_queue {
         page.call(latest).await?;
     } else if !page.service().is_cut_off() {
         // Without a leader, the command is queued on the strength of this node's copy.

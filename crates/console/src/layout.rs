@@ -84,7 +84,12 @@ fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
             @if writes && !page.can_save() {
                 .notice.bad role="status" { strong { (page.t("shell.cannot_save")) } " " (page.t("shell.cannot_save.help")) }
             }
-            @if let Some(stale) = stale { .notice.warn role="status" { (stale) } }
+            @if let Some(stale) = stale {
+                .notice.warn role="status" {
+                    (stale)
+                    @if writes && banyan_service::internal::is_relaying(page.service()) { br; (page.t("outbox.relayed")) }
+                }
+            }
         }
     }
 }

@@ -13,7 +13,7 @@ use banyan_wire::v1::{self, ErrorDetail, OutboxState as State};
 use maud::{Markup, html};
 
 use crate::{Group, Link, Page};
-pub(crate) use list::open_tabs;
+pub(crate) use list::{away_notice, open_tabs};
 
 pub(crate) const PATH: &str = "/console/outbox";
 

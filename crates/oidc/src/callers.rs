@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use banyan_domain::{Actor, NodeId, Role};
 use banyan_service::clock::SharedClock;
-use banyan_service::pipeline::trust::may_speak_for;
+use banyan_service::pipeline::trust::speaks_for;
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
@@ -166,12 +166,7 @@ impl Account {
         // A node could replay a token, so officers must not get used to sending theirs to a node
         // that is trusted less than they are. Planners see no personal data.
         if !matches!(role, Role::Citizen | Role::Planner)
-            && !may_speak_for(
-                &service.facts.topology,
-                service.units()?.list(),
-                admitted_by,
-                &actor,
-            )
+            && !speaks_for(service, service.units()?.list(), admitted_by, &actor)
         {
             let text = "a provincial node does not accept this officer's token; use a voter";
             return Err(ErrorDetail::new(Code::ForwarderNotTrusted, text));

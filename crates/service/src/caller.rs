@@ -58,11 +58,21 @@ pub struct CallContext {
     pub(crate) reads_relatives: bool,
 }
 
+/// Moves a call's deadline by the time that its request took to arrive.
+pub fn postpone(context: &mut CallContext, by: Duration) {
+    context.deadline.0 += by;
+}
+
 impl CallContext {
     /// The same call with half of its time, which leaves the rest for another node.
     pub(crate) fn with_half_the_time(&self) -> Self {
+        self.within(self.remaining() / 2)
+    }
+
+    /// The same call with at most this much time.
+    pub(crate) fn within(&self, time: Duration) -> Self {
         Self {
-            deadline: Deadline(Instant::now() + self.remaining() / 2),
+            deadline: Deadline(Instant::now() + time.min(self.remaining())),
             ..self.clone()
         }
     }

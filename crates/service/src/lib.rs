@@ -55,9 +55,17 @@ pub mod internal {
 
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
+    pub use crate::caller::postpone;
     pub use crate::cards::images::decoder_error;
+    pub use crate::cluster::sites::{site_by_id, site_title};
+    pub use crate::health::files::{Files, RESTART_CHECK, observe_files};
+    pub use crate::health::forecast::{Row, Standing, Table, forecast, stops};
+    pub use crate::health::links::answer_probe;
+    pub use crate::metrics::health::measure_forecast;
+    pub use crate::outbox::other_outboxes;
     pub use crate::persons::deletions::{alias_for, may_confirm_deletion};
     pub use crate::persons::imports::is_requested_outside_undo;
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
+    pub use crate::pipeline::upstream::is_relaying;
     pub use crate::places::place_date;
 }

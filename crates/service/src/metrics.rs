@@ -1,7 +1,7 @@
 //! What a node counts and measures. Labels are names of methods, codes and reasons: never data about a person.
 
 mod access;
-mod health;
+pub(crate) mod health;
 pub(crate) mod jobs;
 mod matching;
 mod stores;

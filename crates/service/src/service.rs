@@ -24,7 +24,7 @@ use crate::cluster::drills::Drills;
 use crate::cluster::verification::Verifications;
 use crate::commands::quota::RegistrationQuota;
 use crate::directory::{limits::Rates, usage::Usage};
-use crate::health::Observations;
+use crate::health::{Findings, Observations};
 use crate::metrics::Metrics;
 use crate::operation::Operation;
 use crate::persons::scan::HeldScans;
@@ -82,6 +82,7 @@ pub struct ServiceParts {
 pub struct Service {
     parts: Arc<ServiceParts>,
     pub(crate) observations: Arc<Mutex<Observations>>,
+    pub(crate) findings: Arc<Findings>,
     pub(crate) usage: Arc<Usage>,
     bodies: BodyBudget,
     pub(crate) rates: Arc<Rates>,
@@ -133,6 +134,7 @@ impl Service {
             usage: Arc::new(Usage::new(parts.stores.journal.sequences().end)),
             parts,
             observations: Arc::default(),
+            findings: Arc::default(),
             bodies: BodyBudget::new(BUDGET_BYTES_DEFAULT),
             rates: Arc::default(),
             standings: Arc::default(),

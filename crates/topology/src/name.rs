@@ -14,7 +14,8 @@ pub const SLUG_RULE: &str =
 pub(crate) const HOST_RULE: &str = "must be an IP address or a DNS name";
 
 /// The rule for province codes, worded for a fault.
-pub(crate) const PROVINCE_RULE: &str =
+#[doc(hidden)]
+pub const PROVINCE_RULE: &str =
     "must be a two-digit province code of the General Statistics Office, quoted, such as \"40\"";
 
 /// Whether the text is a name for a cluster, a site or a node.
@@ -71,7 +72,9 @@ fn is_label(label: &str) -> bool {
 
 /// Whether the text has the form of a province code: two digits. Whether the province exists is asked of the
 /// administrative units in `domain`, by the caller that has them.
-pub(crate) fn is_province(text: &str) -> bool {
+#[doc(hidden)]
+#[must_use]
+pub fn is_province(text: &str) -> bool {
     text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 

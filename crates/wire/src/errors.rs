@@ -93,6 +93,7 @@ impl ErrorDetail {
             leader_endpoint: String::new(),
             retry_after_ms: 0,
             outcome_unknown: code == Code::OutcomeUnknown,
+            offers_forwarding: false,
         }
     }
 

@@ -47,3 +47,11 @@ pub const LOAD_FRAME_BYTES_MAX: usize = 64 << 20;
 pub use generated::FILE_DESCRIPTOR_SET;
 pub use generated::banyan::internal::v1 as internal_v1;
 pub use generated::banyan::v1;
+
+/// For this workspace only, and outside the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub mod conditions;
+    pub mod forecast;
+    pub mod transfers;
+}

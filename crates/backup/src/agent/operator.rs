@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use super::{Agent, is_at, vanished};
 use crate::Repository;
 use crate::create::Options;
-use crate::error::{BackupError, Result, local};
+use crate::error::{BackupError, Result};
 use crate::lease::Lock;
 
 const POLL: Duration = Duration::from_secs(1);
@@ -71,11 +71,7 @@ impl Agent {
             response.backup = Some(self.back_up(&repository, options).await?);
         }
         if request.follow {
-            replica
-                .stores
-                .backup_target()
-                .write(target)
-                .map_err(local)?;
+            self.follow(target).await?;
         }
         if replica.voter {
             replica.catch_up().await?;

@@ -2,6 +2,7 @@
 
 mod all;
 mod filed;
+mod forecast;
 mod guard;
 mod recover;
 mod restore;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banyan_topology::Node;
+use banyan_topology::{Node, Site, Topology};
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
@@ -28,7 +28,7 @@ pub(crate) enum Command {
     Promote(Voters),
     /// Demote voters to learners
     Demote(Voters),
-    /// Change a member's endpoints to those in a topology file
+    /// Take a member's endpoints, site role and province from a topology file
     Update(Update),
     /// Replace a member: add the new node, promote it if the old one was a voter, remove the old
     /// one
@@ -67,7 +67,7 @@ pub(crate) struct Update {
     /// Name of the node in the topology file
     #[arg(value_name = "NODE", required_unless_present = "all")]
     new: Option<String>,
-    /// Update every member whose endpoints have changed
+    /// Update every member that differs from the topology file
     #[arg(long, conflicts_with = "new")]
     all: bool,
     /// Topology file that defines the node
@@ -267,9 +267,9 @@ pub(super) async fn ask(
     }
 }
 
-fn new_node(topology: &Path, name: &str) -> Result<Node, Failure> {
+fn new_node(topology: &Path, name: &str) -> Result<v1::NewMember, Failure> {
     let topology = read_topology(topology)?;
-    topology.node(name).cloned().ok_or_else(|| {
+    let node = topology.node(name).ok_or_else(|| {
         let known: Vec<&str> = topology.nodes().iter().map(Node::name).collect();
         Failure::new(
             Exit::NotFound,
@@ -278,44 +278,58 @@ fn new_node(topology: &Path, name: &str) -> Result<Node, Failure> {
                 known.join(", ")
             ),
         )
-    })
+    })?;
+    Ok(new_member(&topology, node))
 }
 
-/// The members that have other endpoints in the topology.
-fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<Node>, Failure> {
-    let has_moved = |node: &&Node| {
-        let mut members = status
-            .members
-            .iter()
-            .filter(|it| it.node_id == node.id().get());
+fn new_member(topology: &Topology, node: &Node) -> v1::NewMember {
+    let site = topology.site(node.site());
+    let of_site = |text: fn(&Site) -> &str| site.map(text).unwrap_or_default().to_owned();
+    v1::NewMember {
+        node_id: node.id().get(),
+        node: node.name().to_owned(),
+        site: node.site().to_owned(),
+        peer_endpoint: node.peer_endpoint(),
+        client_endpoint: node.client_endpoint(),
+        will_vote: node.is_voter(),
+        site_role: of_site(|it| it.role().as_str()),
+        province: of_site(|it| it.province().unwrap_or_default()),
+        site_title: of_site(Site::title),
+    }
+}
+
+/// The members that have other endpoints, or whose site has another role or province, in the topology.
+fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<v1::NewMember>, Failure> {
+    let has_changed = |new: &v1::NewMember| {
+        let mut members = status.members.iter().filter(|it| it.node_id == new.node_id);
         members.any(|it| {
-            it.peer_endpoint != node.peer_endpoint() || it.client_endpoint != node.client_endpoint()
+            // A node of an earlier release reports no evidence, and knows no sites.
+            let is_other_site = (&it.site_role, &it.province) != (&new.site_role, &new.province);
+            (&it.peer_endpoint, &it.client_endpoint) != (&new.peer_endpoint, &new.client_endpoint)
+                || is_other_site && status.evidence.is_some()
         })
     };
-    Ok(read_topology(topology)?
+    let topology = read_topology(topology)?;
+    let planned = topology
         .nodes()
         .iter()
-        .filter(has_moved)
-        .cloned()
-        .collect())
+        .map(|node| new_member(&topology, node));
+    Ok(planned.filter(has_changed).collect())
 }
 
-fn add(node: &Node) -> Planned {
+fn add(node: &v1::NewMember) -> Planned {
     from_topology("add", Change::Add, node)
 }
 
-fn from_topology(step: &'static str, change: fn(v1::NewMember) -> Change, node: &Node) -> Planned {
+fn from_topology(
+    step: &'static str,
+    change: fn(v1::NewMember) -> Change,
+    node: &v1::NewMember,
+) -> Planned {
     Planned {
         step,
-        nodes: vec![node.name().to_owned()],
-        change: change(v1::NewMember {
-            node_id: node.id().get(),
-            node: node.name().to_owned(),
-            site: node.site().to_owned(),
-            peer_endpoint: node.peer_endpoint(),
-            client_endpoint: node.client_endpoint(),
-            will_vote: node.is_voter(),
-        }),
+        nodes: vec![node.node.clone()],
+        change: change(node.clone()),
     }
 }
 
@@ -350,7 +364,7 @@ fn remove(status: &v1::StatusResponse, name: &str) -> Result<Planned, Failure> {
 fn steps_of(status: &v1::StatusResponse, replace: &Replace) -> Result<Vec<Planned>, Failure> {
     let new = new_node(&replace.topology, &replace.by)?;
     let old = member(status, &replace.old)?;
-    if new.id().get() == old.node_id {
+    if new.node_id == old.node_id {
         return Err(Failure::usage(format!(
             "{} has the id of {}: a replacement node needs an id that was never used",
             replace.by, replace.old
@@ -360,7 +374,7 @@ fn steps_of(status: &v1::StatusResponse, replace: &Replace) -> Result<Vec<Planne
     let joined = status
         .members
         .iter()
-        .any(|member| member.node_id == new.id().get());
+        .any(|member| member.node_id == new.node_id);
     // What comes after the new node has joined is judged then.
     if replace.how.dry_run && !joined {
         return Ok(steps);
@@ -370,7 +384,7 @@ fn steps_of(status: &v1::StatusResponse, replace: &Replace) -> Result<Vec<Planne
             step: "exchange",
             nodes: vec![replace.by.clone(), replace.old.clone()],
             change: Change::Voters(v1::ChangeVoters {
-                promote_node_ids: vec![new.id().get()],
+                promote_node_ids: vec![new.node_id],
                 demote_node_ids: vec![old.node_id],
             }),
         });

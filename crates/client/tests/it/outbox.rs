@@ -4,7 +4,7 @@ use std::num::NonZeroU32;
 
 use banyan_client::{CallError, Client, Options, SubmitOptions, SubmittedOrQueued, new_key};
 use banyan_wire::errors::Code;
-use banyan_wire::v1::Command;
+use banyan_wire::v1::{Command, ErrorDetail};
 
 use crate::certificates::Authority;
 use crate::node::{Node, Reply};
@@ -39,11 +39,30 @@ async fn queue(client: &Client) -> Result<SubmittedOrQueued, CallError> {
 #[tokio::test]
 async fn a_write_is_queued_at_home_even_if_a_leader_is_known() {
     let (client, leader, home) = scene(|url| [Reply::not_leader(url), Reply::Queue]).await;
-    client.submit(new_key(), Command::default()).await.unwrap();
+    let at_leader = SubmitOptions {
+        first: Some("central-1".into()),
+        ..Default::default()
+    };
+    let direct = client.submit_with(new_key(), Command::default(), &at_leader);
+    direct.await.unwrap();
     let result = queue(&client).await;
     assert!(matches!(result, Ok(SubmittedOrQueued::Queued { .. })));
     assert_eq!(leader.seen().len(), 1);
     assert_eq!(home.seen()[0].keys, home.seen()[1].keys);
+}
+
+#[tokio::test]
+async fn a_write_starts_at_home_and_stays_there_if_home_offers_to_forward() {
+    let (client, leader, home) = scene(|url| {
+        let offer = ErrorDetail {
+            offers_forwarding: true,
+            ..ErrorDetail::new(Code::NotLeader, "").with_leader(url)
+        };
+        [Reply::fail(offer), Reply::Accept]
+    })
+    .await;
+    client.submit(new_key(), Command::default()).await.unwrap();
+    assert_eq!((home.seen().len(), leader.seen().len()), (2, 0));
 }
 
 #[tokio::test]

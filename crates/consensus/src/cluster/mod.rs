@@ -1,6 +1,7 @@
 //! Members, membership changes and cluster status.
 
 pub(crate) mod disk_space;
+pub(crate) mod facts;
 pub(crate) mod log_check;
 pub(crate) mod member;
 pub(crate) mod membership;

@@ -10,6 +10,7 @@ use openraft::storage::RaftStateMachine;
 use openraft_rt::{AsyncRuntime, Instant as _};
 
 use crate::{
+    cluster::facts::Facts,
     cluster::member::Member,
     consensus::Consensus,
     network::replicas::Replica,
@@ -35,6 +36,7 @@ pub(crate) struct Peers<R> {
     admission: Admission,
     inbox: SnapshotInbox,
     pub(crate) stores: Stores,
+    pub(crate) facts: Facts,
     /// See [`Consensus::replicas_differ_at`].
     pub(crate) differ_at: AtomicU64,
 }
@@ -45,6 +47,7 @@ impl<R> Peers<R> {
         network: PeerNetwork<R>,
         admission: Admission,
         stores: Stores,
+        facts: Facts,
     ) -> Self {
         Self {
             tls,
@@ -53,6 +56,7 @@ impl<R> Peers<R> {
             inbox: SnapshotInbox::new(stores.state.clone()),
             differ_at: stores.replicas_differ().read().unwrap_or_default().into(),
             stores,
+            facts,
         }
     }
 

@@ -98,6 +98,7 @@ pub(crate) fn kind(bytes: &[u8]) -> &'static str {
         Some(0x2a) => "upgrade",
         Some(0x32) => "time",
         Some(0x3a) => "anchors",
+        Some(0x4a) => "cluster facts",
         Some(_) => "unknown",
     }
 }
@@ -211,6 +212,11 @@ pub(crate) fn feed(update: internal_v1::FeedUpdate) -> Payload {
     encode(log_payload::Kind::Feed(update))
 }
 
+/// The payload that updates the cluster's facts.
+pub(crate) fn facts(update: internal_v1::ClusterFacts) -> Payload {
+    encode(log_payload::Kind::Facts(update))
+}
+
 /// The payload that anchors access chains.
 pub(crate) fn anchors(anchors: internal_v1::AccessAnchors) -> Payload {
     encode(log_payload::Kind::Anchors(anchors))
@@ -248,6 +254,8 @@ pub(crate) enum Content {
     Anchors(internal_v1::AccessAnchors),
     /// Update subscriptions or topics.
     Feed(internal_v1::FeedUpdate),
+    /// Update the cluster's facts.
+    Facts(internal_v1::ClusterFacts),
 }
 
 /// Decodes the payload of a committed entry. Raw values are an unknown kind to a node that carries none.
@@ -282,6 +290,7 @@ pub(crate) fn decode(
         Some(log_payload::Kind::Digest(_)) => Ok(Content::DigestMark),
         Some(log_payload::Kind::Anchors(anchors)) => Ok(Content::Anchors(anchors)),
         Some(log_payload::Kind::Feed(update)) => Ok(Content::Feed(update)),
+        Some(log_payload::Kind::Facts(update)) => Ok(Content::Facts(update)),
         Some(log_payload::Kind::Upgrade(step)) => Ok(Content::Upgrade(UpgradeStep {
             target: FeatureLevel(step.target_level),
             records: step.records,

@@ -147,6 +147,13 @@ impl Admission {
         Ok(())
     }
 
+    /// Admits a link probe from any node that was not removed. Membership is not required, because
+    /// a new learner is probed before it has received one.
+    pub(crate) fn admit_probe(&self, peer: Peer) -> Result<(), Status> {
+        self.links.check_from(peer.node)?;
+        self.check_retired(peer)
+    }
+
     /// Admits a voter's message, or refuses it. `vote` is what the message says of its sender.
     ///
     /// # Errors

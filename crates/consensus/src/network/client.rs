@@ -186,7 +186,12 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
     }
 
     /// The connection to a peer for this purpose, if no test has cut the link.
-    fn channel(&self, target: u64, node: &Member, purpose: Purpose) -> Result<Channel, String> {
+    pub(super) fn channel(
+        &self,
+        target: u64,
+        node: &Member,
+        purpose: Purpose,
+    ) -> Result<Channel, String> {
         let links = &self.shared.links;
         links
             .check_to(target)
@@ -448,7 +453,8 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
         }
         self.follow_address();
         let shared = Arc::clone(&self.network.shared);
-        let silence = pipeline::silence_max(shared.timing, &option);
+        let progress = shared.connections.progress(self.target, self.purpose);
+        let patience = pipeline::Patience::new(shared.timing, &option, progress);
         let (target, client, votes) = (self.target, self.client.clone(), self.votes());
         let floor = shared.floor.of_stream();
         let sending = floor.clone();
@@ -462,7 +468,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
             match reached::<R>(&shared.links, target, &client) {
                 Ok(client) => {
                     let traffic = Arc::clone(&shared.traffic);
-                    pipeline::open::<R, _>(client, input, silence, votes, traffic)
+                    pipeline::open::<R, _>(client, input, patience, votes, traffic)
                 }
                 Err(refused) => stream::once(ready(Err(refused))).boxed(),
             }

@@ -7,11 +7,11 @@ use std::{
     time::Duration,
 };
 
+use banyan_io::internal::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
 use banyan_wire::internal_v1::peer_client;
 use futures::{TryFutureExt as _, future::select_ok};
 use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use rustls::pki_types::ServerName;
-use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::{BoxError, ServiceExt as _};
@@ -24,6 +24,8 @@ use crate::network::{
 const TCP_TIMEOUT: Duration = Duration::from_secs(2);
 /// Includes the TLS handshake.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// A connection that neither receives nor moves an upload for this long is closed.
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(15);
 
 /// The generated client over one connection.
 pub(crate) type Client = peer_client::PeerClient<Channel>;
@@ -35,17 +37,25 @@ pub(crate) enum Purpose {
     Log,
     /// Heartbeats and read barriers: small, and not to queue behind bulk data.
     Heartbeat,
-    /// Checkpoint files.
+    /// Checkpoint files and large forwarded calls.
     Snapshot,
     /// Calls of clients.
     Forward,
+    /// Probes of the link, whose full packets must not block anything else.
+    Probe,
+}
+
+struct Open {
+    endpoint: String,
+    channel: Channel,
+    progress: Progress,
 }
 
 /// The connections of one node.
 pub(crate) struct Connections {
     cluster: String,
     pub(crate) tls: Result<Reloadable<PeerConfig>, TlsError>,
-    channels: Mutex<BTreeMap<(u64, Purpose), (String, Channel)>>,
+    channels: Mutex<BTreeMap<(u64, Purpose), Open>>,
     pub(crate) fence: OnceLock<Arc<super::fence::Fence>>,
     /// Peer endpoints that are tried beside those of the membership.
     pub(crate) alternatives: Arc<OnceLock<BTreeMap<u64, String>>>,
@@ -88,17 +98,41 @@ impl Connections {
         purpose: Purpose,
     ) -> Result<Channel, AddressError> {
         let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((known, channel)) = channels.get(&(target, purpose))
-            && known == endpoint
+        if let Some(known) = channels.get(&(target, purpose))
+            && known.endpoint == endpoint
         {
-            return Ok(channel.clone());
+            return Ok(known.channel.clone());
         }
-        let channel = self.open(target, endpoint)?;
-        channels.insert((target, purpose), (endpoint.to_owned(), channel.clone()));
+        let progress = Progress::default();
+        let channel = self.open(target, endpoint, progress.clone())?;
+        let open = Open {
+            endpoint: endpoint.to_owned(),
+            channel: channel.clone(),
+            progress,
+        };
+        channels.insert((target, purpose), open);
         Ok(channel)
     }
 
-    fn open(&self, target: u64, endpoint: &str) -> Result<Channel, AddressError> {
+    /// The progress of uploads on a connection.
+    pub(crate) fn progress(&self, target: u64, purpose: Purpose) -> Progress {
+        let channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = channels.get(&(target, purpose));
+        known.map(|it| it.progress.clone()).unwrap_or_default()
+    }
+
+    /// Makes the next call open a new connection.
+    pub(crate) fn forget(&self, target: u64, purpose: Purpose) {
+        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        channels.remove(&(target, purpose));
+    }
+
+    fn open(
+        &self,
+        target: u64,
+        endpoint: &str,
+        progress: Progress,
+    ) -> Result<Channel, AddressError> {
         let agent = self.fence.get().map(|fence| fence.user_agent());
         let url = |scheme| {
             Endpoint::from_shared(format!("{scheme}://{endpoint}")).map_err(AddressError::Endpoint)
@@ -113,7 +147,7 @@ impl Connections {
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .http2_keep_alive_interval(Duration::from_secs(5))
-            .keep_alive_timeout(Duration::from_secs(10))
+            .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
             .keep_alive_while_idle(true);
         let (tls, cluster) = (self.tls.clone()?, self.cluster.clone());
         let alternatives = Arc::clone(&self.alternatives);
@@ -121,7 +155,10 @@ impl Connections {
             let other = alternatives.get().and_then(|it| it.get(&target));
             let other = other.and_then(|it| format!("http://{it}").parse::<Uri>().ok());
             let other = other.filter(|other| other.authority() != uri.authority());
-            let attempt = |uri| Box::pin(connect(uri, tls.clone(), cluster.clone(), target));
+            let attempt = |uri| {
+                let (tls, cluster, progress) = (tls.clone(), cluster.clone(), progress.clone());
+                Box::pin(connect(uri, tls, cluster, target, progress))
+            };
             // The handshake checks the node's id, so whichever completes first is the right peer.
             select_ok([uri].into_iter().chain(other).map(attempt)).map_ok(|(first, _)| first)
         };
@@ -134,13 +171,14 @@ async fn connect(
     tls: Reloadable<PeerConfig>,
     cluster: String,
     target: u64,
-) -> Result<TokioIo<Accepted<(), (), TlsStream<TcpStream>>>, BoxError> {
+    progress: Progress,
+) -> Result<TokioIo<Accepted<(), (), TlsStream<Watched>>>, BoxError> {
     let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
     let host = ServerName::try_from(host.to_owned())?;
     let mut tcp = HttpConnector::new();
     tcp.set_nodelay(true);
     tcp.set_connect_timeout(Some(TCP_TIMEOUT));
-    let stream = tcp.oneshot(uri).await?.into_inner();
+    let stream = Watched::new(tcp.oneshot(uri).await?.into_inner(), SILENCE_MAX, progress);
     let config = Arc::new(tls.current().client(&cluster, target)?);
     let stream = TlsConnector::from(config).connect(host, stream).await?;
     let revoked = tls.until(tls::rejects(stream.get_ref().1));

@@ -23,6 +23,7 @@ use crate::{
         FRAME_BYTES_MAX, STREAMS_MAX,
         admission::{Admission, Peer},
         client::PeerNetwork,
+        connections::Purpose,
         pacing::Pacer,
         shares::Shares,
     },
@@ -60,6 +61,16 @@ pub trait ForwardHandler: Send + Sync + 'static {
         Box::pin(std::future::ready(Err(
             "this node takes no queued commands".to_owned(),
         )))
+    }
+
+    /// Answers a link probe without blocking. `None` means that this node keeps no evidence.
+    #[doc(hidden)]
+    fn exchange(
+        &self,
+        _from: NodeId,
+        _request: wire::ExchangeRequest,
+    ) -> Option<wire::ExchangeReply> {
+        None
     }
 }
 
@@ -188,7 +199,7 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             reason,
         };
         let channel = self
-            .forward_channel(to.node.get(), to)
+            .channel(to.node.get(), to, purpose_for(&call))
             .map_err(|reason| failed(false, reason))?;
         let mut client = forwarding_client::ForwardingClient::new(channel)
             .max_decoding_message_size(FRAME_BYTES_MAX)
@@ -205,6 +216,14 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
             )),
             Err(_elapsed) => Err(failed(true, format!("no response within {within:?}"))),
         }
+    }
+}
+
+/// A large request goes with the bulk data, so that on a slow line small ones do not wait for it.
+pub(super) fn purpose_for(request: &impl prost::Message) -> Purpose {
+    match request.encoded_len() {
+        ..SMALL_BYTES_MAX => Purpose::Forward,
+        _ => Purpose::Snapshot,
     }
 }
 

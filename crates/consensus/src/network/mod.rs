@@ -7,6 +7,8 @@
 //! * `compression`: entries are compressed once for all provinces.
 //! * `barriers`: read barriers, which every member may ask for.
 //! * `forwards`: clients' calls that a node sends on to the leader.
+//! * `relays`: calls that reach the leader through another voter.
+//! * `link_probes`: calls that prove a link and carry a node's evidence.
 //! * `shipping`: access records, between each member and the leader.
 //! * `replicas`: digests, entry hashes and the state for a repair.
 //! * `probes`: whether a cluster is alive, for a caller on any timeline.
@@ -28,6 +30,7 @@ mod donations;
 pub(crate) mod fence;
 pub(crate) mod forwards;
 pub(crate) mod incoming;
+pub(crate) mod link_probes;
 pub(crate) mod links;
 pub(crate) mod messages;
 mod outgoing;
@@ -35,6 +38,7 @@ mod pacing;
 pub(crate) mod pings;
 pub(crate) mod pipeline;
 pub(crate) mod probes;
+pub(crate) mod relays;
 mod reloadable;
 pub(crate) mod replicas;
 pub(crate) mod server;

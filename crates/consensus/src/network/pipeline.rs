@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use banyan_io::internal::progress::Progress;
 use banyan_wire::internal_v1 as wire;
 use futures::{
     FutureExt as _, Stream, StreamExt as _,
@@ -17,6 +18,7 @@ use futures::{
     future::{self, BoxFuture, Either, Fuse},
 };
 use openraft::{
+    EntryPayload,
     base::BoxStream,
     errors::RPCError,
     network::RPCOption,
@@ -31,7 +33,7 @@ use crate::{
     network::{
         client::{refused, unreachable, within},
         compression::{self, Compressor},
-        connections::Client,
+        connections::{Client, SILENCE_MAX},
         messages,
         span::Span,
     },
@@ -45,13 +47,31 @@ type Answer<R> = Result<AppendResult<TypeConfig<R>>, RPCError<TypeConfig<R>>>;
 /// receiver syncs a limited number of appends at a time, so a queue of small ones would only grow.
 const IN_FLIGHT_MAX: usize = 32;
 
+/// A first append above this size waits one round trip for the stream to open. It can then be
+/// compressed, and is not bound by the time allowed for opening.
+const OPENING_BYTES_MAX: usize = 16 << 10;
+
 /// How long an append may stay unanswered. TCP loses nothing, so a new stream would only queue the
 /// same entries again behind those that a slow peer has yet to read.
-pub(crate) fn silence_max(timing: Timing, option: &RPCOption) -> Duration {
-    option
-        .soft_ttl()
-        .max(timing.election_max)
-        .max(Duration::from_secs(5))
+#[derive(Clone)]
+pub(crate) struct Patience {
+    silence: Duration,
+    progress: Progress,
+}
+
+impl Patience {
+    pub(crate) fn new(timing: Timing, option: &RPCOption, progress: Progress) -> Self {
+        let silence = option.soft_ttl().max(timing.election_max);
+        Self {
+            silence: silence.max(Duration::from_secs(5)),
+            progress,
+        }
+    }
+
+    /// Whether a slow line is still carrying appends, or may be emptying its queues.
+    fn is_sending(&self) -> bool {
+        self.progress.moved_within(SILENCE_MAX)
+    }
 }
 
 /// What all of a node's streams share.
@@ -98,7 +118,7 @@ struct Pipeline {
     answered: u64,
     /// `sent` as it was when the current wait began: an answer to the last of them is overdue when the wait ends.
     sent_before: u64,
-    silence: Duration,
+    patience: Patience,
 }
 
 /// Where a stream stands between two answers.
@@ -108,6 +128,7 @@ enum Stage<S> {
         client: Client,
         input: S,
         traffic: Arc<Traffic>,
+        patience: Patience,
     },
     /// The peer answers.
     Open(Box<Pipeline>),
@@ -122,7 +143,7 @@ enum Stage<S> {
 pub(crate) fn open<R, S>(
     client: Client,
     input: S,
-    silence: Duration,
+    patience: Patience,
     votes: bool,
     traffic: Arc<Traffic>,
 ) -> BoxStream<'static, Answer<R>>
@@ -135,6 +156,7 @@ where
             client,
             input,
             traffic,
+            patience,
         },
         move |stage| async move {
             let mut pipeline = match stage {
@@ -144,9 +166,10 @@ where
                     client,
                     mut input,
                     traffic,
+                    patience,
                 } => {
                     let first = input.next().await?;
-                    match connect::<R, S>(client, first, input, silence, votes, traffic).await {
+                    match connect::<R, S>(client, first, input, patience, votes, traffic).await {
                         Ok(pipeline) => Box::new(pipeline),
                         Err(error) => return Some((Err(error), Stage::Over)),
                     }
@@ -167,7 +190,7 @@ async fn connect<R, S>(
     mut client: Client,
     first: AppendEntriesRequest<TypeConfig<R>>,
     rest: S,
-    silence: Duration,
+    patience: Patience,
     votes: bool,
     traffic: Arc<Traffic>,
 ) -> Result<Pipeline, RPCError<TypeConfig<R>>>
@@ -175,14 +198,24 @@ where
     R: AsyncRuntime,
     S: Stream<Item = AppendEntriesRequest<TypeConfig<R>>> + Send + Unpin + 'static,
 {
-    let asked = Asked::new(Mutex::new([Span::of::<R>(&first)].into()));
+    let sizes = first.entries.iter().map(|entry| match &entry.payload {
+        EntryPayload::Normal(payload) => payload.bytes().len(),
+        EntryPayload::Blank | EntryPayload::Membership(_) => 0,
+    });
+    let (opening, deferred) = match sizes.sum::<usize>() {
+        ..=OPENING_BYTES_MAX => (Some(first), None),
+        _ => (None, Some(first)),
+    };
+    let opened = usize::from(opening.is_some());
+    let asked = Asked::new(Mutex::new(opening.iter().map(Span::of::<R>).collect()));
     let (handed, requests) = mpsc::channel(0);
-    let first = traffic.counted(messages::append_to_wire(first), votes);
-    let first = futures::stream::once(future::ready(first));
-    let response = within::<R, _>(silence, client.append_stream(first.chain(requests))).await?;
-    let sent = Arc::new(AtomicU64::new(1));
+    let opening = opening.map(|it| traffic.counted(messages::append_to_wire(it), votes));
+    let call = client.append_stream(futures::stream::iter(opening).chain(requests));
+    let response = within::<R, _>(patience.silence, call).await?;
+    let sent = Arc::new(AtomicU64::new(opened as u64));
     let (count, spans) = (Arc::clone(&sent), Arc::clone(&asked));
-    let window = Arc::new(Semaphore::new(IN_FLIGHT_MAX - 1));
+    let window = Arc::new(Semaphore::new(IN_FLIGHT_MAX - opened));
+    let rest = futures::stream::iter(deferred).chain(rest);
     let rest = futures::stream::unfold(
         (rest, Arc::clone(&window)),
         |(mut rest, window)| async move {
@@ -215,7 +248,7 @@ where
         window,
         answered: 0,
         sent_before: 0,
-        silence,
+        patience,
     })
 }
 
@@ -241,10 +274,11 @@ impl Pipeline {
                 None if self.sent_before <= self.answered => {
                     self.sent_before = self.sent.load(Ordering::Relaxed);
                 }
+                None if self.patience.is_sending() => {}
                 None => {
                     return Some(Err(unreachable(format!(
                         "an append stayed unanswered for {:?}",
-                        self.silence
+                        self.patience.silence
                     ))));
                 }
             }
@@ -261,7 +295,7 @@ impl Pipeline {
     async fn reply<R: AsyncRuntime>(
         &mut self,
     ) -> Option<Result<Option<wire::AppendReply>, Status>> {
-        let reply = pin!(R::timeout(self.silence, self.replies.message()));
+        let reply = pin!(R::timeout(self.patience.silence, self.replies.message()));
         match future::select(reply, &mut self.requests).await {
             Either::Left((reply, _)) => reply.ok(),
             // No more requests: the answers to those under way are awaited.

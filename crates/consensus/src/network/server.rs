@@ -41,9 +41,9 @@ use crate::{
         client::PeerNetwork,
         compression, donations,
         forwards::{self, ForwardHandler},
-        incoming,
+        incoming, link_probes,
         messages::{self, MessageFault},
-        probes,
+        probes, relays,
         replicas::Replica,
         shipping, snapshot_receive,
         tls::{PeerConfig, PeerTls, TlsError},
@@ -185,6 +185,13 @@ where
         let vouching = forwarded.clone().map(|handler| {
             InterceptedService::new(vouching::service(handler, pacer.clone()), members.clone())
         });
+        let link_probes = forwarded
+            .clone()
+            .map(|handler| link_probes::service(handler, gate.admission.clone()));
+        let relays = forwarded.clone().map(|handler| {
+            let relays = relays::service(gate.replica.0.clone(), handler);
+            InterceptedService::new(relays, members.clone())
+        });
         let forwards = forwarded
             .map(|handler| InterceptedService::new(forwards::service(handler, pacer), members));
         let service = peer_server::PeerServer::new(self)
@@ -200,7 +207,8 @@ where
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .http2_keepalive_interval(Some(Duration::from_secs(5)))
-            .http2_keepalive_timeout(Some(Duration::from_secs(10)))
+            // On a slow line, the response waits behind a large frame.
+            .http2_keepalive_timeout(Some(Duration::from_secs(60)))
             .layer(MapResponseLayer::new(unsent::hold::<OwnedSemaphorePermit>))
             .add_service(service)
             .add_service(reads)
@@ -210,6 +218,8 @@ where
             .add_optional_service(forwards)
             .add_optional_service(shipping)
             .add_optional_service(vouching)
+            .add_optional_service(link_probes)
+            .add_optional_service(relays)
             .serve_with_incoming_shutdown(
                 Box::pin(incoming::connections::<R>(listener, tls, cluster)),
                 async {

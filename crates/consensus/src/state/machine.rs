@@ -22,6 +22,7 @@ use super::snapshot::{
 };
 use super::{Incarnation, Retired, StateDisk, Voters};
 use crate::{
+    cluster::facts::{self, Facts},
     log::payload::{self, Content},
     parts::RawValues,
     reads::barrier::FreshAsOf,
@@ -45,6 +46,7 @@ pub struct StateMachine<R, S = StateStore> {
     members: Members,
     retired: Retired,
     voters: Voters,
+    facts: Facts,
     incarnation: Incarnation,
     raw_values: RawValues,
     runtime: PhantomData<fn() -> R>,
@@ -65,6 +67,7 @@ impl<R, S> StateMachine<R, S> {
             members: Members::default(),
             retired: Retired::default(),
             voters: Voters::default(),
+            facts: Facts::default(),
             incarnation: Incarnation::default(),
             raw_values: RawValues::Refused,
             runtime: PhantomData,
@@ -89,6 +92,10 @@ impl<R, S> StateMachine<R, S> {
         self.voters.clone()
     }
 
+    pub(crate) fn facts(&self) -> Facts {
+        self.facts.clone()
+    }
+
     /// Which incarnation of its cluster the state is in.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
@@ -106,6 +113,8 @@ impl<R, S> StateMachine<R, S> {
 #[derive(Default)]
 struct Members {
     current: Membership,
+    /// The entry that set `current`.
+    set_at: Option<LogId>,
     past: Past,
 }
 
@@ -163,6 +172,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
         let stored = membership_from_bytes(&bytes)?;
         self.members = Members {
             current: stored.membership().clone(),
+            set_at: *stored.log_id(),
             past: past_from_bytes(&bytes)?,
         };
         self.tell_members();
@@ -170,10 +180,18 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
     }
 
     fn tell_members(&self) {
-        let Members { current, past } = &self.members;
+        let Members { current, past, .. } = &self.members;
+        self.facts.set(past.facts.clone());
         self.voters.set(current);
         self.retired.set(past.retired.clone());
         self.incarnation.set(past.incarnation);
+    }
+
+    /// Publishes the changed membership or facts, and returns the entry that stores them.
+    fn members_entry(&self) -> Result<EntryKind, io::Error> {
+        self.tell_members();
+        let stored = StoredMembership::new(self.members.set_at, self.members.current.clone());
+        membership_to_bytes(&stored, &self.members.past).map(EntryKind::Membership)
     }
 
     /// What the store does for an entry.
@@ -183,9 +201,8 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
             EntryPayload::Blank => EntryKind::Blank,
             EntryPayload::Membership(membership) => {
                 self.members.follow(&membership);
-                self.tell_members();
-                let stored = StoredMembership::new(Some(entry.log_id), membership);
-                EntryKind::Membership(membership_to_bytes(&stored, &self.members.past)?)
+                self.members.set_at = Some(entry.log_id);
+                self.members_entry()?
             }
             EntryPayload::Normal(payload) => match decode::<R>(at, payload, self.raw_values).await?
             {
@@ -206,6 +223,10 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
                 Content::Time(change) => EntryKind::Time(change),
                 Content::Anchors(anchors) => EntryKind::Anchors(anchors),
                 Content::Feed(update) => EntryKind::Feed(update),
+                Content::Facts(update) => {
+                    facts::merge(&mut self.members.past.facts, update);
+                    self.members_entry()?
+                }
                 Content::DigestMark => EntryKind::DigestMark,
             },
         };

@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, fmt, io, marker::PhantomData, sync::Arc};
 
 use banyan_storage::StateStore;
+use banyan_wire::internal_v1::ClusterFacts;
 use openraft::{RaftSnapshotBuilder, Snapshot, type_config::alias::SnapshotOf};
 use openraft_rt::AsyncRuntime;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -139,7 +140,7 @@ pub fn voter_sets_of(stored: &[u8]) -> Option<Vec<BTreeSet<u64>>> {
 }
 
 /// What a cluster has gone through, as fields beside those of [`StoredMembership`]. Each is missing where there is nothing to tell.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Past {
     /// The nodes that were taken out of this or an earlier membership.
@@ -148,6 +149,13 @@ pub(crate) struct Past {
     /// See [`Incarnation`](super::Incarnation).
     #[serde(skip_serializing_if = "is_first")]
     pub(crate) incarnation: u64,
+    /// Empty below feature level 4.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub(crate) facts: ClusterFacts,
+}
+
+fn is_empty(facts: &ClusterFacts) -> bool {
+    *facts == ClusterFacts::default()
 }
 
 #[expect(
@@ -163,6 +171,7 @@ impl Default for Past {
         Self {
             retired: BTreeSet::new(),
             incarnation: incarnation::FIRST,
+            facts: ClusterFacts::default(),
         }
     }
 }
@@ -205,6 +214,10 @@ mod tests {
         let eventful = Past {
             retired: BTreeSet::from([3, 9]),
             incarnation: 2,
+            facts: ClusterFacts {
+                members: vec![Default::default()],
+                repository: Some(Default::default()),
+            },
         };
         for past in [Past::default(), eventful] {
             let bytes = membership_to_bytes(&stored, &past).unwrap();

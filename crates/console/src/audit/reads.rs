@@ -49,12 +49,7 @@ fn row(page: &Page, entry: v1::AccessEntry) -> Row {
                 .map(|it| words::data(page.language, it).unwrap_or(it)),
         )
     };
-    let site = page
-        .service()
-        .facts
-        .topology
-        .site(&entry.site)
-        .map_or(&*entry.site, |it| it.title());
+    let site = banyan_service::internal::site_title(page.service(), &entry.site);
     let body = page
         .service()
         .directory_title(EntryKind::Organisation, &entry.organisation);

@@ -1,10 +1,11 @@
 //! Whether writes work, and each health condition with what to do about it.
 
-use banyan_wire::v1::{GetOverviewResponse as Overview, HealthCondition, StatusResponse};
+use banyan_wire::internal::conditions::severity_of;
+use banyan_wire::v1::{GetOverviewResponse as Overview, HealthCondition, Severity, StatusResponse};
 use maud::{Markup, html};
 
 use super::history::duration;
-use super::status::{EXPIRY_WARNING_MS, View, site_title};
+use super::status::{EXPIRY_WARNING_MS, View, is_voter, site_title};
 use crate::{Page, ui};
 
 pub(super) fn writes(page: &Page, view: &View) -> Markup {
@@ -69,15 +70,34 @@ pub(super) fn writes(page: &Page, view: &View) -> Markup {
 }
 
 pub(super) fn conditions(page: &Page, view: &View) -> Markup {
+    let asked = Vec::from_iter(view.reports());
+    let is_asked = |id| asked.iter().any(|(node, _)| node.node_id == id);
     html! {
-        @for (node, overview) in view.reports() {
-            // Certificates have one condition each, and one text for all.
-            @for same in node.conditions.chunk_by(|a, b| a.name == b.name) {
-                @let first = &same[0];
-                .notice.(if first.blocks == "nothing" { "warn" } else { "bad" }) {
-                    strong { (node.node) ": " (page.label("health_check", &first.name)) }
-                    div { (advice(page, node, overview, same)) }
-                }
+        @for (node, overview) in &asked {
+            (notices(page, &node.node, &node.conditions, node.role != "learner", Some((node, overview))))
+        }
+        @for member in view.status.members.iter().filter(|it| !is_asked(it.node_id)) {
+            (notices(page, &member.node, &member.conditions, is_voter(member), None))
+        }
+    }
+}
+
+/// `asked` is absent for a member that has only reported to the leader.
+fn notices(
+    page: &Page,
+    node: &str,
+    conditions: &[HealthCondition],
+    at_voter: bool,
+    asked: Option<(&StatusResponse, &Overview)>,
+) -> Markup {
+    html! {
+        // Certificates have one condition each, and one text for all.
+        @for same in conditions.chunk_by(|a, b| a.name == b.name) {
+            @let first = &same[0];
+            @let is_critical = severity_of(first, at_voter) == Severity::Critical;
+            .notice.(if is_critical { "bad" } else { "warn" }) {
+                strong { (node) ": " (page.label("health_check", &first.name)) }
+                div { (advice(page, asked, same)) }
             }
         }
     }
@@ -85,43 +105,36 @@ pub(super) fn conditions(page: &Page, view: &View) -> Markup {
 
 fn advice(
     page: &Page,
-    node: &StatusResponse,
-    overview: &Overview,
+    asked: Option<(&StatusResponse, &Overview)>,
     same: &[HealthCondition],
 ) -> Markup {
-    let HealthCondition {
-        name,
-        detail,
-        message,
-        ..
-    } = &same[0];
-    let expiring = |within| {
-        let due = overview
-            .certificates
-            .iter()
-            .filter(|it| it.expires_ms < node.clock_ms + within);
-        ui::join("; ", due.map(|it| page.label("certificate", &it.file)))
-    };
-    let argument = match name.as_str() {
-        "certificate_expired" => expiring(0),
-        "certificate_expiring" => expiring(EXPIRY_WARNING_MS),
-        "disk_low" | "disk_full" => page.number(overview.disk_available_bytes >> 20),
-        "time_unconfirmed" | "time_ahead" => ui::time(node.commit_time_ms),
-        _ => ui::join(", ", same.iter().map(|it| &it.detail)),
-    };
-    let has_diagnosis = [
-        "store_damaged",
-        "master_key_changed",
-        "backup_damaged",
-        "backup_conflict",
-        "archive_stalled",
-        "address_mismatch",
-    ]
-    .contains(&name.as_str());
+    let HealthCondition { name, message, .. } = &same[0];
+    let details = ui::join(", ", same.iter().map(|it| &it.detail));
+    let argument = asked.and_then(|(node, overview)| {
+        let expiring = |within| {
+            let due = overview.certificates.iter();
+            let due = due.filter(|it| it.expires_ms < node.clock_ms + within);
+            ui::join("; ", due.map(|it| page.label("certificate", &it.file)))
+        };
+        match name.as_str() {
+            "certificate_expired" => Some(expiring(0)),
+            "certificate_expiring" => Some(expiring(EXPIRY_WARNING_MS)),
+            "disk_low" | "disk_full" => Some(page.number(overview.disk_available_bytes >> 20)),
+            "time_unconfirmed" | "time_ahead" => Some(ui::time(node.commit_time_ms)),
+            _ => None,
+        }
+    });
+    // These texts need a figure that only the node itself gives.
+    let lacks_figure = argument.is_none() && matches!(name.as_str(), "disk_low" | "disk_full");
     let key = format!("health_advice.{name}");
+    let Some(text) = page.language.find(&key).filter(|_| !lacks_figure) else {
+        return diagnosis(page, message);
+    };
+    let is_plain =
+        ["stale", "not_encrypted", "outbox_delayed", "outbox_full"].contains(&name.as_str());
     html! {
-        @if page.language.find(&key).is_some() { (page.tf(&key, &[&argument])) } @else { (diagnosis(page, message)) }
-        @if has_diagnosis { (diagnosis(page, detail)) }
+        (page.tf(&key, &[&argument.unwrap_or(details)]))
+        @if !text.contains("{0}") && !is_plain { @for it in same { (diagnosis(page, &it.detail)) } }
     }
 }
 

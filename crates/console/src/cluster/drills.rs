@@ -1,21 +1,16 @@
 //! What each drill would do to the quorum now, and the reports of past drills.
 
 use banyan_topology::survival::majority;
-use banyan_wire::v1::DrillSummary;
+use banyan_wire::v1::{Certainty, ClusterService, DrillSummary, MemberStatus, Stop};
 use maud::{Markup, html};
 
+use super::alerts::diagnosis;
+use super::forecast;
 use super::status::{View, is_voter, site_title};
 use crate::{Page, Reply, ui};
 
-/// Drills that need no target, and the number of voters that each stops at a time.
-const UNTARGETED: [(&str, usize); 6] = [
-    ("rolling-restart", 1),
-    ("disk-full", 1),
-    ("slow-disk", 0),
-    ("disk-stall", 0),
-    ("leader-transfer", 0),
-    ("restore", 0),
-];
+/// Drills that stop no node.
+const HARMLESS: [&str; 4] = ["slow-disk", "disk-stall", "leader-transfer", "restore"];
 
 pub(super) async fn show(page: Page) -> Reply {
     let view = View::read(&page, true).await?;
@@ -34,6 +29,7 @@ pub(super) async fn show(page: Page) -> Reply {
         "cluster.writes",
         "cluster.command",
     ];
+    let plans = Box::pin(plans(&page, &view)).await;
     let body = html! {
         h2 { (page.t("cluster.reports")) }
         @if !failure.is_empty() {
@@ -47,59 +43,137 @@ pub(super) async fn show(page: Page) -> Reply {
         h2 { (page.t("cluster.plans")) }
         p.muted { (page.t("cluster.plans_lead")) }
         (view.warning(&page))
-        (ui::table(page.t("cluster.plans"), &plan_heads.map(|key| page.t(key)), plans(&page, &view)))
+        (ui::table(page.t("cluster.plans"), &plan_heads.map(|key| page.t(key)), plans))
     };
     Ok(page.render(page.t("cluster.drills"), body))
 }
 
-fn plans(page: &Page, view: &View) -> Markup {
-    let mut voters: Vec<_> = view
-        .status
-        .members
-        .iter()
-        .filter(|it| is_voter(it))
-        .collect();
+/// A drill, and the groups of members that it takes away, one after the other.
+struct Drill {
+    scenario: &'static str,
+    target: String,
+    arguments: String,
+    losses: Vec<Vec<u64>>,
+}
+
+fn drills(page: &Page, view: &View) -> Vec<Drill> {
+    let ids = |site: &[&MemberStatus]| site.iter().map(|it| it.node_id).collect();
+    let of_site = |scenario, site: &[&MemberStatus], lost| Drill {
+        scenario,
+        target: site_title(page, &site[0].site),
+        arguments: format!("--site {}", site[0].site),
+        losses: vec![lost],
+    };
+    let sites = view.sites().into_iter();
+    let (voting, provinces): (Vec<_>, Vec<_>) =
+        sites.partition(|site| site.iter().any(|it| is_voter(it)));
+    let voters = Vec::from_iter(view.status.members.iter().filter(|it| is_voter(it)));
+    let leader = view.status.leader_id;
+    let mut drills = Vec::from_iter(
+        voting
+            .iter()
+            .map(|site| of_site("site-down", site, ids(site))),
+    );
+    if let Some(leader) = voters.iter().find(|it| it.node_id == leader) {
+        let (here, others): (Vec<_>, Vec<_>) = voters.iter().partition(|it| it.site == leader.site);
+        // The larger side of a partition carries on.
+        let lost = if here.len() > others.len() {
+            &others
+        } else {
+            &here
+        };
+        drills.push(of_site("partition", &here, ids(lost)));
+        drills.push(Drill {
+            scenario: "node-down",
+            target: leader.node.clone(),
+            arguments: leader.node.clone(),
+            losses: vec![vec![leader.node_id]],
+        });
+    }
+    drills.extend(
+        provinces
+            .first()
+            .map(|site| of_site("province-cut-off", site, ids(site))),
+    );
+    let untargeted = [
+        (
+            "rolling-restart",
+            voters.iter().map(|it| vec![it.node_id]).collect(),
+        ),
+        ("disk-full", vec![vec![leader]]),
+    ];
+    let harmless = HARMLESS.map(|scenario| (scenario, Vec::new()));
+    drills.extend(
+        untargeted
+            .into_iter()
+            .chain(harmless)
+            .map(|(scenario, losses)| Drill {
+                scenario,
+                target: String::new(),
+                arguments: String::new(),
+                losses,
+            }),
+    );
+    drills
+}
+
+async fn plans(page: &Page, view: &View) -> Markup {
+    let voters = Vec::from_iter(view.status.members.iter().filter(|it| is_voter(it)));
     let (total, needed) = (voters.len(), majority(voters.len()));
-    voters.retain(|it| view.responds(page, it) != Some(false));
-    let at = |site: &str| voters.iter().filter(|it| it.site == site).count();
-    let row = |scenario: &str, target: &str, arguments: &str, lost: usize| {
-        let left = voters.len().saturating_sub(lost);
-        html! {
+    let running = voters
+        .iter()
+        .filter(|it| view.responds(page, it) != Some(false));
+    let mut rows = Vec::new();
+    for drill in drills(page, view) {
+        let left = |lost: &Vec<u64>| {
+            running
+                .clone()
+                .filter(|it| !lost.contains(&it.node_id))
+                .count()
+        };
+        let left = drill
+            .losses
+            .iter()
+            .map(left)
+            .min()
+            .unwrap_or(running.clone().count());
+        let mut stops = view.status.forecast.as_ref().map(|it| it.now.clone());
+        for lost in &drill.losses {
+            if let Some(known) = stops.take() {
+                stops = forecast::without(page, lost.clone())
+                    .await
+                    .map(|it| [known, it].concat());
+            }
+        }
+        let writes = stops.map(|stops| {
+            let writes = stops
+                .into_iter()
+                .filter(|it| it.service() == ClusterService::Writes);
+            writes.min_by_key(Stop::certainty)
+        });
+        rows.push(html! {
             tr {
-                td { (ui::join(": ", [page.label("scenario", scenario), target])) }
-                @if view.is_leaders() {
-                    @let (tone, key) = if left >= needed { ("good", "cluster.continue") } else { ("bad", "cluster.stop") };
+                td { (ui::join(": ", [page.label("scenario", drill.scenario), &drill.target])) }
+                @if let Some(writes) = writes {
+                    @let (tone, key) = match writes.as_ref().map(Stop::certainty) {
+                        None => ("good", "cluster.continue"),
+                        Some(Certainty::Certain) => ("bad", "cluster.stop"),
+                        Some(Certainty::Possible) => ("bad", "certainty.possible"),
+                        Some(_) => ("warn", "cluster.unknown"),
+                    };
                     td { (page.tf("cluster.quorum", &[&left, &total, &needed])) }
-                    td { span.tag.(tone) { (page.t(key)) } }
+                    td {
+                        span.tag.(tone) { (page.t(key)) }
+                        @if let Some(stop) = writes.filter(|_| left >= needed) { (diagnosis(page, &stop.cause)) }
+                    }
                 } @else {
                     td colspan="2" { (page.t("cluster.unknown")) }
                 }
-                td { code { (ui::join(" ", ["banyan drill run", scenario, arguments])) } }
+                td { code { (ui::join(" ", ["banyan drill run", drill.scenario, &drill.arguments])) } }
             }
-        }
-    };
-    let site_row = |scenario: &str, site: &str, lost| {
-        row(
-            scenario,
-            site_title(page, site),
-            &format!("--site {site}"),
-            lost,
-        )
-    };
-    let (voting, provinces): (Vec<_>, Vec<_>) = view
-        .sites()
-        .into_iter()
-        .partition(|site| site.iter().any(|it| is_voter(it)));
-    html! {
-        @for site in &voting { (site_row("site-down", &site[0].site, at(&site[0].site))) }
-        @if let Some(leader) = voters.iter().find(|it| it.node_id == view.status.leader_id) {
-            // The larger side of a partition carries on.
-            (site_row("partition", &leader.site, at(&leader.site).min(voters.len() - at(&leader.site))))
-            (row("node-down", &leader.node, &leader.node, 1))
-        }
-        @if let Some(site) = provinces.first() { (site_row("province-cut-off", &site[0].site, 0)) }
-        @for (scenario, lost) in UNTARGETED { (row(scenario, "", "", lost)) }
+        });
     }
+    html! { @for row in rows { (row) } }
 }
 
 fn report(page: &Page, report: &DrillSummary) -> Markup {

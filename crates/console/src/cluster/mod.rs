@@ -2,6 +2,7 @@
 
 mod alerts;
 mod drills;
+mod forecast;
 mod history;
 mod status;
 

@@ -8,11 +8,11 @@ use banyan_wire::v1::{
 };
 use maud::{Markup, html};
 
-use super::{alerts, history};
+use super::{alerts, forecast, history};
 use crate::{Input, Page, Reply, ui};
 
 /// A lost leader must not freeze the page.
-const LEADER_TIMEOUT: Duration = Duration::from_millis(1_500);
+pub(super) const LEADER_TIMEOUT: Duration = Duration::from_millis(1_500);
 const DAY_MS: i64 = 86_400_000;
 pub(super) const EXPIRY_WARNING_MS: i64 = 30 * DAY_MS;
 
@@ -31,6 +31,7 @@ impl View {
                 at_leader: false,
                 drills,
                 history: !drills,
+                ..Default::default()
             })
             .await?;
         let mut remote = None;
@@ -110,12 +111,8 @@ pub(super) fn is_voter(member: &MemberStatus) -> bool {
     member.membership == "voter"
 }
 
-pub(super) fn site_title<'a>(page: &'a Page, name: &'a str) -> &'a str {
-    page.service()
-        .facts
-        .topology
-        .site(name)
-        .map_or(name, |site| site.title())
+pub(super) fn site_title(page: &Page, name: &str) -> String {
+    banyan_service::internal::site_title(page.service(), name)
 }
 
 pub(super) async fn show(page: Page, input: Input) -> Reply {
@@ -128,6 +125,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
             (alerts::writes(&page, &view))
             .grid.headline { (headline(&page, &view)) }
             (alerts::conditions(&page, &view))
+            (forecast::render(&page, &view))
             h2 { (page.t("cluster.sites")) }
             .grid.sites {
                 @for site in view.sites() {
@@ -155,7 +153,12 @@ fn headline(page: &Page, view: &View) -> Markup {
         .members
         .iter()
         .find(|it| it.node_id == status.leader_id);
-    let held = status.survival_now == "held";
+    // A leader of an earlier release has no forecast, and has not checked the links.
+    let verdict = status.forecast.as_ref().map(v1::Forecast::verdict);
+    let (held, broken) = (
+        verdict == Some(v1::Verdict::Held),
+        verdict == Some(v1::Verdict::NotHeld),
+    );
     let responding = status
         .members
         .iter()
@@ -168,9 +171,9 @@ fn headline(page: &Page, view: &View) -> Markup {
             strong { (leader.map_or(unknown, |it| it.node.as_str())) }
             span { (page.tf("cluster.term", &[&status.term])) }
         }
-        .stat.good[held].bad[known && !held] id="survival" {
+        .stat.good[held].bad[broken] id="survival" {
             span { (page.t("cluster.survival")) }
-            strong { @if known { (page.t(if held { "cluster.met" } else { "cluster.not_met" })) } @else { (unknown) } }
+            strong { @if held || broken { (page.t(if held { "cluster.met" } else { "cluster.not_met" })) } @else { (unknown) } }
             span { (page.label("survival_goal", &status.survival_goal)) }
         }
         .stat.bad[known && responding < status.members.len()] {

@@ -1,5 +1,6 @@
 //! The items in each state, and the look-up by tracking number.
 
+use banyan_service::internal::other_outboxes;
 use banyan_wire::v1::{self, OutboxState as State};
 use maud::{Markup, html};
 
@@ -43,6 +44,16 @@ const fn count(status: &v1::OutboxStatus, state: State) -> Option<u64> {
     }
 }
 
+/// Says that the office's outbox is on a node that this one cannot ask.
+pub(crate) fn away_notice(page: &Page) -> Option<Markup> {
+    let nodes = other_outboxes(page.service(), page.actor());
+    let text = page.tf(
+        "outbox.away",
+        &[&nodes.join(", "), &page.service().facts.name],
+    );
+    (!nodes.is_empty()).then(|| html! { p.notice.warn role="status" id="outbox-away" { (text) } })
+}
+
 /// Links to what needs review and to what waits, unless the outbox is not in use.
 pub(crate) fn open_tabs(page: &Page) -> Option<[Tab; 2]> {
     let status = page.service().outbox_status(Some(page.actor()));
@@ -72,6 +83,10 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     let found = page.call(request).await?;
     let status = found.status.unwrap_or(status);
     let rows = found.items.iter().map(|it| row(&page, it)).collect();
+    let away = away_notice(&page);
+    // A voter has an outbox too, but an empty one must not pass for the office's.
+    let is_shown =
+        away.is_none() || !found.items.is_empty() || status.waiting + status.needs_review > 0;
     let mut list = Queue::new(title, HEADS, rows).empty("outbox.empty");
     if found.next > 0 {
         list = list.next_page(&found.next.to_string());
@@ -83,13 +98,16 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     let body = html! {
         p.lead { (page.t("outbox.lead")) }
         (page.upgrade_notice())
+        (away.unwrap_or_default())
         form.card.tracking method="post" action=(PATH) autocomplete="off" {
             (field.render(&page, &input, input.posted.then(|| page.t("outbox.bad_number"))))
             button.button { (page.t("counter.search")) }
         }
-        (queue::tabs(&page, "outbox.title", tabs(&page, &status, state)))
-        (list.render(&page))
-        p.hint { (page.tf("outbox.limits", &[&status.node, &page.number(status.limit)])) }
+        @if is_shown {
+            (queue::tabs(&page, "outbox.title", tabs(&page, &status, state)))
+            (list.render(&page))
+            p.hint { (page.tf("outbox.limits", &[&status.node, &page.number(status.limit)])) }
+        }
     };
     Ok(page.render(page.t("outbox.title"), body))
 }

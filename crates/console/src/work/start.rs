@@ -21,6 +21,7 @@ pub(super) async fn show(page: Page) -> Reply {
         p.caption { (ui::date(Some(&page.today()))) }
         h1 { (page.t("start.title")) }
         (search::form(&page, "", None))
+        (outbox::away_notice(&page).unwrap_or_default())
         @if let Some(tabs) = outbox::open_tabs(&page) { .grid.today { (counts(&page, "outbox.title", tabs.into())) } }
         (drafts::list(&page).await)
         (queues)

@@ -1,6 +1,7 @@
 //! The JSON form of the cluster overview.
 
 use banyan_wire::cards::given;
+use banyan_wire::internal::forecast::{forecast_json, loss_json};
 use banyan_wire::json::timestamp;
 use banyan_wire::v1::{self, ErrorDetail};
 use schemars::JsonSchema;
@@ -18,6 +19,7 @@ shapes! {
         drills: Vec<DrillSummary> = list(it.drills, sent)?,
         drills_failure: Option<String> = given(it.drills_failure),
         jobs: Vec<Job> = list(it.jobs, sent)?,
+        loss: Option<serde_json::Value> = it.loss.as_ref().map(loss_json),
     }
     Job => Job {
         name: String = it.name,
@@ -37,6 +39,7 @@ shapes! {
         survival_goal: String = it.survival_goal,
         survival_now: String = it.survival_now,
         conditions: Vec<String> = it.conditions.into_iter().map(|one| one.name).collect(),
+        forecast: Option<serde_json::Value> = it.forecast.as_ref().map(forecast_json),
         members: Vec<MemberStatus> = list(it.members, sent)?,
     }
     MemberStatus => MemberStatus {

@@ -39,6 +39,7 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
     if let Err(error) = Providers::open_with(&config.oidc, config.data_dir(), &clock) {
         report.faults.push(format!("oidc: {error}"));
     }
+    report.warnings.extend(super::loopback_warning(config));
     let directory = config.tls().dir();
     // Configuration files are also checked on machines that must not have the node's keys.
     if matches!(directory.try_exists(), Ok(false)) {

@@ -14,6 +14,7 @@ mod encryption;
 mod fault;
 mod images;
 mod keys;
+mod loopback;
 mod node_config;
 mod raw;
 mod read;
@@ -25,6 +26,7 @@ mod webhooks;
 pub use check::{CheckReport, check_file};
 pub use fault::{ConfigFault, ConfigFaults, LoadError};
 pub use keys::{KeyReport, check_keys};
+pub(crate) use loopback::loopback_warning;
 pub use node_config::{Loaded, NodeConfig};
 pub use read::ByteCount;
 pub use sections::{

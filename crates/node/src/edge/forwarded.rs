@@ -14,10 +14,12 @@ use banyan_oidc::internal::{self, TokenRefusal};
 use banyan_oidc::{TokenError, forwarded_token};
 use banyan_service::pipeline::admission::{Arrival, FORWARDED, Gate};
 use banyan_service::pipeline::errors;
-use banyan_service::pipeline::trust::may_speak_for;
+use banyan_service::pipeline::trust::speaks_for;
 use banyan_service::{Authenticated, Service, ServiceParts};
 use banyan_wire::errors::Code;
-use banyan_wire::internal_v1::{ShipReply, ShipRequest, VouchReply, VouchRequest};
+use banyan_wire::internal_v1::{
+    ExchangeReply, ExchangeRequest, ShipReply, ShipRequest, VouchReply, VouchRequest,
+};
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, CallAnswer, ErrorDetail};
 use bytes::Bytes;
@@ -90,6 +92,13 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
             .boxed()
     }
 
+    fn exchange(&self, from: NodeId, request: ExchangeRequest) -> Option<ExchangeReply> {
+        let service = self.parts.clone().into();
+        Some(banyan_service::internal::answer_probe(
+            &service, from, request,
+        ))
+    }
+
     fn ship(
         &self,
         from: NodeId,
@@ -144,14 +153,7 @@ async fn authenticate(
     };
     // Citizens use any node. A token, unlike a certificate, is secret, so it shows that they did.
     let is_citizen = token.is_some() && caller.actor.citizen().is_some();
-    if !is_citizen
-        && !may_speak_for(
-            &parts.facts.topology,
-            parts.units()?.list(),
-            from,
-            &caller.actor,
-        )
-    {
+    if !is_citizen && !speaks_for(parts, parts.units()?.list(), from, &caller.actor) {
         tracing::warn!(
             node = from.get(),
             principal = caller.actor.principal.as_str(),

@@ -14,10 +14,12 @@ use banyan_service::pipeline::limiter::{Counted, Counter};
 use banyan_service::pipeline::panics::contained;
 use banyan_service::{CallContext, MESSAGE_BYTES_MAX};
 use banyan_wire::errors::{self, Code};
+use banyan_wire::internal::transfers;
 use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::ErrorDetail;
 use futures::future::BoxFuture;
 use http::{Extensions, HeaderMap, Request, Response};
+use tokio::time::Instant;
 use tonic::Status;
 use tonic::body::Body;
 use tower::{Layer, Service};
@@ -26,7 +28,7 @@ use super::authorisation::{self, GRPC, Row};
 use super::authority::{Authenticated, IdentityFault};
 use super::callers::{Credential, Tokens};
 use super::exchange;
-use super::metered::Metered;
+use super::metered::{Metered, Moving};
 use super::refusals::Refusals;
 pub use crate::compat::gate::*;
 
@@ -143,6 +145,12 @@ where
             let reservation = tokens.service.bodies().open(&actor.principal);
             request = request.map(|it| Metered::wrap(it, reservation, row.bytes_max(actor.role)));
         }
+        if transfers::is_transfer(row.name) {
+            request
+                .extensions_mut()
+                .insert(TransferBegan(Instant::now()));
+            request = request.map(Moving::wrap);
+        }
         let serving = admitted.run(|context| async move {
             let extensions = request.extensions_mut();
             if row.is_single_write() {
@@ -195,8 +203,16 @@ pub(crate) fn context_of(
 ) -> Result<(CallContext, Option<Counted>), Status> {
     let missing = || errors::to_status(&identity_detail(IdentityFault::Missing));
     let context = extensions.get::<CallContext>().ok_or_else(missing)?;
-    Ok((context.clone(), extensions.get().map(Counter::count)))
+    let mut context = context.clone();
+    if let Some(TransferBegan(began)) = extensions.get() {
+        banyan_service::internal::postpone(&mut context, began.elapsed());
+    }
+    Ok((context, extensions.get().map(Counter::count)))
 }
+
+/// When the headers of a transfer arrived. The time for its body does not count towards its deadline.
+#[derive(Clone)]
+struct TransferBegan(Instant);
 
 pub(crate) fn unknown_method() -> ErrorDetail {
     ErrorDetail::new(Code::MethodUnknown, "this node does not serve the method")
@@ -249,7 +265,10 @@ fn foreign_detail(status: &Status) -> ErrorDetail {
 
 /// What the caller allows, from the header `grpc-timeout` (at most 8 digits and a unit, gRPC over HTTP/2).
 fn time_allowed(headers: &HeaderMap) -> Result<Option<Duration>, ErrorDetail> {
-    let Some(value) = headers.get("grpc-timeout") else {
+    let Some(value) = headers
+        .get("grpc-timeout")
+        .or(headers.get(transfers::TIMEOUT_HEADER))
+    else {
         return Ok(None);
     };
     let parsed = value.to_str().ok().and_then(parse_timeout);

@@ -1,13 +1,15 @@
-//! Counts the messages of a gRPC request towards the node's body budget as they arrive.
+//! Watches the body of a gRPC request: counts it towards the node's budget, and ends a stalled one.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use banyan_service::pipeline::bodies::{Reservation, check_size};
-use banyan_wire::errors;
+use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::ErrorDetail;
 use bytes::Bytes;
 use hyper::body::Frame;
+use tokio::time::{Instant, Sleep, sleep};
 use tonic::Status;
 use tonic::body::Body;
 
@@ -71,5 +73,40 @@ impl hyper::body::Body for Metered {
             return Poll::Ready(Some(Err(errors::to_status(&detail))));
         }
         Poll::Ready(frame)
+    }
+}
+
+/// An upload fails when nothing arrives for this long.
+const STALL_MAX: Duration = Duration::from_secs(30);
+
+/// The body of a transfer, which has no deadline while it moves.
+pub(super) struct Moving {
+    body: Body,
+    stalled: Pin<Box<Sleep>>,
+}
+
+impl Moving {
+    pub(super) fn wrap(body: Body) -> Body {
+        let stalled = Box::pin(sleep(STALL_MAX));
+        Body::new(Self { body, stalled })
+    }
+}
+
+impl hyper::body::Body for Moving {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        if let frame @ Poll::Ready(_) = Pin::new(&mut self.body).poll_frame(context) {
+            self.stalled.as_mut().reset(Instant::now() + STALL_MAX);
+            return frame;
+        }
+        ready!(self.stalled.as_mut().poll(context));
+        let text = format!("the upload made no progress for {STALL_MAX:?}");
+        let detail = ErrorDetail::new(Code::DeadlineExceeded, text);
+        Poll::Ready(Some(Err(errors::to_status(&detail))))
     }
 }

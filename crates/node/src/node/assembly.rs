@@ -26,7 +26,7 @@ use tokio_util::task::TaskTracker;
 use super::backups::Backups;
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
-use super::opening::{log_policy, open_stores, runtime, timing};
+use super::opening::{Prerequisites, log_policy, open_stores, runtime, timing};
 use super::{examining, monitor, readings, sign_in, watch as watching};
 use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
@@ -107,17 +107,11 @@ impl Node {
             );
         }
         let credentials = Credentials::at_start(&config, clock.now_ms() / 1000)?;
-        let images = config
-            .images
-            .as_ref()
-            .map(|images| images.open())
-            .transpose()?;
-        let mut matcher = config
-            .abis
-            .clone()
-            .map(banyan_abis_client::Client::new)
-            .transpose()?;
-        let providers = banyan_oidc::Providers::open_with(&config.oidc, config.data_dir(), &clock)?;
+        let Prerequisites {
+            images,
+            mut matcher,
+            providers,
+        } = Prerequisites::load(&config, &clock)?;
         let peer_tls = credentials.files.peer_tls()?;
 
         tracing::info!(
@@ -494,6 +488,7 @@ impl Node {
                 readings::refresh_backups(&metrics, agent.as_deref());
                 metrics.set_health(&service.health());
                 service.measure_outbox();
+                banyan_service::internal::measure_forecast(&service);
                 readings::refresh(&metrics, &consensus, &stores, &policy);
             }),
             readiness: Arc::clone(&self.readiness),

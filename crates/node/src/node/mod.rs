@@ -13,6 +13,7 @@ mod readings;
 mod recovering;
 pub(crate) mod remedy;
 mod repository;
+mod restart;
 mod sign_in;
 mod watch;
 

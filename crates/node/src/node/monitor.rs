@@ -32,6 +32,8 @@ pub(super) fn jobs(
         disk(service, config),
         conditions(),
         certificates.job(service),
+        super::restart::job(config),
+        super::remedy::voters_job(),
     ]);
     let encryption = config.encryption.as_ref();
     jobs.extend(encryption.map(|it| keys::job(it.rewrite_rate.0)));

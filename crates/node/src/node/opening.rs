@@ -1,11 +1,33 @@
 //! What the parts of a node are opened with, out of its configuration.
 
 use banyan_consensus::{LogPolicy, Timing};
+use banyan_objects::Objects;
+use banyan_oidc::Providers;
+use banyan_service::clock::SharedClock;
 use banyan_storage::{FirstStart, Identity, IdentityError, OpenError, StoreOptions, Stores};
 use tokio::runtime::{Builder, Runtime};
 
 use super::error::StartError;
 use crate::config::NodeConfig;
+
+/// The clients that a node must be able to set up before it opens its stores.
+pub(super) struct Prerequisites {
+    pub(super) images: Option<Objects>,
+    pub(super) matcher: Option<banyan_abis_client::Client>,
+    pub(super) providers: Providers,
+}
+
+impl Prerequisites {
+    /// Reads their keys and credentials, and contacts nothing.
+    pub(super) fn load(config: &NodeConfig, clock: &SharedClock) -> Result<Self, StartError> {
+        let matcher = config.abis.clone().map(banyan_abis_client::Client::new);
+        Ok(Self {
+            images: config.images.as_ref().map(|it| it.open()).transpose()?,
+            matcher: matcher.transpose()?,
+            providers: Providers::open_with(&config.oidc, config.data_dir(), clock)?,
+        })
+    }
+}
 
 pub(super) fn open_stores(
     config: &NodeConfig,

@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use anyhow::ensure;
+use banyan_consensus::internal::stored_facts;
 use banyan_domain::{CalendarDate, NodeId, Timestamp};
 use banyan_service::clock::{Clock as _, SystemClock};
-use banyan_service::pipeline::trust::may_speak_for;
+use banyan_service::internal::site_by_id;
+use banyan_service::pipeline::trust::site_speaks_for;
 use banyan_storage::{Stores, outbox};
 use banyan_wire::internal_v1::StoredOutboxItem;
 
@@ -61,15 +63,12 @@ fn deliverable(
     let view = stores.state.view()?;
     let today = CalendarDate::in_viet_nam(Timestamp(SystemClock.now_ms()));
     let (units, node) = (view.shared_units()?.on(today), config.node());
+    let facts = stored_facts(&stores.state.membership().unwrap_or_default())?;
+    let site = site_by_id(&facts, config.topology(), NodeId(node.id().get()));
     let mut own = Vec::new();
     for item in items {
         let queued = outbox::queued(&item)?;
-        if may_speak_for(
-            config.topology(),
-            units,
-            NodeId(node.id().get()),
-            &queued.officer,
-        ) {
+        if site_speaks_for(site.as_ref(), units, &queued.officer) {
             own.push(item);
         } else {
             ensure!(

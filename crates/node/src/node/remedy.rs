@@ -3,6 +3,7 @@
 //! A storage fault is sticky, so the process restarts itself. Before it opens its ports again, it
 //! waits for space or refills its state. Meanwhile it is alive and not ready.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -11,8 +12,9 @@ use banyan_consensus::repair::{RefillError, refill};
 use banyan_domain::NodeId;
 use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::cluster::plan::member;
+use banyan_service::jobs::{Job, Outcome, Placement};
 use banyan_service::metrics::Metrics;
-use banyan_storage::{OpenError, Stores, drill_full_until, needs_repair};
+use banyan_storage::{OpenError, Setting, Stores, drill_full_until, needs_repair};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -34,6 +36,36 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 const LIFE_MIN: Duration = Duration::from_secs(5);
 /// The space that a start needs at least; it is limited to an eighth of the reserve.
 const START_BYTES: u64 = 16 << 20;
+
+/// The membership is part of the state, so a repair needs a copy of the voters outside it.
+fn saved_voters(directory: &Path) -> Setting<Vec<Member>> {
+    Setting::at(directory, "voters.json")
+}
+
+/// Keeps [`saved_voters`] equal to the membership.
+pub(super) fn voters_job() -> Job {
+    Job::new(
+        "voters",
+        Placement::EveryNode,
+        RETRY,
+        Vec::new,
+        |saved, run| {
+            let members = run.service.consensus.status().members.into_values();
+            let voters = Vec::from_iter(members.filter(|it| it.votes).map(|it| it.member));
+            let file = saved_voters(run.service.stores.directory());
+            Box::pin(async move {
+                if voters.is_empty() || voters == *saved {
+                    return Ok(Outcome::Idle);
+                }
+                let write =
+                    tokio::task::spawn_blocking(move || file.write(&voters).map(|()| voters));
+                *saved = async { write.await? }.await.map_err(|it| it.to_string())?;
+                Ok(Outcome::Done)
+            })
+        },
+    )
+    .first_after(Duration::ZERO)
+}
 
 pub(crate) struct Remedy {
     config: NodeConfig,
@@ -130,10 +162,20 @@ impl Remedy {
 
     /// The other voters, those at this node's site first.
     fn donors(&self) -> Vec<Member> {
-        let (topology, own) = (self.config.topology(), self.config.node());
-        let others = topology.voters().filter(|it| it.id() != own.id());
-        let mut donors = Vec::from_iter(others.map(member));
-        donors.sort_by_key(|it| (it.site != own.site(), std::cmp::Reverse(it.node)));
+        let (topology, own) = (self.config.topology(), member(self.config.node()));
+        let known = saved_voters(self.config.data_dir())
+            .read()
+            .unwrap_or_default();
+        let is_sole_voter = matches!(&known[..], [only] if only.node == own.node);
+        let mut donors = known;
+        // The file finds voters that have moved or joined since this node last ran.
+        for planned in topology.voters().map(member).filter(|_| !is_sole_voter) {
+            if !donors.contains(&planned) {
+                donors.push(planned);
+            }
+        }
+        donors.retain(|it| it.node != own.node);
+        donors.sort_by_key(|it| (it.site != own.site, std::cmp::Reverse(it.node)));
         donors
     }
 

@@ -109,7 +109,7 @@ fn a_voter_goes_only_by_the_name_of_the_cluster_and_a_learner_goes_for_good() {
         site: "nghe-an".to_owned(),
         peer_endpoint: format!("127.0.0.1:{}", cluster.peer_ports[3]),
         client_endpoint: format!("127.0.0.1:{}", cluster.client_ports[3]),
-        will_vote: false,
+        ..NewMember::default()
     }));
     let refused = ask(&cluster, leader, again).unwrap_err();
     assert_eq!(refused.name, "MEMBERSHIP_MISMATCH");
@@ -131,6 +131,7 @@ fn what_is_wrong_with_a_request_is_told_all_at_once_and_a_follower_names_the_lea
         peer_endpoint: "127.0.0.1".to_owned(),
         client_endpoint: "127.0.0.1:0".to_owned(),
         will_vote: true,
+        ..NewMember::default()
     }));
     let refused = ask(&cluster, leader, wrong).unwrap_err();
     assert_eq!(refused.name, "INVALID_FIELDS");

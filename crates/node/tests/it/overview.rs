@@ -38,7 +38,7 @@ fn a_follower_reports_itself_or_the_leader_and_lists_the_latest_drills() {
             .run(client.get_overview(GetOverviewRequest {
                 at_leader,
                 drills,
-                history: false,
+                ..GetOverviewRequest::default()
             }))
             .unwrap()
             .into_inner()

@@ -106,7 +106,7 @@ pub(crate) async fn list_access(
             .site_of(key[1])
             .filter(|_| record.method != NAMED_AS_RELATIVE);
         records.push(AccessEntry {
-            site: site.unwrap_or_default().to_owned(),
+            site: site.unwrap_or_default(),
             ..reading.read(|view| filter.entry(view, key, record, &mut shown))?
         });
         tokio::task::coop::consume_budget().await;

@@ -152,7 +152,7 @@ impl<'a> Chains<'a> {
         for (node, it) in &status.members {
             let complete = self.reports().get(node).and_then(|it| it.complete);
             if complete.is_none_or(|(at, _)| now - at > REPORT_AGE_MAX) {
-                let until = sites.entry(it.member.site.as_str()).or_insert(i64::MAX);
+                let until = sites.entry(it.member.site.clone()).or_insert(i64::MAX);
                 *until = complete.map_or(0, |it| it.1).min(*until);
             }
         }
@@ -164,27 +164,24 @@ impl<'a> Chains<'a> {
             .flat_map(|it| &it.0)
         {
             if head.next > ours.of(*id).next && may_have_more(&copies, &ours, *id) {
-                sites.insert(self.site_of(id.node).unwrap_or(&self.0.facts.site), 0);
+                sites.insert(
+                    self.site_of(id.node)
+                        .unwrap_or_else(|| self.0.facts.site.clone()),
+                    0,
+                );
             }
         }
-        let describe = |(name, reported_until_ms): (&str, i64)| {
-            let site = self.0.facts.topology.site(name);
-            UnreportedSite {
-                site: name.to_owned(),
-                title: site.map_or(name, |it| it.title()).to_owned(),
-                province: site
-                    .and_then(|it| it.province())
-                    .unwrap_or_default()
-                    .to_owned(),
-                reported_until_ms,
-            }
+        let describe = |(site, reported_until_ms): (String, i64)| UnreportedSite {
+            title: crate::cluster::sites::site_title(self.0, &site),
+            province: self.0.site_named(&site).unwrap_or_default().province,
+            site,
+            reported_until_ms,
         };
         Ok(sites.into_iter().map(describe).collect())
     }
 
-    pub(super) fn site_of(self, node: u64) -> Option<&'a str> {
-        let mut nodes = self.0.facts.topology.nodes().iter();
-        nodes.find(|it| it.id().get() == node).map(|it| it.site())
+    pub(super) fn site_of(self, node: u64) -> Option<String> {
+        self.0.site_of_node(NodeId(node)).map(|it| it.site)
     }
 
     fn reports(self) -> MutexGuard<'a, BTreeMap<NodeId, Report>> {

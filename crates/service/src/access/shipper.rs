@@ -46,13 +46,13 @@ async fn exchange(
     known: &mut Option<(NodeId, Heads)>,
 ) -> Result<bool, ChainError> {
     let service = chains.0;
-    let (Some(leader), true) = (service.consensus.leader(), chains.enabled()?) else {
+    let (Some(leader), true) = (service.upstream(), chains.enabled()?) else {
         return Ok(false);
     };
     // After an error, the next call only asks for the heads.
     let theirs = known
         .take()
-        .filter(|(node, _)| *node == leader.node)
+        .filter(|(node, _)| *node == leader.member.node)
         .map(|(_, heads)| heads);
     let mut request = ShipRequest::default();
     if let Some(theirs) = theirs.clone() {
@@ -75,7 +75,7 @@ async fn exchange(
         // Queries then list this site as not having reported.
         request.journal_end = None;
     }
-    let (leads, mut ours) = (leader.node == service.facts.id, Heads::default());
+    let (leads, mut ours) = (leader.is_here(service), Heads::default());
     if !leads {
         // A broken store must not hold up the journal.
         ours = chains
@@ -90,18 +90,17 @@ async fn exchange(
     }
     let sent_most = is_full(&request.journal) || is_full(&request.segments);
     let reply = if leads {
-        service.receive_access(leader.node, request).await
+        service.receive_access(service.facts.id, request).await
     } else {
-        let asked = Some(leader.node);
         tokio::select! {
-            reply = service.consensus.ship(&leader, request, SHIP_TIMEOUT) => reply,
-            _ = service.consensus.wait_for_leader(SHIP_TIMEOUT, move |now| now != asked) => return Ok(false),
+            reply = leader.ship(service, request, SHIP_TIMEOUT) => reply,
+            () = leader.superseded(service, SHIP_TIMEOUT) => return Ok(false),
         }
     };
     let reply = reply.map_err(ChainError::Store)?;
     let heads = Heads::from_iter(reply.heads);
     let mut more = theirs.is_none_or(|before| sent_most && before != heads);
-    *known = Some((leader.node, heads));
+    *known = Some((leader.member.node, heads));
     if !reply.segments.is_empty() {
         let got_most = is_full(&reply.segments);
         more |= chains.append(reply.segments).await? != ours && got_most;

@@ -16,7 +16,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::{record, refused};
-use crate::cards::images::{decoder_error, run_decoder, store, store_error};
+use crate::cards::images::{decoder_error, run_decoder, store_error, store_for_upload};
 use crate::cluster::upgrade::require_level;
 use crate::pipeline::redaction::denied;
 use crate::{CallContext, Service};
@@ -55,7 +55,7 @@ pub(crate) async fn put_attachment(
     let replicated = reading.read(|view| view.counters())?.last_time;
     drop(reading);
 
-    let store = store(service)?;
+    let store = store_for_upload(service).await?;
     let file = run_decoder(move || describe(&content)).await;
     let file = file.ok_or_else(|| unusable(Refusal::Damaged))??;
     let mut of_event = scans.iter().filter(|it| it.supports(person, version));

@@ -34,7 +34,7 @@ const BACKOFF_FACTOR: u32 = 10;
 /// This node's connection to the matcher.
 #[derive(Default)]
 pub(crate) struct Matcher {
-    pub(super) client: Option<Arc<Client>>,
+    pub(crate) client: Option<Arc<Client>>,
     /// Why files are not being screened; empty if they are.
     pub(super) problem: watch::Sender<String>,
 }

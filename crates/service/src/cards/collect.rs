@@ -132,6 +132,9 @@ pub(crate) async fn collect_card_images(
     let page = reading.read(|view| Page::read(view, index))?;
     let next = reading.read(|view| next_page(view, index))?;
     let mut response = collect(store, index, page, request).await?;
+    if next.is_none() && !request.dry_run && response.unreachable_sites.is_empty() {
+        service.note_images_repaired();
+    }
     response.next_page = next.map_or(0, |index| index + 1);
     Ok(response)
 }
@@ -203,6 +206,8 @@ struct Round {
     /// The pages that are left; `None` before the first step.
     pages: Option<Vec<u64>>,
     damaged: usize,
+    /// Whether the round takes every page, and has reached every store so far.
+    is_complete: bool,
 }
 
 impl Round {
@@ -215,9 +220,13 @@ impl Round {
                 all.map_err(failed)?,
                 scan_pages(service).await.map_err(failed)?,
             ];
+            self.is_complete = kinds.iter().all(|it| it.len() <= PAGES_PER_DAY);
             self.pages = Some(kinds.map(|it| pages_of_day(it, day)).concat());
         }
         let Some(index) = self.pages.as_mut().and_then(Vec::pop) else {
+            if self.is_complete {
+                service.note_images_repaired();
+            }
             return match self.damaged {
                 0 => Ok(Outcome::Done),
                 count => Err(format!(
@@ -232,6 +241,7 @@ impl Round {
         let found = collect(store, index, page, &request)
             .await
             .map_err(failed)?;
+        self.is_complete &= found.unreachable_sites.is_empty();
         self.damaged += found.damaged_cards.len() + found.damaged_attachments.len();
         Ok(Outcome::More)
     }

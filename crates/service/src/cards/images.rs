@@ -52,6 +52,13 @@ pub(crate) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
     service.images.as_deref().ok_or_else(missing)
 }
 
+/// Like [`store`], once the other voters have had the time to prove that they share it.
+pub(crate) async fn store_for_upload(service: &Service) -> Result<&Objects, ErrorDetail> {
+    let store = store(service)?;
+    crate::health::stores::await_proof(service).await;
+    Ok(store)
+}
+
 pub(crate) fn store_error(subject: &str, error: &Error) -> ErrorDetail {
     let code = match error {
         Error::NotFound | Error::Corrupt { .. } => Code::ImageNotStored,
@@ -102,7 +109,7 @@ pub(crate) async fn put_card_images(
             banyan_wire::errors::rejected_to_wire(&Rejection::CardRefused { rule, state: None }),
         ));
     }
-    let store = store(service)?;
+    let store = store_for_upload(service).await?;
     let validated = decode_apart(&request.images, validate).await?;
     let mut puts = Vec::new();
     for (position, hash, content) in validated {
@@ -185,6 +192,7 @@ fn validate(images: &[v1::CardImage]) -> Result<Vec<(ImagePosition, Hash, Bytes)
 /// Keeps a capture or a scan out of the log until two sites hold each of its files.
 pub(crate) async fn require_images(
     service: &Service,
+    context: &CallContext,
     envelope: &Envelope,
 ) -> Result<(), ErrorDetail> {
     let mut needed = Vec::new();
@@ -229,8 +237,15 @@ pub(crate) async fn require_images(
             }
         });
     }
-    try_join_all(checks).await?;
-    Ok(())
+    // A store that hangs must be named before the caller gives up.
+    let late = |_| {
+        ErrorDetail::new(
+            Code::ImageStoreUnavailable,
+            "the image stores did not respond in time",
+        )
+    };
+    let checked = tokio::time::timeout_at(context.deadline().0, try_join_all(checks)).await;
+    checked.map_err(late)?.map(drop)
 }
 
 pub(crate) async fn get_card_images(

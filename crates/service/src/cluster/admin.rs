@@ -6,10 +6,10 @@ use std::time::Duration;
 use banyan_consensus::{BootstrapError, Status as RaftStatus, TransferError};
 use banyan_domain::{FieldFault, NodeId, Position, View as _};
 use banyan_storage::DigestState as Digest;
-use banyan_topology::survival::{self, VoterState};
+use banyan_topology::survival::VoterState;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{
-    BootstrapRequest, BootstrapResponse, DigestState, ErrorDetail, GetDigestRequest,
+    BootstrapRequest, BootstrapResponse, DigestState, ErrorDetail, Evidence, GetDigestRequest,
     GetDigestResponse, MemberStatus, StartDigestRequest, StartDigestResponse, StatusRequest,
     StatusResponse, TakeSnapshotRequest, TakeSnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse,
@@ -17,6 +17,7 @@ use banyan_wire::v1::{
 
 use super::plan::planned_members;
 use super::upgrade::upgrade_new_cluster;
+use crate::health::forecast::describe;
 use crate::pipeline::errors::{self, not_leader};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -41,6 +42,9 @@ pub(crate) async fn bootstrap(
     formed.await.map_err(|error| bootstrap_detail(&error))?;
     upgrade_new_cluster(service, context).await?;
     super::time::start(service, context).await?;
+    if service.consensus.leads() {
+        service.record_facts(None).await?;
+    }
     Ok(BootstrapResponse {
         already_formed,
         cluster_nodes: members.len() as u64,
@@ -105,6 +109,8 @@ pub(crate) async fn status(
         .saturating_duration_since(service.started);
     let backups = service.backups.as_ref().map(|it| it.status());
     let backups = backups.unwrap_or_default();
+    let forecast = service.assessment(&status).map(|it| it.forecast.clone());
+    let members = status.members.values();
     Ok(StatusResponse {
         cluster: service.facts.topology.cluster().to_owned(),
         node_id: service.facts.id.get(),
@@ -123,24 +129,26 @@ pub(crate) async fn status(
         snapshot_index: index(status.snapshot),
         purged_index: index(status.purged),
         commit_time_ms: as_of.commit_time_ms,
-        members: status.members.values().map(member_status).collect(),
+        members: members
+            .map(|it| member_status(service, it, forecast.is_some()))
+            .collect(),
         version: crate::VERSION.to_owned(),
         persons: counters.persons,
         test_persons: counters.test_persons(),
         survival_goal: service.facts.topology.survival_goal().to_string(),
-        survival_now: survival_now(service, &status),
+        survival_now: forecast.as_ref().map_or_else(
+            || "unknown: only the leader hears all voters".to_owned(),
+            describe,
+        ),
         uptime_ms: millis(uptime),
         last_log_term: last_log_term(service)?,
         incarnation: service.consensus.incarnation(),
-        conditions: service
-            .health()
-            .conditions
-            .into_iter()
-            .map(Into::into)
-            .collect(),
+        conditions: service.health().reported(),
         clock_ms: service.clock.now_ms(),
         backup_repository: backups.repository,
         last_backup_ms: backups.newest_ms.unwrap_or(0),
+        evidence: Some(Box::new(Evidence::clone(&service.evidence()))),
+        forecast,
     })
 }
 
@@ -175,21 +183,6 @@ pub(crate) async fn take_snapshot(
             let text = "timed out waiting for the snapshot, which is still being taken";
             ErrorDetail::new(Code::DeadlineExceeded, text)
         })
-}
-
-/// Whether the survival goal holds with the voters that replicate. Only the leader hears all of them.
-fn survival_now(service: &Service, status: &RaftStatus) -> String {
-    if status.leader != Some(status.node) {
-        return "unknown: only the leader hears all voters".to_owned();
-    }
-    assess_survival(service, status).to_string()
-}
-
-/// Assesses the survival goal on a leader's status.
-pub(crate) fn assess_survival(service: &Service, status: &RaftStatus) -> survival::Survival {
-    let silent_after = service.facts.topology.timing().election_max;
-    let halves = voters(&service.without_stalled_voters(status), silent_after);
-    survival::assess(service.facts.topology.survival_goal(), &halves)
 }
 
 pub(crate) async fn transfer_leader(
@@ -255,8 +248,13 @@ pub(crate) async fn transfer_leader(
     })
 }
 
-fn member_status(status: &banyan_consensus::MemberStatus) -> MemberStatus {
+fn member_status(
+    service: &Service,
+    status: &banyan_consensus::MemberStatus,
+    at_leader: bool,
+) -> MemberStatus {
     let member = &status.member;
+    let site = service.site_of(member).unwrap_or_default();
     MemberStatus {
         node_id: member.node.get(),
         node: member.name.clone(),
@@ -268,6 +266,12 @@ fn member_status(status: &banyan_consensus::MemberStatus) -> MemberStatus {
         matched_known: status.matched.is_some(),
         acknowledged_ms_ago: status.acked.map_or(0, millis),
         acknowledged_known: status.acked.is_some(),
+        site_role: site.role,
+        province: site.province,
+        conditions: match at_leader {
+            true => service.reported_conditions(member.node),
+            false => Vec::new(),
+        },
     }
 }
 
@@ -333,7 +337,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use banyan_consensus::{Member, MemberStatus, Role};
-    use banyan_topology::SurvivalGoal;
+    use banyan_topology::{SurvivalGoal, survival};
 
     use super::*;
 

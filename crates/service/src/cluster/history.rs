@@ -33,7 +33,7 @@ impl Service {
     #[must_use]
     pub fn writes_stopped(&self) -> Option<&'static str> {
         let cut_off = self.observations().cut_off;
-        if cut_off && !is_fresh(self) {
+        if cut_off && !self.is_fresh() && self.detour().is_none() {
             return Some(Check::NO_QUORUM.name);
         }
         let health = self.consensus.leads().then(|| self.health())?;
@@ -44,11 +44,6 @@ impl Service {
 
 fn stops_leader(check: Check) -> bool {
     check == Check::DISK_FULL || check.blocks == Blocks::Writes && check != Check::NO_QUORUM
-}
-
-fn is_fresh(service: &Service) -> bool {
-    let limit = service.facts.topology.timing().election_max;
-    service.consensus.staleness().is_some_and(|age| age < limit)
 }
 
 pub(crate) fn job() -> Job {
@@ -200,6 +195,10 @@ fn problems(
             || [
                 Check::NO_QUORUM,
                 Check::SURVIVAL_AT_RISK,
+                Check::SURVIVAL_UNKNOWN,
+                Check::MEMBER_SILENT,
+                Check::JOB_FAILING,
+                Check::OUTBOX_NEEDS_REVIEW,
                 Check::CLOCK_SKEWED,
             ]
             .contains(&check);

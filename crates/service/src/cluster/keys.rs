@@ -9,6 +9,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 use tokio::task::spawn_blocking;
 
+use crate::health::files::RESTART_CHECK;
 use crate::jobs::{Job, Outcome, Placement};
 use crate::{CallContext, Service};
 
@@ -35,7 +36,7 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
     };
     let checked = Arc::clone(&encryption);
     let changed = spawn_blocking(move || changed_master_key(&checked)).await;
-    service.observations().master_key = changed.map_err(|it| it.to_string())?;
+    observe_master_key(service, changed.map_err(|it| it.to_string())?);
     if encryption.is_settled() {
         return Ok(Outcome::Done);
     }
@@ -51,6 +52,13 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
     }
     tracing::info!("all files are encrypted under the active data key");
     Ok(Outcome::Done)
+}
+
+fn observe_master_key(service: &Service, changed: Option<String>) {
+    let before = std::mem::replace(&mut service.observations().master_key, changed.clone());
+    if before != changed {
+        service.jobs.request(RESTART_CHECK);
+    }
 }
 
 /// Why a restart would not use the master key that is in use. Never logs in to a token, which
@@ -104,7 +112,7 @@ pub(crate) async fn get_keys(
     status
         .warnings
         .extend(failing.map(|it| format!("the conversion fails: {}", it.last_error)));
-    service.observations().master_key = changed;
+    observe_master_key(service, changed);
     status.node.clone_from(&service.facts.name);
     Ok(status)
 }
@@ -129,9 +137,7 @@ pub(crate) async fn rotate_key(
             _ => ErrorDetail::new(Code::DiskLow, it.cause),
         })?;
     tracing::info!(master, principal = %context.actor().principal.as_str(), "a key was rotated");
-    let name = JOB.to_owned();
-    // Otherwise the job's next period does it.
-    let _ = crate::jobs::board::run_job(service, context, &v1::RunJobRequest { name }).await;
+    service.jobs.request(JOB);
     get_keys(service, context, &v1::GetKeysRequest {}).await
 }
 

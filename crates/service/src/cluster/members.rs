@@ -1,22 +1,31 @@
 //! Membership changes, checked against the survival goal.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use banyan_consensus::{Member, MemberChange, MemberChangeError, Status as RaftStatus};
 use banyan_domain::{FieldFault, NodeId};
 use banyan_topology::name::{ENDPOINT_RULE, SLUG_RULE, is_endpoint, is_slug};
 use banyan_topology::survival::ChangeOfVoters;
 use banyan_wire::errors::Code;
+use banyan_wire::internal_v1::MemberSite;
 use banyan_wire::v1::change_members_request::Change;
 use banyan_wire::v1::{
-    ChangeMembersRequest, ChangeMembersResponse, ChangeVoters, ErrorDetail, NewMember,
+    Certainty, ChangeMembersRequest, ChangeMembersResponse, ChangeVoters, ClusterService,
+    ErrorDetail, Forecast, NewMember, Verdict,
 };
+use tokio::time::{Instant, sleep};
 
 use super::admin::{half, voters};
 use super::removal::check_outbox;
+use super::sites::parse_site;
+use crate::health::forecast::{Table, breaches, describe, forecast};
 use crate::pipeline::errors::not_leader;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
+
+/// The longest that a change of voters waits for the first link probes of a new member.
+const EVIDENCE_WAIT: Duration = Duration::from_secs(3);
 
 /// Judges a change by the survival goal, and makes it unless it is a dry run or would do harm.
 pub(crate) async fn change_members(
@@ -25,7 +34,7 @@ pub(crate) async fn change_members(
     request: &ChangeMembersRequest,
 ) -> Result<ChangeMembersResponse, ErrorDetail> {
     let topology = &service.facts.topology;
-    let change = parsed(request.change.clone())?;
+    let (change, site) = parsed(request.change.clone())?;
     let overridden = request.override_goal == topology.cluster();
     if !overridden && !request.override_goal.is_empty() {
         // The name itself is not told: it is typed by somebody who knows which cluster this is.
@@ -41,10 +50,15 @@ pub(crate) async fn change_members(
     };
     let judge = |status: &RaftStatus| {
         outbox.clone()?;
-        judge_change(service, status, &change, overridden)
+        if let (MemberChange::Add(_), Some(site)) = (&change, &site) {
+            service.check_site(site)?;
+        }
+        let judged = judge_change(service, status, &change, overridden)?;
+        with_links(service, status, &change, &judged, overridden)
     };
+    await_evidence(service, &change, EVIDENCE_WAIT.min(context.remaining() / 4)).await;
     let within = context.remaining();
-    let judged = if request.dry_run {
+    let [before, during, after] = if request.dry_run {
         let status = service.consensus.confirmed_status(within).await;
         judge(&status.map_err(|error| change_detail(&error))?)
     } else {
@@ -54,18 +68,85 @@ pub(crate) async fn change_members(
             .await;
         changed.map_err(|error| change_detail(&error))?
     }?;
+    if !request.dry_run && matches!(change, MemberChange::Add(_) | MemberChange::Update(_)) {
+        let recorded = service.record_facts(site).await;
+        recorded.map_err(|it| {
+            ErrorDetail::new(Code::MembersNotChanged, it.message).with_outcome_unknown()
+        })?;
+    }
     let during = match change {
-        MemberChange::Voters { .. } => judged.during.to_string(),
+        MemberChange::Voters { .. } => during,
         MemberChange::Add(_) | MemberChange::Remove(_) | MemberChange::Update(_) => String::new(),
     };
     Ok(ChangeMembersResponse {
         changed: !request.dry_run,
         survival_goal: topology.survival_goal().to_string(),
-        before: judged.before.to_string(),
+        before,
         during,
-        after: judged.after.to_string(),
+        after,
         outbox_warning: outbox?,
     })
+}
+
+/// The forecasts for writes before, during and after a change; `None` unless this node leads.
+fn forecasts(
+    service: &Service,
+    status: &RaftStatus,
+    change: &MemberChange,
+) -> Option<[Forecast; 3]> {
+    let (table, now) = (&service.assessment(status)?.table, &status.voter_sets);
+    let wanted = match change {
+        MemberChange::Voters { promote, demote } => status.voters_after(promote, demote),
+        _ => now.last()?.clone(),
+    };
+    let joint = now.iter().chain([&wanted]).cloned().collect();
+    Some([now.clone(), joint, vec![wanted]].map(|voter_sets| {
+        forecast(&Table {
+            voter_sets,
+            ..table.clone()
+        })
+    }))
+}
+
+async fn await_evidence(service: &Service, change: &MemberChange, within: Duration) {
+    let deadline = Instant::now() + within;
+    let is_unknown = || {
+        let mut all = forecasts(service, &service.consensus.status(), change)
+            .into_iter()
+            .flatten();
+        all.any(|it| it.verdict() == Verdict::Unknown)
+    };
+    while is_unknown() && Instant::now() < deadline {
+        sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Adds what the probes show to a count of voters. Returns the goal's state before, during and
+/// after the change, or refuses one that would leave a loss to stop writes over a broken link.
+fn with_links(
+    service: &Service,
+    status: &RaftStatus,
+    change: &MemberChange,
+    counted: &ChangeOfVoters,
+    overridden: bool,
+) -> Result<[String; 3], ErrorDetail> {
+    let Some(all) = forecasts(service, status, change) else {
+        return Ok([&counted.before, &counted.during, &counted.after].map(ToString::to_string));
+    };
+    let fatal = |forecast| {
+        let writes = breaches(forecast).filter(|(_, it)| it.service() == ClusterService::Writes);
+        let known = writes.filter(|(_, it)| it.certainty() != Certainty::Unknown);
+        known.map(|(loss, _)| loss.map(|it| it.lost.as_str()))
+    };
+    let [before, .., after] = &all;
+    if !overridden && fatal(after).any(|lost| !fatal(before).any(|it| it == lost)) {
+        let text = format!(
+            "after the change the survival goal would be {}",
+            describe(after)
+        );
+        return Err(ErrorDetail::new(Code::SurvivalAtRisk, text));
+    }
+    Ok(all.each_ref().map(describe))
 }
 
 /// What a change does to the survival goal, on a leader's status; refused where it would do harm.
@@ -148,8 +229,13 @@ fn may_vote(status: &RaftStatus, promote: &BTreeSet<NodeId>) -> Result<(), Error
     Ok(())
 }
 
-fn parsed(change: Option<Change>) -> Result<MemberChange, ErrorDetail> {
+fn parsed(change: Option<Change>) -> Result<(MemberChange, Option<MemberSite>), ErrorDetail> {
     let mut faults = Faults::default();
+    let site = match &change {
+        Some(Change::Add(member)) => parse_site("add", member, &mut faults),
+        Some(Change::Update(member)) => parse_site("update", member, &mut faults),
+        _ => None,
+    };
     let change = match change {
         Some(Change::Add(member)) => MemberChange::Add(parse_member("add", member, &mut faults)),
         Some(Change::Update(member)) => {
@@ -176,7 +262,7 @@ fn parsed(change: Option<Change>) -> Result<MemberChange, ErrorDetail> {
             )]));
         }
     };
-    faults.none(change)
+    faults.none((change, site))
 }
 
 fn parse_member(change: &str, member: NewMember, faults: &mut Faults) -> Member {
@@ -187,6 +273,7 @@ fn parse_member(change: &str, member: NewMember, faults: &mut Faults) -> Member 
         peer_endpoint,
         client_endpoint,
         will_vote,
+        ..
     } = member;
     let checks = [
         ("node_id", node_id > 0, "must be 1 or more"),

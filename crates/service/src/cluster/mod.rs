@@ -10,6 +10,7 @@ pub(crate) mod overview;
 pub mod plan;
 mod removal;
 pub mod replicas;
+pub(crate) mod sites;
 pub(crate) mod time;
 pub(crate) mod timeline;
 pub(crate) mod upgrade;

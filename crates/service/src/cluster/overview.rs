@@ -3,9 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use banyan_domain::NodeId;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::{admin, drill_reports, history};
+use crate::health::forecast::stops;
 use crate::{CallContext, Service};
 
 impl Service {
@@ -50,6 +52,14 @@ pub(crate) async fn get_overview(
     }
     if request.history {
         overview.events = Box::pin(history::list(service, context)).await;
+    }
+    if !request.lost_node_ids.is_empty() {
+        let lost = request.lost_node_ids.iter().copied().map(NodeId).collect();
+        let assessment = service.assessment(&service.consensus.status());
+        overview.loss = assessment.map(|it| v1::Loss {
+            stops: stops(&it.table, &lost, None),
+            ..Default::default()
+        });
     }
     overview.writes_stopped = service.writes_stopped().unwrap_or_default().to_owned();
     overview.disk_available_bytes = service.observations().disk.available_bytes;

@@ -9,6 +9,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::operations::Rpc as _;
 use banyan_wire::v1::{Call, ErrorDetail, GetOverviewRequest};
 
+use super::sites::role_of;
 use super::upgrade::local_progress;
 use crate::{CallContext, Service};
 
@@ -38,13 +39,13 @@ pub(super) async fn check_outbox(
             "the leader has just changed",
         ));
     }
-    let site = service.facts.topology.site(&member.site);
+    let site = service.site_of(&member).as_ref().and_then(role_of);
     let (finding, refuses) = match open_items(service, context, &member).await {
         Some(0) => return Ok(String::new()),
         Some(count) => (format!("has open outbox items ({count})"), true),
         None => (
             "does not respond, and may have open outbox items".to_owned(),
-            site.map_or(!member.voter, |it| it.role() == SiteRole::Province),
+            site.map_or(!member.voter, |role| role == SiteRole::Province),
         ),
     };
     let text = format!("{} {finding}; {ADVICE}", member.name);

@@ -61,6 +61,10 @@ pub(crate) async fn finalize_upgrade(
             break;
         }
     }
+    if !request.dry_run {
+        // The job `cluster-facts` retries this.
+        let _ = service.record_facts(None).await;
+    }
     Ok(progress)
 }
 

@@ -67,7 +67,7 @@ pub(crate) async fn submit(
             queued: None,
         });
     }
-    require_images(service, prepared.envelope.get()).await?;
+    require_images(service, context, prepared.envelope.get()).await?;
     let mut outcomes = propose(service, context, vec![prepared.envelope]).await?;
     let decided = outcomes.pop();
     let mut outcome = decided
@@ -127,7 +127,7 @@ pub(crate) async fn submit_batch(
                 subjects.extend(judged.subjects);
                 batch.answer(Answer::Outcome(judged.outcome));
             }
-            Ok(prepared) => match require_images(service, prepared.envelope.get()).await {
+            Ok(prepared) => match require_images(service, context, prepared.envelope.get()).await {
                 Ok(()) => {
                     batch.propose(prepared.envelope);
                     sent.push(submission);

@@ -47,6 +47,19 @@ impl Settings {
 }
 
 impl Service {
+    /// The id of the signing key, then those of the keys that verify. `None` if the node has no keys.
+    pub(crate) fn document_key_ids(&self) -> Option<Result<Vec<String>, String>> {
+        let settings = &self.documents.settings;
+        let ids = || {
+            let (key, set) = (settings.signing_key()?, settings.key_set()?);
+            let [trusted, _revoked] = set.ids();
+            let others = trusted.into_iter().map(str::to_owned);
+            Ok([key.id()].into_iter().chain(others).collect())
+        };
+        let is_given = settings.has_keys() || settings.key_dir.join(KEY_FILE).exists();
+        is_given.then(|| ids().map_err(|it: ErrorDetail| it.message))
+    }
+
     /// The published keys, as a JSON Web Key Set.
     ///
     /// # Errors

@@ -3,32 +3,51 @@
 use banyan_consensus::{ClockVerdict, DiskSpace, Role, Status};
 use banyan_wire::v1::OutboxStatus;
 
+use super::evidence::failure;
 use super::{Check, Health};
 use crate::Service;
-use crate::cluster::admin::assess_survival;
+use crate::cluster::sites::planned_site;
 use crate::cluster::time::Times;
 
 const EXPIRY_WARNING_SECONDS: i64 = 30 * 86_400;
 /// With less room than this, the journal cannot take an ordinary access record.
 const JOURNAL_ROOM_MIN_BYTES: u64 = 1_024;
 const OUTBOX_DELAY_SECONDS: u64 = 3_600;
+const REPAIR_WARNING_MS: u64 = 7 * 86_400_000;
 
 impl Service {
     /// This node's current health. A leader also reports conditions of the cluster.
     #[must_use]
     pub fn health(&self) -> Health {
         let status = self.consensus.status();
+        let mut health = self.health_of(&status);
+        if let Some(assessment) = self.assessment(&status) {
+            self.check_writes(&status, &mut health);
+            self.check_members(&status, &mut health);
+            health
+                .conditions
+                .extend_from_slice(&assessment.health.conditions);
+        }
+        health
+    }
+
+    /// The conditions of this node alone.
+    pub(super) fn own_health(&self) -> Health {
+        self.health_of(&self.consensus.status())
+    }
+
+    fn health_of(&self, status: &Status) -> Health {
         let mut health = Health {
             role: status.role,
             conditions: Vec::new(),
         };
-        self.check_replica(&status, &mut health);
+        self.check_replica(status, &mut health);
         self.check_resources(&mut health);
         self.check_backups(&mut health);
+        self.check_probes(status, &mut health);
         check_outbox(&self.outbox_status(None), self.clock.now_ms(), &mut health);
-        if status.role == Role::Leader {
-            self.check_writes(&status, &mut health);
-            self.check_members(&status, &mut health);
+        for (name, error) in self.jobs.failing() {
+            health.add(Check::JOB_FAILING, format!("{name}: {error}"));
         }
         health
     }
@@ -66,6 +85,16 @@ impl Service {
                 format!("the membership has {peer} and {client}"),
             );
         }
+        let planned = planned_site(&self.latest_topology(), &own.member);
+        if let Some((planned, known)) = planned.zip(self.site_of(&own.member))
+            && (&planned.role, &planned.province) != (&known.role, &known.province)
+        {
+            let detail = format!("the membership has {} {}", known.role, known.province);
+            health.add(Check::SITE_MISMATCH, detail.trim_end());
+        }
+        if let Some(voter) = self.detour() {
+            health.add(Check::WRITES_RELAYED, voter.name);
+        }
         // A node confirms its state every two heartbeats, even without reads.
         match self.consensus.staleness() {
             None => health.add(Check::STALENESS_UNKNOWN, ""),
@@ -93,6 +122,15 @@ impl Service {
         }
         if let Some(damage) = &seen.damage {
             health.add(Check::STORE_DAMAGED, damage);
+        }
+        if let Some(time) = seen.repaired_ms
+            && self.clock.now_ms().abs_diff(time) < REPAIR_WARNING_MS
+        {
+            let time = banyan_wire::json::timestamp(time);
+            health.add(Check::RECENTLY_REPAIRED, time.unwrap_or_default());
+        }
+        if let Some(cause) = &seen.loopback {
+            health.add(Check::LOOPBACK_ADDRESS, cause);
         }
         match self.stores.encryption() {
             None => health.add(Check::NOT_ENCRYPTED, "no master key is configured"),
@@ -147,6 +185,34 @@ impl Service {
         }
     }
 
+    fn check_probes(&self, status: &Status, health: &mut Health) {
+        let own = self.evidence();
+        for (check, probe) in [
+            (Check::CANNOT_RESTART, &own.restart),
+            (Check::DOCUMENT_KEY_UNUSABLE, &own.document_key),
+            (Check::MATCHER_UNREACHABLE, &own.matcher),
+        ] {
+            if let Some(cause) = failure(probe.as_ref()) {
+                health.add(check, cause);
+            }
+        }
+        for store in &own.image_stores {
+            if let Some(cause) = failure(store.probe.as_ref()) {
+                health.add(
+                    Check::IMAGE_STORE_UNUSABLE,
+                    format!("{}: {cause}", store.site),
+                );
+            } else if store.emptied_ms > 0 {
+                health.add(Check::IMAGE_STORE_EMPTIED, &store.site);
+            }
+        }
+        if status.role != Role::Learner
+            && let Some(cause) = self.repository_fault(&own)
+        {
+            health.add(Check::REPOSITORY_UNUSABLE, cause);
+        }
+    }
+
     fn check_writes(&self, status: &Status, health: &mut Health) {
         let (consensus, times) = (&self.consensus, Times::of(self));
         let election_max = self.facts.topology.timing().election_max;
@@ -176,8 +242,8 @@ impl Service {
                 health.add(Check::VOTER_STALLED, &seen.member.name);
             }
         }
-        if !assess_survival(self, status).held() {
-            health.add(Check::SURVIVAL_AT_RISK, "");
+        for member in self.members_without_site(status) {
+            health.add(Check::MEMBER_SITE_UNKNOWN, &member.name);
         }
     }
 }
@@ -193,6 +259,12 @@ fn check_outbox(status: &OutboxStatus, now_ms: i64, health: &mut Health) {
     if waited_seconds(status, now_ms) > OUTBOX_DELAY_SECONDS {
         health.add(Check::OUTBOX_DELAYED, format!("{} waiting", status.waiting));
     }
+    if status.needs_review > 0 {
+        health.add(
+            Check::OUTBOX_NEEDS_REVIEW,
+            format!("{} items", status.needs_review),
+        );
+    }
     let open = status.waiting + status.needs_review;
     if open >= status.limit.max(1) {
         health.add(Check::OUTBOX_FULL, format!("{open} open items"));
@@ -207,11 +279,11 @@ mod tests {
     fn an_outbox_is_reported_when_it_is_old_or_full() {
         let now = 10_000_000;
         for (waiting, needs_review, oldest_waiting_ms, expected) in [
-            (0, 9, 0, ""),
+            (0, 9, 0, "outbox_needs_review"),
             (1, 0, now - 3_600_000, ""),
             (1, 0, now + 9_000_000, ""),
             (1, 0, now - 3_601_000, "outbox_delayed"),
-            (1, 9, now, "outbox_full"),
+            (10, 0, now, "outbox_full"),
         ] {
             let status = OutboxStatus {
                 waiting,

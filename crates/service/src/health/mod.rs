@@ -2,9 +2,16 @@
 //! [`Service::health`](crate::Service::health).
 
 mod assess;
+mod cluster;
 mod condition;
+mod evidence;
+pub(crate) mod files;
+pub(crate) mod forecast;
+pub(crate) mod links;
 mod observations;
+pub(crate) mod stores;
 
 pub use condition::{Blocks, Check, Condition, Health};
+pub(crate) use evidence::Findings;
 pub use observations::DiskReading;
 pub(crate) use observations::Observations;

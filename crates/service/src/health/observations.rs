@@ -1,10 +1,11 @@
 //! Inputs of the health model that are measured in the background.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use banyan_consensus::{DiskSpace, MemberStatus, Role, Status};
+use banyan_topology::Topology;
 
 use crate::Service;
 
@@ -24,6 +25,14 @@ pub(crate) struct Observations {
     pub(crate) damage: Option<String>,
     /// How the configured master key differs from the one in use.
     pub(crate) master_key: Option<String>,
+    /// When this node last repaired its state.
+    pub(super) repaired_ms: Option<i64>,
+    /// Why other hosts cannot reach this node.
+    pub(super) loopback: Option<String>,
+    /// The topology file as it was last read.
+    pub(crate) topology: Option<Arc<Topology>>,
+    /// Since when this node has led.
+    leads_since: Option<Instant>,
     /// Recent commit indexes of this leader, oldest first.
     commits: VecDeque<(Instant, Option<u64>)>,
     /// The index that every replicating voter has reached.
@@ -82,9 +91,10 @@ impl Service {
         let (now, mut seen) = (self.clock.monotonic(), self.observations());
         let Some(status) = status.filter(|status| status.role == Role::Leader) else {
             seen.commits.clear();
-            seen.due = None;
+            (seen.due, seen.leads_since) = (None, None);
             return;
         };
+        seen.leads_since.get_or_insert(now);
         seen.commits
             .push_back((now, status.committed.map(|position| position.index)));
         while let Some(&(then, index)) = seen.commits.front()
@@ -107,6 +117,18 @@ impl Service {
             }
         }
         status
+    }
+
+    /// How long this node has led without a break.
+    pub(super) fn led_for(&self) -> Duration {
+        let (now, since) = (self.clock.monotonic(), self.observations().leads_since);
+        now.saturating_duration_since(since.unwrap_or(now))
+    }
+
+    /// Whether a leader has confirmed this node's state within an election timeout.
+    pub(crate) fn is_fresh(&self) -> bool {
+        let limit = self.facts.topology.timing().election_max;
+        self.consensus.staleness().is_some_and(|age| age < limit)
     }
 
     pub(super) fn is_stalled(&self, member: &MemberStatus) -> bool {

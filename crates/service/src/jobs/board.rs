@@ -2,12 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use banyan_domain::FieldFault;
 use banyan_wire::v1::{self, ErrorDetail};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use crate::{CallContext, Service};
+
+/// A frequent job may fail for this long, as it does in every election, before that is reported.
+pub(super) const FAILURE_GRACE: Duration = Duration::from_secs(10);
 
 /// Jobs by name.
 #[derive(Default)]
@@ -15,6 +20,8 @@ pub(crate) struct Board(Mutex<BTreeMap<String, Arc<Slot>>>);
 
 pub(super) struct Slot {
     status: Mutex<v1::Job>,
+    /// From when on a failure is a health condition.
+    pub(super) reported_from: watch::Sender<Option<Instant>>,
     /// The number of runs that operators have asked for.
     pub(super) requests: watch::Sender<u64>,
 }
@@ -30,6 +37,7 @@ impl Board {
         let name = status.name.clone();
         let slot = Arc::new(Slot {
             status: Mutex::new(status),
+            reported_from: watch::Sender::new(None),
             requests: watch::Sender::new(0),
         });
         self.slots().insert(name, Arc::clone(&slot));
@@ -41,6 +49,28 @@ impl Board {
             .values()
             .map(|it| it.status().clone())
             .collect()
+    }
+
+    /// The name and error of each job whose failure is a health condition.
+    pub(crate) fn failing(&self) -> Vec<(String, String)> {
+        let (slots, now) = (self.slots(), Instant::now());
+        let due = slots
+            .values()
+            .filter(|it| it.reported_from.borrow().is_some_and(|at| at <= now));
+        let failing = due.map(|it| it.status()).filter(|it| it.failing);
+        failing
+            .map(|it| (it.name.clone(), it.last_error.clone()))
+            .collect()
+    }
+
+    /// Asks for a run of a job without waiting for it.
+    pub(crate) fn request(&self, name: &str) -> Option<u64> {
+        let slots = self.slots();
+        let slot = slots.get(name).filter(|it| it.status().active)?;
+        slot.requests.send_modify(|count| *count += 1);
+        let request = *slot.requests.borrow();
+        slot.status().requests = request;
+        Some(request)
     }
 
     fn slots(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Slot>>> {
@@ -64,8 +94,8 @@ pub(crate) async fn run_job(
     _: &CallContext,
     request: &v1::RunJobRequest,
 ) -> Result<v1::RunJobResponse, ErrorDetail> {
-    let slots = service.jobs.slots();
-    let Some(slot) = slots.get(&request.name).filter(|it| it.status().active) else {
+    let Some(request) = service.jobs.request(&request.name) else {
+        let slots = service.jobs.slots();
         let active = slots.iter().filter(|(_, slot)| slot.status().active);
         let names = Vec::from_iter(active.map(|(name, _)| name.as_str())).join(", ");
         let rule = format!("must be a job that is active on this node: {names}");
@@ -73,8 +103,5 @@ pub(crate) async fn run_job(
             "name", rule,
         )]));
     };
-    slot.requests.send_modify(|count| *count += 1);
-    let request = *slot.requests.borrow();
-    slot.status().requests = request;
     Ok(v1::RunJobResponse { request })
 }

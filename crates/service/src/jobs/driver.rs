@@ -7,7 +7,7 @@ use banyan_wire::v1;
 use futures::future::{BoxFuture, join_all};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::board::Slot;
+use super::board::{FAILURE_GRACE, Slot};
 use super::{Job, Outcome, Placement, Run};
 use crate::Service;
 use crate::metrics::jobs::JobGauges;
@@ -148,6 +148,18 @@ impl Driver {
 
     fn record(&mut self, request: u64, result: Result<Outcome, String>) {
         let (now, job) = (self.service.clock.now_ms(), self.job.name.as_str());
+        let begins_failing = result.is_err() && !self.slot.status().failing;
+        if begins_failing && !self.job.has_own_condition {
+            let is_frequent = self.job.period < FAILURE_GRACE;
+            let grace = if is_frequent {
+                FAILURE_GRACE
+            } else {
+                Duration::ZERO
+            };
+            self.slot
+                .reported_from
+                .send_replace(Some(Instant::now() + grace));
+        }
         let mut status = self.slot.status();
         (status.running, status.served_request) = (false, request);
         status.failing = result.is_err();

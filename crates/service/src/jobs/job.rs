@@ -48,6 +48,7 @@ pub struct Job {
     pub(super) limit: Duration,
     pub(super) wake: Option<Wake>,
     pub(super) on_leave: fn(&Service),
+    pub(super) has_own_condition: bool,
     pub(super) work: Box<dyn Work>,
 }
 
@@ -93,6 +94,7 @@ impl Job {
             limit: LIMIT_DEFAULT,
             wake: None,
             on_leave: |_| {},
+            has_own_condition: false,
             work: Box::new(Stateful { state, init, step }),
         }
     }
@@ -139,6 +141,13 @@ impl Job {
     #[must_use]
     pub(crate) fn on_leave(mut self, clear: fn(&Service)) -> Self {
         self.on_leave = clear;
+        self
+    }
+
+    /// Keeps a failure out of `job_failing`, because another condition reports it.
+    #[must_use]
+    pub(crate) fn with_own_condition(mut self) -> Self {
+        self.has_own_condition = true;
         self
     }
 

@@ -22,7 +22,11 @@ impl Service {
             crate::cluster::upgrade::migration_job(),
             crate::cluster::replicas::log_check(self),
             crate::persons::scan::expiry_job(),
+            crate::cluster::sites::job(),
+            crate::health::links::job(),
         ];
+        jobs.extend(crate::health::stores::jobs(self));
+        jobs.extend(crate::health::files::matcher_job(self));
         jobs.extend(crate::access::jobs(self, archive_access_after));
         // A test copy may have production's configuration.
         if !self.test_copy {

@@ -15,7 +15,8 @@ pub enum Placement {
     Voters,
     /// The leader.
     Leader,
-    /// The healthy follower with the highest id, or the leader if there is none.
+    /// The healthy follower with the highest id that can use the backup repository, or else the
+    /// leader.
     OneFollower,
 }
 
@@ -49,6 +50,7 @@ impl Placement {
                 };
                 let voters = status.voter_sets.iter().flatten().copied();
                 let followers = voters.filter(|node| Some(*node) != status.leader);
+                let followers = followers.filter(|node| service.may_back_up(*node));
                 status.leader.is_some()
                     && followers.filter(is_healthy).max().or(status.leader) == Some(own)
             }

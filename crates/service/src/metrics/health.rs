@@ -1,16 +1,21 @@
 //! The metrics of the health model.
 
+use banyan_wire::internal::forecast::word;
 use banyan_wire::v1::OutboxStatus;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
 use super::Unsigned;
+use crate::Service;
+use crate::health::forecast::is_promised;
 use crate::health::{Check, DiskReading, Health};
 
 #[derive(Debug, Default)]
 pub(crate) struct HealthMetrics {
     conditions: Family<[(&'static str, &'static str); 2], Gauge>,
+    alerts: Family<[(&'static str, String); 2], Gauge>,
+    stops: Family<[(&'static str, String); 4], Gauge>,
     certificates: Family<[(&'static str, String); 1], Gauge>,
     disk_available: Unsigned,
     disk_reserve: Unsigned,
@@ -23,6 +28,10 @@ impl HealthMetrics {
     pub(super) fn register(&self, registry: &mut Registry) {
         let help = "1 while this node reports the condition";
         registry.register("health_condition", help, self.conditions.clone());
+        let help = "1 for each condition that this node reports, with its severity";
+        registry.register("health_alert", help, self.alerts.clone());
+        let help = "Stops that the leader predicts for the loss of a site or node";
+        registry.register("loss_stops", help, self.stops.clone());
         let help = "When a certificate in use expires";
         registry.register(
             "certificate_expiry_timestamp_seconds",
@@ -52,6 +61,12 @@ impl HealthMetrics {
                 .get_or_create(&labels)
                 .set(health.has(*check).into());
         }
+        self.alerts.clear();
+        for check in health.conditions.iter().map(|it| it.check) {
+            let severity = word(health.severity(check).as_str_name());
+            let labels = [("condition", check.name.to_owned()), ("severity", severity)];
+            self.alerts.get_or_create(&labels).set(1);
+        }
     }
 
     pub(crate) fn set_certificate_expiry(&self, certificate: &str, not_after: i64) {
@@ -68,5 +83,23 @@ impl HealthMetrics {
     pub(crate) fn set_disk(&self, disk: DiskReading) {
         self.disk_available.set(disk.available_bytes);
         self.disk_reserve.set(disk.reserve_bytes);
+    }
+}
+
+/// Updates the gauges of the forecast, which only a leader has.
+pub fn measure_forecast(service: &Service) {
+    let gauges = &service.metrics.health.stops;
+    let assessment = service.assessment(&service.consensus.status());
+    gauges.clear();
+    for loss in assessment.iter().flat_map(|it| &it.forecast.losses) {
+        for stop in &loss.stops {
+            let labels = [
+                ("lost", loss.lost.clone()),
+                ("service", word(stop.service().as_str_name())),
+                ("certainty", word(stop.certainty().as_str_name())),
+                ("promised", is_promised(loss, stop).to_string()),
+            ];
+            gauges.get_or_create(&labels).inc();
+        }
     }
 }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use banyan_consensus::Member;
 use banyan_domain::Timestamp;
 use banyan_outbox::BATCH_ITEMS_MAX;
 use banyan_wire::errors::Code;
@@ -16,6 +15,7 @@ use crate::Service;
 use crate::jobs::{Job, Outcome, Placement, Run};
 use crate::pipeline::errors;
 use crate::pipeline::routing::{doubtful, is_transient};
+use crate::pipeline::upstream::{Upstream, is_relaying};
 
 const TICK: Duration = Duration::from_millis(250);
 const RETRY: Duration = Duration::from_secs(2);
@@ -54,7 +54,8 @@ impl Drain {
             return Ok(Outcome::Idle);
         }
         let sent = Box::pin(self.deliver(service)).await;
-        if matches!(sent, Ok(Outcome::More)) {
+        // Comparing with the receipts needs a current copy.
+        if matches!(sent, Ok(Outcome::More)) || is_relaying(service) {
             return sent;
         }
         match self.reconcile(service, requested).await? {
@@ -68,8 +69,9 @@ impl Drain {
             return Ok(Outcome::Done);
         }
         // A sent item cannot be withdrawn, so nothing is sent until a leader has answered.
-        let is_reachable = service.consensus.barrier(BARRIER_WAIT).await.is_ok();
-        let Some(leader) = service.consensus.leader().filter(|_| is_reachable) else {
+        let is_reachable =
+            is_relaying(service) || service.consensus.barrier(BARRIER_WAIT).await.is_ok();
+        let Some(leader) = service.upstream().filter(|_| is_reachable) else {
             return Ok(Outcome::Idle);
         };
         require_writable(service)?;
@@ -142,22 +144,20 @@ impl Drain {
     }
 }
 
-async fn send(service: &Service, leader: &Member, mut request: VouchRequest) -> VouchReply {
+async fn send(service: &Service, leader: &Upstream, mut request: VouchRequest) -> VouchReply {
     request.timeout_ms = TIMEOUT.as_millis() as u32;
-    if leader.node == service.facts.id {
-        return service.receive_outbox(leader.node, request).await;
+    if leader.is_here(service) {
+        return service.receive_outbox(service.facts.id, request).await;
     }
-    let (consensus, asked) = (&service.consensus, leader.node);
-    let superseded = consensus.wait_for_leader(TIMEOUT, move |it| it.is_some_and(|it| it != asked));
     let in_doubt = tokio::select! {
-        reply = consensus.vouch(leader, request, TIMEOUT) => match reply {
+        reply = leader.vouch(service, request, TIMEOUT) => match reply {
             Ok(reply) => return reply,
             Err(error) => {
                 tracing::debug!(%error, "queued commands were not delivered");
                 error.maybe_received
             }
         },
-        true = superseded => true,
+        () = leader.superseded(service, TIMEOUT) => true,
     };
     VouchReply {
         results: Vec::new(),

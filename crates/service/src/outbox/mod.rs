@@ -13,18 +13,22 @@ use banyan_consensus::DiskSpace;
 use banyan_domain::outbox::{Tracking, receipt};
 use banyan_domain::{Actor, FeatureLevel, View};
 use banyan_outbox::Refusal;
+use banyan_topology::SiteRole;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use crate::Service;
+use crate::cluster::sites::role_of;
 use crate::cluster::upgrade::check_enabled;
-use crate::pipeline::trust::may_speak_for;
+use crate::pipeline::trust::{site_speaks_for, speaks_for};
+use crate::pipeline::upstream::is_relaying;
 
 impl Service {
-    /// Whether no leader has answered this node for longer than an election takes.
+    /// Whether no leader has answered this node for longer than an election takes, directly or
+    /// through another voter.
     #[must_use]
     pub fn is_cut_off(&self) -> bool {
-        self.consensus.is_cut_off()
+        self.consensus.is_cut_off() && !is_relaying(self)
     }
 
     /// The counts of the items that an actor may see, or of all items.
@@ -54,6 +58,24 @@ impl Service {
     pub fn knows_tracking(&self, tracking: Tracking) -> Result<bool, ErrorDetail> {
         Ok(state_of(self, tracking)?.is_some())
     }
+}
+
+/// The nodes of an officer's province, if this is not one of them. Each has an outbox of its own,
+/// which this node cannot show.
+#[must_use]
+pub fn other_outboxes(service: &Service, actor: &Actor) -> Vec<String> {
+    let (Ok(units), Some(_)) = (service.units(), actor.role.area()) else {
+        return Vec::new();
+    };
+    let members = service.consensus.status().members.into_values();
+    let sites = members.filter_map(|it| service.site_of(&it.member));
+    let provincial = sites.filter(|it| role_of(it) == Some(SiteRole::Province));
+    let own = provincial.filter(|it| site_speaks_for(Some(it), units.list(), actor));
+    let mut names = Vec::from_iter(own.map(|it| it.node));
+    if names.contains(&service.facts.name) {
+        names.clear();
+    }
+    names
 }
 
 /// The state of the local item, or else of the receipt. Anybody with the number may learn it.
@@ -92,10 +114,9 @@ fn require_enabled(service: &Service) -> Result<(), ErrorDetail> {
 fn require_officer(service: &Service, actor: &Actor) -> Result<(), ErrorDetail> {
     require_enabled(service)?;
     actor.role.area().ok_or(Refusal::Role)?;
-    let facts = &service.facts;
     let text = if service.test_copy {
         "a restored test copy does not deliver queued commands"
-    } else if !may_speak_for(&facts.topology, service.units()?.list(), facts.id, actor) {
+    } else if !speaks_for(service, service.units()?.list(), service.facts.id, actor) {
         "a provincial node queues only for the registrars of its own province"
     } else {
         return Ok(());

@@ -149,9 +149,8 @@ impl<'a> Viewer<'a> {
     ) -> Result<v1::OutboxItem, ErrorDetail> {
         self.authorise(&receipt.officer)?;
         let mut shown = self.read(|view| item_from_receipt(view, tracking, receipt))?;
-        let mut nodes = self.service.facts.topology.nodes().iter();
-        let node = nodes.find(|it| it.id().get() == receipt.officer.node().get());
-        shown.node = node.map(|it| it.name().to_owned()).unwrap_or_default();
+        let site = self.service.site_of_node(receipt.officer.node());
+        shown.node = site.map(|it| it.node).unwrap_or_default();
         if self.is_operator() {
             shown.outcome = None;
         } else {

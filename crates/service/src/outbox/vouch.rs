@@ -30,7 +30,7 @@ use crate::commands::submit::{
 };
 use crate::pipeline::consistency::barrier_detail;
 use crate::pipeline::errors;
-use crate::pipeline::trust::may_speak_for;
+use crate::pipeline::trust::speaks_for;
 use crate::{Authenticated, CallContext, Deadline, KnownUnits, Service};
 
 /// The longest time for one batch.
@@ -116,14 +116,8 @@ async fn require_ready(
     if !consensus.leads() {
         return Err(errors::no_leader());
     }
-    if !service
-        .facts
-        .topology
-        .nodes()
-        .iter()
-        .any(|it| it.id().get() == from.get())
-    {
-        let text = format!("node {from} is not in the leader's topology file");
+    if service.site_of_node(from).is_none() {
+        let text = format!("the site of node {from} is unknown; run `banyan member update` for it");
         return Err(ErrorDetail::new(Code::ForwarderNotTrusted, text));
     }
     // A new leader may not have applied a suspension yet.
@@ -240,12 +234,7 @@ impl Batch<'_> {
         let mut envelope = vouch::admit(item, salt)?;
         if let Command::Queued(queued) = &mut envelope.command {
             for actor in [&mut envelope.actor, &mut queued.officer] {
-                if !may_speak_for(
-                    &self.service.facts.topology,
-                    self.units.list(),
-                    self.from,
-                    actor,
-                ) {
+                if !speaks_for(self.service, self.units.list(), self.from, actor) {
                     return Err(self.untrusted(actor));
                 }
                 let how = actor.authentication();

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banyan_domain::{NodeId, Principal, Role};
 use banyan_wire::errors::Code;
+use banyan_wire::internal::transfers;
 use banyan_wire::v1::ErrorDetail;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -232,11 +233,15 @@ impl Gate {
         })?;
         let allowed = asked.map_or(self.deadline_max, |asked| asked.min(self.deadline_max));
         let now = Instant::now();
+        let overtime = match transfers::is_transfer(row.name) {
+            true => transfers::TIME_MAX,
+            false => Duration::ZERO,
+        };
         let margin = (allowed / 10).min(ANSWER_MARGIN_MAX);
         Ok(Pass {
             answer_by: Deadline(now + allowed.saturating_sub(margin)),
             // Half of the margin is left to the handler for putting its own words to a timeout.
-            cut_off: now + allowed.saturating_sub(margin / 2),
+            cut_off: now + allowed.saturating_sub(margin / 2) + overtime,
             place,
             _counted: None,
             _forwarded: None,

@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use banyan_domain::Principal;
 use banyan_wire::errors::Code;
+use banyan_wire::internal::transfers::time_for;
 use banyan_wire::v1::ErrorDetail;
 use bytes::Bytes;
 use http_body::Body;
+use tokio::time::{Instant, timeout_at};
 
 /// The budget of a node without `storage.memory_budget`.
 pub const BUDGET_BYTES_DEFAULT: usize = 128 << 20;
@@ -56,7 +58,8 @@ impl BodyBudget {
     }
 
     /// Reads a body, which counts until the result is dropped. Only bytes that have arrived count,
-    /// so a caller cannot take the budget by announcing a length.
+    /// so a caller cannot take the budget by announcing a length. The bytes that arrive extend
+    /// `within`, so a slow line succeeds and a stalled one does not.
     ///
     /// # Errors
     /// The body is too large, incomplete or late, or the budget is used up.
@@ -71,29 +74,24 @@ impl BodyBudget {
         check_size(announced, bytes_max)?;
         let mut buffer = Buffer(Vec::with_capacity(announced), self.open(caller));
         let invalid = |text| ErrorDetail::new(Code::InvalidFields, text);
-        let reading = async {
-            while let Some(frame) = poll_fn(|it| {
+        let (began, mut moved) = (Instant::now(), Instant::now());
+        loop {
+            let frame = poll_fn(|it| {
                 let frame = std::pin::Pin::new(&mut body).poll_frame(it);
                 frame.map(|it| it.map(Result::ok))
-            })
-            .await
-            {
-                let frame = frame.ok_or_else(|| invalid("the body is incomplete".into()))?;
-                let data = frame.into_data().unwrap_or_default();
-                check_size(buffer.0.len() + data.len(), bytes_max)?;
-                buffer.1.grow_to(buffer.0.len() + data.len())?;
-                buffer.0.extend_from_slice(&data);
-            }
-            Ok(())
-        };
-        let late = |_| {
-            Err(invalid(format!(
-                "the body did not arrive within {within:?}"
-            )))
-        };
-        tokio::time::timeout(within, reading)
-            .await
-            .unwrap_or_else(late)?;
+            });
+            let deadline = moved.min(began + time_for(buffer.0.len())) + within;
+            let late = |_| invalid(format!("the body did not arrive within {within:?}"));
+            let Some(frame) = timeout_at(deadline, frame).await.map_err(late)? else {
+                break;
+            };
+            let frame = frame.ok_or_else(|| invalid("the body is incomplete".into()))?;
+            let data = frame.into_data().unwrap_or_default();
+            check_size(buffer.0.len() + data.len(), bytes_max)?;
+            buffer.1.grow_to(buffer.0.len() + data.len())?;
+            buffer.0.extend_from_slice(&data);
+            moved = Instant::now();
+        }
         Ok(Bytes::from_owner(buffer))
     }
 

@@ -12,4 +12,5 @@ pub(crate) mod purposes;
 pub(crate) mod redaction;
 pub mod routing;
 pub mod trust;
+pub(crate) mod upstream;
 pub(crate) mod validation;

@@ -1,4 +1,4 @@
-//! Routing: serves a call on this node or forwards it to the leader, one hop at most.
+//! Routing: serves a call on this node or forwards it to the leader.
 //!
 //! While there is no leader, or it does not respond, the node retries until the deadline; the
 //! idempotency key makes that safe. If time runs out after an attempt that may have been proposed,
@@ -6,13 +6,15 @@
 
 use std::time::Duration;
 
-use banyan_consensus::Member;
 use banyan_wire::errors::Code;
+use banyan_wire::internal::transfers;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, ErrorDetail};
 
 use super::errors;
+use super::trust::speaks_for;
+use super::upstream::{Upstream, is_relaying};
 use crate::commands::submit::check_write;
 use crate::operation::{Effect, Operation as _, Route, dispatch, route_of};
 use crate::outbox::intake::submit_or_queue;
@@ -24,6 +26,8 @@ const PAUSE: Duration = Duration::from_millis(25);
 const TRY_MIN: Duration = Duration::from_millis(5);
 /// What the way to the leader and back may take of the time that is left.
 const WAY: Duration = Duration::from_millis(2);
+/// How long a read waits for a copy that is not being updated.
+const RELAYING_WAIT: Duration = Duration::from_millis(50);
 
 /// Serves an admitted call. The slower paths are boxed to keep the future small.
 pub(crate) async fn serve(service: &Service, context: &CallContext, method: Method) -> Answer {
@@ -40,12 +44,51 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
         Route::LeaderIfStale if !context.forwarded => {
             Box::pin(serve_here_if_fresh(service, context, method)).await
         }
-        _ => dispatch(service, context, &method).await,
+        // A review on a stale copy would not match the write that follows it.
+        _ if is_dry_run(&method) && !context.forwarded && is_relaying(service) => {
+            Box::pin(serve_at_leader(service, context, method)).await
+        }
+        _ => match dispatch(service, context, &method).await {
+            Answer::Error(mut detail) => {
+                detail.offers_forwarding = can_forward(service, context, &method, &detail);
+                Answer::Error(detail)
+            }
+            answer => answer,
+        },
     }
 }
 
+const fn is_dry_run(method: &Method) -> bool {
+    matches!(method, Method::Submit(request) if request.dry_run)
+}
+
+/// Whether this provincial node could forward a write that it has referred to the leader.
+fn can_forward(
+    service: &Service,
+    context: &CallContext,
+    method: &Method,
+    detail: &ErrorDetail,
+) -> bool {
+    let is_trusted = |units: crate::KnownUnits| {
+        speaks_for(service, units.list(), service.facts.id, context.actor())
+    };
+    matches!(method, Method::Submit(_) | Method::SubmitBatch(_))
+        && matches!(
+            detail.known_code(),
+            Some(Code::NotLeader | Code::NoLeader | Code::NoQuorum)
+        )
+        && !context.forwarded
+        && service.consensus.is_province()
+        && !service.is_cut_off()
+        && service.units().is_ok_and(is_trusted)
+}
+
 async fn serve_here_if_fresh(service: &Service, context: &CallContext, method: Method) -> Answer {
-    match dispatch(service, &context.with_half_the_time(), &method).await {
+    let here = match is_relaying(service) {
+        true => context.within(RELAYING_WAIT),
+        false => context.with_half_the_time(),
+    };
+    match dispatch(service, &here, &method).await {
         Answer::Error(detail) if is_not_fresh(&detail) => {}
         answer => return answer,
     }
@@ -61,10 +104,8 @@ pub(crate) async fn serve_at_leader(
     let mut in_doubt = false;
     let mut checked = false;
     loop {
-        let leader = service.consensus.leader();
-        let is_here = leader
-            .as_ref()
-            .is_some_and(|leader| leader.node == service.facts.id);
+        let leader = service.upstream();
+        let is_here = leader.as_ref().is_some_and(|it| it.is_here(service));
         if !is_here && !checked {
             // What is at fault is said here, whether or not there is a leader.
             if let Err(detail) = check_write(service, context, &method) {
@@ -76,8 +117,10 @@ pub(crate) async fn serve_at_leader(
         let answer = match &leader {
             Some(_) if is_here => dispatch(service, context, &method).await,
             Some(leader) if context.caller.certificate.is_empty() => {
-                let redirect =
-                    errors::not_leader(Some(leader), "this node is not the leader".to_owned());
+                let redirect = errors::not_leader(
+                    Some(&leader.member),
+                    "this node is not the leader".to_owned(),
+                );
                 return Answer::Error(settled(redirect, in_doubt));
             }
             Some(leader) => forward(service, context, leader, method.clone()).await,
@@ -98,7 +141,14 @@ pub(crate) async fn serve_at_leader(
         if !is_transient(&detail) || context.remaining() <= pause + TRY_MIN {
             return Answer::Error(settled(detail, in_doubt));
         }
-        let asked = leader.map(|leader| leader.node);
+        let direct = leader.filter(|it| !it.is_relay).map(|it| it.member.node);
+        let asked = direct.or_else(|| {
+            service
+                .consensus
+                .leader()
+                .filter(|_| is_relaying(service))
+                .map(|it| it.node)
+        });
         // Leadership that has moved is worth a try at once.
         service
             .consensus
@@ -111,23 +161,22 @@ pub(crate) async fn serve_at_leader(
 async fn forward(
     service: &Service,
     context: &CallContext,
-    leader: &Member,
+    leader: &Upstream,
     method: Method,
 ) -> Answer {
     let writes = method.row().effect == Effect::Writes;
     let within = context.remaining().saturating_sub(WAY);
+    let overtime = match transfers::is_transfer(method.row().name) {
+        true => transfers::TIME_MAX,
+        false => Duration::ZERO,
+    };
     let call = Call {
         id: 0,
         timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX).max(1),
         method: Some(method),
     };
-    let asked = leader.node;
-    let superseded = service.consensus.wait_for_leader(within, move |leader| {
-        leader.is_some_and(|leader| leader != asked)
-    });
-    let sent = service
-        .consensus
-        .forward(leader, context.caller.certificate.clone(), call, within);
+    let (certificate, within) = (context.caller.certificate.clone(), within + overtime);
+    let sent = Box::pin(leader.forward(service, certificate, call, within));
     let failure = tokio::select! {
         answer = sent => match answer {
             Ok(answer) => {
@@ -139,10 +188,15 @@ async fn forward(
             }
             Err(error) => {
                 tracing::debug!(%error, "a call was not forwarded");
-                doubtful(errors::no_leader(), writes && error.maybe_received)
+                let is_late = error.maybe_received && context.remaining() <= WAY;
+                let detail = match is_late && service.is_fresh() {
+                    true => ErrorDetail::new(Code::DeadlineExceeded, "the leader did not finish in time"),
+                    false => errors::no_leader(),
+                };
+                doubtful(detail, writes && error.maybe_received)
             }
         },
-        true = superseded => doubtful(errors::no_leader(), writes),
+        () = leader.superseded(service, within) => doubtful(errors::no_leader(), writes),
     };
     Answer::Error(failure)
 }

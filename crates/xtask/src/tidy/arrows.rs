@@ -23,7 +23,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("outbox", "domain seeded-bugs wire"),
     ("pki", "document io topology wire"),
     ("operator", "client io pki topology wire"),
-    ("client", "domain wire"),
+    ("client", "domain io wire"),
     ("import", "child client domain io qcvn wire"),
     ("fuzz", "card fingerprint import qcvn wire"),
     ("issuance", "card client wire"),

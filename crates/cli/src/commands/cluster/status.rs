@@ -1,8 +1,11 @@
 //! `banyan cluster status`: what every node says of itself.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use banyan_operator::cluster::access;
+use banyan_wire::internal::conditions::severity_of;
+use banyan_wire::internal::forecast::{effect, evidence_json, forecast_json, word};
 use banyan_wire::v1;
 use serde::Serialize;
 
@@ -26,6 +29,10 @@ struct Shape {
     backup_line: Option<String>,
     survival_goal: String,
     survival_now: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    forecast: Option<serde_json::Value>,
+    #[serde(skip)]
+    forecast_lines: Vec<String>,
     nodes: Vec<Node>,
 }
 
@@ -40,6 +47,9 @@ struct Node {
     membership: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     site: Option<String>,
+    /// What a node that does not answer this client has told the leader.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reported_conditions: Vec<Condition>,
     #[serde(flatten)]
     status: Option<NodeStatus>,
 }
@@ -64,16 +74,80 @@ struct NodeStatus {
     uptime_ms: u64,
     ready: bool,
     conditions: Vec<Condition>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    evidence: Option<serde_json::Value>,
 }
 
 #[derive(Serialize)]
 struct Condition {
     name: String,
     blocks: String,
+    severity: String,
     message: String,
     runbook: String,
 }
 
+fn conditions(all: &[v1::HealthCondition], at_voter: bool) -> Vec<Condition> {
+    let shape = |it: &v1::HealthCondition| Condition {
+        name: it.name.clone(),
+        blocks: it.blocks.clone(),
+        severity: word(severity_of(it, at_voter).as_str_name()),
+        message: it.message.clone(),
+        runbook: it.runbook.clone(),
+    };
+    all.iter().map(shape).collect()
+}
+
+fn reported(member: &v1::MemberStatus) -> Vec<Condition> {
+    conditions(&member.conditions, member.membership == "voter")
+}
+
+/// The members of which only the leader knows.
+pub(super) fn unanswered_members<'a>(
+    leader: &'a v1::StatusResponse,
+    answered: &[&v1::StatusResponse],
+) -> Vec<&'a v1::MemberStatus> {
+    let has_answered = |id| answered.iter().any(|it| it.node_id == id);
+    leader
+        .members
+        .iter()
+        .filter(|it| !has_answered(it.node_id))
+        .collect()
+}
+
+/// What each loss would stop. A broken site can cut off dozens of provinces, so the list is bounded.
+pub(super) fn forecast_lines(forecast: &v1::Forecast) -> Vec<String> {
+    let (mut lines, mut harmless) = (Vec::new(), Vec::new());
+    for loss in &forecast.losses {
+        let stops = loss.stops.iter().take(STOPS_LISTED_MAX);
+        lines.extend(stops.map(|stop| format!("losing {} {}", loss.lost, effect(stop))));
+        match loss.stops.len() {
+            0 => harmless.push(loss.lost.as_str()),
+            1..=STOPS_LISTED_MAX => {}
+            all => lines.push(format!(
+                "losing {} has {} more effects; see --json",
+                loss.lost,
+                all - STOPS_LISTED_MAX
+            )),
+        }
+    }
+    let writes_work = forecast
+        .now
+        .iter()
+        .all(|it| it.service() != v1::ClusterService::Writes);
+    if !harmless.is_empty() && writes_work {
+        lines.push(format!(
+            "losing {} stops nothing elsewhere",
+            harmless.join(" or ")
+        ));
+    }
+    lines
+}
+
+const STOPS_LISTED_MAX: usize = 8;
+
+/// The longest wait for the first probes after a start.
+const EVIDENCE_WAIT: Duration = Duration::from_secs(3);
 /// Of a node that runs and is no member.
 const NO_MEMBER: &str = "none";
 
@@ -83,7 +157,7 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
         Some(node) => vec![node.clone()],
         None => session.nodes.clone(),
     };
-    let answers = access::status_of_all(&session.client, &nodes).await;
+    let answers = super::check::await_evidence(&session, &nodes, EVIDENCE_WAIT).await;
     if answers.values().all(Result::is_err) {
         // One call by itself says with its code why nobody answers: refused, not trusted, not there.
         session.client.status(session.any_node()?).await?;
@@ -197,6 +271,10 @@ fn shape_of(
                     .map(|it| &it.site)
                     .or(member.map(|it| &it.site))
                     .cloned(),
+                reported_conditions: member
+                    .filter(|_| status.is_none())
+                    .map(reported)
+                    .unwrap_or_default(),
                 status: status.map(|status| NodeStatus::of(status, furthest)),
             }
         })
@@ -217,8 +295,10 @@ fn shape_of(
         reason: Some("not queried: no endpoint in the contexts file".to_owned()),
         membership: Some(member.membership.clone()),
         site: Some(member.site.clone()),
+        reported_conditions: reported(member),
         status: None,
     }));
+    let forecast = speaker.and_then(|status| status.forecast.as_ref());
     Shape {
         cluster: speaker
             .map(|status| status.cluster.clone())
@@ -233,6 +313,8 @@ fn shape_of(
         survival_now: speaker
             .map(|status| status.survival_now.clone())
             .unwrap_or_default(),
+        forecast: forecast.map(forecast_json),
+        forecast_lines: forecast.map(forecast_lines).unwrap_or_default(),
         nodes,
     }
 }
@@ -256,17 +338,8 @@ impl NodeStatus {
             uptime_ms: status.uptime_ms,
             ready: !status.members.is_empty()
                 && status.conditions.iter().all(|it| it.blocks != "readiness"),
-            conditions: status
-                .conditions
-                .iter()
-                .cloned()
-                .map(|it| Condition {
-                    name: it.name,
-                    blocks: it.blocks,
-                    message: it.message,
-                    runbook: it.runbook,
-                })
-                .collect(),
+            conditions: conditions(&status.conditions, status.role != "learner"),
+            evidence: status.evidence.as_deref().map(evidence_json),
         }
     }
 }
@@ -281,7 +354,10 @@ fn status_words(shape: &Shape) -> String {
         let site = node.site.clone().unwrap_or_default();
         let conditions = node.status.iter().flat_map(|status| &status.conditions);
         // The last line reports the survival goal.
-        for it in conditions.filter(|it| it.name != "survival_at_risk") {
+        let conditions = conditions.chain(&node.reported_conditions);
+        for it in
+            conditions.filter(|it| !matches!(&*it.name, "survival_at_risk" | "survival_unknown"))
+        {
             let effect = match it.blocks.as_str() {
                 "readiness" => "not ready: ",
                 "writes" => "refuses writes: ",
@@ -327,8 +403,9 @@ fn status_words(shape: &Shape) -> String {
         .as_ref()
         .map(|it| format!("\n{it}"))
         .unwrap_or_default();
+    let losses = String::from_iter(shape.forecast_lines.iter().map(|it| format!("\n{it}")));
     format!(
-        "cluster {}, {leader}\n{}\n{notes}{backup}\nsurvival goal {}: {}",
+        "cluster {}, {leader}\n{}\n{notes}{backup}{losses}\nsurvival goal {}: {}",
         shape.cluster,
         text_of(&rows),
         shape.survival_goal,

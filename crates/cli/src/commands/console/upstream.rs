@@ -1,6 +1,7 @@
 //! Relays a browser's request to a node, and to the next node if that one fails.
 //!
-//! Sending a form again is safe, because each form carries its idempotency key.
+//! Sending a form again is safe, because each form carries its idempotency key. The relay returns to
+//! the home node as soon as that is back, because the office's outbox is there.
 
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,6 +14,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{Html, IntoResponse as _, Response};
 use banyan_client::{CallError, Client, Context, Options};
+use banyan_wire::internal::transfers::time_for;
 use reqwest::Url;
 
 use super::COOKIE_PREFIX;
@@ -26,6 +28,11 @@ use crate::session::Session;
 const BODY_BYTES_MAX: usize = 32 << 20;
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(90);
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// While it is away, the relay asks the home node this often, and waits this long for it.
+const HOME_PERIOD: Duration = Duration::from_secs(2);
+const HOME_WAIT: Duration = Duration::from_millis(500);
+/// How long it stays away from a home node that cannot show a page.
+const HOME_REFUSED_PAUSE: Duration = Duration::from_secs(300);
 const RELAYED_HEADERS: [&str; 5] = [
     "accept",
     "accept-language",
@@ -53,6 +60,9 @@ pub(super) struct Upstream {
     nodes: Vec<String>,
     /// The node that responded last.
     current: AtomicUsize,
+    /// Places in `nodes`.
+    home: Vec<usize>,
+    next_home_try: Mutex<Instant>,
     patience: Duration,
 }
 
@@ -66,13 +76,19 @@ impl Upstream {
         };
         let http =
             |identify| http_client(context, identify).map_err(|error| Failure::fault(&error));
+        let home = match session.node {
+            Some(_) => Vec::new(),
+            None => context.home().to_vec(),
+        };
         let upstream = Self {
             grpc: Client::with_options(context.clone(), options)
                 .map_err(|error| Failure::because(Exit::Usage, &error))?,
             identified: http(true)?,
             anonymous: http(false)?,
             nodes: session.node.map_or(session.nodes, |node| vec![node]),
-            current: context.home().first().copied().unwrap_or(0).into(),
+            current: home.first().copied().unwrap_or(0).into(),
+            home,
+            next_home_try: Mutex::new(Instant::now()),
             patience,
             copies: Mutex::default(),
         };
@@ -90,6 +106,7 @@ impl Upstream {
         let Ok(body) = to_bytes(body.unwrap_or_default(), BODY_BYTES_MAX).await else {
             return notice(StatusCode::PAYLOAD_TOO_LARGE);
         };
+        self.return_home().await;
         let relayed = self
             .with_failover(|origin| self.send(origin, head, visitor, body.clone()))
             .await;
@@ -98,7 +115,10 @@ impl Upstream {
             .as_ref()
             .is_ok_and(|it| it.headers().contains_key("x-banyan-try-next"))
         {
-            self.current.fetch_add(1, Ordering::Relaxed);
+            let left = self.current.fetch_add(1, Ordering::Relaxed);
+            if self.home.contains(&left) {
+                *self.next_home_try() = Instant::now() + HOME_REFUSED_PAUSE;
+            }
         }
         relayed.unwrap_or_else(|error| {
             note(&format!("A page could not be loaded: {error:#}"));
@@ -108,6 +128,27 @@ impl Upstream {
                 StatusCode::SERVICE_UNAVAILABLE
             })
         })
+    }
+
+    fn next_home_try(&self) -> MutexGuard<'_, Instant> {
+        self.next_home_try
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn return_home(&self) {
+        if self.home.contains(&self.current.load(Ordering::Relaxed))
+            || Instant::now() < *self.next_home_try()
+        {
+            return;
+        }
+        *self.next_home_try() = Instant::now() + HOME_PERIOD;
+        for &index in &self.home {
+            let asked = Box::pin(self.grpc.https_origin(&self.nodes[index]));
+            if matches!(tokio::time::timeout(HOME_WAIT, asked).await, Ok(Ok(_))) {
+                return self.current.store(index, Ordering::Relaxed);
+            }
+        }
     }
 
     fn copies(&self) -> MutexGuard<'_, Copies> {
@@ -170,6 +211,7 @@ impl Upstream {
             |method: Method, url: Url, headers: HeaderMap, store: &HeaderValue, body: Bytes| {
                 let mut request = client
                     .request(method, url.clone())
+                    .timeout(RESPONSE_TIMEOUT + time_for(body.len()))
                     .headers(headers)
                     .header(header::ORIGIN, url.origin().ascii_serialization())
                     .header(
@@ -285,7 +327,6 @@ fn http_client(context: &Context, identify: bool) -> Result<reqwest::Client> {
     let builder = banyan_io::https::client(context.tls_config(identify)?)
         // Nodes close idle connections after 30 seconds.
         .pool_idle_timeout(Duration::from_secs(20))
-        .connect_timeout(Duration::from_secs(5))
-        .timeout(RESPONSE_TIMEOUT);
+        .connect_timeout(Duration::from_secs(5));
     Ok(builder.build()?)
 }

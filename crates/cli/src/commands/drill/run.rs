@@ -10,9 +10,12 @@ use banyan_drill::rehearsal::plan::{Plan, Strike};
 use banyan_drill::reports::drill_report::DrillReport;
 use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_operator::cluster::LocalCluster;
+use banyan_wire::internal::forecast::{effect, loss_json};
+use banyan_wire::v1::{Certainty, ClusterService, Loss, Stop};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
+use super::forecast::{is_grave, losses};
 use super::guard::Guard;
 use super::{Drill, Fault, Load, attach, damage_failure, drill_failure, filed, plan_failure};
 use crate::commands::cluster::cluster_failure;
@@ -34,6 +37,19 @@ struct Planned {
     #[serde(skip_serializing_if = "Option::is_none")]
     down_seconds: Option<u64>,
     clients: u16,
+    losses: Vec<serde_json::Value>,
+}
+
+fn stops(losses: &[Loss]) -> impl Iterator<Item = (&str, &Stop)> {
+    let all = losses.iter();
+    all.flat_map(|loss| loss.stops.iter().map(|stop| (loss.lost.as_str(), stop)))
+}
+
+/// The most definite prediction that writes stop.
+fn writes_stop(plan: &Plan, losses: &[Loss]) -> Option<Certainty> {
+    let writes = stops(losses).filter(|(_, it)| it.service() == ClusterService::Writes);
+    let counted = plan.stops_writes().then_some(Certainty::Certain);
+    writes.map(|(_, it)| it.certainty()).chain(counted).min()
 }
 
 pub(super) async fn rehearse(
@@ -44,15 +60,18 @@ pub(super) async fn rehearse(
     let (fault, down, how) = drill.split();
     let mut cluster = attach(&how.load.dir)?;
     if only_plan || how.dry_run {
-        let plan = plan(&mut cluster, &fault, &how.override_loss).await?;
+        let (plan, losses) = predict(&mut cluster, &fault, &how.override_loss).await?;
         let planned = Planned {
             dry_run: true,
-            stops_writes: plan.stops_writes(),
+            stops_writes: writes_stop(&plan, &losses).is_some_and(|it| it != Certainty::Unknown),
+            losses: losses.iter().map(loss_json).collect(),
             plan,
             down_seconds: down,
             clients: how.load.clients,
         };
-        global.output().answer(&planned, || words(&planned));
+        global
+            .output()
+            .answer(&planned, || words(&planned, &losses));
         return Ok(Exit::Done);
     }
     let custody = custody(&cluster)?;
@@ -82,6 +101,14 @@ pub(super) async fn plan(
     fault: &Fault,
     overridden: &str,
 ) -> Result<Plan, Failure> {
+    Ok(predict(cluster, fault, overridden).await?.0)
+}
+
+async fn predict(
+    cluster: &mut LocalCluster,
+    fault: &Fault,
+    overridden: &str,
+) -> Result<(Plan, Vec<Loss>), Failure> {
     let name = cluster.topology().cluster().to_owned();
     if !overridden.is_empty() && overridden != name {
         let message = format!("--override requires the full cluster name: {name}");
@@ -96,8 +123,14 @@ pub(super) async fn plan(
             .await
             .map_err(|error| damage_failure(&error))?,
     };
-    if !plan.stops_writes() || overridden == name {
-        return Ok(plan);
+    let losses = Box::pin(losses(cluster, &plan)).await?;
+    let grave = stops(&losses).find(|(_, stop)| is_grave(stop));
+    if overridden == name || grave.is_none() && !plan.stops_writes() {
+        return Ok((plan, losses));
+    }
+    if let Some((lost, stop)) = grave.filter(|_| !plan.stops_writes()) {
+        let advice = "Repair that first, or pass the full cluster name to --override.";
+        return Err(Failure::usage(format!("losing {lost} {}", effect(stop))).with_advice(advice));
     }
     let message = format!(
         "{} of {} voters would remain and {} are needed: writes would stop until the nodes return",
@@ -170,7 +203,7 @@ pub(super) async fn until_interrupted<T>(
     ))
 }
 
-fn words(planned: &Planned) -> String {
+fn words(planned: &Planned, losses: &[Loss]) -> String {
     let plan = &planned.plan;
     let does = match &plan.strike {
         Strike::Kill(nodes) => format!(
@@ -204,15 +237,20 @@ fn words(planned: &Planned) -> String {
         (goal, true) => format!("covered by the survival goal “{goal}”"),
         (goal, false) => format!("more than the survival goal “{goal}” covers"),
     };
-    let writes = if plan.stops_writes() {
-        "writes stop until the nodes are back"
-    } else {
-        "writes continue"
+    let writes = match writes_stop(plan, losses) {
+        None => "writes continue",
+        Some(Certainty::Certain) => "writes stop until the nodes are back",
+        Some(Certainty::Possible) => "writes may stop until the nodes are back",
+        Some(Certainty::Unknown | Certainty::Unspecified) => {
+            "it is unknown whether writes continue"
+        }
     };
+    let effects = stops(losses).map(|(lost, stop)| format!("Losing {lost} {}.\n", effect(stop)));
+    let effects = String::from_iter(effects);
     format!(
         "Would {does}, while {} clients write births, deaths and corrections of synthetic persons.\n\
          Remaining voters: {} of {}, {} are needed: {writes}. This is {goal}.\n\
-         Nothing was done.",
+         {effects}Nothing was done.",
         planned.clients, plan.voters_left, plan.voters, plan.majority
     )
 }

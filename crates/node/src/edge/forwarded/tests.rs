@@ -4,6 +4,8 @@ use banyan_domain::{Actor, AreaCode, Principal, Role, Units};
 use banyan_service::pipeline::routing::is_transient;
 use banyan_topology::Topology;
 
+use banyan_service::pipeline::trust::may_speak_for;
+
 use super::*;
 
 fn local() -> Topology {

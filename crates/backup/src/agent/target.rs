@@ -1,0 +1,123 @@
+//! Decides which repository a node uses.
+//!
+//! `backup.url` restricts a node to one repository. Without it, the node uses the one that the
+//! cluster has replicated or, before there is one, the one that an operator last named to it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banyan_consensus::internal::{facts, record_facts};
+use banyan_domain::View as _;
+use banyan_domain::internal::Feature;
+use banyan_objects::Store;
+use banyan_wire::internal_v1::ClusterFacts;
+use banyan_wire::v1::BackupTarget;
+use futures::future::BoxFuture;
+
+use super::{Agent, vanished};
+use crate::error::{BackupError, Result, local};
+use crate::settings::resolved;
+
+const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
+
+impl Agent {
+    /// The repository that a request means; `None` if it names none and none is in use.
+    pub(super) fn resolve(&self, requested: &BackupTarget) -> Result<Option<BackupTarget>> {
+        let configured = &self.settings.target;
+        let [url, fixed] = [requested, configured].map(|it| it.url.trim_end_matches('/'));
+        let target = match (url, fixed) {
+            ("", "") => self.followed()?,
+            (_, "") => self.settings.complete(requested),
+            _ if url.is_empty() || resolved(url) == resolved(fixed) => configured.clone(),
+            _ => {
+                return Err(BackupError::Invalid(format!(
+                    "backup.url restricts this node to {fixed}"
+                )));
+            }
+        };
+        Ok(Some(target).filter(|target| !target.url.is_empty()))
+    }
+
+    fn followed(&self) -> Result<BackupTarget> {
+        let named: BackupTarget = self.replica.stores.backup_target().read().map_err(local)?;
+        let Some(mut target) = facts(&self.replica.consensus).repository.clone() else {
+            return Ok(named);
+        };
+        // Each node may keep its credentials in another place.
+        let own = match named.url == target.url {
+            true => &named.credentials_file,
+            false => &self.settings.target.credentials_file,
+        };
+        if !own.is_empty() {
+            target.credentials_file.clone_from(own);
+        }
+        Ok(target)
+    }
+
+    /// Makes this the repository in use: for the whole cluster, if this node is a voter.
+    pub(super) async fn follow(&self, target: &BackupTarget) -> Result<()> {
+        let (replica, repository) = (&self.replica, Some(target.clone()));
+        let features = replica.view()?.features().map_err(local)?;
+        let known = facts(&replica.consensus).repository.clone();
+        let place = |it: &BackupTarget| (it.url.clone(), it.endpoint.clone(), it.region.clone());
+        if replica.voter
+            && Feature::ClusterFacts.is_on(features)
+            && known.is_none_or(|it| place(&it) != place(target))
+        {
+            let update = ClusterFacts {
+                repository,
+                ..Default::default()
+            };
+            let recorded = record_facts(&replica.consensus, update, RECORD_TIMEOUT).await;
+            recorded.map_err(|cause| {
+                BackupError::Unavailable(format!("cannot record the repository: {cause}"))
+            })?;
+        }
+        replica.stores.backup_target().write(target).map_err(local)
+    }
+}
+
+/// The repository that a node uses, if any.
+#[must_use]
+pub fn target_in_use(agent: &Agent) -> Option<BackupTarget> {
+    agent.resolve(&BackupTarget::default()).ok()?
+}
+
+/// The repository in use, for a probe.
+pub struct Opened {
+    /// Its objects.
+    pub store: Arc<Store>,
+    /// Whether it is known to be this cluster's. Otherwise nothing may be written to it.
+    pub is_own: bool,
+}
+
+/// Opens the repository in use. Fails if this voter could not archive to it.
+pub fn open_for_probe(agent: &Agent) -> BoxFuture<'_, Result<Option<Opened>>> {
+    Box::pin(async move {
+        let Some(repository) = agent.repository()? else {
+            return Ok(None);
+        };
+        let checked = repository.with_spares();
+        let is_own = match checked.check(Some(&agent.replica.cluster)).await {
+            Ok(()) => {
+                // A survey from before the repository was created or taken over says nothing.
+                let survey = agent.known().survey.clone();
+                if !survey.exists || !survey.is_done {
+                    agent.survey(false).await?;
+                }
+                let survey = agent.known().survey.clone();
+                match survey.conflict {
+                    Some(cause) => return Err(BackupError::Invalid(cause)),
+                    None => survey.exists && survey.is_done,
+                }
+            }
+            Err(BackupError::NotFound(_)) if agent.has_seen(&repository)? => {
+                return Err(BackupError::NotFound(vanished(&repository)));
+            }
+            Err(BackupError::NotFound(_)) => false,
+            Err(error) => return Err(error),
+        };
+        let store = repository.store;
+        Ok(Some(Opened { store, is_own }))
+    })
+}

@@ -1,0 +1,158 @@
+//! Requests that reach the leader through another voter.
+//!
+//! The voter names the origin, and the leader serves the request as if it came from there, so a
+//! province gains no trust on the way. A leader of an older release refuses the call.
+
+use std::{sync::Arc, time::Duration};
+
+use banyan_domain::NodeId;
+use banyan_wire::identity::PermittedRole;
+use banyan_wire::internal::transfers;
+use banyan_wire::internal_v1::{
+    ForwardedAnswer, RelayReply, RelayRequest, relay_reply,
+    relay_request::Kind,
+    relays_client::RelaysClient,
+    relays_server::{Relays, RelaysServer},
+};
+use futures::future::BoxFuture;
+use openraft::storage::RaftStateMachine;
+use openraft_rt::AsyncRuntime;
+use tonic::{Request, Response, Status};
+
+use super::forwards::{never_sent, purpose_for};
+use super::{FRAME_BYTES_MAX, ForwardError, ForwardHandler, server::caller};
+use crate::{Consensus, Member, cluster::facts::propose_facts, types::TypeConfig};
+
+pub(super) struct Relay<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> {
+    consensus: Consensus<R, SM>,
+    handler: Arc<dyn ForwardHandler>,
+}
+
+/// An interceptor must identify and admit the caller.
+pub(super) fn service<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
+    consensus: Consensus<R, SM>,
+    handler: Arc<dyn ForwardHandler>,
+) -> RelaysServer<Relay<R, SM>> {
+    RelaysServer::new(Relay { consensus, handler })
+        .max_decoding_message_size(FRAME_BYTES_MAX)
+        .max_encoding_message_size(FRAME_BYTES_MAX)
+}
+
+#[tonic::async_trait]
+impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relays for Relay<R, SM> {
+    async fn relay(&self, request: Request<RelayRequest>) -> Result<Response<RelayReply>, Status> {
+        let peer = caller(&request)?;
+        let mut request = request.into_inner();
+        let needs_voter = request.origin != 0 || matches!(request.kind, Some(Kind::Facts(_)));
+        if needs_voter && peer.standing != PermittedRole::Voter {
+            return Err(Status::permission_denied("only a voter may send this"));
+        }
+        let is_last_hop = request.origin != 0 || self.consensus.leads();
+        if request.origin == 0 {
+            request.origin = peer.node;
+        }
+        let reply = match is_last_hop {
+            true => self.serve(request).await,
+            false => self.pass_on(request).await,
+        };
+        reply.map(Response::new)
+    }
+}
+
+impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
+    async fn serve(&self, request: RelayRequest) -> Result<RelayReply, Status> {
+        let (origin, within) = (NodeId(request.origin), time_of(&request));
+        if self.consensus.member(origin).is_none() {
+            return Err(Status::permission_denied("the origin is not a member"));
+        }
+        let malformed = || Status::invalid_argument("nothing is relayed");
+        let kind = match request.kind.ok_or_else(malformed)? {
+            Kind::Call(it) => {
+                let call = it.call.ok_or_else(malformed)?;
+                let answer = Some(self.handler.serve(origin, it.certificate, call).await);
+                Ok(Some(relay_reply::Kind::Call(ForwardedAnswer { answer })))
+            }
+            Kind::Vouch(it) => {
+                let reply = self.handler.vouch(origin, it).await;
+                reply.map(|it| Some(relay_reply::Kind::Vouch(it)))
+            }
+            Kind::Ship(it) => {
+                let reply = self.handler.ship(origin, it).await;
+                reply.map(|it| Some(relay_reply::Kind::Ship(it)))
+            }
+            Kind::Facts(it) => {
+                let proposed = propose_facts(&self.consensus, it, within).await;
+                proposed.map(|()| None).map_err(|error| error.to_string())
+            }
+        };
+        kind.map(|kind| RelayReply { kind })
+            .map_err(Status::unavailable)
+    }
+
+    async fn pass_on(&self, request: RelayRequest) -> Result<RelayReply, Status> {
+        // The origin takes this code to mean that no leader has seen the request.
+        let not_sent = Status::permission_denied;
+        let leader = self.consensus.leader();
+        let leader = leader.ok_or_else(|| not_sent("this voter knows no leader".to_owned()))?;
+        let (within, asked) = (time_of(&request), leader.node);
+        let superseded = self
+            .consensus
+            .wait_for_leader(within, move |it| it.is_some_and(|it| it != asked));
+        tokio::select! {
+            biased;
+            reply = send(&self.consensus, &leader, request) => reply.map_err(|error| {
+                match error.maybe_received {
+                    true => Status::unavailable(error.reason),
+                    false => not_sent(error.reason),
+                }
+            }),
+            true = superseded => Err(Status::unavailable("the leader has changed")),
+        }
+    }
+}
+
+/// The caller's time limit, bounded because the caller may be a province.
+fn time_of(request: &RelayRequest) -> Duration {
+    Duration::from_millis(request.timeout_ms.into()).min(2 * transfers::TIME_MAX)
+}
+
+async fn send<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
+    consensus: &Consensus<R, SM>,
+    to: &Member,
+    request: RelayRequest,
+) -> Result<RelayReply, ForwardError> {
+    let failed = |maybe_received, reason| ForwardError {
+        to: to.node,
+        maybe_received,
+        reason,
+    };
+    let (peers, within) = (consensus.peers(), time_of(&request));
+    let channel = peers
+        .ok_or("the network is simulated".to_owned())
+        .and_then(|it| {
+            it.network()
+                .channel(to.node.get(), to, purpose_for(&request))
+        })
+        .map_err(|reason| failed(false, reason))?;
+    let mut client = RelaysClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
+    match R::timeout(within, Box::pin(client.relay(request))).await {
+        Ok(Ok(reply)) => Ok(reply.into_inner()),
+        Ok(Err(status)) => Err(failed(!never_sent(&status), status.message().to_owned())),
+        Err(_elapsed) => Err(failed(true, format!("no response within {within:?}"))),
+    }
+}
+
+/// Sends a request to a voter, which serves it if it leads and otherwise passes it to the leader.
+pub fn relay<'a>(
+    consensus: &'a Consensus,
+    voter: &'a Member,
+    kind: Kind,
+    within: Duration,
+) -> BoxFuture<'a, Result<Option<relay_reply::Kind>, ForwardError>> {
+    let request = RelayRequest {
+        origin: 0,
+        timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
+        kind: Some(kind),
+    };
+    Box::pin(async move { Ok(send(consensus, voter, request).await?.kind) })
+}

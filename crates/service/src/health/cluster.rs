@@ -1,0 +1,290 @@
+//! The leader's assessment: the table of all members' evidence, its forecast, and the conditions
+//! that only a comparison of members shows.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banyan_consensus::{MemberStatus, Role, Status};
+use banyan_domain::NodeId;
+use banyan_domain::cards::{CardView as _, MatchingMode};
+use banyan_wire::internal::forecast::subject;
+use banyan_wire::v1::{Certainty, ClusterService, Evidence, Forecast, SharedKey, Verdict};
+
+use super::evidence::{State, failure, not_configured};
+use super::forecast::{Row, Standing, Table, describe, forecast};
+use super::stores::stores;
+use super::{Check, Health};
+use crate::Service;
+
+/// A province is paced and may have a slow line, so it gets longer to respond than a voter.
+const PROVINCE_SILENCE_MAX: Duration = Duration::from_secs(10);
+/// A report shows that a member outlived its last response only if it is this much newer.
+const REPORT_MARGIN: Duration = Duration::from_secs(1);
+/// When a site with many members fails in part, its links would otherwise fill the status.
+const LINKS_LISTED_MAX: usize = 20;
+
+pub(crate) struct Assessment {
+    pub(crate) table: Table,
+    pub(crate) forecast: Forecast,
+    pub(super) health: Health,
+    key: Key,
+}
+
+/// An assessment is made again when one of these changes.
+#[derive(PartialEq)]
+struct Key {
+    version: u64,
+    voter_sets: Vec<BTreeSet<NodeId>>,
+    /// For each member also whether its report is recent, and whether it counts as silent.
+    members: Vec<(NodeId, Standing, bool, bool)>,
+    needs_matcher: bool,
+}
+
+impl Service {
+    /// The current assessment, if `status` is that of a leader.
+    pub(crate) fn assessment(&self, status: &Status) -> Option<Arc<Assessment>> {
+        if status.role != Role::Leader {
+            return None;
+        }
+        let mode = self.read_local(|view| view.matching_mode());
+        let led_for = self.led_for();
+        let is_able = |(id, seen): (&NodeId, &MemberStatus)| {
+            !(self.consensus.is_rolled_back(*id) || seen.votes && self.consensus.disk_low(*id))
+        };
+        let able = Vec::from_iter(
+            status
+                .members
+                .iter()
+                .map(|it| (is_able(it), self.is_stalled(it.1))),
+        );
+        let election_max = self.facts.topology.timing().election_max;
+        let mut state = self.findings();
+        let members = status
+            .members
+            .values()
+            .zip(able)
+            .map(|(seen, (is_able, is_stalled))| {
+                let (id, silent_for) = (seen.member.node, seen.acked.unwrap_or(led_for));
+                let responds = match seen.votes {
+                    true => seen.acked.is_some_and(|ago| ago < election_max),
+                    false => silent_for < PROVINCE_SILENCE_MAX.max(election_max),
+                };
+                let standing = match id == status.node {
+                    true => Standing::Replicates,
+                    false if !is_able || responds && is_stalled || is_full(&state, id) => {
+                        Standing::Out
+                    }
+                    false if responds => Standing::Replicates,
+                    false => unresponsive(&state, seen, silent_for),
+                };
+                let is_silent =
+                    standing == Standing::Out && !responds && silent_for > 2 * election_max;
+                (id, standing, state.recent(id).is_some(), is_silent)
+            });
+        let key = Key {
+            members: members.collect(),
+            version: state.version,
+            voter_sets: status.voter_sets.clone(),
+            needs_matcher: matches!(mode, Ok(Some(MatchingMode::Required))) && !self.test_copy,
+        };
+        if state.assessment.as_ref().is_none_or(|it| it.key != key) {
+            state.assessment = Some(Arc::new(self.assess(status, &state, key)));
+        }
+        state.assessment.clone()
+    }
+
+    fn assess(&self, status: &Status, state: &State, key: Key) -> Assessment {
+        let rows = status
+            .members
+            .values()
+            .zip(&key.members)
+            .map(|(seen, &(id, standing, ..))| {
+                let reported = state.recent(id).map(|it| &it.evidence);
+                let row = Row {
+                    name: seen.member.name.clone(),
+                    site: seen.member.site.clone(),
+                    standing,
+                    evidence: if id == status.node {
+                        Some(&state.own)
+                    } else {
+                        reported
+                    }
+                    .cloned(),
+                };
+                (id, row)
+            });
+        let table = Table {
+            goal: self.facts.topology.survival_goal(),
+            leader: status.node,
+            voter_sets: key.voter_sets.clone(),
+            rows: rows.collect(),
+            needs_matcher: key.needs_matcher,
+        };
+        let forecast = forecast(&table);
+        let mut health = Health {
+            role: status.role,
+            conditions: Vec::new(),
+        };
+        for (id, ..) in key.members.iter().filter(|it| it.3) {
+            health.add(Check::MEMBER_SILENT, table.name(*id));
+        }
+        check_links(&table, &mut health);
+        check_stores(&table, &mut health);
+        check_keys(&table, &mut health);
+        check_forecast(&table, &forecast, &mut health);
+        Assessment {
+            table,
+            forecast,
+            health,
+            key,
+        }
+    }
+}
+
+fn is_full(state: &State, node: NodeId) -> bool {
+    let mut conditions = state.recent(node).into_iter().flat_map(|it| &it.conditions);
+    conditions.any(|it| it.name == Check::DISK_FULL.name)
+}
+
+/// Tells a member that is down from one that only the leader cannot reach.
+fn unresponsive(state: &State, seen: &MemberStatus, silent_for: Duration) -> Standing {
+    let id = seen.member.node;
+    let link = state.own.links.iter().find(|it| it.node_id == id.get());
+    let report = state.recent(id);
+    let is_alive = report.is_some_and(|it| it.made.elapsed() + REPORT_MARGIN < silent_for);
+    match link.map(|it| failure(it.probe.as_ref()).is_some()) {
+        Some(true) if is_alive => Standing::Behind,
+        // Heartbeats time out on a line that is full of entries.
+        Some(false) if is_alive && !seen.votes => Standing::Replicates,
+        _ => Standing::Out,
+    }
+}
+
+/// The running members that have reported.
+fn reporting(table: &Table) -> impl Iterator<Item = (NodeId, &str, &Evidence)> + Clone {
+    let running = table
+        .rows
+        .iter()
+        .filter(|(_, row)| row.standing != Standing::Out);
+    running.filter_map(|(id, row)| Some((*id, row.name.as_str(), row.evidence.as_deref()?)))
+}
+
+fn check_links(table: &Table, health: &mut Health) {
+    let is_running = |node| {
+        table
+            .rows
+            .get(&node)
+            .is_some_and(|it| it.standing != Standing::Out)
+    };
+    let links =
+        reporting(table).flat_map(|(_, from, it)| it.links.iter().map(move |link| (from, link)));
+    let broken = links.filter_map(|(from, link)| {
+        let (to, cause) = (NodeId(link.node_id), failure(link.probe.as_ref())?);
+        is_running(to).then(|| format!("{from} cannot reach {} ({cause})", table.name(to)))
+    });
+    let mut broken = Vec::from_iter(broken);
+    if broken.len() > LINKS_LISTED_MAX {
+        let rest = broken.split_off(LINKS_LISTED_MAX).len();
+        broken.push(format!("{rest} more links"));
+    }
+    for detail in broken {
+        health.add(Check::LINK_BROKEN, detail);
+    }
+}
+
+fn check_stores(table: &Table, health: &mut Health) {
+    for (_, reader, evidence) in reporting(table).filter(|it| is_voter(table, it.0)) {
+        for store in stores(evidence).filter(|it| failure(it.probe.as_ref()).is_none()) {
+            let writers = store
+                .missing_node_ids
+                .iter()
+                .map(|it| table.name(NodeId(*it)));
+            let writers = Vec::from_iter(writers).join(", ");
+            if !writers.is_empty() {
+                let detail = format!(
+                    "{reader} does not find what {writers} wrote, at {}",
+                    store.location
+                );
+                health.add(Check::STORE_NOT_SHARED, detail);
+            }
+        }
+    }
+}
+
+fn is_voter(table: &Table, node: NodeId) -> bool {
+    table.voters().any(|(id, _)| id == node)
+}
+
+fn key<'a>(evidence: &'a Evidence, name: &str) -> Option<&'a SharedKey> {
+    evidence.keys.iter().find(|it| it.name == name)
+}
+
+/// Only voters share image and backup keys, while every node signs and verifies documents.
+fn check_keys(table: &Table, health: &mut Health) {
+    for (kind, check) in [
+        ("images", Check::KEYS_DIFFER),
+        ("backup", Check::KEYS_DIFFER),
+        ("documents", Check::DOCUMENT_KEY_UNUSABLE),
+    ] {
+        let nodes = reporting(table).filter(|it| kind == "documents" || is_voter(table, it.0));
+        let keys = Vec::from_iter(
+            nodes
+                .clone()
+                .filter_map(|(_, name, it)| Some((name, key(it, kind)?))),
+        );
+        let mut in_use = keys.clone();
+        in_use.sort_by_key(|it| &it.1.current);
+        in_use.dedup_by_key(|it| &it.1.current);
+        for (name, own) in &keys {
+            if let Some((user, key)) = in_use
+                .iter()
+                .find(|it| !own.accepted.contains(&it.1.current))
+            {
+                health.add(
+                    check,
+                    format!("{name} lacks {kind} key {}, which {user} uses", key.current),
+                );
+            }
+        }
+        let keyless =
+            nodes.filter(|it| kind == "documents" && it.2.document_key == not_configured());
+        for (_, name, _) in keyless.filter(|_| !keys.is_empty()) {
+            health.add(check, format!("{name} has no document keys"));
+        }
+    }
+}
+
+fn check_forecast(table: &Table, forecast: &Forecast, health: &mut Health) {
+    for stop in forecast
+        .now
+        .iter()
+        .filter(|it| it.certainty() != Certainty::Unknown)
+    {
+        match stop.service() {
+            // These have conditions of their own.
+            ClusterService::Writes | ClusterService::Replication => {}
+            ClusterService::Backups => health.add(Check::BACKUPS_STOPPED, &stop.cause),
+            _ => health.add(
+                Check::SERVICE_STOPPED,
+                format!("{}: {}", subject(stop), stop.cause),
+            ),
+        }
+    }
+    let is_older = |node| {
+        table
+            .link(table.leader, node)
+            .is_some_and(|it| it.older_release)
+    };
+    let older = table
+        .voters()
+        .filter(|(id, _)| is_older(*id))
+        .map(|it| it.1.name.as_str());
+    let older = Vec::from_iter(older).join(", ");
+    match forecast.verdict() {
+        Verdict::Held => {}
+        Verdict::NotHeld => health.add(Check::SURVIVAL_AT_RISK, describe(forecast)),
+        _ if !older.is_empty() => health.add(Check::SURVIVAL_UNPROVEN, older),
+        _ => health.add(Check::SURVIVAL_UNKNOWN, describe(forecast)),
+    }
+}

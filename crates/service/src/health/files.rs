@@ -1,0 +1,108 @@
+//! Evidence from the files on this node's disk, and from the matcher.
+
+use std::time::Duration;
+
+use banyan_objects::Keys;
+use banyan_objects::internal::{key_ids, keys_of};
+use banyan_storage::internal::repair_times;
+use banyan_topology::Topology;
+use banyan_wire::v1::SharedKey;
+use tokio::time::timeout;
+
+use super::evidence::{not_configured, plain, probe};
+use crate::Service;
+use crate::jobs::{Job, Outcome, Placement};
+
+/// The name of the job that calls [`observe_files`].
+pub const RESTART_CHECK: &str = "restart-check";
+
+const MATCHER_PERIOD: Duration = Duration::from_secs(5);
+const MATCHER_RETRY: Duration = Duration::from_secs(1);
+
+/// What a node found when it read its configuration again.
+#[derive(Default)]
+pub struct Files {
+    /// Why the node would not start.
+    pub fault: Option<String>,
+    /// Why other hosts cannot reach it.
+    pub loopback: Option<String>,
+    /// The topology file, if it is valid.
+    pub topology: Option<Topology>,
+    /// The image keys that a restart would use.
+    pub image_keys: Option<Keys>,
+    /// The backup keys, which are read again whenever they change.
+    pub backup_keys: Option<Keys>,
+}
+
+/// Records the state of the node's files, and reads those that the service owns. Blocks.
+pub fn observe_files(service: &Service, files: Files) {
+    let shared = |name: &str, accepted: Vec<String>| SharedKey {
+        name: name.to_owned(),
+        current: accepted.first().cloned().unwrap_or_default(),
+        accepted,
+    };
+    let in_use = service.images.as_deref().map(|it| key_ids(keys_of(it)));
+    let dropped = files.image_keys.as_ref().map(key_ids).and_then(|on_disk| {
+        let lacking = in_use.iter().flatten().find(|it| !on_disk.contains(it))?;
+        Some(format!(
+            "images.key_file no longer has key {lacking}, which is in use"
+        ))
+    });
+    let mut keys = Vec::from_iter(in_use.map(|it| shared("images", it)));
+    keys.extend(files.backup_keys.map(|it| shared("backup", key_ids(&it))));
+    let document_key = service.document_key_ids().map(|ids| {
+        keys.extend(ids.as_ref().ok().cloned().map(|it| shared("documents", it)));
+        probe(ids.map(drop))
+    });
+    service.findings().update(|own| {
+        own.restart = probe(files.fault.or(dropped).map_or(Ok(()), Err));
+        own.document_key = document_key.unwrap_or_else(not_configured);
+        own.keys = keys;
+    });
+    let repairs = repair_times(service.stores.directory()).read();
+    let mut seen = service.observations();
+    seen.repaired_ms = repairs.ok().and_then(|it| it.last().copied());
+    seen.loopback = files.loopback.as_deref().map(plain);
+    if let Some(topology) = files.topology {
+        seen.topology = Some(topology.into());
+    }
+}
+
+/// The job that pings the matcher from each voter, if one is configured.
+pub(crate) fn matcher_job(service: &Service) -> Option<Job> {
+    if service.matcher.client.is_none() {
+        service
+            .findings()
+            .update(|own| own.matcher = not_configured());
+        return None;
+    }
+    let job = Job::new(
+        "matcher",
+        Placement::Voters,
+        MATCHER_PERIOD,
+        || false,
+        |failed, run| {
+            Box::pin(async move {
+                let Some(client) = &run.service.matcher.client else {
+                    return Ok(Outcome::Idle);
+                };
+                let result = match timeout(MATCHER_PERIOD, client.ping()).await {
+                    Ok(result) => result.map_err(|error| error.to_string()),
+                    Err(_) => Err("no response".to_owned()),
+                };
+                // One failure is not reported, since it is often a delay.
+                if std::mem::replace(failed, result.is_err()) || result.is_ok() {
+                    run.service
+                        .findings()
+                        .update(|own| own.matcher = probe(result.clone()));
+                }
+                result.map(|()| Outcome::Done)
+            })
+        },
+    );
+    Some(
+        job.first_after(Duration::ZERO)
+            .retry_after(MATCHER_RETRY)
+            .with_own_condition(),
+    )
+}

@@ -1,0 +1,294 @@
+//! Probes the links between members, and carries each node's report to the voters.
+//!
+//! Voters probe every member, because any of them may have to lead. Learners probe only voters. A
+//! node sends its report again as soon as its evidence changes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banyan_consensus::internal::{exchange, member};
+use banyan_consensus::{Member, OFFSET_MAX, Role, Status};
+use banyan_domain::NodeId;
+use banyan_wire::internal::conditions::severity;
+use banyan_wire::internal_v1::{ExchangeReply, ExchangeRequest, NodeReport};
+use banyan_wire::v1::{Evidence, LinkProbe};
+use bytes::Bytes;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use super::evidence::{Report, State, failure, probe, sanitise};
+use crate::Service;
+use crate::jobs::{Job, Outcome, Placement};
+
+const TICK: Duration = Duration::from_millis(300);
+const VOTER_PERIOD: Duration = Duration::from_secs(2);
+const PROVINCE_PERIOD: Duration = Duration::from_secs(8);
+/// A node without a leader looks for a detour this often.
+const CUT_OFF_PERIOD: Duration = Duration::from_secs(1);
+const VOTER_TIMEOUT: Duration = Duration::from_secs(3);
+/// Leaves time for the queues of a full, slow line.
+const PROVINCE_TIMEOUT: Duration = Duration::from_secs(6);
+/// A link is broken after so many failures in a row.
+const FAILURES_MAX: u32 = 2;
+/// Fills a jumbo frame between voters. A province gets the first part, which fills an ordinary one.
+static PADDING: [u8; 9_000] = [0; 9_000];
+const PROVINCE_PADDING_BYTES: usize = 1_500;
+
+/// The schedule of the probes to one member.
+#[derive(Default)]
+pub(super) struct Link {
+    /// When the latest probe began; `None` makes the next one due.
+    began: Option<Instant>,
+    is_running: bool,
+    failures: u32,
+    sent_version: u64,
+    /// When the latest probe began, if that voter then had a leader.
+    had_leader: Option<Instant>,
+}
+
+#[derive(Default)]
+struct Prober {
+    running: JoinSet<()>,
+    cut_off_since: Option<Instant>,
+}
+
+pub(crate) fn job() -> Job {
+    Job::new(
+        "links",
+        Placement::EveryNode,
+        TICK,
+        Prober::default,
+        |prober, run| {
+            prober.step(run.service);
+            Box::pin(async { Ok(Outcome::Done) })
+        },
+    )
+    .first_after(Duration::ZERO)
+}
+
+impl Prober {
+    fn step(&mut self, service: &Service) {
+        while self.running.try_join_next().is_some() {}
+        let status = service.consensus.status();
+        let Some(own) = status.members.get(&status.node).map(|it| &it.member) else {
+            return;
+        };
+        let is_cut_off = service.consensus.is_cut_off() && status.role != Role::Leader;
+        self.cut_off_since = is_cut_off.then(|| self.cut_off_since.unwrap_or_else(Instant::now));
+        let members = status.members.values().map(|it| &it.member);
+        let targets =
+            Vec::from_iter(members.filter(|it| it.node != own.node && (it.voter || own.voter)));
+        let mut state = service.findings();
+        forget_removed(&mut state, &status);
+        let version = state.own_version;
+        let mut due = targets.clone();
+        due.retain(|to| {
+            let link = state.links.entry(to.node).or_default();
+            let period = match link.failures {
+                1..FAILURES_MAX => Duration::ZERO,
+                0 if to.voter && link.sent_version != version => Duration::ZERO,
+                _ if to.voter && is_cut_off => CUT_OFF_PERIOD,
+                _ => period(own, to),
+            };
+            let is_due = !link.is_running && link.began.is_none_or(|at| at.elapsed() >= period);
+            if is_due {
+                (link.began, link.is_running, link.sent_version) =
+                    (Some(Instant::now()), true, version);
+            }
+            is_due
+        });
+        let wanted = wanted(service, &state, &status);
+        let is_detour = |to: &&Member| {
+            let had_leader = state.links.get(&to.node).and_then(|it| it.had_leader);
+            self.cut_off_since
+                .is_some_and(|since| had_leader >= Some(since))
+        };
+        let detours = Vec::from_iter(targets.into_iter().filter(is_detour));
+        drop(state);
+        service.findings.detour.send_if_modified(|current| {
+            let kept = detours.iter().find(|it| Some(**it) == current.as_ref());
+            let next = kept.or(detours.first()).copied().cloned();
+            std::mem::replace(current, next) != *current
+        });
+        if due.is_empty() {
+            return;
+        }
+        let report = NodeReport {
+            conditions: service.own_health().reported(),
+            evidence: Some(Evidence::clone(&service.evidence())),
+            ..Default::default()
+        };
+        let election_max = service.facts.topology.timing().election_max;
+        for to in due {
+            let (padding, within) = match own.voter && to.voter {
+                true => (&PADDING[..], VOTER_TIMEOUT.max(election_max)),
+                false => (&PADDING[..PROVINCE_PADDING_BYTES], PROVINCE_TIMEOUT),
+            };
+            let request = ExchangeRequest {
+                report: to.voter.then(|| report.clone()),
+                wanted_node_ids: if to.voter { wanted.clone() } else { Vec::new() },
+                padding: Bytes::from_static(padding),
+            };
+            let (service, to) = (service.clone(), to.clone());
+            self.running.spawn(async move {
+                let began = Instant::now();
+                let result = exchange(&service.consensus, &to, request, within).await;
+                record(&service, &to, began, result);
+            });
+        }
+    }
+}
+
+fn period(one: &Member, other: &Member) -> Duration {
+    match one.voter && other.voter {
+        true => VOTER_PERIOD,
+        false => PROVINCE_PERIOD,
+    }
+}
+
+fn forget_removed(state: &mut State, status: &Status) {
+    let stays = |node: &NodeId| status.members.contains_key(node);
+    if !state.links.keys().all(stays) {
+        state.links.retain(|node, _| stays(node));
+        state.reports.retain(|node, _| stays(node));
+        state.update(|own| own.links.retain(|it| stays(&NodeId(it.node_id))));
+    }
+}
+
+/// The members about which a leader asks the other voters, because it does not hear them itself.
+fn wanted(service: &Service, state: &State, status: &Status) -> Vec<u64> {
+    if status.role != Role::Leader {
+        return Vec::new();
+    }
+    let election_max = service.facts.topology.timing().election_max;
+    let others = status.members.iter().filter(|(id, _)| **id != status.node);
+    let unheard = others.filter(|(id, seen)| {
+        let report = state.reports.get(id);
+        seen.acked.is_none_or(|ago| ago >= election_max)
+            || report.is_none_or(|it| it.made.elapsed() > it.period + it.period / 2)
+    });
+    unheard.map(|(id, _)| id.get()).collect()
+}
+
+fn record(
+    service: &Service,
+    to: &Member,
+    began: Instant,
+    result: Result<Option<ExchangeReply>, String>,
+) {
+    let offset = service.consensus.clock_offsets().get(&to.node).copied();
+    let mut state = service.findings();
+    let Some(link) = state.links.get_mut(&to.node) else {
+        return;
+    };
+    link.is_running = false;
+    link.had_leader = matches!(&result, Ok(Some(it)) if it.has_leader && to.voter).then_some(began);
+    link.failures = if result.is_ok() {
+        0
+    } else {
+        link.failures.saturating_add(1)
+    };
+    if (1..FAILURES_MAX).contains(&link.failures) {
+        return;
+    }
+    let mut found = LinkProbe {
+        node_id: to.node.get(),
+        probe: probe(result.as_ref().map(drop).map_err(Clone::clone)),
+        clock_differs: offset
+            .is_some_and(|it| u128::from(it.unsigned_abs()) > OFFSET_MAX.as_millis()),
+        older_release: matches!(result, Ok(None)),
+    };
+    let known = state
+        .own
+        .links
+        .iter()
+        .find(|it| it.node_id == found.node_id);
+    // The cause of a lasting failure varies, and each change would be sent to every voter.
+    if let Some(known) = known.filter(|it| result.is_err() && failure(it.probe.as_ref()).is_some())
+    {
+        found.probe.clone_from(&known.probe);
+    }
+    if known != Some(&found) {
+        state.update(|own| {
+            own.links.retain(|it| it.node_id != found.node_id);
+            own.links.push(found);
+            own.links.sort_by_key(|it| it.node_id);
+        });
+    }
+    drop(state);
+    let reports = result
+        .ok()
+        .flatten()
+        .filter(|_| to.voter)
+        .map(|it| it.reports);
+    for report in reports.unwrap_or_default() {
+        let made = began.checked_sub(Duration::from_millis(report.age_ms));
+        if let Some((from, made)) = member(&service.consensus, NodeId(report.node_id)).zip(made) {
+            keep(service, &from, report, made);
+        }
+    }
+}
+
+/// Stores a member's report, unless a newer one is known.
+fn keep(service: &Service, from: &Member, report: NodeReport, made: Instant) {
+    let (mut evidence, mut conditions) = (report.evidence.unwrap_or_default(), report.conditions);
+    sanitise(&mut evidence, &mut conditions);
+    if !from.voter {
+        for it in &mut conditions {
+            it.set_severity(severity(&it.name, false));
+        }
+    }
+    let mut state = service.findings();
+    let known = state.reports.get(&from.node);
+    if from.node == service.facts.id || known.is_some_and(|it| it.made > made) {
+        return;
+    }
+    let before = known.map(|it| Arc::clone(&it.evidence));
+    if before.as_deref() != Some(&evidence) {
+        state.version += 1;
+    }
+    let report = Report {
+        evidence: Arc::new(evidence),
+        conditions,
+        made,
+        period: period(from, from),
+    };
+    if from.voter {
+        super::stores::wake_for(service, &state.own, from.node, &report.evidence);
+    }
+    state.reports.insert(from.node, report);
+}
+
+/// Answers another member's probe. Does not block.
+#[must_use]
+pub fn answer_probe(service: &Service, from: NodeId, request: ExchangeRequest) -> ExchangeReply {
+    let mut reply = ExchangeReply {
+        reports: Vec::new(),
+        has_leader: service.is_fresh(),
+    };
+    let Some(from) = member(&service.consensus, from) else {
+        return reply;
+    };
+    if let Some(report) = request.report {
+        keep(service, &from, report, Instant::now());
+    }
+    let mut state = service.findings();
+    // A member that has come back is probed at once.
+    if let Some(link) = state.links.get_mut(&from.node).filter(|it| it.failures > 0) {
+        link.began = None;
+    }
+    let is_wanted = |node: &NodeId| from.voter && request.wanted_node_ids.contains(&node.get());
+    for (node, report) in state
+        .reports
+        .iter()
+        .filter(|(node, it)| is_wanted(node) && it.is_recent())
+    {
+        reply.reports.push(NodeReport {
+            node_id: node.get(),
+            age_ms: report.made.elapsed().as_millis() as u64,
+            evidence: Some(Evidence::clone(&report.evidence)),
+            conditions: report.conditions.clone(),
+        });
+    }
+    reply
+}
