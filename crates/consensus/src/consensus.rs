@@ -31,7 +31,7 @@ use crate::{
     cluster::peers::Peers,
     cluster::pings::{self, Pings},
     cluster::status::{Role, Status},
-    leader::auto_transfer::{self, AutoTransfer, LeaderPin},
+    leader::auto_transfer::{self, AutoTransfer, Avoided, LeaderPin},
     leader::election_priority,
     leader::voter_clocks::{ClockVerdict, VoterClocks},
     log::LogAdapter,
@@ -96,6 +96,7 @@ where
     timing: Timing,
     stopping: AtomicBool,
     stay: LeaderPin,
+    avoided: Avoided,
     raw_values: RawValues,
     clock: Arc<dyn Clock>,
     clocks: VoterClocks,
@@ -269,13 +270,14 @@ where
             parts.log_floor,
             parts.log_policy,
         )));
-        let stay = LeaderPin::default();
+        let (stay, avoided) = (LeaderPin::default(), Avoided::default());
         let steward = AutoTransfer {
             preference: parts.preference,
             busy_for: parts.busy_for,
             clock: Arc::clone(&parts.clock),
             clocks: clocks.clone(),
             stay: stay.clone(),
+            avoided: avoided.clone(),
         };
         let pings = Pings {
             wire: parts.pings,
@@ -290,6 +292,7 @@ where
             timing: parts.timing,
             stopping: AtomicBool::new(false),
             stay,
+            avoided,
             raw_values,
             retired: parts.retired,
             incarnation: parts.incarnation,
@@ -319,6 +322,10 @@ where
     /// with [`Consensus::change_members`], which never skips the joint membership.
     pub fn raft(&self) -> &Raft<TypeConfig<R>, SM> {
         &self.inner.raft
+    }
+
+    pub(crate) fn avoided(&self) -> &Avoided {
+        &self.inner.avoided
     }
 
     pub(crate) fn peers(&self) -> Option<&Peers<R>> {

@@ -71,6 +71,7 @@ pub mod internal {
     pub use crate::cluster::facts::{facts, member, propose_facts, record_facts, stored_facts};
     pub use crate::cluster::log_check::{Witnesses, has_quorum, witness_of};
     pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
+    pub use crate::leader::auto_transfer::avoid_leaders;
     pub use crate::network::link_probes::exchange;
     pub use crate::network::relays::relay;
 }

@@ -59,7 +59,7 @@ pub mod internal {
     pub use crate::cards::images::decoder_error;
     pub use crate::cluster::sites::{site_by_id, site_title};
     pub use crate::health::files::{Files, RESTART_CHECK, observe_files};
-    pub use crate::health::forecast::{Row, Standing, Table, forecast, stops};
+    pub use crate::health::forecast::{Row, Standing, Table, forecast, stops, worse_leaders};
     pub use crate::health::links::answer_probe;
     pub use crate::metrics::health::measure_forecast;
     pub use crate::outbox::other_outboxes;

@@ -15,8 +15,9 @@
 //! half a minute, leadership goes there, at most once in five minutes, and never while a drill holds it.
 
 use std::{
+    collections::BTreeSet,
     sync::{
-        Arc,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -105,6 +106,29 @@ impl LeaderPin {
     }
 }
 
+/// Voters to which leadership does not move by preference. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Avoided(Arc<Mutex<BTreeSet<NodeId>>>);
+
+impl Avoided {
+    pub(crate) fn set(&self, nodes: BTreeSet<NodeId>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = nodes;
+    }
+
+    fn has(&self, node: NodeId) -> bool {
+        let nodes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        nodes.contains(&node)
+    }
+}
+
+/// Keeps leadership from moving to these voters, although their site is preferred.
+pub fn avoid_leaders<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
+    consensus: &crate::Consensus<R, SM>,
+    nodes: BTreeSet<NodeId>,
+) {
+    consensus.avoided().set(nodes);
+}
+
 /// How long the log's disk has been busy with one write; zero while none is under way. The simulator brings its own.
 pub type DiskStallProbe = Arc<dyn Fn() -> Duration + Send + Sync>;
 
@@ -116,6 +140,7 @@ pub(crate) struct AutoTransfer {
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) clocks: VoterClocks,
     pub(crate) stay: LeaderPin,
+    pub(crate) avoided: Avoided,
 }
 
 /// What the task remembers from tick to tick. Times are boot times.
@@ -278,6 +303,7 @@ where
             transfer::check_target(&status, node, timing).is_ok()
                 && !steward.clocks.differs(node, wall, now)
                 && !consensus.disk_low(node)
+                && !steward.avoided.has(node)
         };
         let home = memory.homeward(&status, &steward.preference, fit, now);
         if let Some(target) = home.filter(|_| !steward.stay.holds(now)) {

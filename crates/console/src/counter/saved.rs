@@ -28,7 +28,9 @@ pub(crate) async fn saved(
         &accepted.pin
     };
     // The command has taken effect, so a failed read only leaves out the name.
+    let is_behind = banyan_service::internal::is_relaying(page.service());
     let subject = match Box::pin(page.person(accepted.person_id)).await.ok() {
+        _ if is_behind => None,
         // The person lives elsewhere, and may have taken no part, as in a divorce.
         None if !pin.is_empty() => Box::pin(page.relative(pin)).await.ok().flatten(),
         found => found,
@@ -70,7 +72,7 @@ pub(crate) async fn saved(
                 h2 { (page.t("saved.next")) }
                 p { (next.unwrap_or(page.t("saved.file"))) }
                 @if let (Some(command), Some(it)) = (command, &subject) { (documents::for_command(page, *command, it.person_id)) }
-                (attachments::offer(page, accepted))
+                @if is_behind { p.notice.warn { (page.t("saved.behind")) } } @else { (attachments::offer(page, accepted)) }
             }
             section.card {
                 h2 { (page.t("saved.entry")) }

@@ -1,6 +1,8 @@
 //! Checks that the configuration, keys and certificates now on disk would start this node again.
 
+use std::fmt::Display;
 use std::net::{IpAddr, ToSocketAddrs as _};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +12,7 @@ use banyan_service::Service;
 use banyan_service::clock::SharedClock;
 use banyan_service::internal::{Files, RESTART_CHECK, observe_files};
 use banyan_service::jobs::{Job, Outcome, Placement};
-use banyan_storage::check_master_key;
+use banyan_storage::{Identity, check_master_key};
 
 use super::opening::{Prerequisites, identity};
 use crate::certificates::{Credentials, PemFiles};
@@ -20,6 +22,13 @@ use crate::logging::chain;
 use crate::master_key::Source;
 
 const PERIOD: Duration = Duration::from_secs(10);
+const IDENTITY: &str = "identity.json";
+const REQUIRED_FILES: [&str; 4] = [
+    "log/CURRENT",
+    "log.watermark",
+    "journal/CURRENT",
+    "state/CURRENT",
+];
 
 pub(super) fn job(running: &NodeConfig) -> Job {
     let running = Arc::new(running.clone());
@@ -77,6 +86,7 @@ fn would_start(
     if next.data_dir().canonicalize().ok() != directory.canonicalize().ok() {
         return Err(format!("{file} now names another node.data_dir"));
     }
+    check_directory(directory, &identity(running))?;
     let features = service
         .stores
         .state
@@ -112,6 +122,20 @@ fn would_start(
         }
     }
     Prerequisites::load(next, clock).map_err(|error| chain(&error))
+}
+
+/// A running node keeps its open files after they are deleted, and reads its identity only once.
+fn check_directory(directory: &Path, expected: &Identity) -> Result<(), String> {
+    let cause =
+        |file: &str, cause: &dyn Display| format!("{}: {cause}", directory.join(file).display());
+    for file in REQUIRED_FILES {
+        std::fs::metadata(directory.join(file)).map_err(|it| cause(file, &it))?;
+    }
+    let stored = std::fs::read(directory.join(IDENTITY)).map_err(|it| cause(IDENTITY, &it))?;
+    match serde_json::from_slice::<Identity>(&stored) {
+        Ok(stored) if stored == *expected => Ok(()),
+        _ => Err(cause(IDENTITY, &"does not name this node")),
+    }
 }
 
 /// Whether an endpoint's host is an address of this machine.

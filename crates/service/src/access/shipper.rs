@@ -94,7 +94,7 @@ async fn exchange(
     } else {
         tokio::select! {
             reply = leader.ship(service, request, SHIP_TIMEOUT) => reply,
-            () = leader.superseded(service, SHIP_TIMEOUT) => return Ok(false),
+            () = leader.superseded(service, SHIP_TIMEOUT, true) => return Ok(false),
         }
     };
     let reply = reply.map_err(ChainError::Store)?;

@@ -122,7 +122,8 @@ async fn await_evidence(service: &Service, change: &MemberChange, within: Durati
 }
 
 /// Adds what the probes show to a count of voters. Returns the goal's state before, during and
-/// after the change, or refuses one that would leave a loss to stop writes over a broken link.
+/// after the change, or refuses one that would leave a loss to stop writes over a broken link. A
+/// promotion must be repeated until its links have been probed.
 fn with_links(
     service: &Service,
     status: &RaftStatus,
@@ -133,18 +134,30 @@ fn with_links(
     let Some(all) = forecasts(service, status, change) else {
         return Ok([&counted.before, &counted.during, &counted.after].map(ToString::to_string));
     };
-    let fatal = |forecast| {
+    let fatal = |forecast, with_unknown| {
         let writes = breaches(forecast).filter(|(_, it)| it.service() == ClusterService::Writes);
-        let known = writes.filter(|(_, it)| it.certainty() != Certainty::Unknown);
+        let known =
+            writes.filter(move |(_, it)| with_unknown || it.certainty() != Certainty::Unknown);
         known.map(|(loss, _)| loss.map(|it| it.lost.as_str()))
     };
     let [before, .., after] = &all;
-    if !overridden && fatal(after).any(|lost| !fatal(before).any(|it| it == lost)) {
+    let worsens =
+        |unknown| fatal(after, unknown).any(|lost| !fatal(before, unknown).any(|it| it == lost));
+    // A voter of an older release will never report.
+    let can_learn = || !service.evidence().links.iter().any(|it| it.older_release);
+    let is_new_voter =
+        matches!(change, MemberChange::Voters { promote, .. } if !promote.is_empty());
+    let code = if worsens(false) {
+        Some(Code::SurvivalAtRisk)
+    } else {
+        (is_new_voter && worsens(true) && can_learn()).then_some(Code::MembersNotChanged)
+    };
+    if let Some(code) = code.filter(|_| !overridden) {
         let text = format!(
             "after the change the survival goal would be {}",
             describe(after)
         );
-        return Err(ErrorDetail::new(Code::SurvivalAtRisk, text));
+        return Err(ErrorDetail::new(code, text));
     }
     Ok(all.each_ref().map(describe))
 }

@@ -171,7 +171,12 @@ impl Service {
         let status = agent.status();
         for (check, detail) in [
             (Check::BACKUP_CONFLICT, status.conflict),
-            (Check::BACKUP_DAMAGED, status.damage),
+            (
+                Check::BACKUP_DAMAGED,
+                status
+                    .damage
+                    .filter(|_| !self.is_alone_without_repository()),
+            ),
             (Check::BACKUP_STALE, status.stale),
             (Check::ARCHIVE_STALLED, status.stalled),
             (

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_consensus::internal::avoid_leaders;
 use banyan_consensus::{MemberStatus, Role, Status};
 use banyan_domain::NodeId;
 use banyan_domain::cards::{CardView as _, MatchingMode};
@@ -12,7 +13,7 @@ use banyan_wire::internal::forecast::subject;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, Forecast, SharedKey, Verdict};
 
 use super::evidence::{State, failure, not_configured};
-use super::forecast::{Row, Standing, Table, describe, forecast};
+use super::forecast::{Row, Standing, Table, describe, forecast, worse_leaders};
 use super::stores::stores;
 use super::{Check, Health};
 use crate::Service;
@@ -68,6 +69,7 @@ impl Service {
                 let (id, silent_for) = (seen.member.node, seen.acked.unwrap_or(led_for));
                 let responds = match seen.votes {
                     true => seen.acked.is_some_and(|ago| ago < election_max),
+                    false if link_fails(&state, id) == Some(true) => silent_for < election_max,
                     false => silent_for < PROVINCE_SILENCE_MAX.max(election_max),
                 };
                 let standing = match id == status.node {
@@ -89,7 +91,9 @@ impl Service {
             needs_matcher: matches!(mode, Ok(Some(MatchingMode::Required))) && !self.test_copy,
         };
         if state.assessment.as_ref().is_none_or(|it| it.key != key) {
-            state.assessment = Some(Arc::new(self.assess(status, &state, key)));
+            let assessment = self.assess(status, &state, key);
+            avoid_leaders(&self.consensus, worse_leaders(&assessment.table));
+            state.assessment = Some(Arc::new(assessment));
         }
         state.assessment.clone()
     }
@@ -147,13 +151,17 @@ fn is_full(state: &State, node: NodeId) -> bool {
     conditions.any(|it| it.name == Check::DISK_FULL.name)
 }
 
+fn link_fails(state: &State, to: NodeId) -> Option<bool> {
+    let link = state.own.links.iter().find(|it| it.node_id == to.get())?;
+    Some(failure(link.probe.as_ref()).is_some())
+}
+
 /// Tells a member that is down from one that only the leader cannot reach.
 fn unresponsive(state: &State, seen: &MemberStatus, silent_for: Duration) -> Standing {
     let id = seen.member.node;
-    let link = state.own.links.iter().find(|it| it.node_id == id.get());
     let report = state.recent(id);
     let is_alive = report.is_some_and(|it| it.made.elapsed() + REPORT_MARGIN < silent_for);
-    match link.map(|it| failure(it.probe.as_ref()).is_some()) {
+    match link_fails(state, id) {
         Some(true) if is_alive => Standing::Behind,
         // Heartbeats time out on a line that is full of entries.
         Some(false) if is_alive && !seen.votes => Standing::Replicates,
@@ -264,7 +272,9 @@ fn check_forecast(table: &Table, forecast: &Forecast, health: &mut Health) {
         match stop.service() {
             // These have conditions of their own.
             ClusterService::Writes | ClusterService::Replication => {}
-            ClusterService::Backups => health.add(Check::BACKUPS_STOPPED, &stop.cause),
+            ClusterService::Backups if stop.certainty() == Certainty::Certain => {
+                health.add(Check::BACKUPS_STOPPED, &stop.cause);
+            }
             _ => health.add(
                 Check::SERVICE_STOPPED,
                 format!("{}: {}", subject(stop), stop.cause),

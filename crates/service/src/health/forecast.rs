@@ -52,7 +52,7 @@ pub struct Row {
 pub enum Standing {
     /// It leads, or receives the log.
     Replicates,
-    /// It runs, but the leader cannot reach it. It can vote, but its log is too short to lead.
+    /// It runs, but the leader cannot reach it. It can vote, but its log may be too short to lead.
     Behind,
     /// It is silent, or cannot store entries.
     Out,
@@ -117,6 +117,30 @@ pub fn stops(table: &Table, lost: &BTreeSet<NodeId>, lost_site: Option<&str>) ->
         }
     }
     stops
+}
+
+/// The voters that could not lead now, or under which a service would stop that works now.
+#[must_use]
+pub fn worse_leaders(table: &Table) -> BTreeSet<NodeId> {
+    let lost = BTreeSet::new();
+    let outage = Outage {
+        table,
+        lost: &lost,
+        lost_site: None,
+        is_hopeful: true,
+    };
+    let (voters, now) = (
+        BTreeSet::from_iter(outage.survivors()),
+        outage.services(&[table.leader]),
+    );
+    // A province that loses its line to the leader still writes through a relay.
+    let is_new = |stop: &Stop| {
+        stop.service() != ClusterService::Replication && !now.iter().any(|it| is_same(it, stop))
+    };
+    let is_worse = |node: &NodeId| {
+        !outage.can_lead(*node, &voters) || outage.services(&[*node]).iter().any(is_new)
+    };
+    voters.iter().copied().filter(is_worse).collect()
 }
 
 /// Whether the survival goal rules out this stop after this loss.
@@ -316,5 +340,8 @@ fn stop(service: ClusterService, is_certain: bool, cause: String) -> Stop {
 
 /// Joins causes, each once.
 fn join(causes: impl IntoIterator<Item = String>) -> String {
-    Vec::from_iter(BTreeSet::from_iter(causes)).join("; ")
+    let causes = Vec::from_iter(causes);
+    let parts = causes.iter().flat_map(|it| it.split("; "));
+    let mut seen = BTreeSet::new();
+    Vec::from_iter(parts.filter(|it| seen.insert(*it))).join("; ")
 }

@@ -27,8 +27,8 @@ const PROVINCE_PERIOD: Duration = Duration::from_secs(8);
 const CUT_OFF_PERIOD: Duration = Duration::from_secs(1);
 const VOTER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Leaves time for the queues of a full, slow line.
-const PROVINCE_TIMEOUT: Duration = Duration::from_secs(6);
-/// A link is broken after so many failures in a row.
+const PROVINCE_TIMEOUT: Duration = Duration::from_secs(14);
+/// A link is broken after so many failures in a row, or after one as long as [`PROVINCE_TIMEOUT`].
 const FAILURES_MAX: u32 = 2;
 /// Fills a jumbo frame between voters. A province gets the first part, which fills an ordinary one.
 static PADDING: [u8; 9_000] = [0; 9_000];
@@ -113,11 +113,7 @@ impl Prober {
         if due.is_empty() {
             return;
         }
-        let report = NodeReport {
-            conditions: service.own_health().reported(),
-            evidence: Some(Evidence::clone(&service.evidence())),
-            ..Default::default()
-        };
+        let report = own_report(service);
         let election_max = service.facts.topology.timing().election_max;
         for to in due {
             let (padding, within) = match own.voter && to.voter {
@@ -126,7 +122,12 @@ impl Prober {
             };
             let request = ExchangeRequest {
                 report: to.voter.then(|| report.clone()),
-                wanted_node_ids: if to.voter { wanted.clone() } else { Vec::new() },
+                wanted_node_ids: Vec::from_iter(
+                    wanted
+                        .iter()
+                        .copied()
+                        .filter(|it| to.voter || *it == to.node.get()),
+                ),
                 padding: Bytes::from_static(padding),
             };
             let (service, to) = (service.clone(), to.clone());
@@ -136,6 +137,15 @@ impl Prober {
                 record(&service, &to, began, result);
             });
         }
+    }
+}
+
+fn own_report(service: &Service) -> NodeReport {
+    NodeReport {
+        node_id: service.facts.id.get(),
+        conditions: service.own_health().reported(),
+        evidence: Some(Evidence::clone(&service.evidence())),
+        age_ms: 0,
     }
 }
 
@@ -183,10 +193,10 @@ fn record(
     };
     link.is_running = false;
     link.had_leader = matches!(&result, Ok(Some(it)) if it.has_leader && to.voter).then_some(began);
-    link.failures = if result.is_ok() {
-        0
-    } else {
-        link.failures.saturating_add(1)
+    link.failures = match result {
+        Ok(_) => 0,
+        Err(_) if began.elapsed() >= PROVINCE_TIMEOUT => FAILURES_MAX,
+        Err(_) => link.failures.saturating_add(1),
     };
     if (1..FAILURES_MAX).contains(&link.failures) {
         return;
@@ -216,12 +226,9 @@ fn record(
         });
     }
     drop(state);
-    let reports = result
-        .ok()
-        .flatten()
-        .filter(|_| to.voter)
-        .map(|it| it.reports);
-    for report in reports.unwrap_or_default() {
+    let reports = result.ok().flatten().into_iter().flat_map(|it| it.reports);
+    // A learner speaks only for itself.
+    for report in reports.filter(|it| to.voter || it.node_id == to.node.get()) {
         let made = began.checked_sub(Duration::from_millis(report.age_ms));
         if let Some((from, made)) = member(&service.consensus, NodeId(report.node_id)).zip(made) {
             keep(service, &from, report, made);
@@ -272,12 +279,16 @@ pub fn answer_probe(service: &Service, from: NodeId, request: ExchangeRequest) -
     if let Some(report) = request.report {
         keep(service, &from, report, Instant::now());
     }
+    let is_wanted = |node: &NodeId| from.voter && request.wanted_node_ids.contains(&node.get());
+    // This node's own probes do not reach the leader if the link works only one way.
+    if is_wanted(&service.facts.id) {
+        reply.reports.push(own_report(service));
+    }
     let mut state = service.findings();
     // A member that has come back is probed at once.
     if let Some(link) = state.links.get_mut(&from.node).filter(|it| it.failures > 0) {
         link.began = None;
     }
-    let is_wanted = |node: &NodeId| from.voter && request.wanted_node_ids.contains(&node.get());
     for (node, report) in state
         .reports
         .iter()

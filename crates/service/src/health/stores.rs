@@ -1,7 +1,8 @@
 //! Proves the image stores and the backup repository.
 //!
-//! Each voter writes the time to an object of its own, and reads those of the other voters. A
-//! directory that was never mounted passes every other test.
+//! Each voter writes an object named after the time, and reads the latest ones that the others have
+//! reported. A directory that was never mounted passes every other test. The name is always new, so
+//! neither a cache nor an old copy can stand in for the object.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use banyan_consensus::internal::facts;
 use banyan_domain::NodeId;
 use banyan_objects::internal::{exclude, location_of, stores_of};
 use banyan_objects::{Error, Store};
-use banyan_wire::v1::{Evidence, StoreProbe};
+use banyan_wire::v1::{Evidence, ProbeState, StoreProbe};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -22,8 +23,8 @@ use crate::jobs::{Job, Outcome, Placement, Run};
 const PERIOD: Duration = Duration::from_secs(5);
 const RETRY: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(8);
-/// An object this much older than its writer says is a copy. NFS may serve an old one for a minute.
-const LAG_MAX_MS: i64 = 120_000;
+/// Other voters may look for an object until its report and their probe have expired.
+const KEEP_MS: u64 = 20_000;
 /// The longest that the first upload waits for another voter to prove the stores.
 const PROOF_WAIT: Duration = Duration::from_secs(4);
 
@@ -168,7 +169,6 @@ async fn prove(
     store: &Store,
     may_write: bool,
 ) -> Result<StoreProbe, String> {
-    let name = |node: NodeId| format!("probes/{node}");
     let before = store_of(&service.evidence(), site)
         .cloned()
         .unwrap_or_default();
@@ -179,29 +179,20 @@ async fn prove(
         emptied_ms: before.emptied_ms,
         ..Default::default()
     };
-    // The reports are read first, so each object is at least as new as its writer says.
-    let writers = writers(&service.findings(), site);
     if may_write {
-        let (own, now) = (name(service.facts.id), service.clock.now_ms());
-        if !site.is_empty()
-            && before.written_ms > 0
-            && !store.contains(&own).await.map_err(cause)?
-        {
+        let now = service.clock.now_ms();
+        let was_kept = write(store, service.facts.id, before.written_ms, now).await;
+        if !was_kept.map_err(cause)? && !site.is_empty() {
             proof.emptied_ms = now;
         }
-        store.put(&own, &now.to_be_bytes()).await.map_err(cause)?;
         proof.written_ms = now;
     }
-    let read = |(node, _): &(NodeId, i64)| {
-        let name = name(*node);
-        async move { store.get(&name).await }
-    };
-    for ((node, written_ms), found) in writers.iter().zip(join_all(writers.iter().map(read)).await)
-    {
-        let time = found.map(|it| it.try_into().map_or(0, i64::from_be_bytes));
-        let list = match time {
-            Ok(time) if time >= written_ms - LAG_MAX_MS => &mut proof.read_node_ids,
-            Ok(_) | Err(Error::NotFound) => &mut proof.missing_node_ids,
+    let writers = writers(&service.findings(), site);
+    let read = |&(node, time): &(NodeId, i64)| async move { store.get(&object(node, time)).await };
+    for ((node, _), found) in writers.iter().zip(join_all(writers.iter().map(read)).await) {
+        let list = match found {
+            Ok(_) => &mut proof.read_node_ids,
+            Err(Error::NotFound) => &mut proof.missing_node_ids,
             Err(Error::Corrupt { .. }) => &mut proof.unreadable_node_ids,
             // A repository that does not exist here cannot be read.
             Err(_) if !may_write => &mut proof.missing_node_ids,
@@ -210,6 +201,24 @@ async fn prove(
         list.push(node.get());
     }
     Ok(proof)
+}
+
+fn object(node: NodeId, time_ms: i64) -> String {
+    format!("probes/{node}/{time_ms}")
+}
+
+/// Writes a node's next object and deletes its old ones. Returns false if the last one has vanished.
+async fn write(store: &Store, node: NodeId, last_ms: i64, now_ms: i64) -> Result<bool, Error> {
+    store.put(&object(node, now_ms), b"probe").await?;
+    let names = store.list(&format!("probes/{node}")).await?;
+    let last = object(node, last_ms);
+    let is_old = |name: &&String| {
+        let time = name.rsplit('/').next().and_then(|it| it.parse().ok());
+        **name != last && time.is_some_and(|it: i64| it.abs_diff(now_ms) > KEEP_MS)
+    };
+    // A failed deletion is repeated next time, and does not make the store unusable.
+    join_all(names.iter().filter(is_old).map(|it| store.delete(it))).await;
+    Ok(last_ms == 0 || names.contains(&last))
 }
 
 fn cause(error: Error) -> String {
@@ -342,6 +351,22 @@ impl Service {
                     && !(it.missing_node_ids.is_empty() && it.unreadable_node_ids.is_empty());
                 it.probe != not_configured() && failure(it.probe.as_ref()).is_none() && !is_apart
             })
+    }
+
+    /// Whether this voter cannot use the repository while another one can. What it finds there
+    /// then says nothing about the backups.
+    pub(super) fn is_alone_without_repository(&self) -> bool {
+        let state = self.findings();
+        let is_in = |evidence: &Evidence, state| {
+            let probe = evidence
+                .repository
+                .as_ref()
+                .and_then(|it| it.probe.as_ref());
+            probe.is_some_and(|it| it.state() == state)
+        };
+        let mut others = state.reports.values().filter(|it| it.is_recent());
+        is_in(&state.own, ProbeState::Fails)
+            && others.any(|it| is_in(&it.evidence, ProbeState::Works))
     }
 
     /// Why this voter cannot use the cluster's repository.

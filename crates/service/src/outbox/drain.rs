@@ -157,7 +157,7 @@ async fn send(service: &Service, leader: &Upstream, mut request: VouchRequest) -
                 error.maybe_received
             }
         },
-        () = leader.superseded(service, TIMEOUT) => true,
+        () = leader.superseded(service, TIMEOUT, true) => true,
     };
     VouchReply {
         results: Vec::new(),

@@ -44,8 +44,11 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
         Route::LeaderIfStale if !context.forwarded => {
             Box::pin(serve_here_if_fresh(service, context, method)).await
         }
-        // A review on a stale copy would not match the write that follows it.
-        _ if is_dry_run(&method) && !context.forwarded && is_relaying(service) => {
+        _ if needs_current_data(&method)
+            && !context.forwarded
+            && is_relaying(service)
+            && is_trusted(service, context) =>
+        {
             Box::pin(serve_at_leader(service, context, method)).await
         }
         _ => match dispatch(service, context, &method).await {
@@ -58,8 +61,15 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
     }
 }
 
-const fn is_dry_run(method: &Method) -> bool {
-    matches!(method, Method::Submit(request) if request.dry_run)
+/// A review on a stale copy would not match the write that follows it, and paper cannot warn of one.
+const fn needs_current_data(method: &Method) -> bool {
+    matches!(method, Method::IssueDocument(_)) || matches!(method, Method::Submit(it) if it.dry_run)
+}
+
+/// Whether the leader accepts this caller through this node.
+fn is_trusted(service: &Service, context: &CallContext) -> bool {
+    let units = service.units();
+    units.is_ok_and(|it| speaks_for(service, it.list(), service.facts.id, context.actor()))
 }
 
 /// Whether this provincial node could forward a write that it has referred to the leader.
@@ -69,9 +79,6 @@ fn can_forward(
     method: &Method,
     detail: &ErrorDetail,
 ) -> bool {
-    let is_trusted = |units: crate::KnownUnits| {
-        speaks_for(service, units.list(), service.facts.id, context.actor())
-    };
     matches!(method, Method::Submit(_) | Method::SubmitBatch(_))
         && matches!(
             detail.known_code(),
@@ -80,7 +87,7 @@ fn can_forward(
         && !context.forwarded
         && service.consensus.is_province()
         && !service.is_cut_off()
-        && service.units().is_ok_and(is_trusted)
+        && is_trusted(service, context)
 }
 
 async fn serve_here_if_fresh(service: &Service, context: &CallContext, method: Method) -> Answer {
@@ -196,7 +203,8 @@ async fn forward(
                 doubtful(detail, writes && error.maybe_received)
             }
         },
-        () = leader.superseded(service, within) => doubtful(errors::no_leader(), writes),
+        // A transfer can fill the line so that the leader seems silent. A dead line ends it anyway.
+        () = leader.superseded(service, within, overtime.is_zero()) => doubtful(errors::no_leader(), writes),
     };
     Answer::Error(failure)
 }

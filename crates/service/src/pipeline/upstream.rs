@@ -42,8 +42,8 @@ impl Upstream {
         self.member.node == service.facts.id
     }
 
-    /// Resolves when another leader or another way to it is known. This one may never answer.
-    pub(crate) async fn superseded(&self, service: &Service, within: Duration) {
+    /// Resolves when another leader is known or, with `by_detour`, another way to it.
+    pub(crate) async fn superseded(&self, service: &Service, within: Duration, by_detour: bool) {
         let asked = self.member.node;
         let mut detour = service.findings.detour.subscribe();
         let moved = async {
@@ -56,7 +56,7 @@ impl Upstream {
             leader.is_some_and(|leader| leader != asked)
         });
         tokio::select! {
-            true = moved => {}
+            true = moved, if by_detour => {}
             true = elected, if !self.is_relay => {}
             else => std::future::pending().await,
         }

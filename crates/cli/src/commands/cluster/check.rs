@@ -82,7 +82,12 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
                 (true, true) => "ok",
             };
             lines.push(format!("{result:<6} {:<8} {}", check.name, check.detail));
-            let others = check.findings.iter().map(Finding::line);
+            // The detail and the forecast already say why the goal is not held.
+            let others = check
+                .findings
+                .iter()
+                .filter(|it| it.area != Area::Survival || !it.is_critical);
+            let others = others.map(Finding::line);
             let mut more = Vec::from_iter(others.filter(|it| *it != check.detail));
             if check.name == "survival" {
                 more.extend(forecast.into_iter().flat_map(forecast_lines));
@@ -201,10 +206,12 @@ fn assess(answers: &Answers) -> Vec<Check> {
     };
     let survival = leader.clone().and_then(|leader| {
         let detail = format!("goal {}: {}", leader.survival_goal, leader.survival_now);
-        // A leader of release 0.2 has neither a forecast nor conditions.
-        match leader.forecast.is_some() || leader.survival_now == "held" {
-            true => Ok(detail),
-            false => Err(detail),
+        match (&leader.forecast, &*leader.survival_now) {
+            (Some(_), _) => Ok(detail),
+            (None, "held") => Ok(format!(
+                "{detail} by the count of voters; the leader's release tests no links"
+            )),
+            (None, _) => Err(detail),
         }
     });
     let backups = match backup_line(&nodes) {

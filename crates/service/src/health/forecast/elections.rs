@@ -18,7 +18,8 @@ impl Outage<'_> {
         let current = survivors.iter().copied();
         let current =
             Vec::from_iter(current.filter(|it| self.standing(*it) == Standing::Replicates));
-        let mut leaders = current.clone();
+        // A voter that the leader cannot reach may still have every entry, but nothing relies on it.
+        let mut leaders = Vec::from_iter(survivors.iter().copied());
         leaders.retain(|it| self.can_lead(*it, &survivors));
         // A voter refuses a candidate whose log is shorter than its own. So suppose that the longest
         // log is at a voter that cannot lead, which takes its vote from all others, and repeat.
@@ -39,7 +40,7 @@ impl Outage<'_> {
     }
 
     /// Whether a voter reaches a majority of each set, and enough of them confirm its clock.
-    fn can_lead(&self, candidate: NodeId, voting: &BTreeSet<NodeId>) -> bool {
+    pub(super) fn can_lead(&self, candidate: NodeId, voting: &BTreeSet<NodeId>) -> bool {
         self.table.voter_sets.iter().all(|set| {
             let reached = set.iter().filter(|it| self.link(candidate, **it).is_ok());
             let reached = Vec::from_iter(reached.filter(|it| !self.lost.contains(it)));

@@ -18,7 +18,7 @@ impl Outage<'_> {
             stops.extend(self.under(leaders, |leader| self.uploads(leader, &sites)));
         }
         stops.extend(self.documents());
-        stops.extend(self.backups());
+        stops.extend(self.backups(&sites));
         if self.table.needs_matcher {
             stops.extend(self.under(leaders, |leader| {
                 let probe = self
@@ -186,8 +186,9 @@ impl Outage<'_> {
         })
     }
 
-    /// Any voter that shares the repository can archive and take backups.
-    fn backups(&self) -> Option<Stop> {
+    /// Any voter that shares the repository can archive and take backups. It must also read the
+    /// images that are not there yet.
+    fn backups(&self, sites: &[&str]) -> Option<Stop> {
         let nodes = self.table.leader_first();
         let stores = nodes.filter_map(|id| Some((id, repository(self.table.evidence(id)?)?)));
         let stores = Vec::from_iter(stores);
@@ -196,9 +197,19 @@ impl Outage<'_> {
         let writer = stores.iter().find(|(_, it)| works(it) && it.written_ms > 0);
         // Before the first backup there is nothing to stop.
         let (writer, _) = writer.or_else(|| stores.iter().find(|(_, it)| fails(it)))?;
-        self.at_any_voter(ClusterService::Backups, |node| {
-            self.store(node, "", *writer)
-        })
+        let shares = |node| self.store(node, "", *writer);
+        let copies_images = |node| {
+            shares(node)?;
+            let unreadable = self.images(node, sites).filter(|_| !sites.is_empty());
+            unreadable.map_or(Ok(()), |it| Err(it.cause))
+        };
+        self.at_any_voter(ClusterService::Backups, shares)
+            .or_else(|| {
+                let cause = self
+                    .at_any_voter(ClusterService::Backups, copies_images)?
+                    .cause;
+                Some(stop(ClusterService::Backups, false, cause))
+            })
     }
 
     fn at_any_voter(

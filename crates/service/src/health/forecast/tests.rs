@@ -99,3 +99,14 @@ fn missing_evidence_is_unknown_and_never_reverses_a_verdict() {
     }
     assert!(unknown > 100);
 }
+
+#[test]
+fn a_voter_without_a_majority_or_the_matcher_is_a_worse_leader() {
+    let mut table = table(&["a", "a", "b", "b", "c"]);
+    assert!(worse_leaders(&table).is_empty());
+    (3..=5).for_each(|node| change(&mut table, [2, node], cut));
+    table.needs_matcher = true;
+    Arc::make_mut(row(&mut table, 5).evidence.as_mut().unwrap()).matcher =
+        probe(Err("down".into()));
+    assert_eq!(worse_leaders(&table), [2, 5].map(NodeId).into());
+}
