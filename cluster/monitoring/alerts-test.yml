@@ -87,6 +87,23 @@ tests:
           - { labels: 'ALERTS{alertname="BanyanCertificateExpired",alertstate="firing",severity="critical",certificate="peer"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanCertificateExpiring",alertstate="firing",severity="warning",certificate="server"}', value: 1 }
 
+  - name: a node gives each condition its severity, and the leader predicts losses
+    interval: 15s
+    input_series:
+      - { series: 'banyan_health_condition{node="c",condition="keys_differ",blocks="nothing"}', values: "1x12" }
+      - { series: 'banyan_health_alert{node="c",condition="keys_differ",severity="critical"}', values: "1x12" }
+      - { series: 'banyan_health_condition{node="p",condition="disk_full",blocks="readiness"}', values: "1x12" }
+      - { series: 'banyan_health_alert{node="p",condition="disk_full",severity="warning"}', values: "1x12" }
+      - { series: 'banyan_loss_stops{lost="c",service="writes",certainty="certain",promised="true"}', values: "1x12" }
+      - { series: 'banyan_loss_stops{lost="c",service="uploads",certainty="certain",promised="false"}', values: "1x12" }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="BanyanDegraded",alertstate="firing",severity="critical",node="c",condition="keys_differ",blocks="nothing"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanNotReady",alertstate="firing",severity="warning",node="p",condition="disk_full",blocks="readiness"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanSurvivalAtRisk",alertstate="firing",severity="critical",lost="c",service="writes",certainty="certain",promised="true"}', value: 1 }
+
   - name: an election, and some minutes later a roll-out
     interval: 15s
     input_series:

@@ -4,6 +4,13 @@
 groups:
   - name: banyan
     rules:
+      # The active conditions, each with the severity that its node gives it. Nodes of releases
+      # before 0.4 give none.
+      - record: banyan:health_condition:active
+        expr: |
+          (banyan_health_condition == 1) * ignoring(blocks, severity) group_left(severity) banyan_health_alert
+            or ignoring(severity) banyan_health_condition == 1
+
       - alert: BanyanNodeDown
         expr: up{job="banyan"} == 0
         for: 5s
@@ -40,17 +47,17 @@ groups:
           runbook: docs/runbooks/partition.md
 
       - alert: BanyanNotReady
-        expr: banyan_health_condition{blocks="readiness",condition!="certificate_expired"} == 1
+        expr: banyan:health_condition:active{blocks="readiness",condition!="certificate_expired"}
         for: 30s
-        labels: { severity: critical }
+        labels: { severity: '{{ or $labels.severity "critical" }}' }
         annotations:
           summary: "{{ $labels.node }} is not ready: {{ $labels.condition }}"
           runbook: docs/operations.md#health
 
       - alert: BanyanWritesRefused
-        expr: banyan_health_condition{blocks="writes",condition!="no_quorum"} == 1
+        expr: banyan:health_condition:active{blocks="writes",condition!="no_quorum"}
         for: 30s
-        labels: { severity: critical }
+        labels: { severity: '{{ or $labels.severity "critical" }}' }
         annotations:
           summary: "{{ $labels.node }} refuses writes: {{ $labels.condition }}"
           runbook: docs/operations.md#health
@@ -71,12 +78,20 @@ groups:
           runbook: docs/operate/jobs.md
 
       - alert: BanyanDegraded
-        expr: banyan_health_condition{blocks="nothing",condition!~"certificate_expiring|outbox_delayed"} == 1
+        expr: banyan:health_condition:active{blocks="nothing",condition!~"certificate_expiring|outbox_delayed|job_failing"}
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: '{{ or $labels.severity "warning" }}' }
         annotations:
           summary: "{{ $labels.node }} reports {{ $labels.condition }}"
           runbook: docs/operations.md#health
+
+      - alert: BanyanSurvivalAtRisk
+        expr: banyan_loss_stops{promised="true"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "losing {{ $labels.lost }} would stop {{ $labels.service }} ({{ $labels.certainty }}); `banyan cluster check` names the cause"
+          runbook: docs/operate/health.md
 
       - alert: BanyanDiskFilling
         expr: banyan_disk_available_bytes < 2 * banyan_disk_reserve_bytes
