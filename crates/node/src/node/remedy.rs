@@ -47,7 +47,7 @@ pub(super) fn voters_job() -> Job {
     Job::new(
         "voters",
         Placement::EveryNode,
-        RETRY,
+        Duration::from_secs(5),
         Vec::new,
         |saved, run| {
             let members = run.service.consensus.status().members.into_values();

@@ -6,7 +6,6 @@ use banyan_wire::v1::OutboxStatus;
 use super::evidence::failure;
 use super::{Check, Health};
 use crate::Service;
-use crate::cluster::sites::planned_site;
 use crate::cluster::time::Times;
 
 const EXPIRY_WARNING_SECONDS: i64 = 30 * 86_400;
@@ -85,13 +84,6 @@ impl Service {
                 format!("the membership has {peer} and {client}"),
             );
         }
-        let planned = planned_site(&self.latest_topology(), &own.member);
-        if let Some((planned, known)) = planned.zip(self.site_of(&own.member))
-            && (&planned.role, &planned.province) != (&known.role, &known.province)
-        {
-            let detail = format!("the membership has {} {}", known.role, known.province);
-            health.add(Check::SITE_MISMATCH, detail.trim_end());
-        }
         if let Some(voter) = self.detour() {
             health.add(Check::WRITES_RELAYED, voter.name);
         }
@@ -128,6 +120,9 @@ impl Service {
         {
             let time = banyan_wire::json::timestamp(time);
             health.add(Check::RECENTLY_REPAIRED, time.unwrap_or_default());
+        }
+        if let Some(detail) = &seen.site_mismatch {
+            health.add(Check::SITE_MISMATCH, detail);
         }
         if let Some(cause) = &seen.loopback {
             health.add(Check::LOOPBACK_ADDRESS, cause);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use banyan_consensus::internal::member;
 use banyan_objects::Keys;
 use banyan_objects::internal::{key_ids, keys_of};
 use banyan_storage::internal::repair_times;
@@ -11,6 +12,7 @@ use tokio::time::timeout;
 
 use super::evidence::{not_configured, plain, probe};
 use crate::Service;
+use crate::cluster::sites::planned_site;
 use crate::jobs::{Job, Outcome, Placement};
 
 /// The name of the job that calls [`observe_files`].
@@ -60,12 +62,25 @@ pub fn observe_files(service: &Service, files: Files) {
         own.keys = keys;
     });
     let repairs = repair_times(service.stores.directory()).read();
+    let site_mismatch = files
+        .topology
+        .as_ref()
+        .and_then(|it| site_mismatch(service, it));
     let mut seen = service.observations();
+    seen.site_mismatch = site_mismatch;
     seen.repaired_ms = repairs.ok().and_then(|it| it.last().copied());
     seen.loopback = files.loopback.as_deref().map(plain);
     if let Some(topology) = files.topology {
         seen.topology = Some(topology.into());
     }
+}
+
+fn site_mismatch(service: &Service, topology: &Topology) -> Option<String> {
+    let own = member(&service.consensus, service.facts.id)?;
+    let (planned, known) = (planned_site(topology, &own)?, service.site_of(&own)?);
+    let detail = format!("the membership has {} {}", known.role, known.province);
+    let differs = (planned.role, planned.province) != (known.role, known.province);
+    differs.then(|| detail.trim_end().to_owned())
 }
 
 /// The job that pings the matcher from each voter, if one is configured.

@@ -22,9 +22,12 @@ use crate::jobs::{Job, Outcome, Placement};
 
 const TICK: Duration = Duration::from_millis(300);
 const VOTER_PERIOD: Duration = Duration::from_secs(2);
-const PROVINCE_PERIOD: Duration = Duration::from_secs(8);
-/// A node without a leader looks for a detour this often.
-const CUT_OFF_PERIOD: Duration = Duration::from_secs(1);
+const PROVINCE_PERIOD: Duration = Duration::from_secs(12);
+/// The shortest period of a province's probes. With more, all provinces together would load voters
+/// that are already too slow.
+const PROVINCE_PERIOD_MIN: Duration = Duration::from_secs(2);
+/// Spreads the provinces' first probes, each of which needs a TLS handshake.
+const STAGGER: Duration = Duration::from_millis(200);
 const VOTER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Leaves time for the queues of a full, slow line.
 const PROVINCE_TIMEOUT: Duration = Duration::from_secs(14);
@@ -50,6 +53,8 @@ pub(super) struct Link {
 struct Prober {
     running: JoinSet<()>,
     cut_off_since: Option<Instant>,
+    member_since: Option<Instant>,
+    stepped: Option<Instant>,
 }
 
 pub(crate) fn job() -> Job {
@@ -69,6 +74,18 @@ pub(crate) fn job() -> Job {
 impl Prober {
     fn step(&mut self, service: &Service) {
         while self.running.try_join_next().is_some() {}
+        // A connected province has nothing urgent to do, and reading the membership is not free.
+        let is_calm = service.consensus.is_province()
+            && self.cut_off_since.is_none()
+            && !service.consensus.is_cut_off();
+        if is_calm
+            && self
+                .stepped
+                .is_some_and(|it| it.elapsed() < PROVINCE_PERIOD_MIN)
+        {
+            return;
+        }
+        self.stepped = Some(Instant::now());
         let status = service.consensus.status();
         let Some(own) = status.members.get(&status.node).map(|it| &it.member) else {
             return;
@@ -81,13 +98,30 @@ impl Prober {
         let mut state = service.findings();
         forget_removed(&mut state, &status);
         let version = state.own_version;
+        let provinces = status.members.values().filter(|it| !it.member.voter);
+        let age = self.member_since.get_or_insert_with(Instant::now).elapsed();
+        let first_waiting = provinces
+            .map(|it| it.member.node)
+            .nth(1 + age.div_duration_f32(STAGGER) as usize);
+        let waits = |it: &Member| !it.voter && first_waiting.is_some_and(|first| it.node >= first);
+        let soonest = if own.voter {
+            Duration::ZERO
+        } else {
+            PROVINCE_PERIOD_MIN
+        };
+        let searching = self.cut_off_since.filter(|_| service.detour().is_none());
         let mut due = targets.clone();
+        due.retain(|to| !waits(own) && !waits(to));
         due.retain(|to| {
             let link = state.links.entry(to.node).or_default();
-            let period = match link.failures {
-                1..FAILURES_MAX => Duration::ZERO,
-                0 if to.voter && link.sent_version != version => Duration::ZERO,
-                _ if to.voter && is_cut_off => CUT_OFF_PERIOD,
+            let period = match (link.failures, searching) {
+                (1..FAILURES_MAX, _) => soonest,
+                (0, _) if to.voter && link.sent_version != version => soonest,
+                // A node that looks for a detour probes at once, and then less and less often.
+                (_, Some(since)) if to.voter => {
+                    let searched = link.began.unwrap_or(since).saturating_duration_since(since);
+                    searched.clamp(PROVINCE_PERIOD_MIN.min(period(own, to)), period(own, to))
+                }
                 _ => period(own, to),
             };
             let is_due = !link.is_running && link.began.is_none_or(|at| at.elapsed() >= period);

@@ -29,6 +29,7 @@ pub(crate) struct Observations {
     pub(super) repaired_ms: Option<i64>,
     /// Why other hosts cannot reach this node.
     pub(super) loopback: Option<String>,
+    pub(super) site_mismatch: Option<String>,
     /// The topology file as it was last read.
     pub(crate) topology: Option<Arc<Topology>>,
     /// Since when this node has led.
