@@ -11,6 +11,7 @@ use banyan_domain::NodeId;
 use banyan_domain::cards::{CardView as _, MatchingMode};
 use banyan_wire::internal::forecast::subject;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, Forecast, SharedKey, Verdict};
+use tokio::time::Instant;
 
 use super::evidence::{State, failure, not_configured};
 use super::forecast::{Row, Standing, Table, describe, forecast, worse_leaders};
@@ -25,11 +26,31 @@ const REPORT_MARGIN: Duration = Duration::from_secs(1);
 /// When a site with many members fails in part, its links would otherwise fill the status.
 const LINKS_LISTED_MAX: usize = 20;
 
+/// An assessment is reused for so many times its cost, which bounds the leader's work.
+const REUSE_FACTOR: u32 = 100;
+const REUSE_MAX: Duration = Duration::from_secs(2);
+
 pub(crate) struct Assessment {
     pub(crate) table: Table,
     pub(crate) forecast: Forecast,
     pub(super) health: Health,
     key: Key,
+    reused_until: Instant,
+}
+
+impl Assessment {
+    /// A change among the voters counts at once. Other changes may wait a moment.
+    fn serves(&self, key: &Key) -> bool {
+        let voters = |key: &Key| {
+            let members = key.members.iter().filter(|it| is_voter(&self.table, it.0));
+            Vec::from_iter(members.copied())
+        };
+        self.key == *key
+            || Instant::now() < self.reused_until
+                && self.key.voter_sets == key.voter_sets
+                && self.key.members.len() == key.members.len()
+                && voters(&self.key) == voters(key)
+    }
 }
 
 /// An assessment is made again when one of these changes.
@@ -60,7 +81,7 @@ impl Service {
                 .map(|it| (is_able(it), self.is_stalled(it.1))),
         );
         let election_max = self.facts.topology.timing().election_max;
-        let mut state = self.findings();
+        let state = self.findings();
         let members = status
             .members
             .values()
@@ -90,15 +111,18 @@ impl Service {
             voter_sets: status.voter_sets.clone(),
             needs_matcher: matches!(mode, Ok(Some(MatchingMode::Required))) && !self.test_copy,
         };
-        if state.assessment.as_ref().is_none_or(|it| it.key != key) {
-            let assessment = self.assess(status, &state, key);
-            avoid_leaders(&self.consensus, worse_leaders(&assessment.table));
-            state.assessment = Some(Arc::new(assessment));
+        if let Some(known) = state.assessment.as_ref().filter(|it| it.serves(&key)) {
+            return Some(Arc::clone(known));
         }
-        state.assessment.clone()
+        let table = self.table(status, &state, &key);
+        // Raft's threads take this lock to answer probes, so the forecast is made without it.
+        drop(state);
+        let assessment = Arc::new(self.assess(table, key));
+        self.findings().assessment = Some(Arc::clone(&assessment));
+        Some(assessment)
     }
 
-    fn assess(&self, status: &Status, state: &State, key: Key) -> Assessment {
+    fn table(&self, status: &Status, state: &State, key: &Key) -> Table {
         let rows = status
             .members
             .values()
@@ -118,16 +142,21 @@ impl Service {
                 };
                 (id, row)
             });
-        let table = Table {
+        Table {
             goal: self.facts.topology.survival_goal(),
             leader: status.node,
             voter_sets: key.voter_sets.clone(),
             rows: rows.collect(),
             needs_matcher: key.needs_matcher,
-        };
+        }
+    }
+
+    fn assess(&self, table: Table, key: Key) -> Assessment {
+        let began = Instant::now();
+        avoid_leaders(&self.consensus, worse_leaders(&table));
         let forecast = forecast(&table);
         let mut health = Health {
-            role: status.role,
+            role: Role::Leader,
             conditions: Vec::new(),
         };
         for (id, ..) in key.members.iter().filter(|it| it.3) {
@@ -142,6 +171,7 @@ impl Service {
             forecast,
             health,
             key,
+            reused_until: Instant::now() + (REUSE_FACTOR * began.elapsed()).min(REUSE_MAX),
         }
     }
 }
@@ -221,7 +251,7 @@ fn check_stores(table: &Table, health: &mut Health) {
 }
 
 fn is_voter(table: &Table, node: NodeId) -> bool {
-    table.voters().any(|(id, _)| id == node)
+    table.voter_sets.iter().any(|it| it.contains(&node))
 }
 
 fn key<'a>(evidence: &'a Evidence, name: &str) -> Option<&'a SharedKey> {
