@@ -11,6 +11,7 @@ mod anchors;
 pub mod clients;
 pub mod clock;
 pub mod disk;
+mod facts;
 pub mod faults;
 mod feed;
 pub mod invariants;

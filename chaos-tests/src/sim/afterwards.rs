@@ -130,7 +130,8 @@ pub fn check(nation: &Nation, acknowledged: &[Acknowledged]) {
     let image = leader.machine.state();
     for node in nation.living() {
         let other = node.machine.state();
-        if other.index() == image.index() && other.hash() != image.hash() {
+        let differs = other.hash() != image.hash() || other.facts() != image.facts();
+        if other.index() == image.index() && differs {
             let what = format!(
                 "nodes {} and {} at {}",
                 leader.id(),

@@ -22,6 +22,7 @@ pub(super) async fn run(nation: &Nation, mut rng: ChaCha8Rng, until: Duration) {
     while now() + PAUSE_MAX < until {
         Simulated::sleep(PAUSE_MAX.mul_f64(rng.random())).await;
         super::anchors::propose(nation, &mut rng);
+        super::facts::propose(nation, &mut rng);
         super::feed::propose(nation, &mut rng);
         let Some((leader, registry)) = nation.leader() else {
             continue;

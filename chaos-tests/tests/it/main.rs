@@ -5,6 +5,7 @@ mod bulk;
 mod chaos;
 mod deadlines;
 mod durability;
+mod forecast;
 mod history;
 mod lossy_fs;
 mod outbox;

@@ -62,7 +62,7 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "chaos-tests",
-        "client consensus domain drill import io issuance node outbox pki seeded-bugs storage synth topology wire",
+        "client consensus domain drill import io issuance node outbox pki seeded-bugs service storage synth topology wire",
     ),
     ("xtask", ""),
 ];
