@@ -146,7 +146,8 @@ impl TestCluster {
         cluster
     }
 
-    /// Starts the nodes only. `extra` is added to each node's configuration.
+    /// Starts the nodes only. `extra` is added to each node's configuration, with the node's name
+    /// in place of `{node}`.
     pub(crate) fn start_unformed(count: usize, extra: &str) -> Self {
         Self::start_nodes(count, extra, RawValues::Refused)
     }
@@ -186,7 +187,8 @@ impl TestCluster {
             let name = format!("{}-1", SITES[index].0);
             cluster.renew(index);
             let config = cluster.folder.path().join(format!("{name}.toml"));
-            let (extra, tls) = extra.split_once("[tls]\n").unwrap_or((extra, ""));
+            let extra = extra.replace("{node}", &name);
+            let (extra, tls) = extra.split_once("[tls]\n").unwrap_or((&extra, ""));
             let (extra, node) = extra.split_once("[node]\n").unwrap_or((extra, ""));
             let text = format!(
                 "{extra}\n[node]\n{node}name = \"{name}\"\ntopology = \"topology.toml\"\n\
@@ -222,7 +224,11 @@ impl TestCluster {
 
     /// Starts a stopped node again at its addresses.
     pub(crate) fn restart(&mut self, index: usize) {
-        let loaded = NodeConfig::load(&self.configs[index]).unwrap();
+        self.try_restart(index).unwrap();
+    }
+
+    pub(crate) fn try_restart(&mut self, index: usize) -> Result<(), Box<dyn std::error::Error>> {
+        let loaded = NodeConfig::load(&self.configs[index])?;
         let listeners = Listeners::bind(&loaded.config).unwrap();
         let node = Node::start_with(
             loaded.config,
@@ -230,9 +236,9 @@ impl TestCluster {
             loaded.unknown_keys,
             FirstStart::Refused,
             self.raw_values,
-        )
-        .unwrap();
+        )?;
         self.nodes[index] = Some(node);
+        Ok(())
     }
 
     pub(crate) fn stop(&mut self, index: usize) {

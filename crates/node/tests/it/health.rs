@@ -154,3 +154,19 @@ fn idle_and_restored_clusters_need_no_confirmation_of_their_time() {
         write(now).await.unwrap();
     });
 }
+
+#[test]
+fn the_manual_lists_every_condition() {
+    macro_rules! lines {
+        ($($check:ident $name:literal $blocks:ident $weight:ident $area:ident $page:literal $summary:literal;)+) => {
+            [$({
+                let columns = [stringify!($blocks), stringify!($weight), stringify!($area)];
+                let columns = columns.join(" | ").replace("AtVoter", "by role").to_lowercase();
+                format!("| [`{}`]({}) | {columns} | {} |", $name, $page, $summary)
+            }),+]
+        };
+    }
+    let manual = include_str!("../../../../docs/operations.md").lines();
+    let listed = Vec::from_iter(manual.filter(|it| it.starts_with("| [`")));
+    assert_eq!(listed, banyan_wire::health_conditions!(lines));
+}

@@ -338,9 +338,14 @@ fn a_write_whose_outcome_was_unknown_cannot_be_withdrawn_once_it_is_queued() {
     let api = Api::start(4, "");
     let cluster = &api.cluster;
     set_cut(&api, false);
-    let links = cluster.nodes[0].as_ref().unwrap().links().unwrap();
+    let voters = || {
+        cluster.nodes[..LEARNER]
+            .iter()
+            .flatten()
+            .map(|it| it.links().unwrap())
+    };
     // The learner's calls leave, and it cannot tell how far they got.
-    links.cut([4], [4]);
+    voters().for_each(|it| it.cut([4], [4]));
     eventually("the node notices", || {
         is_cut_off(&api, LEARNER).then_some(())
     });
