@@ -78,7 +78,6 @@ pub fn exchange<'a>(
 fn root_cause(status: &Status) -> String {
     let sources = std::iter::successors(std::error::Error::source(status), |it| it.source());
     match sources.last() {
-        Some(source) if source.is::<tokio::time::error::Elapsed>() => "no response".to_owned(),
         Some(source) => source.to_string(),
         None => status.message().to_owned(),
     }

@@ -341,7 +341,7 @@ fn lose_each_site(seed: u64) -> BTreeSet<ClusterService> {
                     predicted
                 }
                 count if count == works.len() => None,
-                // Only some images may be unreadable, whoever leads.
+                // Only some images may be unreadable under any leader.
                 0 if service != ClusterService::Images
                     || predicted != Some(Certainty::Possible) =>
                 {

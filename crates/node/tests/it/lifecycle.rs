@@ -89,8 +89,9 @@ fn bootstrap_is_idempotent_and_status_tells_what_the_node_knows() {
         assert_eq!(answer.cluster_nodes, 3);
     });
     let leader = cluster.leader();
-    let status = cluster.wait_until(leader, "all voters answer", |status| {
+    let status = cluster.wait_until(leader, "all voters answer and report", |status| {
         status.members.iter().all(|member| member.matched_known)
+            && !status.survival_now.starts_with("unknown")
     });
     assert_eq!(status.role, "leader");
     assert_eq!(status.members.len(), 3);
