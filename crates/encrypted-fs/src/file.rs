@@ -45,6 +45,8 @@ pub struct File {
     pub(crate) raw: fs::File,
     pub(crate) format: Format,
     cipher: Option<Cipher>,
+    /// Reads stop at this offset.
+    end: u64,
 }
 
 impl File {
@@ -53,6 +55,7 @@ impl File {
             raw,
             format: Format::Plain,
             cipher: None,
+            end: u64::MAX,
         }
     }
 
@@ -78,6 +81,7 @@ impl File {
             raw,
             format,
             cipher,
+            end: u64::MAX,
         })
     }
 
@@ -89,7 +93,30 @@ impl File {
             raw,
             format: Format::Encrypted(key.id()),
             cipher: Some(key.cipher(&header)),
+            end: u64::MAX,
         })
+    }
+
+    /// Hides the zeros that some file systems leave at the end of a file after a power cut. They
+    /// would decrypt to noise, which RocksDB takes for corruption.
+    pub(crate) fn without_zero_tail(mut self) -> io::Result<Self> {
+        // Ciphertext can end in zeros too. So few extra bytes read as an unfinished record header.
+        const KEPT: u64 = 6;
+        let (mut end, mut block) = (self.size()?, [0; 4_096]);
+        while self.cipher.is_some() && end > 0 {
+            let from = end.saturating_sub(block.len() as u64);
+            let block = &mut block[..(end - from) as usize];
+            read_fully(&self.raw, block, from + self.start())?;
+            match block.iter().rposition(|byte| *byte != 0) {
+                Some(last) if from + last as u64 + 1 + KEPT < self.size()? => {
+                    self.end = from + last as u64 + 1 + KEPT;
+                    break;
+                }
+                Some(_) => break,
+                None => end = from,
+            }
+        }
+        Ok(self)
     }
 
     /// Where the content starts.
@@ -115,6 +142,7 @@ impl File {
             return Ok(0);
         }
         let count = read_fully(&self.raw, data, offset.saturating_add(self.start()))?;
+        let count = (count as u64).min(self.end.saturating_sub(offset)) as usize;
         if let Some(cipher) = &self.cipher {
             cipher.apply(offset, &mut data[..count]);
         }

@@ -64,7 +64,11 @@ impl Handle {
     pub(crate) fn open(files: &FileSystem, path: &Path, mode: Mode<'_>) -> io::Result<Arc<Self>> {
         let _names = lock_names();
         let reopen = |path| fs::File::options().read(true).write(true).open(path);
+        let name = path.file_name().unwrap_or_default().as_encoded_bytes();
         let file = match mode {
+            Mode::Once if name.starts_with(b"MANIFEST-") => {
+                files.open(path)?.without_zero_tail()?
+            }
             Mode::Once | Mode::Random => files.open(path)?,
             Mode::Create => files.begin(file::create(path)?)?,
             Mode::Recycle(old) => {

@@ -173,6 +173,20 @@ mod tests {
     }
 
     #[test]
+    fn zeros_after_a_manifest_leave_less_than_a_record_header() {
+        let (root, files) = (tempfile::tempdir().unwrap(), FileSystem::default());
+        with_new_key(&files);
+        let path = root.path().join("MANIFEST-000001");
+        files.append(&path, 0, &[1; 100]).unwrap();
+        let raw = fs::File::options().write(true).open(&path).unwrap();
+        raw.set_len(raw.metadata().unwrap().len() + 9_000).unwrap();
+        let file = files.open(&path).unwrap().without_zero_tail().unwrap();
+        let mut data = [0; 200];
+        assert!((100..107).contains(&file.read_at(&mut data, 0).unwrap()));
+        assert_eq!(data[..100], [1; 100]);
+    }
+
+    #[test]
     fn a_rewrite_keeps_links_and_never_undoes_a_removal_or_an_append() {
         let (root, files) = (tempfile::tempdir().unwrap(), FileSystem::default());
         let [a, b, c, scratch] = ["a", "b", "c", "scratch"].map(|it| root.path().join(it));
