@@ -19,7 +19,7 @@ pub enum Location {
     Directory(PathBuf),
     /// An existing S3 bucket, addressed in path style.
     S3 {
-        /// An `https` URL, verified against the system trust store, or a loopback `http` URL.
+        /// An `https` URL, verified against the system trust store by default, or a loopback `http` URL.
         endpoint: String,
         /// The bucket's name.
         bucket: String,

@@ -5,7 +5,7 @@
 
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -93,11 +93,12 @@ fn create_directories(root: &Path, relative: &Path) -> io::Result<()> {
     for segment in relative {
         let directory = parent.join(segment);
         match fs::create_dir(&directory) {
-            // A service may be forbidden to set the group id bit, and some mounts have no modes.
-            Ok(()) => drop(
-                fs::set_permissions(&directory, shared_like(&parent, 0o2770)?)
-                    .or_else(|_| fs::set_permissions(&directory, shared_like(&parent, 0o770)?)),
-            ),
+            Ok(()) => {
+                // A service may be forbidden to set the group id bit, and some mounts have no modes.
+                if share_like(&parent, &directory, 0o2770).is_err() {
+                    let _ = share_like(&parent, &directory, 0o770);
+                }
+            }
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error),
         }
@@ -107,11 +108,16 @@ fn create_directories(root: &Path, relative: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Gives the group the rights that it has in `parent`, whatever the umask. Nodes with different
-/// user ids can then share a directory through a group.
-fn shared_like(parent: &Path, mask: u32) -> io::Result<Permissions> {
-    let mode = parent.metadata()?.permissions().mode() | 0o700;
-    Ok(Permissions::from_mode(mode & mask))
+/// Gives a new entry the group of `parent` and the rights that the group has there, whatever the
+/// umask. Nodes with different user ids can then share a directory through a group.
+fn share_like(parent: &Path, entry: &Path, mask: u32) -> io::Result<()> {
+    let parent = parent.metadata()?;
+    // This fails for a user who is not in the group, which then is not how nodes share the directory.
+    let _ = std::os::unix::fs::chown(entry, None, Some(parent.gid()));
+    fs::set_permissions(
+        entry,
+        Permissions::from_mode((parent.mode() | 0o700) & mask),
+    )
 }
 
 /// Writes a file atomically and durably.
@@ -125,9 +131,7 @@ fn write(root: &Path, name: &Path, object: &[u8]) -> io::Result<()> {
     let mut staged = tempfile::Builder::new()
         .suffix(STAGED)
         .tempfile_in(&parent)?;
-    let _ = staged
-        .as_file()
-        .set_permissions(shared_like(&parent, 0o660)?);
+    let _ = share_like(&parent, staged.path(), 0o660);
     staged.as_file_mut().write_all(object)?;
     durable::publish(staged, &root.join(name))?;
     // A concurrent write may have created the parent without having synced its name yet.

@@ -50,6 +50,9 @@ pub enum Error {
     InvalidName,
 }
 
+/// The cause of [`Error::Corrupt`] from a [`Store`](crate::Store) whose keys lack the object's.
+pub const UNKNOWN_KEY: &str = "unknown key";
+
 /// The failure of one request to one site.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SiteError {

@@ -17,7 +17,7 @@ use ring::error::Unspecified;
 use ring::rand::{SecureRandom, SystemRandom};
 use ring::{hkdf, hmac};
 
-use crate::error::{OpenError, SiteError};
+use crate::error::{OpenError, SiteError, UNKNOWN_KEY};
 
 const MAGIC_AND_VERSION: &[u8] = b"BNYO\x01";
 const KEY_BYTES: usize = 32;
@@ -111,7 +111,19 @@ impl Keys {
             .ok_or(SiteError::Corrupt("unknown format"))?
             .split_at(ID_BYTES);
         let key = self.0.iter().find(|key| key.id == id);
-        let (cipher, nonce) = key.ok_or(SiteError::Corrupt("unknown key"))?.derive(salt);
+        let Some(key) = key else {
+            // Damage to the id must not pass for another key's object, which is never replaced.
+            let is_own = |key: &Key| {
+                let repaired = [MAGIC_AND_VERSION, &key.id, salt, body].concat();
+                self.decrypt(name, &repaired).is_ok()
+            };
+            let is_damaged = self.0.iter().any(is_own);
+            return Err(SiteError::Corrupt(match is_damaged {
+                true => "damaged key id",
+                false => UNKNOWN_KEY,
+            }));
+        };
+        let (cipher, nonce) = key.derive(salt);
         let mut data = body.to_vec();
         let length = cipher
             .open_in_place(nonce, associated_data(header, name), &mut data)
@@ -120,6 +132,12 @@ impl Keys {
         data.truncate(length);
         Ok(data)
     }
+}
+
+/// The size of an object that holds `data_bytes`.
+#[must_use]
+pub fn stored_size(data_bytes: u64) -> u64 {
+    data_bytes + (HEADER_BYTES + AES_256_GCM.tag_len()) as u64
 }
 
 /// Names all keys without revealing them, the current one first.

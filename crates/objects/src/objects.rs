@@ -1,17 +1,19 @@
 //! The operations on objects, each spanning several sites.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::Arc;
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use object_store::path::Path;
 
-use crate::error::SiteError;
+use crate::error::{SiteError, UNKNOWN_KEY};
 use crate::failover::{Replies, gather};
 use crate::name::parse_name;
 use crate::site::Site;
-use crate::{Error, Keys, OpenError, SiteConfig, Store};
+use crate::{Error, Keys, OpenError, SiteConfig, Store, s3};
 
 const COPIES: usize = 2;
 
@@ -26,7 +28,11 @@ const COPIES: usize = 2;
 pub struct Objects {
     sites: Vec<Arc<Site>>,
     keys: Keys,
+    fallback: OnceLock<Fallback>,
 }
+
+/// Returns an object's data from elsewhere.
+pub type Fallback = Box<dyn Fn(&str) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync>;
 
 /// The result of [`Objects::list`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -40,6 +46,14 @@ pub struct Listing {
 impl Objects {
     /// Configures the sites, given in order of preference. They need not be reachable.
     pub fn open(configs: &[SiteConfig], keys: Keys) -> Result<Self, OpenError> {
+        Self::open_trusting(configs, keys, &BTreeMap::new())
+    }
+
+    fn open_trusting(
+        configs: &[SiteConfig],
+        keys: Keys,
+        ca_files: &BTreeMap<String, PathBuf>,
+    ) -> Result<Self, OpenError> {
         if configs.len() < COPIES {
             return Err(OpenError::TooFewSites(configs.len()));
         }
@@ -49,7 +63,11 @@ impl Objects {
                 site: config.site.clone(),
                 cause,
             };
-            let site = Site::open(config).map_err(invalid)?;
+            let options = s3::Options {
+                ca_file: ca_files.get(&config.site).map(PathBuf::as_path),
+                is_patient: false,
+            };
+            let site = Site::open(config, options).map_err(invalid)?;
             if sites.iter().any(|other| other.name == site.name) {
                 return Err(invalid("the site is listed twice".into()));
             }
@@ -58,10 +76,15 @@ impl Objects {
             }
             sites.push(Arc::new(site));
         }
-        Ok(Self { sites, keys })
+        Ok(Self {
+            sites,
+            keys,
+            fallback: OnceLock::new(),
+        })
     }
 
     /// Stores an object durably at two sites. A failed call can leave copies and is safe to retry.
+    /// A copy under an unknown key is never overwritten.
     pub async fn put(&self, name: &str, data: &[u8]) -> Result<(), Error> {
         let path = parse_name(name)?;
         let object = self
@@ -70,13 +93,20 @@ impl Objects {
             .map_err(|_| Error::Unavailable {
                 causes: "encryption failed".into(),
             })?;
-        write(self.sites.iter().collect(), COPIES, &path, object).await
+        let sites = self.sites.iter().collect();
+        self.write(sites, COPIES, &path, object).await
     }
 
     /// Returns the data of the first good copy.
     pub async fn get(&self, name: &str) -> Result<Vec<u8>, Error> {
-        let (_, data) = self.read(&parse_name(name)?, 1).await.into_copy()?;
-        Ok(data)
+        match self.read(&parse_name(name)?, 1).await.into_copy() {
+            Ok((_, data)) => Ok(data),
+            Err(error) => self.fall_back(name).await.ok_or(error),
+        }
+    }
+
+    async fn fall_back(&self, name: &str) -> Option<Vec<u8>> {
+        self.fallback.get()?(name).await
     }
 
     /// Returns whether two sites have the object, without verifying its contents. Fails if the
@@ -112,8 +142,14 @@ impl Objects {
             .iter()
             .filter(|site| replies.failed.contains_key(site.name.as_str()))
             .collect();
-        let (object, _) = replies.into_copy()?;
-        write(targets, lacking, &path, object).await?;
+        match replies.into_copy() {
+            Ok((object, _)) => self.write(targets, lacking, &path, object).await?,
+            Err(error) => {
+                let data = self.fall_back(name).await.ok_or(error.clone())?;
+                let stored = Box::pin(self.put(name, &data)).await;
+                stored.map_err(|_| error)?;
+            }
+        }
         Ok(true)
     }
 
@@ -164,6 +200,34 @@ impl Objects {
         Ok(())
     }
 
+    async fn write(
+        &self,
+        sites: Vec<&Arc<Site>>,
+        copies: usize,
+        path: &Path,
+        object: Bytes,
+    ) -> Result<(), Error> {
+        let object = &object;
+        let replies = gather(sites, copies, |site| async move {
+            let excluded = site.state().excluded.clone();
+            if let Some(cause) = excluded {
+                return Err(SiteError::Unreachable(cause));
+            }
+            let found = site.get(path).await;
+            match found.and_then(|old| self.keys.decrypt(path.as_ref(), &old)) {
+                Err(error @ (SiteError::Unreachable(_) | SiteError::Corrupt(UNKNOWN_KEY))) => {
+                    Err(error)
+                }
+                _ => site.put(path, object.clone()).await,
+            }
+        })
+        .await;
+        if replies.succeeded.len() < copies {
+            return Err(replies.unavailable());
+        }
+        Ok(())
+    }
+
     /// Reads up to `copies` good copies, each as stored and as decrypted.
     async fn read(&self, path: &Path, copies: usize) -> Replies<'_, (Bytes, Vec<u8>)> {
         gather(&self.sites, copies, |site| async move {
@@ -203,23 +267,16 @@ pub fn exclude(objects: &Objects, site: &str, cause: Option<String>) {
     }
 }
 
-async fn write(
-    sites: Vec<&Arc<Site>>,
-    copies: usize,
-    path: &Path,
-    object: Bytes,
-) -> Result<(), Error> {
-    let object = &object;
-    let replies = gather(sites, copies, |site| async move {
-        let excluded = site.state().excluded.clone();
-        match excluded {
-            Some(cause) => Err(SiteError::Unreachable(cause)),
-            None => site.put(path, object.clone()).await,
-        }
-    })
-    .await;
-    if replies.succeeded.len() < copies {
-        return Err(replies.unavailable());
-    }
-    Ok(())
+/// As [`Objects::open`]. The sites named in `ca_files` trust those CAs instead of the system's.
+pub fn open_objects(
+    configs: &[SiteConfig],
+    keys: Keys,
+    ca_files: &BTreeMap<String, PathBuf>,
+) -> Result<Objects, OpenError> {
+    Objects::open_trusting(configs, keys, ca_files)
+}
+
+/// Sets where reads and repairs find an object of which no site returns a good copy.
+pub fn set_fallback(objects: &Objects, fallback: Fallback) {
+    let _ = objects.fallback.set(fallback);
 }

@@ -1,14 +1,21 @@
 //! An S3 client that uses only the configured credentials and contacts only its endpoint.
 
-use std::fs;
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use std::{fmt, fs};
 
 use banyan_io::https;
-use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
-use object_store::client::{HttpClient, HttpConnector};
-use object_store::{ClientOptions, RetryConfig};
+use futures::future::BoxFuture;
+use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential, Checksum};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
+};
+use object_store::{BackoffConfig, ClientOptions, CredentialProvider, RetryConfig};
 use reqwest::Url;
+use rustls::RootCertStore;
+use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 
 use crate::name::is_segment;
 
@@ -18,8 +25,39 @@ struct Connector(reqwest::Client);
 
 impl HttpConnector for Connector {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
-        Ok(HttpClient::new(self.0.clone()))
+        Ok(HttpClient::new(Self(self.0.clone())))
     }
+}
+
+/// Keeps a refused certificate from being retried like other connection errors.
+impl HttpService for Connector {
+    fn call<'a, 'b>(
+        &'a self,
+        request: HttpRequest,
+    ) -> BoxFuture<'b, Result<HttpResponse, HttpError>>
+    where
+        'a: 'b,
+    {
+        Box::pin(async move {
+            let response = HttpService::call(&self.0, request).await;
+            response.map_err(|error| match is_bad_certificate(&error) {
+                true => HttpError::new(HttpErrorKind::Unknown, error),
+                false => error,
+            })
+        })
+    }
+}
+
+fn is_bad_certificate(error: &(dyn std::error::Error + 'static)) -> bool {
+    // An I/O error does not return the error that it wraps as its source.
+    let inner = match error.downcast_ref::<std::io::Error>() {
+        Some(error) => error.get_ref().map(|it| it as _),
+        None => error.source(),
+    };
+    matches!(
+        error.downcast_ref(),
+        Some(rustls::Error::InvalidCertificate(_))
+    ) || inner.is_some_and(is_bad_certificate)
 }
 
 /// Validates an S3 endpoint without contacting it.
@@ -36,37 +74,99 @@ pub fn parse_endpoint(endpoint: &str) -> Result<Url, String> {
     Ok(url)
 }
 
+/// How a site's client treats the endpoint.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Options<'a> {
+    /// The CAs to trust instead of the system's.
+    pub(crate) ca_file: Option<&'a Path>,
+    /// Whether to retry for [`PATIENCE`], because no other site has the data.
+    pub(crate) is_patient: bool,
+}
+
+/// How long a patient client retries a request that is throttled or finds no server.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Reads the credentials for every request, so that a rotation needs no restart.
+struct Credentials {
+    file: PathBuf,
+    /// Used while the file is unreadable or half written.
+    last: Mutex<Arc<AwsCredential>>,
+}
+
+impl fmt::Debug for Credentials {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.file.fmt(formatter)
+    }
+}
+
+impl CredentialProvider for Credentials {
+    type Credential = AwsCredential;
+
+    fn get_credential<'a, 'b>(&'a self) -> BoxFuture<'b, object_store::Result<Arc<AwsCredential>>>
+    where
+        'a: 'b,
+    {
+        let file = self.file.clone();
+        Box::pin(async move {
+            let read = tokio::task::spawn_blocking(move || read_credentials(&file)).await;
+            let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+            if let Ok(Ok(current)) = read {
+                *last = current;
+            }
+            Ok(Arc::clone(&last))
+        })
+    }
+}
+
+fn read_credentials(path: &Path) -> Result<Arc<AwsCredential>, String> {
+    let file = path.display();
+    let text = fs::read_to_string(path).map_err(|error| format!("cannot read {file}: {error}"))?;
+    let text = text.trim_start_matches('\u{feff}');
+    let required = |key| {
+        let found = value(text, key).map(String::from);
+        found.ok_or_else(|| format!("{file} needs exactly one line `{key} = VALUE`"))
+    };
+    let is_token = |line: &str| line.trim_start().starts_with("aws_session_token");
+    let token = text
+        .lines()
+        .any(is_token)
+        .then(|| required("aws_session_token"));
+    Ok(Arc::new(AwsCredential {
+        token: token.transpose()?,
+        key_id: required("aws_access_key_id")?,
+        secret_key: required("aws_secret_access_key")?,
+    }))
+}
+
 pub(crate) fn open(
     endpoint: &Url,
-    bucket: &str,
-    region: &str,
+    (bucket, region): (&str, &str),
     credentials_file: &Path,
+    options: Options<'_>,
 ) -> Result<AmazonS3, String> {
     if !is_segment(bucket) || !is_segment(region) {
         return Err("invalid bucket or region name".into());
     }
-    let file = credentials_file.display();
-    let text = fs::read_to_string(credentials_file)
-        .map_err(|error| format!("cannot read {file}: {error}"))?;
-    let credential = |key| {
-        value(&text, key).ok_or_else(|| format!("{file} needs exactly one line `{key} = VALUE`"))
+    let credentials = Credentials {
+        last: Mutex::new(read_credentials(credentials_file)?),
+        file: credentials_file.to_owned(),
     };
-    let mut builder = AmazonS3Builder::new();
-    if text
-        .lines()
-        .any(|line| line.trim_start().starts_with("aws_session_token"))
-    {
-        builder = builder.with_token(credential("aws_session_token")?);
-    }
-    builder
+    let retry = RetryConfig {
+        // One retry covers a stale pooled connection. After that, another site is a better choice.
+        max_retries: if options.is_patient { 1_000 } else { 1 },
+        retry_timeout: PATIENCE,
+        backoff: BackoffConfig {
+            max_backoff: Duration::from_secs(5),
+            ..BackoffConfig::default()
+        },
+    };
+    AmazonS3Builder::new()
         .with_endpoint(endpoint.as_str())
         .with_bucket_name(bucket)
         .with_region(region)
-        .with_access_key_id(credential("aws_access_key_id")?)
-        .with_secret_access_key(credential("aws_secret_access_key")?)
-        .with_http_connector(Connector(client(endpoint)?))
-        // One retry covers a stale pooled connection. After that, another site is a better choice.
-        .with_retry(RetryConfig { max_retries: 1, ..RetryConfig::default() })
+        .with_credentials(Arc::new(credentials))
+        .with_http_connector(Connector(client(endpoint, options.ca_file)?))
+        .with_retry(retry)
         .with_disable_bulk_delete(true)
         // Buckets with Object Lock refuse uploads without a checksum.
         .with_checksum_algorithm(Checksum::SHA256)
@@ -83,10 +183,27 @@ fn value<'a>(text: &'a str, key: &str) -> Option<&'a str> {
     (valid && matching.next().is_none()).then_some(value)
 }
 
-fn client(endpoint: &Url) -> Result<reqwest::Client, String> {
-    let roots = match endpoint.scheme() {
-        "https" => https::system_roots(),
-        _ => rustls::RootCertStore::empty(),
+/// Reads the CA certificates in a PEM file.
+pub fn read_roots(file: &Path) -> Result<RootCertStore, String> {
+    let invalid = |cause: &dyn fmt::Display| format!("cannot use {}: {cause}", file.display());
+    let pem = fs::read(file).map_err(|it| invalid(&it))?;
+    let pem = pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&pem);
+    let mut roots = RootCertStore::empty();
+    for certificate in CertificateDer::pem_slice_iter(pem) {
+        let certificate = certificate.map_err(|it| invalid(&it))?;
+        roots.add(certificate).map_err(|it| invalid(&it))?;
+    }
+    match roots.is_empty() {
+        true => Err(invalid(&"it has no PEM certificate")),
+        false => Ok(roots),
+    }
+}
+
+fn client(endpoint: &Url, ca_file: Option<&Path>) -> Result<reqwest::Client, String> {
+    let roots = match (ca_file, endpoint.scheme()) {
+        (Some(file), _) => read_roots(file)?,
+        (None, "https") => https::system_roots(),
+        (None, _) => RootCertStore::empty(),
     };
     let tls = https::tls().with_root_certificates(roots);
     https::client(tls.with_no_client_auth())

@@ -57,7 +57,7 @@ enum Backend {
 }
 
 impl Site {
-    pub(crate) fn open(config: &SiteConfig) -> Result<Self, String> {
+    pub(crate) fn open(config: &SiteConfig, options: s3::Options<'_>) -> Result<Self, String> {
         let (address, backend) = match &config.location {
             Location::Directory(root) => {
                 let root = std::path::absolute(root).map_err(|error| error.to_string())?;
@@ -76,7 +76,7 @@ impl Site {
                 credentials_file,
             } => {
                 let endpoint = s3::parse_endpoint(endpoint)?;
-                let store = s3::open(&endpoint, bucket, region, credentials_file)?;
+                let store = s3::open(&endpoint, (bucket, region), credentials_file, options)?;
                 let address = format!("{}/{bucket}", endpoint.as_str().trim_end_matches('/'));
                 (address, Backend::S3(Arc::new(store)))
             }

@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use object_store::path::Path;
+use tokio::time::Instant;
 
 use crate::error::SiteError;
 use crate::name::parse_name;
 use crate::site::Site;
-use crate::{Error, Keys, Location, SiteConfig};
+use crate::{Error, Keys, Location, SiteConfig, s3};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
@@ -24,18 +25,7 @@ pub struct Store {
 impl Store {
     /// Configures a store below `prefix`, which may be empty. The location need not be reachable.
     pub fn open(location: Location, prefix: &str, keys: Keys) -> Result<Self, String> {
-        let prefix = match prefix.trim_end_matches('/') {
-            "" => String::new(),
-            prefix if parse_name(prefix).is_ok() => format!("{prefix}/"),
-            _ => return Err("a prefix consists of letters, digits, `-`, `_`, `.` and `/`".into()),
-        };
-        let config = SiteConfig {
-            site: String::new(),
-            location,
-        };
-        let mut site = Site::open(&config)?;
-        site.timeout = REQUEST_TIMEOUT;
-        Ok(Self::at(Arc::new(site), prefix, keys))
+        open_store(location, prefix, keys, None)
     }
 
     pub(crate) const fn at(site: Arc<Site>, prefix: String, keys: Keys) -> Self {
@@ -128,6 +118,36 @@ impl Store {
     }
 }
 
+/// As [`Store::open`]. An S3 endpoint is verified against `ca_file`, if given.
+pub fn open_store(
+    location: Location,
+    prefix: &str,
+    keys: Keys,
+    ca_file: Option<&std::path::Path>,
+) -> Result<Store, String> {
+    let retries = match location {
+        Location::S3 { .. } => s3::PATIENCE,
+        Location::Directory(_) => Duration::ZERO,
+    };
+    let (site, is_patient) = (String::new(), true);
+    let options = s3::Options {
+        ca_file,
+        is_patient,
+    };
+    let mut site = Site::open(&SiteConfig { site, location }, options)?;
+    site.timeout = REQUEST_TIMEOUT + retries;
+    Ok(Store::at(Arc::new(site), parse_prefix(prefix)?, keys))
+}
+
+/// Validates a store's prefix. The result is empty or ends in `/`.
+pub fn parse_prefix(prefix: &str) -> Result<String, String> {
+    match prefix.trim_end_matches('/') {
+        "" => Ok(String::new()),
+        prefix if parse_name(prefix).is_ok() => Ok(format!("{prefix}/")),
+        _ => Err("a prefix consists of letters, digits, `-`, `_`, `.` and `/`".into()),
+    }
+}
+
 /// The directory or bucket of a store, with its prefix.
 #[must_use]
 pub fn location_of(store: &Store) -> String {
@@ -145,7 +165,7 @@ fn found(result: Result<(), Error>) -> Result<bool, Error> {
 async fn retry<T, F: Future<Output = Result<T, SiteError>>>(
     request: impl Fn() -> F,
 ) -> Result<T, Error> {
-    let mut delays = RETRY_DELAYS.into_iter();
+    let (mut delays, began) = (RETRY_DELAYS.into_iter(), Instant::now());
     loop {
         let delay = match request().await {
             Ok(value) => return Ok(value),
@@ -156,7 +176,9 @@ async fn retry<T, F: Future<Output = Result<T, SiteError>>>(
                 });
             }
             Err(SiteError::Unreachable(causes)) => {
-                delays.next().ok_or(Error::Unavailable { causes })?
+                // The S3 client has used up its own retries if it took this long.
+                let delay = delays.next().filter(|_| began.elapsed() < s3::PATIENCE / 2);
+                delay.ok_or(Error::Unavailable { causes })?
             }
         };
         tokio::time::sleep(delay).await;

@@ -41,7 +41,8 @@ async fn interop_s3_stores_objects() {
     assert_eq!(objects.delete("x").await.unwrap_err(), refused);
 
     fixture.set_secret("test-secret");
-    fixture.open_pair().put("before", DATA).await.unwrap();
+    // The same client reads the new secret.
+    objects.put("before", DATA).await.unwrap();
     // A bound socket that does not listen refuses connections.
     let closed = TcpSocket::new_v4().unwrap();
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
@@ -142,6 +143,11 @@ async fn rotate_keys(fixture: &Fixture) {
     assert_eq!(retired.get("new").await.unwrap(), DATA);
     let error = retired.get("old").await.unwrap_err().to_string();
     assert!(error.contains("unknown key"), "{error}");
+    let pair = Objects::open(&fixture.sites[..2], fixture.keys("b")).unwrap();
+    fixture.open_pair().put("foreign", DATA).await.unwrap();
+    pair.put("foreign", b"other").await.unwrap_err();
+    pair.repair("foreign").await.unwrap_err();
+    assert_eq!(fixture.open_pair().repair("foreign").await, Ok(false));
 }
 
 /// Expects the object `before` at the sites north and centre.

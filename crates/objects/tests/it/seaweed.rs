@@ -5,6 +5,8 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 
+use banyan_io::https;
+
 // An administrator's first write creates the bucket.
 const IDENTITIES: &str = r#"{"identities": [{"name": "test", "actions": ["Admin"],
     "credentials": [{"accessKey": "test-id", "secretKey": "test-secret"}]}]}"#;
@@ -55,14 +57,8 @@ impl Seaweed {
 
     /// Accesses the stored bytes of `bucket/name` through the filer, independently of S3.
     pub(crate) async fn file(&self, method: reqwest::Method, path: &str, body: &[u8]) -> Vec<u8> {
-        let tls = rustls::ClientConfig::builder()
-            .with_root_certificates(rustls::RootCertStore::empty())
-            .with_no_client_auth();
-        let client = reqwest::Client::builder()
-            .tls_backend_preconfigured(tls)
-            .no_proxy()
-            .build()
-            .unwrap();
+        let tls = https::tls().with_root_certificates(https::system_roots());
+        let client = https::client(tls.with_no_client_auth()).build().unwrap();
         let url = format!("http://127.0.0.1:{}/buckets/{path}", self.ports[1][0]);
         let request = client.request(method, url).body(body.to_vec());
         let response = request.send().await.unwrap().error_for_status().unwrap();
