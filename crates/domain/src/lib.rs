@@ -111,11 +111,16 @@ pub mod internal {
     pub use crate::apply::fingerprint_duplicate;
     pub use crate::apply::has_drifted;
     pub use crate::apply::migrate_to;
+    pub use crate::apply::migration::PRINCIPAL as UPGRADE_PRINCIPAL;
     pub use crate::apply::registers::open_work::{
         WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
         task_entry,
     };
     pub use crate::apply::registers::{Carried, Restriction, restrictions, verify_registers};
+    pub use crate::cards::retention::{
+        EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
+        kept_captures,
+    };
     pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
     pub use crate::persons::entered::{
         Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,

@@ -62,7 +62,7 @@ pub(crate) enum Command {
     Stats(super::read::Read),
     /// Set the public holidays of a year, for the deadlines of new applications (centre)
     Holidays(steps::Holidays),
-    /// Set the size of the chip that packages must fit (centre)
+    /// Set the chip size, or how long abandoned applications keep their images (centre)
     Configure(steps::Configure),
     /// Set campaign targets (centre)
     Target(steps::Target),

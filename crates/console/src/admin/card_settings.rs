@@ -17,6 +17,7 @@ const FORMS: &[(&str, Builder)] = &[
     ("target", target),
     ("holidays", holidays),
     ("chip", chip),
+    ("retention", retention),
     ("require", matching::<{ MatchingMode::Required as i32 }>),
     ("suspend", matching::<{ MatchingMode::Suspended as i32 }>),
 ];
@@ -55,6 +56,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
                 }
             }
             section.card { h2 { (page.t("admin.chip_bytes")) } p { (page.number(now.chip_bytes.into())) } (button("chip", "")) }
+            section.card { h2 { (page.t("admin.image_retention")) } p { (page.number(now.image_retention_days.into())) } (button("retention", "")) }
         }
         section.card {
             h2 { (page.t("admin.targets")) }
@@ -115,6 +117,18 @@ fn chip(
     let (field, bytes) = count(input, "chip_bytes", "admin.chip_bytes");
     // Zero would mean no change, instead of being refused as too small.
     new.chip_bytes = bytes.max(1);
+    vec![field]
+}
+
+fn retention(
+    _: &Page,
+    input: &mut Input,
+    now: &CountCardsResponse,
+    new: &mut ConfigureCards,
+) -> Vec<Field> {
+    input.suggest("image_retention_days", now.image_retention_days);
+    let (field, days) = count(input, "image_retention_days", "admin.image_retention");
+    new.image_retention_days = Some(days);
     vec![field]
 }
 

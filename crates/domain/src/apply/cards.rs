@@ -387,6 +387,13 @@ pub(super) fn configure<V: View>(work: &Work<'_, V>, settings: &CardSettings) ->
     if let Some(bytes) = settings.chip_bytes {
         writer.put(CardKey::ChipBytes, CardValue::Number(bytes.into()));
     }
+    if let Some(days) = settings.image_retention_days {
+        let expired = crate::internal::image_cutoff(work.view)?
+            .get()
+            .unsigned_abs();
+        writer.put(CardKey::ImagesExpired, CardValue::Number(expired));
+        writer.put(CardKey::ImageRetention, CardValue::Number(days.into()));
+    }
     for (province, target) in &settings.targets {
         if !work.units.has(AreaCode::Province(*province)) {
             return refuse(CardRule::ProvinceUnknown, None);

@@ -26,7 +26,7 @@ use crate::{
 };
 
 /// The principal of the versions that a migration makes.
-pub(super) const PRINCIPAL: &str = "upgrade";
+pub const PRINCIPAL: &str = "upgrade";
 const DERIVED: &str = "derived the family from the entered facts";
 const LINKED: &str = "linked the relatives and household that forms name";
 

@@ -35,7 +35,7 @@ mod link;
 mod link_eligibility;
 mod merged_fields;
 mod merged_links;
-mod migration;
+pub(crate) mod migration;
 mod moves;
 mod notice;
 mod officer;

@@ -152,12 +152,16 @@ pub struct CardSettings {
     pub working_days: BTreeMap<u16, BTreeSet<CalendarDate>>,
     /// The room for a card's files on its chip, within [`CHIP_BYTES`].
     pub chip_bytes: Option<u32>,
+    /// The days for which a rejected or withdrawn application keeps its images; 0 for ever.
+    pub image_retention_days: Option<u32>,
 }
 
 impl CardSettings {
     /// The feature level that enables all of these settings.
     pub(crate) fn feature_level(&self) -> FeatureLevel {
-        if self.chip_bytes.is_some() || !self.working_days.is_empty() {
+        if self.image_retention_days.is_some() {
+            crate::internal::Feature::ImageRetention.level()
+        } else if self.chip_bytes.is_some() || !self.working_days.is_empty() {
             FeatureLevel::RELEASE_0_3
         } else {
             self.name().metadata().level

@@ -8,6 +8,7 @@ mod command;
 mod enrolment;
 mod existing;
 mod law;
+pub(crate) mod retention;
 mod state;
 
 pub use calendar::Calendar;

@@ -58,6 +58,10 @@ pub enum CardKey {
     WorkingDays(u16),
     /// The room for a card's files on its chip.
     ChipBytes,
+    /// The days for which a rejected or withdrawn application keeps its images.
+    ImageRetention,
+    /// The time before which such applications had lost their images when that period last changed.
+    ImagesExpired,
 }
 
 /// The value of an entry.

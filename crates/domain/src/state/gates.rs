@@ -109,6 +109,10 @@ features! {
     DeletionIsRequest: RELEASE_0_4, Migration;
     /// The log records the members' sites and the backup repository.
     ClusterFacts: RELEASE_0_4, Enabled;
+    /// The log can start a new history: reserve its predecessor's numbers and rewind webhooks.
+    Succession: RELEASE_0_4, Enabled;
+    /// Rejected and withdrawn card applications lose their images after a period.
+    ImageRetention: RELEASE_0_4, Enabled;
 }
 
 impl Feature {

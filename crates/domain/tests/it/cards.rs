@@ -3,6 +3,7 @@
 mod biometrics;
 mod holds;
 mod import;
+mod retention;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -270,6 +270,11 @@ pub(crate) async fn get_card_images(
             "only the centre may read the images of a closed application",
         ));
     }
+    let expired = |view: &_| banyan_domain::internal::have_images_expired(view, &card);
+    if viewer.reading.read(expired)? {
+        let text = "the application's images were deleted at the end of their retention period";
+        return Err(ErrorDetail::new(Code::ImageNotStored, text));
+    }
     let round = given(request.round).unwrap_or(card.round());
     let captures = viewer.reading.read(|view| view.captures(&card))?;
     let capture = captures.into_iter().find(|capture| capture.round == round);

@@ -280,6 +280,8 @@ pub(crate) async fn count_cards(
     Ok(v1::CountCardsResponse {
         provinces: provinces.collect(),
         chip_bytes: reading.read(|view| view.chip_bytes())?,
+        image_retention_days: reading.read(|view| view.card_number(&CardKey::ImageRetention))?
+            as u32,
         working_days: calendar
             .working_days
             .into_iter()

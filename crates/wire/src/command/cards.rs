@@ -289,6 +289,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
     let mut gather = Gather::default();
     let mut settings = CardSettings {
         chip_bytes: given(message.chip_bytes),
+        image_retention_days: message.image_retention_days,
         matching: gather.maybe_code("matching", message.matching, MatchingMode::from_code),
         enrolment: message.enrolment.map(|it| {
             (
@@ -311,6 +312,11 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
             "chip_bytes",
             reasons::fill(reasons::BYTES_RANGE, &[&least, &most]),
         );
+    }
+    let most = banyan_domain::internal::RETENTION_DAYS_MAX;
+    if settings.image_retention_days > Some(most) {
+        let reason = reasons::fill(reasons::AT_MOST, &[&most]);
+        gather.add("image_retention_days", reason);
     }
     for (at, holidays) in message.holidays.iter().enumerate() {
         let field = format!("holidays[{at}]");
@@ -387,6 +393,7 @@ pub(super) fn settings_to_kind(settings: &CardSettings) -> Kind {
         holidays: holidays.collect(),
         targets: targets.collect(),
         chip_bytes: settings.chip_bytes.unwrap_or_default(),
+        image_retention_days: settings.image_retention_days,
         matching: settings.matching.map_or(0, MatchingMode::code),
         enrolment: settings.enrolment.map(|(from, it)| v1::EnrolmentProgress {
             from,

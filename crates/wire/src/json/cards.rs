@@ -193,6 +193,9 @@ pub struct Stats {
     /// The room for a card's files on its chip.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chip_bytes: Option<u32>,
+    /// The days for which a rejected or withdrawn application keeps its images, unless for ever.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub image_retention_days: Option<u32>,
     as_of: Option<AsOf>,
 }
 
@@ -219,6 +222,7 @@ impl Stats {
             holidays: counts.holidays.iter().map(date).collect(),
             working_days: counts.working_days.iter().map(date).collect(),
             chip_bytes: given(counts.chip_bytes),
+            image_retention_days: given(counts.image_retention_days),
             as_of: counts.as_of.as_ref().map(AsOf::of),
         }
     }

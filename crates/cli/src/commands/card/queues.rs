@@ -162,8 +162,11 @@ pub(super) async fn stats(global: &Global, arguments: &Read) -> Result<Exit, Fai
         let chip = shape
             .chip_bytes
             .map_or(String::new(), |bytes| format!("Chip size: {bytes} bytes\n"));
+        let retention = shape.image_retention_days.map_or(String::new(), |days| {
+            format!("Images of rejected and withdrawn applications are kept for {days} days\n")
+        });
         format!(
-            "{}{}\nHolidays: {holidays}\n{worked}{chip}{}",
+            "{}{}\nHolidays: {holidays}\n{worked}{chip}{retention}{}",
             text_of(&rows),
             crate::commands::unit::rounding(shape.total.rounded_to),
             as_of::sentence(counts.as_of.as_ref())

@@ -117,10 +117,14 @@ pub(crate) struct Holidays {
 }
 
 #[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("settings").required(true).multiple(true))]
 pub(crate) struct Configure {
     /// Room for a card's files on its chip, from 32KiB to 1024KiB; in bytes, kB or KiB
-    #[arg(long, value_name = "SIZE", value_parser = read_chip_size)]
-    chip_size: u32,
+    #[arg(long, value_name = "SIZE", value_parser = read_chip_size, group = "settings")]
+    chip_size: Option<u32>,
+    /// Delete the images of rejected and withdrawn applications after so many days; 0 keeps them
+    #[arg(long, value_name = "DAYS", group = "settings")]
+    image_retention_days: Option<u32>,
     #[command(flatten)]
     filing: Filing,
 }
@@ -223,7 +227,8 @@ pub(super) async fn holidays(global: &Global, arguments: &Holidays) -> Result<Ex
 
 pub(super) async fn chip(global: &Global, arguments: &Configure) -> Result<Exit, Failure> {
     let settings = v1::ConfigureCards {
-        chip_bytes: arguments.chip_size,
+        chip_bytes: arguments.chip_size.unwrap_or_default(),
+        image_retention_days: arguments.image_retention_days,
         ..Default::default()
     };
     configure(global, &arguments.filing, settings).await

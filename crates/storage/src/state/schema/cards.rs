@@ -30,8 +30,8 @@ pub(in crate::state) use super::tags::{
     CARD, CARD_COUNT, CARD_EVENT, MATCHER_SUBJECT, PENDING, QUEUED, RESERVED_PRINTS,
 };
 use super::tags::{
-    CARD_TARGET, CARD_TOTAL, CHIP_BYTES, ENROLMENT, HOLIDAYS, INHERITED_CARD, LATEST_CARD,
-    MATCHING, PENDING_COUNT, WORKING_DAYS,
+    CARD_TARGET, CARD_TOTAL, CHIP_BYTES, ENROLMENT, HOLIDAYS, IMAGE_RETENTION, IMAGES_EXPIRED,
+    INHERITED_CARD, LATEST_CARD, MATCHING, PENDING_COUNT, WORKING_DAYS,
 };
 
 /// The stored key of a card entry.
@@ -61,6 +61,8 @@ pub fn key(key: &CardKey) -> Vec<u8> {
         CardKey::Inherited(person) => tagged(INHERITED_CARD, &[&person.0.to_be_bytes()]),
         CardKey::WorkingDays(year) => tagged(WORKING_DAYS, &[&year.to_be_bytes()]),
         CardKey::ChipBytes => tagged(CHIP_BYTES, &[]),
+        CardKey::ImageRetention => tagged(IMAGE_RETENTION, &[]),
+        CardKey::ImagesExpired => tagged(IMAGES_EXPIRED, &[]),
         CardKey::Matching(field) => vec![MATCHING, *field as u8],
         CardKey::Enrolment(number) => tagged(ENROLMENT, &[&number.to_be_bytes()]),
         CardKey::Subject(id) => tagged(MATCHER_SUBJECT, &[&id.0.to_be_bytes()]),

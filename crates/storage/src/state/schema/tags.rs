@@ -82,6 +82,10 @@ tags! {
     pub(crate) WORKING_DAYS = 0x4a;
     /// Tag of the chip size.
     pub(crate) CHIP_BYTES = 0x4b;
+    /// Tag of the retention period of abandoned applications' images.
+    pub(crate) IMAGE_RETENTION = 0x4c;
+    /// Tag of the time before which those images had expired when the period last changed.
+    pub(crate) IMAGES_EXPIRED = 0x4d;
     /// Tag of numbers that a restore reserved.
     pub(crate) RESERVED_RANGE = 0x4e;
     /// Tag of a reserved PIN.
