@@ -158,6 +158,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .type_attribute(".banyan.v1.BackupSummary", SERDE)
         .type_attribute(".banyan.internal.v1.ClusterFacts", SERDE)
         .type_attribute(".banyan.internal.v1.MemberSite", SERDE)
+        .boxed(".banyan.internal.v1.FeedUpdate.succession")
         .boxed(".banyan.v1.StatusResponse.evidence")
         .skip_debug(hidden)
         .emit_rerun_if_changed(false)

@@ -5,8 +5,11 @@
 
 use std::time::Duration;
 
+use banyan_domain::View as _;
+use banyan_domain::internal::Feature;
 use banyan_wire::internal_v1::{
-    FeedName, FeedProgress, FeedUpdate, StoredSubscription, TopicMessage, feed_update::Change,
+    FeedName, FeedProgress, FeedUpdate, StoredSubscription, Succession, TopicMessage,
+    feed_update::Change,
 };
 use rand::Rng as _;
 use rand_chacha::ChaCha8Rng;
@@ -52,18 +55,36 @@ pub(super) fn propose(nation: &Nation, rng: &mut ChaCha8Rng) {
         name: Some(name.clone()),
         salt,
         delivered,
+        ..Default::default()
     });
-    let entries = [
+    let mut entries = vec![
         FeedUpdate {
             revision: view.feed_revision().unwrap_or(0),
             change: Some(change),
-            progress: Vec::new(),
+            ..Default::default()
         },
         FeedUpdate {
             progress: progress.into(),
             ..Default::default()
         },
     ];
+    if view
+        .features()
+        .is_ok_and(|it| Feature::Succession.is_on(it))
+        && head.is_multiple_of(3)
+    {
+        // As a take-over does. It skips no number, which the observer would take for a loss.
+        let succession = Succession {
+            time_ms: head.cast_signed() + 1,
+            pins: vec![vec![0xe8, 0, 0, 0, head as u8].into()],
+            forked_from: 1,
+            ..Default::default()
+        };
+        entries.push(FeedUpdate {
+            succession: Some(Box::new(succession)),
+            ..Default::default()
+        });
+    }
     leader.spawn(async move {
         for entry in entries.clone().into_iter().chain(entries) {
             let _ = registry.update_feed(entry, Duration::from_secs(2)).await;

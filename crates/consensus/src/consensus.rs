@@ -168,7 +168,9 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             raw_values,
         } = options;
         tls::check_own(&tls, &cluster, node.node.get())?;
+        Box::pin(crate::refill::apply_what_is_readable(&stores)).await;
         let state = StateMachine::new(stores.state.clone()).with_raw_values(raw_values);
+        let (patient, fault) = (Arc::clone(&state.patient), stores.fault());
         let mut admission = Admission::new(cluster.clone(), state.retired());
         let (name, links, voters) = (cluster.clone(), admission.links(), state.voters());
         let network = PeerNetwork::new(name, tls, timing, links, snapshot_rate, voters);
@@ -196,11 +198,19 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             timing,
             log_policy,
             preference,
-            busy_for: Arc::new(move || written.busy_for()),
+            // A node that cannot apply entries must not lead.
+            busy_for: Arc::new(
+                move || match banyan_storage::internal::apply_stall(&fault) {
+                    Some(_) => Duration::MAX,
+                    None => written.busy_for(),
+                },
+            ),
             clock,
             clock_offset_max,
         };
-        Self::assemble(parts, Some(peers), raw_values).await
+        let consensus = Self::assemble(parts, Some(peers), raw_values).await?;
+        let _ = patient.set(stores.fault());
+        Ok(consensus)
     }
 }
 
@@ -618,7 +628,7 @@ where
         self.check_space()?;
         self.inner
             .proposer
-            .control(payload::upgrade(step), within)
+            .control(payload::upgrade(step, self.inner.clock.now()), within)
             .await
     }
 

@@ -24,7 +24,12 @@ mod parts;
 pub mod production;
 mod reads;
 pub mod recovery;
-pub mod repair;
+mod refill;
+mod succession;
+/// Refills a node whose state was set aside, from a voter's checkpoint (ADR 0071).
+pub mod repair {
+    pub use crate::refill::{RefillError, refill};
+}
 pub mod restore;
 pub mod settings;
 mod state;
@@ -73,7 +78,9 @@ pub mod internal {
     pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
     pub use crate::leader::auto_transfer::avoid_leaders;
     pub use crate::network::link_probes::exchange;
-    pub use crate::network::relays::relay;
+    pub use crate::network::relays::{propose_entry, relay};
+    pub use crate::refill::{committed, fetch_replacement, install_replacement};
+    pub use crate::succession::{append_recovery, copy_state, first_entry, install_recovery};
 }
 
 // Tests outside of this crate name the runtime that production uses.

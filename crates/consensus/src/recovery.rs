@@ -169,30 +169,43 @@ pub async fn begin_anew(
         log.truncate_after(Some(remains.last.index), done)?;
         truncated.await?;
     }
+    let record = sole_voter_entry(&remains, node, lost)?;
     let begin = Position {
-        term: remains.term + 1,
-        index: remains.last.index + 1,
+        term: record.term,
+        index: record.index,
     };
+    vote_for_itself(log, node, begin.term).await?;
+    let (done, appended) = waiter();
+    log.append(vec![record], done)?;
+    appended.await?;
+    Ok(begin)
+}
+
+/// The entry after the end of `remains`: a membership in which `node` votes alone.
+pub(crate) fn sole_voter_entry(
+    remains: &Remains,
+    node: NodeId,
+    lost: &BTreeSet<NodeId>,
+) -> io::Result<LogRecord> {
     let stay = remains.members.iter().filter(|(id, _)| !lost.contains(id));
     let stay: BTreeMap<u64, Member> = stay
         .map(|(id, member)| (id.get(), member.clone()))
         .collect();
     let membership = Membership::new(vec![BTreeSet::from([node.get()])], stay);
     let membership = membership.map_err(io::Error::other)?;
-    // First the vote: a log whose end is of a later term than the vote would be refused at the next start.
-    let vote = Vote::new_committed(begin.term, node.get());
+    Ok(LogRecord {
+        index: remains.last.index + 1,
+        term: remains.term + 1,
+        bytes: payload::body_to_bytes(Body::Membership(membership)),
+    })
+}
+
+/// Call it first: a log whose end is of a later term than the vote is refused at the next start.
+pub(crate) async fn vote_for_itself(log: &impl LogDisk, node: NodeId, term: u64) -> io::Result<()> {
+    let vote = Vote::new_committed(term, node.get());
     let (done, saved) = waiter();
     log.save_vote(ballot_to_wire(&vote).encode_to_vec().into(), done)?;
-    saved.await?;
-    let record = LogRecord {
-        index: begin.index,
-        term: begin.term,
-        bytes: payload::body_to_bytes(Body::Membership(membership)),
-    };
-    let (done, appended) = waiter();
-    log.append(vec![record], done)?;
-    appended.await?;
-    Ok(begin)
+    saved.await
 }
 
 /// Where the log ends, or where it was purged through if nothing is left of it.

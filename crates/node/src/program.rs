@@ -12,7 +12,7 @@ use banyan_consensus::{StartError as ConsensusError, loading};
 use nix::sys::stat::{Mode, umask};
 
 use crate::config::{LoadError, Loaded, NodeConfig};
-use crate::node::remedy::Remedy;
+use crate::node::remedy::{Next, Remedy};
 use crate::node::{Ended, ExamineError, Listeners, LoadingError, Node, StartError, SurvivorError};
 use crate::open_files::{self, OpenFilesError};
 use crate::{hardening, logging};
@@ -86,6 +86,9 @@ fn code_of(error: &anyhow::Error) -> u8 {
     if error.is::<LoadError>() || error.is::<OpenFilesError>() {
         return exit::CONFIGURATION;
     }
+    if let Some(banyan_wire::backup::BackupError::Invalid(_)) = error.downcast_ref() {
+        return exit::USAGE;
+    }
     if error
         .chain()
         .any(|it| matches!(it.downcast_ref(), Some(banyan_storage::OpenError::Key(_))))
@@ -155,8 +158,10 @@ pub fn run(
     {
         restart(&remedy, &stop_asked);
     }
-    if !prepared? {
-        exit_at_once(0);
+    match prepared? {
+        Next::Start => {}
+        Next::Restart => restart(&remedy, &stop_asked),
+        Next::Stop => exit_at_once(0),
     }
     let listeners = Listeners::bind(&config)?;
     if raw_values == RawValues::Carried {

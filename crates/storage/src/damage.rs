@@ -11,7 +11,26 @@ use banyan_io::durable;
 
 use crate::fault::Fault;
 
-const FILE: &str = "damaged.txt";
+pub(crate) const FILE: &str = "damaged.txt";
+/// Like [`FILE`], but the node runs on the state until it has a replacement.
+pub(crate) const UNSOUND: &str = "unsound.txt";
+
+pub(crate) fn unsound(directory: &Path) -> Option<String> {
+    let what = fs::read(directory.join(UNSOUND)).ok()?;
+    Some(String::from_utf8_lossy(&what).trim_end().to_owned())
+}
+
+/// Sets or removes the mark. If that fails, the next scrub decides again.
+pub(crate) fn mark_unsound(directory: &Path, what: Option<&str>) {
+    let path = directory.join(UNSOUND);
+    let written = match what {
+        Some(what) => durable::replace(&path, format!("{what}\n").as_bytes()),
+        None => durable::remove(&path),
+    };
+    if let Err(error) = written {
+        tracing::error!(%error, "cannot update {UNSOUND}");
+    }
+}
 
 /// What was found damaged in the directory; nothing as a rule.
 pub(crate) fn found(directory: &Path) -> io::Result<Option<String>> {

@@ -4,7 +4,7 @@ use std::future::{Future as _, poll_fn};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::task::Poll;
 
 use banyan_domain::ViewFault;
@@ -111,6 +111,10 @@ struct Inner {
     changed: watch::Sender<bool>,
     /// Where damage is written down.
     directory: Option<PathBuf>,
+    /// Damage in the state that does not stop the node.
+    unsound: Mutex<Option<String>>,
+    /// The damage that the next entry has met.
+    stalled: Mutex<Option<Fault>>,
 }
 
 impl Default for Inner {
@@ -119,6 +123,8 @@ impl Default for Inner {
             first: OnceLock::new(),
             changed: watch::Sender::new(false),
             directory: None,
+            unsound: Mutex::default(),
+            stalled: Mutex::default(),
         }
     }
 }
@@ -127,6 +133,7 @@ impl FaultCell {
     pub(crate) fn of(directory: &Path) -> Self {
         Self(Arc::new(Inner {
             directory: Some(directory.to_owned()),
+            unsound: Mutex::new(damage::unsound(directory)),
             ..Inner::default()
         }))
     }
@@ -180,6 +187,66 @@ impl FaultCell {
             self.0.changed.send_replace(true);
         }
         standing
+    }
+}
+
+fn unsound(cell: &FaultCell) -> MutexGuard<'_, Option<String>> {
+    let unsound = cell.0.unsound.lock();
+    unsound.unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Records a fault that a read of the state has met, and returns it. Damage only marks the state
+/// for replacement, because the rest of it can still be read. Any other fault stops the node.
+pub fn report_read(cell: &FaultCell, fault: Fault) -> Fault {
+    // A state that is known to be damaged may also lack files.
+    if !fault.damaged && state_damage(cell).is_none() {
+        return cell.set(fault);
+    }
+    let mut unsound = unsound(cell);
+    if unsound.is_none() {
+        tracing::error!(cause = %fault.cause, "the state is damaged; serving what is readable");
+        *unsound = Some(fault.to_string());
+        if let Some(directory) = &cell.0.directory {
+            damage::mark_unsound(directory, unsound.as_deref());
+        }
+    }
+    fault
+}
+
+fn stalled(cell: &FaultCell) -> MutexGuard<'_, Option<Fault>> {
+    let stalled = cell.0.stalled.lock();
+    stalled.unwrap_or_else(PoisonError::into_inner)
+}
+
+/// As [`report_read`], for a read by apply. No entry is applied until the state is replaced.
+pub(crate) fn report_apply(cell: &FaultCell, fault: Fault) -> Fault {
+    let fault = report_read(cell, fault);
+    if cell.get().is_none() && stalled(cell).replace(fault.clone()).is_none() {
+        tracing::error!(cause = %fault.cause, "no entry can be applied until the state is replaced");
+    }
+    fault
+}
+
+/// The damage that keeps this node from applying entries. It can still serve reads and keep its log.
+#[must_use]
+pub fn apply_stall(cell: &FaultCell) -> Option<Fault> {
+    stalled(cell).clone()
+}
+
+/// The damage that was found in the state, which is still in use.
+#[must_use]
+pub fn state_damage(cell: &FaultCell) -> Option<String> {
+    unsound(cell).clone()
+}
+
+/// Records that the whole state has been read or replaced.
+pub fn clear_state_damage(cell: &FaultCell) {
+    // Only a restart resumes apply.
+    if apply_stall(cell).is_some() {
+        return;
+    }
+    if let (Some(_), Some(directory)) = (unsound(cell).take(), &cell.0.directory) {
+        damage::mark_unsound(directory, None);
     }
 }
 

@@ -5,6 +5,7 @@
 //! ```text
 //! <data_dir>/identity.json       cluster, node and format: whose directory this is
 //!           /keyring.json        only if encrypted: the data keys, wrapped by the master key
+//!           /keyring.spare.json  an equal copy
 //!           /lock                held while a process has the directory open
 //!           /log/                log, vote, committed marker; WAL, synced by one flusher thread
 //!           /log.watermark       the newest group known to be synced: tells a torn tail from lost data
@@ -18,6 +19,7 @@
 //!           /outbox/             only once a command was queued; WAL, synced
 //!           /outbox.watermark    the newest write to it known to be synced
 //!           /damaged.txt         only where stored content was found damaged: the directory is refused until it is repaired
+//!           /unsound.txt         the state is damaged, and stays in use until it has a replacement
 //!           /damaged-state/      the state that the latest repair set aside
 //!           /reserve             empty space, released when the disk is full
 //!           /loading.txt         only while a population is loaded before the first start: likewise
@@ -63,6 +65,7 @@ mod rocksdb_log;
 mod rolled_back;
 mod scrub;
 mod settings;
+mod shadow;
 mod staging;
 mod state;
 mod stores;
@@ -98,11 +101,22 @@ pub use stores::{OpenError, Stores, purge_allowed};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::repair::repair_times;
+    pub use crate::encryption::{is_encrypted, repair_key_ring};
+    pub use crate::fault::{apply_stall, clear_state_damage, report_read, state_damage};
+    pub use crate::repair::{
+        defer_repair, is_overruled, is_repair_deferred, last_repair, may_repair, repair_times,
+        replacement, resume_repair,
+    };
+    pub use crate::shadow::Shadow;
+    pub use crate::staging::{mark_resumable, replaced_in, resume_staging, suspend_staging};
+    pub use crate::state::changed::{
+        captured_from, expired_since, first_where_not, persons_changed_from, visit_audit,
+    };
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
     pub use crate::state::{
         WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, visit_all_tasks,
         visit_moves_in, work_localities,
     };
     pub use crate::state::{guest_localities, quality_counts, resident_counts, unsettled_counts};
+    pub use crate::state::{scrub_new_files, serials_used, unreserved};
 }

@@ -83,6 +83,8 @@ pub struct StoreOptions {
     pub journal_budget_bytes: u64,
     /// Open files of each database. Default 256.
     pub open_files_max: i32,
+    /// The same for the access store. Default 64, which a node's reserve of open files covers.
+    pub access_files_max: i32,
     /// For openraft's store suite only, which applies and purges entries that it never appended: no waiting for the log, no check of
     /// the order of applied entries, no bound for purges. Default false; true gives up crash safety.
     pub conformance: bool,
@@ -126,6 +128,7 @@ impl Default for StoreOptions {
             quiet_for: Duration::from_secs(60),
             journal_budget_bytes: 8 << 30,
             open_files_max: 256,
+            access_files_max: 64,
             conformance: false,
             loading: false,
             bulk: false,
@@ -272,7 +275,6 @@ impl StoreOptions {
         // checked whole at every look-up, which took four fifths of the throughput away from 350,000 persons on.
         table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
         table.set_pin_top_level_index_and_filter(true);
-        table.set_optimize_filters_for_memory(true);
         if bloom {
             // Ten bits: about one look-up in a hundred for an absent key reads a block.
             table.set_bloom_filter(10.0, false);
@@ -389,11 +391,10 @@ impl StoreOptions {
         options
     }
 
-    /// The access store. Its few open files fit into the node's reserve, so that an upgrade needs
-    /// no higher limit.
+    /// The access store.
     pub(crate) fn access_database(&self, shared: &Shared) -> Options {
         let mut options = self.journal_database(shared);
-        limit_open_files(&mut options, 64);
+        limit_open_files(&mut options, self.access_files_max);
         options.set_recycle_log_file_num(0);
         options.set_bottommost_compression_type(self.compressed(DBCompressionType::Zstd));
         options

@@ -1,4 +1,4 @@
-//! Replaces a damaged state with an empty one that a peer refills (ADR 0071).
+//! Replaces a damaged state with a peer's (ADR 0071).
 //!
 //! The log, the vote and the journal stay. The mark of the damage is removed last, so no node runs
 //! on the empty state, and an interrupted repair starts again.
@@ -8,11 +8,16 @@ use std::{fs, io};
 
 use banyan_io::durable;
 
-use crate::{Fault, FirstStart, Identity, OpenError, Setting, StoreOptions, Stores, damage, files};
+use crate::{
+    CheckpointManifest, Fault, FirstStart, Identity, OpenError, Setting, StoreOptions, Stores,
+    damage, files,
+};
 
 pub(crate) const SET_ASIDE: &str = "damaged-state";
 /// Exists while `state/` is the replacement.
 const REFILLING: &str = "refilling.txt";
+const REPLACEMENT: &str = "replacement.json";
+const OVERRULED: &str = "overruled.json";
 /// More repairs in one day point to a failing disk, which needs an operator.
 const PER_DAY_MAX: usize = 3;
 const DAY_MS: u64 = 86_400_000;
@@ -27,6 +32,81 @@ pub fn needs_repair(directory: &Path) -> bool {
 #[must_use]
 pub fn repair_times(directory: &Path) -> Setting<Vec<i64>> {
     Setting::at(directory, "repairs.json")
+}
+
+/// Whether another repair is allowed today.
+#[must_use]
+pub fn may_repair(directory: &Path, now_ms: i64) -> bool {
+    repairs_today(directory, now_ms).len() < PER_DAY_MAX
+}
+
+fn repairs_today(directory: &Path, now_ms: i64) -> Vec<i64> {
+    let mut times = repair_times(directory).read().unwrap_or_default();
+    times.retain(|time| now_ms.abs_diff(*time) < DAY_MS);
+    times
+}
+
+/// When the state or a single file was last repaired, in Unix milliseconds.
+#[must_use]
+pub fn last_repair(directory: &Path) -> Option<i64> {
+    let state = repair_times(directory).read().unwrap_or_default().pop();
+    state.max(file_repaired(directory).read().unwrap_or_default())
+}
+
+fn file_repaired(directory: &Path) -> Setting<Option<i64>> {
+    Setting::at(directory, "file-repaired.json")
+}
+
+/// Records that a damaged file was replaced from what the node still had.
+pub(crate) fn note_file_repaired(directory: &Path, file: &str) {
+    tracing::error!(file, "a damaged file was replaced; check the disk");
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
+    // The log has the event if the disk cannot take this.
+    let _ = file_repaired(directory).write(&Some(now.as_millis() as i64));
+}
+
+/// The checkpoint in `incoming/` that has been verified and is to replace the state.
+#[must_use]
+pub fn replacement(directory: &Path) -> Setting<Option<CheckpointManifest>> {
+    Setting::at(directory, REPLACEMENT)
+}
+
+/// Whether the state's records differ from the majority's, so that none may be served.
+#[must_use]
+pub fn is_overruled(directory: &Path) -> Setting<bool> {
+    Setting::at(directory, OVERRULED)
+}
+
+/// Lets a node start on a state that [`needs_repair`], unless it is overruled or its replacement is
+/// ready. Returns whether it did. Blocks.
+///
+/// # Errors
+/// The mark cannot be renamed.
+pub fn defer_repair(directory: &Path) -> io::Result<bool> {
+    let markers = [REFILLING, REPLACEMENT, OVERRULED];
+    if markers.iter().any(|it| directory.join(it).exists()) {
+        return Ok(false);
+    }
+    rename(directory, damage::FILE, damage::UNSOUND).map(|()| true)
+}
+
+/// Reverses [`defer_repair`]. Blocks.
+///
+/// # Errors
+/// The mark cannot be renamed.
+pub fn resume_repair(directory: &Path) -> io::Result<()> {
+    rename(directory, damage::UNSOUND, damage::FILE)
+}
+
+/// Whether the node runs, or has last run, on a damaged state.
+#[must_use]
+pub fn is_repair_deferred(directory: &Path) -> bool {
+    damage::unsound(directory).is_some()
+}
+
+fn rename(directory: &Path, from: &str, to: &str) -> io::Result<()> {
+    fs::rename(directory.join(from), directory.join(to))?;
+    durable::sync(directory)
 }
 
 impl OpenError {
@@ -71,7 +151,12 @@ impl Stores {
     /// # Errors
     /// A marker cannot be removed.
     pub fn end_repair(&self) -> io::Result<()> {
-        durable::remove(&self.directory.join(REFILLING))?;
+        for marker in [damage::UNSOUND, REPLACEMENT, OVERRULED, REFILLING] {
+            let path = self.directory.join(marker);
+            if path.exists() {
+                durable::remove(&path)?;
+            }
+        }
         damage::clear(&self.directory)
     }
 }
@@ -83,9 +168,7 @@ pub(crate) fn set_aside(directory: &Path, what: &str, now_ms: i64) -> Result<(),
     };
     let (state, refilling) = (directory.join("state"), directory.join(REFILLING));
     if !refilling.exists() {
-        let repairs = repair_times(directory);
-        let mut times = repairs.read().unwrap_or_default();
-        times.retain(|time| now_ms.abs_diff(*time) < DAY_MS);
+        let (repairs, mut times) = (repair_times(directory), repairs_today(directory, now_ms));
         if times.len() >= PER_DAY_MAX {
             return Err(OpenError::FoundDamaged {
                 path: directory.to_owned(),

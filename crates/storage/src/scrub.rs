@@ -97,11 +97,12 @@ impl Pace {
 }
 
 impl Stores {
-    /// Reads the log, the journal, the outbox and the access store. Blocks.
+    /// Mends the key ring, and reads the log, the journal, the outbox and the access store. Blocks.
     ///
     /// # Errors
     /// [`ScrubError`].
     pub fn scrub_local(&self, pace: &mut Pace) -> Result<(), ScrubError> {
+        crate::encryption::repair_key_ring(self).map_err(ScrubError::Failed)?;
         let default = [DEFAULT_COLUMN_FAMILY_NAME];
         database("log", self.log.database(), &default, pace)?;
         self.journal.scrub(pace)?;

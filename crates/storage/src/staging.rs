@@ -9,20 +9,63 @@ use std::{fs, io};
 use banyan_io::durable;
 use banyan_wire::record::outbox::StoredOutboxItem;
 
-use crate::encryption::KEY_RING;
+use crate::encryption::{KEY_RING, SPARE_KEY_RING};
 use crate::lock::Hold;
 use crate::{OpenError, StoreOptions, files, identity, outbox};
 
 pub(crate) const STAGED: &str = "restoring";
 pub(crate) const REPLACED: &str = "replaced-";
 /// These leave first and arrive last, so an outbox in the directory always has its key ring.
-const ORDER: [&str; 4] = [identity::FILE, outbox::WATERMARK, outbox::STORE, KEY_RING];
+const ORDER: [&str; 5] = [
+    identity::FILE,
+    outbox::WATERMARK,
+    outbox::STORE,
+    KEY_RING,
+    SPARE_KEY_RING,
+];
+/// Names the work in the staged directory while a later run may continue it.
+const RESUMABLE: &str = "resumable.txt";
 
 /// A locked data directory. Dropping it discards what was staged.
 #[derive(Debug)]
 pub struct Staging {
     directory: PathBuf,
     hold: Hold,
+    is_kept: bool,
+}
+
+/// As [`Staging::begin`], but keeps what was staged for the same `work`.
+///
+/// # Errors
+/// As [`Staging::begin`].
+pub fn resume_staging(directory: &Path, work: &str) -> Result<Staging, OpenError> {
+    Staging::open(directory, Some(work))
+}
+
+/// Says for which work the data staged at `path` can be continued, if any.
+///
+/// # Errors
+/// The mark cannot be written.
+pub fn mark_resumable(path: &Path, work: Option<&str>) -> io::Result<()> {
+    let path = path.join(RESUMABLE);
+    match work {
+        Some(work) => durable::replace(&path, work.as_bytes()),
+        None if path.exists() => durable::remove(&path),
+        None => Ok(()),
+    }
+}
+
+/// Unlocks a directory. Returns whether its staged data stays for a later run.
+#[must_use]
+pub fn suspend_staging(mut staging: Staging) -> bool {
+    staging.is_kept = staging.path().join(RESUMABLE).exists();
+    staging.is_kept
+}
+
+/// The directories that earlier restores have set aside in a data directory.
+#[must_use]
+pub fn replaced_in(staging: &Staging) -> Vec<PathBuf> {
+    staging.set_aside().into_iter().flatten().collect()
 }
 
 impl Staging {
@@ -31,6 +74,10 @@ impl Staging {
     /// # Errors
     /// It is in use, belongs to another user, or cannot be written.
     pub fn begin(directory: &Path) -> Result<Self, OpenError> {
+        Self::open(directory, None)
+    }
+
+    fn open(directory: &Path, work: Option<&str>) -> Result<Self, OpenError> {
         let failed = |source| OpenError::Io {
             path: directory.to_owned(),
             source,
@@ -51,10 +98,14 @@ impl Staging {
         }
         files::create_directory(directory).map_err(failed)?;
         let hold = Hold::take(directory)?;
-        files::remove_directory(&directory.join(STAGED)).map_err(failed)?;
+        let staged = fs::read_to_string(directory.join(STAGED).join(RESUMABLE));
+        if work.is_none() || staged.ok().as_deref() != work {
+            files::remove_directory(&directory.join(STAGED)).map_err(failed)?;
+        }
         Ok(Self {
             directory: directory.to_owned(),
             hold,
+            is_kept: false,
         })
     }
 
@@ -96,9 +147,11 @@ impl Staging {
         let Some(replaced) = self.set_aside()?.filter(|it| outbox::exists(it)).max() else {
             return Ok(own.clone());
         };
-        if own.join(KEY_RING).exists() && lacks_all(&replaced, &content(own)?) {
-            fs::rename(own.join(KEY_RING), replaced.join(KEY_RING))?;
-            durable::sync(&replaced)?;
+        for ring in [KEY_RING, SPARE_KEY_RING] {
+            if own.join(ring).exists() && lacks_all(&replaced, &content(own)?) {
+                fs::rename(own.join(ring), replaced.join(ring))?;
+                durable::sync(&replaced)?;
+            }
         }
         Ok(replaced)
     }
@@ -139,7 +192,9 @@ impl Staging {
 impl Drop for Staging {
     fn drop(&mut self) {
         // The next restore removes what is left.
-        let _ = files::remove_directory(&self.path());
+        if !self.is_kept {
+            let _ = files::remove_directory(&self.path());
+        }
     }
 }
 

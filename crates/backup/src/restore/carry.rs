@@ -318,7 +318,7 @@ async fn change_feed(state: &StateStore, change: Change) -> Result<()> {
             .feed_revision()
             .map_err(local)?,
         change: Some(change),
-        progress: Vec::new(),
+        ..Default::default()
     };
     apply(state, EntryKind::Feed(update)).await.map(drop)
 }

@@ -224,7 +224,10 @@ impl Memory {
 fn unfit(status: &Status, busy_for: Duration, outvoted: bool) -> Option<&'static str> {
     let stays = planted(SeededBug::RetiredLeaderStays);
     [
-        (busy_for >= STALL, "the log disk is stalled"),
+        (
+            busy_for >= STALL,
+            "the log disk is stalled, or the state is damaged",
+        ),
         (outvoted, CLOCK_FAR),
         (retired(status) && !stays, VOTES_NO_MORE),
     ]
@@ -481,7 +484,10 @@ pub(crate) mod tests {
     fn a_leader_with_a_stalled_disk_or_a_wrong_clock_should_not_lead() {
         let leader = seen_by(3, 3);
         assert_eq!(unfit(&leader, Duration::from_millis(999), false), None);
-        assert_eq!(unfit(&leader, s(1), true), Some("the log disk is stalled"));
+        assert_eq!(
+            unfit(&leader, s(1), true),
+            Some("the log disk is stalled, or the state is damaged")
+        );
         assert_eq!(
             unfit(&leader, s(0), true),
             Some("the clock is far from most voters'")

@@ -98,7 +98,9 @@ impl LogDisk for Stores {
     }
 
     fn read_committed(&self) -> Option<Bytes> {
-        self.log.read_committed()
+        // openraft would not start without applying everything up to it.
+        let is_reachable = banyan_storage::internal::apply_stall(&self.fault()).is_none();
+        self.log.read_committed().filter(|_| is_reachable)
     }
 
     fn truncate_after(&self, index: Option<u64>, done: LogDone) -> io::Result<()> {

@@ -188,10 +188,11 @@ pub(crate) fn digest_mark(nonce: u64) -> Payload {
 }
 
 /// The payload of an upgrade step.
-pub(crate) fn upgrade(step: UpgradeStep) -> Payload {
+pub(crate) fn upgrade(step: UpgradeStep, time: Timestamp) -> Payload {
     encode(log_payload::Kind::Upgrade(internal_v1::UpgradeStep {
         target_level: step.target.0,
         records: step.records,
+        leader_time_ms: time.get(),
     }))
 }
 

@@ -16,6 +16,7 @@ use super::admission::TAKEN_OUT;
 const PRODUCT: &str = "banyan-timeline/";
 const FENCED: &str =
     "the cluster was restored from a backup, and this node's data predates the restore";
+const EMPTY: &str = "the receiver was restored without a registry and waits for a restored first voter; to rejoin the running cluster, replace it (docs/runbooks/machine-replaced.md)";
 const TEST_COPY: &str = "the receiver is a test restore";
 
 #[derive(Debug)]
@@ -50,12 +51,14 @@ impl Fence {
     }
 
     /// Admits requests of this node's timeline. When a voter has a newer one, an empty node adopts
-    /// it and any other node stops.
+    /// it and any other node stops. Only a node with a registry tells an older one to stop.
     pub(crate) fn check(&self, request: &MetadataMap, voter: bool) -> Result<(), &'static str> {
         let theirs = timeline_of(request).unwrap_or(0);
         let mut state = self.state();
         match theirs.cmp(&state.timeline) {
             Ordering::Equal => {}
+            // The restore that it waits for may never happen.
+            Ordering::Less if self.stores.state.applied().is_none() => return Err(EMPTY),
             Ordering::Less => return Err(TAKEN_OUT),
             Ordering::Greater if state.timeline == TEST_TIMELINE => return Err(TEST_COPY),
             Ordering::Greater if !voter => return Err(FENCED),

@@ -14,6 +14,7 @@ use tonic::{Code, Request, Response, Status};
 use super::connections::{Connections, Purpose};
 use super::{Admission, PeerTls, replicas::Replica};
 use crate::cluster::log_check::has_quorum;
+use crate::recovery::end_of;
 use crate::{Consensus, Member, TokioRuntime, types::TypeConfig};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -83,12 +84,16 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> probes_server::Probes
     async fn probe(&self, _: Request<ProbeRequest>) -> Result<Response<ProbeReply>, Status> {
         let peers = self.peers()?;
         let fence = peers.admission().fence.as_ref();
-        let seen = peers.stores.repository_seen();
-        let seen = R::spawn_blocking(move || seen.read()).await;
+        let stores = peers.stores.clone();
+        let read = move || Ok((stores.repository_seen().read()?, end_of(&stores)?));
+        let (seen, last) = R::spawn_blocking(read).await.and_then(|it| it)?;
+        let last = last.unwrap_or_default();
         Ok(Response::new(ProbeReply {
             timeline: fence.map_or(0, |fence| fence.timeline()),
             has_quorum: has_quorum(&self.0),
-            repository: seen.and_then(|url| url)?,
+            repository: seen,
+            last_term: last.term,
+            last_index: last.index,
         }))
     }
 }

@@ -14,6 +14,7 @@ use banyan_wire::internal_v1::{
     relays_client::RelaysClient,
     relays_server::{Relays, RelaysServer},
 };
+use bytes::Bytes;
 use futures::future::BoxFuture;
 use openraft::storage::RaftStateMachine;
 use openraft_rt::AsyncRuntime;
@@ -21,7 +22,9 @@ use tonic::{Request, Response, Status};
 
 use super::forwards::{never_sent, purpose_for};
 use super::{FRAME_BYTES_MAX, ForwardError, ForwardHandler, server::caller};
-use crate::{Consensus, Member, cluster::facts::propose_facts, types::TypeConfig};
+use crate::log::payload::{self, Content};
+use crate::types::{Payload, TypeConfig};
+use crate::{Consensus, Member, RawValues, cluster::facts::propose_facts};
 
 pub(super) struct Relay<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> {
     consensus: Consensus<R, SM>,
@@ -43,7 +46,8 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relays for Relay<R, S
     async fn relay(&self, request: Request<RelayRequest>) -> Result<Response<RelayReply>, Status> {
         let peer = caller(&request)?;
         let mut request = request.into_inner();
-        let needs_voter = request.origin != 0 || matches!(request.kind, Some(Kind::Facts(_)));
+        let needs_voter =
+            request.origin != 0 || matches!(request.kind, Some(Kind::Facts(_) | Kind::Entry(_)));
         if needs_voter && peer.standing != PermittedRole::Voter {
             return Err(Status::permission_denied("only a voter may send this"));
         }
@@ -83,6 +87,10 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
             Kind::Facts(it) => {
                 let proposed = propose_facts(&self.consensus, it, within).await;
                 proposed.map(|()| None).map_err(|error| error.to_string())
+            }
+            Kind::Entry(it) => {
+                let proposed = propose_payload(&self.consensus, it, within).await;
+                proposed.map(|()| None)
             }
         };
         kind.map(|kind| RelayReply { kind })
@@ -140,6 +148,38 @@ async fn send<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
         Ok(Err(status)) => Err(failed(!never_sent(&status), status.message().to_owned())),
         Err(_elapsed) => Err(failed(true, format!("no response within {within:?}"))),
     }
+}
+
+async fn propose_payload<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
+    consensus: &Consensus<R, SM>,
+    bytes: Bytes,
+    within: Duration,
+) -> Result<(), String> {
+    let proposed = match payload::decode(0, &Payload::new(bytes), RawValues::Refused) {
+        Ok(Content::Commands { envelopes, .. }) => {
+            consensus.propose(envelopes, within).await.map(drop)
+        }
+        Ok(Content::Feed(update)) => consensus.update_feed(update, within).await,
+        _ => return Err("the entry is neither commands nor for the feed".into()),
+    };
+    proposed.map_err(|error| error.to_string())
+}
+
+/// Proposes an encoded entry of commands or for the feed from any voter, and waits until the leader
+/// has applied it. The leader stamps the commands.
+pub fn propose_entry(
+    consensus: &Consensus,
+    bytes: Bytes,
+    within: Duration,
+) -> BoxFuture<'_, Result<(), String>> {
+    Box::pin(async move {
+        if consensus.leads() {
+            return propose_payload(consensus, bytes, within).await;
+        }
+        let leader = consensus.leader().ok_or("no leader is known")?;
+        let sent = relay(consensus, &leader, Kind::Entry(bytes), within).await;
+        sent.map(drop).map_err(|error| error.reason)
+    })
 }
 
 /// Sends a request to a voter, which serves it if it leads and otherwise passes it to the leader.

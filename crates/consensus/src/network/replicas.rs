@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
+use banyan_storage::internal::{is_overruled, state_damage};
 use banyan_storage::{DigestState, Fault, LogRecord, Stores};
 use banyan_wire::internal_v1::{
     self as wire, compare_request::Verdict, replicas_server, snapshot_frame::Kind,
@@ -70,7 +71,9 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Replica<R, SM> {
             let written = changed.then(|| stores.replicas_differ().write(&differ_at));
             if is_odd {
                 let cause = format!("its digest at index {index} differs from the majority's");
+                let marked = is_overruled(stores.directory()).write(&true);
                 stores.fault().set(Fault::damage("state", cause));
+                marked?;
             }
             written.unwrap_or(Ok(()))
         });
@@ -132,8 +135,16 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> replicas_server::Repl
         let outgoing = peers.network().outgoing().enter(votes);
         let outgoing = outgoing.ok_or_else(|| Status::resource_exhausted("too many transfers"))?;
         let mut requests = call.into_inner();
-        let covers = next::<R>(&mut requests).await?.covers;
+        let wire::FetchFrame { covers, doubts, .. } = next::<R>(&mut requests).await?;
         let state = &peers.stores.state;
+        if let Some(sent) = state.newest_checkpoint().filter(|_| doubts) {
+            // Damage is recorded by the check itself.
+            drop(R::spawn_blocking(move || sent.prove()).await);
+            return Err(Status::aborted("the checkpoint was checked"));
+        }
+        if state_damage(&peers.stores.fault()).is_some() {
+            return Err(Status::failed_precondition("this node's state is damaged"));
+        }
         if state.applied().is_none_or(|it| it.position.index < covers) {
             return Err(Status::failed_precondition("this node's state is too old"));
         }

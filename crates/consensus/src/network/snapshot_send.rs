@@ -184,8 +184,8 @@ async fn transfer<R: AsyncRuntime>(
     }
 }
 
-/// The receiver found content that is not what the manifest says, and removed it. If it is wrong here as well, no receiver will ever take it: the
-/// store sets its fault, this node stops, and another one sends its own. Else openraft tries again after a pause, and what the receiver
+/// The receiver found content that is not what the manifest says, and removed it. If it is wrong here as well, the
+/// store replaces the checkpoint, or marks the state for repair. Else openraft tries again after a pause, and what the receiver
 /// removed is sent anew.
 async fn doubted<R: AsyncRuntime>(
     checkpoint: Checkpoint,

@@ -3,9 +3,12 @@
 //! The store writes each group as one batch together with the applied position, and waits before until this node's own log is
 //! durable through the group: the state is never more durable than the log.
 
+use std::sync::{Arc, OnceLock};
 use std::{fmt, io, marker::PhantomData};
 
 use banyan_domain::Position;
+use banyan_storage::FaultCell;
+use banyan_storage::internal::apply_stall;
 use banyan_storage::{EntryKind, EntryResult, InstallError, StateEntry, StateStore};
 use banyan_wire::internal_v1::RawValue;
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
@@ -49,6 +52,8 @@ pub struct StateMachine<R, S = StateStore> {
     facts: Facts,
     incarnation: Incarnation,
     raw_values: RawValues,
+    /// Set once consensus runs. From then on, apply waits if the state is too damaged for an entry.
+    pub(crate) patient: Arc<OnceLock<FaultCell>>,
     runtime: PhantomData<fn() -> R>,
 }
 
@@ -70,6 +75,7 @@ impl<R, S> StateMachine<R, S> {
             facts: Facts::default(),
             incarnation: Incarnation::default(),
             raw_values: RawValues::Refused,
+            patient: Arc::default(),
             runtime: PhantomData,
         }
     }
@@ -235,10 +241,18 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
 
     /// Hands a group to the store, which queues it, and leaves the answer for later.
     fn submit(&self, entries: Vec<StateEntry>, waiting: Waiting<R>) -> UnderWay<R> {
-        UnderWay {
-            results: self.state.apply(entries),
-            waiting,
-        }
+        let (results, patient) = (self.state.apply(entries), Arc::clone(&self.patient));
+        let results = Box::pin(async move {
+            let results = results.await;
+            match patient.get() {
+                // An error would stop consensus, and with it this node's reads and its vote.
+                Some(fault) if results.is_err() && apply_stall(fault).is_some() => {
+                    Err(fault.occurred().await.into())
+                }
+                _ => results,
+            }
+        });
+        UnderWay { results, waiting }
     }
 }
 

@@ -81,7 +81,7 @@ async fn a_file_that_went_wrong_at_the_receiver_is_sent_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_checkpoint_has_rotted_stops() {
+async fn a_leader_whose_checkpoint_has_rotted_sends_a_new_one() {
     let (mut cluster, checkpoint) = learner_left_behind().await;
     let name = &checkpoint.manifest().files[table(&checkpoint)].name;
     let path = checkpoint.directory().join(name);
@@ -92,15 +92,12 @@ async fn a_leader_whose_checkpoint_has_rotted_stops() {
     fs::write(&path, bytes).expect("written");
 
     cluster.start(LEARNER).await;
-    let fault = cluster.stores(LEADER).fault();
-    let fault = tokio::time::timeout(PATIENCE, fault.occurred())
-        .await
-        .expect("the leader reads its checkpoint");
-    assert!(
-        fault.to_string().contains("does not match its checksum"),
-        "{fault}"
-    );
-    assert!(cluster.stores(LEARNER).fault().get().is_none());
+    drop(checkpoint);
+    cluster.caught_up(LEARNER).await;
+    cluster.assert_equal().await;
+    for id in [LEADER, LEARNER] {
+        assert!(cluster.stores(id).fault().get().is_none(), "node {id}");
+    }
 }
 
 /// Three voters, and a province that is down and needs a snapshot, which takes some seconds.

@@ -375,7 +375,11 @@ impl Tables for MemoryView {
         visit_all(1..=self.last_move()?, visit)
     }
 
-    fn card_files(&self, states: &[CardState]) -> Result<Vec<(CardState, CardId)>, ViewFault> {
+    fn card_files(
+        &self,
+        states: &[CardState],
+        _: Timestamp,
+    ) -> Result<Vec<(CardState, CardId)>, ViewFault> {
         let files = self.changes.cards.values().filter_map(|value| match value {
             Some(CardValue::Card(it)) if states.contains(&it.state) => Some((it.state, it.id)),
             _ => None,

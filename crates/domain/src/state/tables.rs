@@ -25,8 +25,13 @@ pub trait Tables: View {
         visit: impl FnMut(u32) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault>;
 
-    /// Returns the card files that are in one of these states.
-    fn card_files(&self, states: &[CardState]) -> Result<Vec<(CardState, CardId)>, ViewFault>;
+    /// Returns the card files in one of these states that have changed from `since` on. The result
+    /// may include other files in those states.
+    fn card_files(
+        &self,
+        states: &[CardState],
+        since: crate::Timestamp,
+    ) -> Result<Vec<(CardState, CardId)>, ViewFault>;
 
     /// Returns the records that name an officer.
     fn officer_records(&self) -> Result<Vec<PersonId>, ViewFault>;

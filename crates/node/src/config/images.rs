@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use banyan_objects::internal::open_objects;
 use banyan_objects::{Keys, Location, Objects, OpenError, SiteConfig};
 use banyan_topology::{SiteRole, Topology};
 use serde::Deserialize;
@@ -26,12 +27,14 @@ struct RawSite {
     bucket: Option<Value>,
     region: Option<Value>,
     credentials_file: Option<Value>,
+    ca_file: Option<Value>,
 }
 
 /// A validated `[images]` section.
 #[derive(Debug, Clone)]
 pub(crate) struct ImageSettings {
-    key_file: PathBuf,
+    pub(crate) key_file: PathBuf,
+    ca_files: BTreeMap<String, PathBuf>,
     /// In the order of the topology, which is the order of preference.
     sites: Vec<SiteConfig>,
 }
@@ -46,7 +49,7 @@ impl ImageSettings {
         if raw.sites.len() < 2 {
             reader.fault("images.sites", None, "needs at least two sites");
         }
-        let mut sites = Vec::new();
+        let (mut sites, mut ca_files) = (Vec::new(), BTreeMap::new());
         for (site, raw) in &raw.sites {
             let key = format!("images.sites.{site}");
             if topology
@@ -58,6 +61,10 @@ impl ImageSettings {
                     None,
                     "must be a central, recovery or quorum site of the topology",
                 );
+            }
+            if let Some(value) = &raw.ca_file {
+                let file = reader.path(&format!("{key}.ca_file"), Some(value));
+                ca_files.extend(file.map(|file| (site.clone(), file)));
             }
             sites.extend(raw.location(&key, reader).map(|location| SiteConfig {
                 site: site.clone(),
@@ -72,12 +79,13 @@ impl ImageSettings {
         });
         Some(Self {
             key_file: key_file?,
+            ca_files,
             sites,
         })
     }
 
     pub(crate) fn open(&self) -> Result<Objects, OpenError> {
-        Objects::open(&self.sites, Keys::load(&self.key_file)?)
+        open_objects(&self.sites, Keys::load(&self.key_file)?, &self.ca_files)
     }
 
     pub(super) fn to_json(&self) -> serde_json::Value {
@@ -99,6 +107,7 @@ impl RawSite {
             &self.bucket,
             &self.region,
             &self.credentials_file,
+            &self.ca_file,
         ];
         if s3.iter().all(|value| value.is_none()) {
             return reader

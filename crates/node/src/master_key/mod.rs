@@ -57,6 +57,16 @@ impl Key {
         }
     }
 
+    /// Why the key cannot be reached now, if it may come later. systemd passes a credential only
+    /// at the start.
+    pub(crate) fn absence(&self) -> Option<String> {
+        match &self.source {
+            Source::File(path) => absence_of(path),
+            Source::Credential(_) => None,
+            Source::Token(token) => absence_of(&token.pin_file).or_else(|| token.absence()),
+        }
+    }
+
     fn keys(&self) -> Result<&Keys, String> {
         if let Some(keys) = self.keys.get() {
             return Ok(keys);
@@ -74,6 +84,19 @@ impl Key {
                 .map_err(|_| "it is another key".into()),
         }
     }
+}
+
+/// Why a file cannot be read now, if a late mount could be the cause.
+pub(crate) fn absence_of(file: &Path) -> Option<String> {
+    if file
+        .metadata()
+        .is_ok_and(|it| it.is_file() && it.len() == 0)
+    {
+        return Some(format!("{} is still empty", file.display()));
+    }
+    let error = std::fs::File::open(file).err()?;
+    (error.kind() != std::io::ErrorKind::PermissionDenied)
+        .then(|| format!("cannot read {}: {error}", file.display()))
 }
 
 /// The keys of an `[encryption]` section.

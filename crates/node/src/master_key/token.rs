@@ -41,14 +41,31 @@ impl Token {
         Ok(pin.trim_matches(['\u{feff}', '\r', '\n']).to_owned())
     }
 
-    fn keys(&self, writable: bool) -> Result<(Session, Vec<ObjectHandle>), String> {
-        let pin = self.pin()?;
+    /// Why the token does not answer. A rejected PIN is an answer.
+    pub(super) fn absence(&self) -> Option<String> {
+        match self.login(&self.pin().ok()?, false) {
+            Err(LoginError::Module(_)) if self.module.exists() => None,
+            Err(error @ (LoginError::Module(_) | LoginError::Tokens(0) | LoginError::Token(_))) => {
+                Some(self.explain(error))
+            }
+            _ => None,
+        }
+    }
+
+    fn login(&self, pin: &str, writable: bool) -> Result<Session, LoginError> {
         let hash = blake3::hash(pin.as_bytes());
-        let session = match self.rejected.get() {
-            Some(rejected) if *rejected == hash => Err(LoginError::WrongPin),
-            _ => login(&self.module, &self.token, &pin, writable),
-        };
-        let session = session.map_err(|error| match error {
+        if self.rejected.get() == Some(&hash) {
+            return Err(LoginError::WrongPin);
+        }
+        let session = login(&self.module, &self.token, pin, writable);
+        if let Err(LoginError::WrongPin) = session {
+            let _ = self.rejected.set(hash);
+        }
+        session
+    }
+
+    fn explain(&self, error: LoginError) -> String {
+        match error {
             LoginError::Module(cause) => format!("cannot load {}: {cause}", self.module.display()),
             LoginError::PinBlocked => {
                 "the token's PIN is locked, has expired or has only one attempt left".to_owned()
@@ -56,12 +73,14 @@ impl Token {
             LoginError::Tokens(count) => {
                 format!("{count} PKCS#11 tokens are labelled {:?}", self.token)
             }
-            LoginError::WrongPin => {
-                let _ = self.rejected.set(hash);
-                "the token rejected the PIN".to_owned()
-            }
+            LoginError::WrongPin => "the token rejected the PIN".to_owned(),
             LoginError::Token(error) => text(error),
-        })?;
+        }
+    }
+
+    fn keys(&self, writable: bool) -> Result<(Session, Vec<ObjectHandle>), String> {
+        let session = self.login(&self.pin()?, writable);
+        let session = session.map_err(|error| self.explain(error))?;
         let found =
             session.find_objects(&[Attribute::Class(ObjectClass::SECRET_KEY), self.label()]);
         Ok((session, found.map_err(text)?))

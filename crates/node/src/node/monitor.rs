@@ -33,7 +33,8 @@ pub(super) fn jobs(
         conditions(),
         certificates.job(service),
         super::restart::job(config),
-        super::remedy::voters_job(),
+        super::repair::voters_job(),
+        super::repair::job(config),
     ]);
     let encryption = config.encryption.as_ref();
     jobs.extend(encryption.map(|it| keys::job(it.rewrite_rate.0)));

@@ -1,29 +1,24 @@
-//! Recovers from a full disk or a damaged state without an operator (ADR 0071).
+//! Recovers from a full disk, a late key or a damaged state without an operator (ADR 0071).
 //!
 //! A storage fault is sticky, so the process restarts itself. Before it opens its ports again, it
-//! waits for space or refills its state. Meanwhile it is alive and not ready.
+//! waits for space and for its keys, and repairs its state. Meanwhile it is alive and not ready.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use banyan_consensus::Member;
-use banyan_consensus::repair::{RefillError, refill};
-use banyan_domain::NodeId;
 use banyan_service::clock::{Clock as _, SystemClock};
-use banyan_service::cluster::plan::member;
-use banyan_service::jobs::{Job, Outcome, Placement};
 use banyan_service::metrics::Metrics;
-use banyan_storage::{OpenError, Setting, Stores, drill_full_until, needs_repair};
+use banyan_storage::internal::{is_encrypted, is_repair_deferred, replacement, resume_repair};
+use banyan_storage::{OpenError, drill_full_until, needs_repair};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::assembly::STORES_CLOSE_MAX;
 use super::error::StartError;
 use super::listeners::{asynchronous, listen_error};
 use super::monitor::Disk;
-use super::opening::{identity, runtime, store_options};
-use crate::certificates::Credentials;
+use super::opening::runtime;
+use super::repair;
 use crate::config::NodeConfig;
 use crate::edge::http::{self, HttpParts};
 use crate::logging::chain;
@@ -31,40 +26,20 @@ use crate::readiness::Readiness;
 
 const POLL: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_secs(1);
-const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// A process that fails at once restarts no more often than this.
 const LIFE_MIN: Duration = Duration::from_secs(5);
 /// The space that a start needs at least; it is limited to an eighth of the reserve.
 const START_BYTES: u64 = 16 << 20;
 
-/// The membership is part of the state, so a repair needs a copy of the voters outside it.
-fn saved_voters(directory: &Path) -> Setting<Vec<Member>> {
-    Setting::at(directory, "voters.json")
-}
+/// A PKCS#11 module may not notice a new token until it is loaded again.
+const KEY_WAIT: Duration = Duration::from_secs(30);
 
-/// Keeps [`saved_voters`] equal to the membership.
-pub(super) fn voters_job() -> Job {
-    Job::new(
-        "voters",
-        Placement::EveryNode,
-        Duration::from_secs(5),
-        Vec::new,
-        |saved, run| {
-            let members = run.service.consensus.status().members.into_values();
-            let voters = Vec::from_iter(members.filter(|it| it.votes).map(|it| it.member));
-            let file = saved_voters(run.service.stores.directory());
-            Box::pin(async move {
-                if voters.is_empty() || voters == *saved {
-                    return Ok(Outcome::Idle);
-                }
-                let write =
-                    tokio::task::spawn_blocking(move || file.write(&voters).map(|()| voters));
-                *saved = async { write.await? }.await.map_err(|it| it.to_string())?;
-                Ok(Outcome::Done)
-            })
-        },
-    )
-    .first_after(Duration::ZERO)
+/// What follows [`Remedy::prepare`].
+#[derive(PartialEq, Eq)]
+pub(crate) enum Next {
+    Start,
+    Restart,
+    Stop,
 }
 
 pub(crate) struct Remedy {
@@ -88,6 +63,7 @@ impl Remedy {
         // The next start finds out whether the state lacks the file.
         let lacks_file = cause.contains("state store") && cause.contains("No such file");
         self.can_repair()
+            || is_repair_deferred(self.config.data_dir()) && cause.contains("state store")
             || Self::is_lack_of_space(cause)
             || lacks_file && !self.donors().is_empty()
     }
@@ -112,6 +88,10 @@ impl Remedy {
         }
         let cause = chain(error);
         let curable = self.cures(&cause);
+        if curable && is_repair_deferred(self.config.data_dir()) && !self.donors().is_empty() {
+            // The next start then looks for a donor first.
+            let _ = resume_repair(self.config.data_dir());
+        }
         if curable {
             tracing::error!(cause, "the node cannot start");
         }
@@ -119,14 +99,14 @@ impl Remedy {
     }
 
     pub(crate) fn pause_before_restart(&self) {
-        if !self.can_repair() {
+        let fetched = replacement(self.config.data_dir()).read();
+        if !fetched.is_ok_and(|it| it.is_some()) {
             std::thread::sleep(LIFE_MIN.saturating_sub(self.began.elapsed()));
         }
     }
 
-    /// Waits for disk space and repairs the state, as needed. Returns false if a stop was asked
-    /// for first. Blocks.
-    pub(crate) fn prepare(&self, stop_asked: &dyn Fn() -> bool) -> Result<bool, StartError> {
+    /// Waits for disk space and keys, and repairs the state, as needed. Blocks.
+    pub(crate) fn prepare(&self, stop_asked: &dyn Fn() -> bool) -> Result<Next, StartError> {
         if self.is_full() {
             tracing::error!("the disk is full: this node resumes when there is space");
             let wait = async {
@@ -136,13 +116,33 @@ impl Remedy {
                 Ok(())
             };
             if !self.not_ready("the disk is full", stop_asked, wait)? {
-                return Ok(false);
+                return Ok(Next::Stop);
             }
         }
-        if self.can_repair() {
-            return self.not_ready("the state is being repaired", stop_asked, self.repair());
+        if let Some(cause) = self.late_key() {
+            tracing::error!(cause, "a key is not available: this node starts when it is");
+            let began = Instant::now();
+            let wait = async {
+                while self.late_key().is_some() && began.elapsed() < KEY_WAIT {
+                    sleep(RETRY).await;
+                }
+                Ok(())
+            };
+            return Ok(
+                match self.not_ready("a key is not available", stop_asked, wait)? {
+                    true if began.elapsed() < KEY_WAIT => self.prepare(stop_asked)?,
+                    true => Next::Restart,
+                    false => Next::Stop,
+                },
+            );
         }
-        Ok(true)
+        let repair = repair::before_start(&self.config);
+        if self.can_repair()
+            && !self.not_ready("the state is being repaired", stop_asked, repair)?
+        {
+            return Ok(Next::Stop);
+        }
+        Ok(Next::Start)
     }
 
     fn is_full(&self) -> bool {
@@ -160,66 +160,19 @@ impl Remedy {
         needs_repair(self.config.data_dir()) && !self.donors().is_empty()
     }
 
-    /// The other voters, those at this node's site first.
     fn donors(&self) -> Vec<Member> {
-        let (topology, own) = (self.config.topology(), member(self.config.node()));
-        let known = saved_voters(self.config.data_dir())
-            .read()
-            .unwrap_or_default();
-        let is_sole_voter = matches!(&known[..], [only] if only.node == own.node);
-        let mut donors = known;
-        // The file finds voters that have moved or joined since this node last ran.
-        for planned in topology.voters().map(member).filter(|_| !is_sole_voter) {
-            if !donors.contains(&planned) {
-                donors.push(planned);
-            }
-        }
-        donors.retain(|it| it.node != own.node);
-        donors.sort_by_key(|it| (it.site != own.site, std::cmp::Reverse(it.node)));
-        donors
+        repair::donors(&self.config)
     }
 
-    async fn repair(&self) -> Result<(), StartError> {
-        let (config, now) = (&self.config, SystemClock.now_ms());
-        let tls = Credentials::at_start(config, now / 1_000)?
-            .files
-            .peer_tls()?;
-        let (path, options) = (config.data_dir(), store_options(config));
-        let stores = Stores::open_for_repair(path, &identity(config), &options, now)?;
-        tracing::warn!("the damaged state was set aside; refilling it from another voter");
-        let own = (
-            config.topology().cluster(),
-            NodeId(config.node().id().get()),
-        );
-        let mut logged = None;
-        let position = 'refilled: loop {
-            let mut causes = Vec::new();
-            for donor in self.donors() {
-                match refill(&stores, own, tls.clone(), &donor).await {
-                    Ok(position) => break 'refilled position,
-                    Err(RefillError::TakenOut) => {
-                        stores.refuse_from_now_on();
-                        return Err(OpenError::TakenOut { path: path.into() }.into());
-                    }
-                    Err(error) => causes.push(format!("{}: {error}", donor.name)),
-                }
-                stores.fault().check().map_err(OpenError::from)?;
-            }
-            if logged.is_none_or(|at: Instant| at.elapsed() >= LOG_INTERVAL) {
-                logged = Some(Instant::now());
-                tracing::error!(
-                    causes = causes.join("; "),
-                    "no voter can refill the state yet"
-                );
-            }
-            sleep(RETRY).await;
-        };
-        tracing::info!(index = position.index, "the state was repaired");
-        let closed = stores.closed();
-        drop(stores);
-        // The connection to the donor holds the stores until its task has run.
-        let _ = tokio::task::spawn_blocking(move || closed.wait(STORES_CLOSE_MAX)).await;
-        Ok(())
+    /// Why a key that this node has used before cannot be reached now. A wrong key is not waited for.
+    fn late_key(&self) -> Option<String> {
+        let config = &self.config;
+        let master = config.encryption.as_ref().map(|it| &it.master);
+        let master = master.filter(|_| is_encrypted(config.data_dir()));
+        let images = config.images.as_ref();
+        let images = images.filter(|_| config.data_dir().join("log").exists());
+        let absent = master.and_then(|it| it.current.absence());
+        absent.or_else(|| crate::master_key::absence_of(&images?.key_file))
     }
 
     /// Runs `work` while the health listener gives `reason`. Returns false after a stop request.

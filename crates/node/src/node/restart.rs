@@ -70,7 +70,7 @@ fn read_files(service: &Service, running: &NodeConfig) -> Files {
     files
 }
 
-/// Takes the steps of a start that change nothing.
+/// Mends the key ring, and takes the steps of a start that change nothing.
 fn would_start(
     service: &Service,
     running: &NodeConfig,
@@ -87,6 +87,7 @@ fn would_start(
         return Err(format!("{file} now names another node.data_dir"));
     }
     check_directory(directory, &identity(running))?;
+    banyan_storage::internal::repair_key_ring(&service.stores)?;
     let features = service
         .stores
         .state

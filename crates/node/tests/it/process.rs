@@ -395,7 +395,7 @@ fn a_full_disk_is_a_fault_that_ends_it_with_its_position() {
 }
 
 #[test]
-fn a_rotten_record_stops_the_node_that_reads_it_for_good() {
+fn a_rotten_record_is_refused_and_marks_the_state() {
     /// The bytes before the content of an encrypted file.
     const HEADER: usize = 4096;
     let mut cluster = TestCluster::start(1);
@@ -427,14 +427,12 @@ fn a_rotten_record_stops_the_node_that_reads_it_for_good() {
         let mut registry = process.cluster.centre(0).await;
         registry.get_person(request).await.unwrap_err()
     });
-    // The process may be gone before its answer has left.
-    if let Some(detail) = errors::from_status(&status) {
-        assert_eq!(detail.known_code(), Some(Code::DataCorrupt), "{status:?}");
-    }
-    assert_eq!(process.ended().code(), Some(10), "{}", process.log());
-    let (code, said) = refused(&process.cluster, &[]);
-    assert_eq!(code, Some(4), "{said}");
-    assert!(said.contains("damaged"), "{said}");
+    let code = errors::from_status(&status).and_then(|it| it.known_code());
+    assert_eq!(code, Some(Code::DataCorrupt), "{status:?}");
+    assert!(state.join("../unsound.txt").exists());
+    // No voter could replace the state, so the node keeps it.
+    process.signal(Signal::SIGTERM);
+    assert_eq!(process.ended().code(), Some(0), "{}", process.log());
 }
 
 #[test]

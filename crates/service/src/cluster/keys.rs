@@ -34,7 +34,9 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
     let Some(encryption) = service.stores.encryption().cloned() else {
         return Ok(Outcome::Idle);
     };
-    let checked = Arc::clone(&encryption);
+    let (checked, stores) = (Arc::clone(&encryption), service.stores.clone());
+    let repaired = spawn_blocking(move || banyan_storage::internal::repair_key_ring(&stores)).await;
+    repaired.map_err(|it| it.to_string())??;
     let changed = spawn_blocking(move || changed_master_key(&checked)).await;
     observe_master_key(service, changed.map_err(|it| it.to_string())?);
     if encryption.is_settled() {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use banyan_consensus::{Comparison, DiskSpace, ReplicaDigest, Witness, internal::Witnesses};
+use banyan_storage::internal::{clear_state_damage, report_read};
 use banyan_storage::{Pace, ScrubError};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
@@ -135,16 +136,22 @@ async fn scrub_all(service: &Service, rate: u64) -> Result<Outcome, String> {
     if stores.state.applied().is_none() {
         return Ok(Outcome::Idle);
     }
-    let checkpoint = stores
-        .state
-        .checkpoint()
-        .await
-        .map_err(|it| it.to_string())?;
-    let scrub = Pace::run(rate, move |pace| {
-        checkpoint.scrub(pace)?;
-        drop(checkpoint);
-        stores.scrub_local(pace)
-    });
+    let scrub = async {
+        // A checkpoint whose own files are damaged is replaced, and the state is still unchecked.
+        let result = match scrub_state(service, rate).await {
+            Err(ScrubError::Failed(_)) => scrub_state(service, rate).await,
+            result => result,
+        };
+        let local = Pace::run(rate, move |pace| stores.scrub_local(pace)).await;
+        match &local {
+            Ok(()) => service.observations().damage = None,
+            Err(ScrubError::Damaged(fault)) => {
+                service.observations().damage = Some(fault.to_string());
+            }
+            Err(_) => {}
+        }
+        result.and(local)
+    };
     // The checkpoint keeps replaced tables on the disk.
     let disk_low = async {
         while !is_short() {
@@ -155,18 +162,19 @@ async fn scrub_all(service: &Service, rate: u64) -> Result<Outcome, String> {
         result = scrub => result,
         () = disk_low => return Err(DISK_LOW.to_owned()),
     };
+    result.map(|()| Outcome::Done).map_err(|it| it.to_string())
+}
+
+async fn scrub_state(service: &Service, rate: u64) -> Result<(), ScrubError> {
+    let (checkpoint, cell) = (
+        service.stores.state.checkpoint().await?,
+        service.stores.fault(),
+    );
+    let result = Pace::run(rate, move |pace| checkpoint.scrub(pace)).await;
     match &result {
-        Ok(()) => service.observations().damage = None,
-        Err(ScrubError::Damaged(fault)) => {
-            service.observations().damage = Some(fault.to_string());
-            let status = service.consensus.status();
-            let mut voters = status.voter_sets.iter().flatten();
-            // A sole voter has nobody to refill it, and is of more use running.
-            if fault.store == "state" && voters.any(|it| *it != status.node) {
-                service.stores.fault().set(fault.clone());
-            }
-        }
+        Ok(()) => clear_state_damage(&cell),
+        Err(ScrubError::Damaged(fault)) => drop(report_read(&cell, fault.clone())),
         Err(_) => {}
     }
-    result.map(|()| Outcome::Done).map_err(|it| it.to_string())
+    result
 }

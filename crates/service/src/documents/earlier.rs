@@ -1,12 +1,11 @@
 //! Keeps a document valid when an upgrade has only added to what it states.
 
 use banyan_document::Kind;
+use banyan_domain::internal::UPGRADE_PRINCIPAL;
 use banyan_domain::{PersonData, PersonId, RelatedPerson, VersionNumber, ViewFault, fold};
 use banyan_storage::ReadView;
 use banyan_wire::v1::DocumentFact;
 
-/// The author of the versions that a migration makes.
-const UPGRADE_PRINCIPAL: &str = "upgrade";
 const OVER: &str = "divorced_or_widowed";
 
 /// Takes out of `facts` the family details that an upgrade has filled in, respelled or refined.

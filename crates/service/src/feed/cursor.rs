@@ -42,6 +42,7 @@ impl Cursor {
             (None, _) => 0,
         };
         let surviving = view.reserved(Series::Events)?.at_or_before(sequence);
+        let surviving = view.reserved(Series::ForkedEvents)?.at_or_before(surviving);
         let text = if surviving < sequence {
             // The reader may have undone the revived events after an earlier restore.
             let last = at(

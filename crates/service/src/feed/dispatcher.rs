@@ -33,6 +33,8 @@ pub(crate) struct Shared {
 #[derive(Default)]
 pub(super) struct Progress {
     pub(super) delivered: u64,
+    /// The subscription's rewind that `delivered` follows.
+    pub(super) rewound_ms: i64,
     pub(super) last_error: String,
     /// The sequence of the message that is being retried, or 0.
     pub(super) failing: u64,
@@ -137,9 +139,11 @@ impl Workers {
         progress.retain(|salt, _| wanted.contains_key(salt));
         for (salt, mut it) in wanted.into_iter().filter(|(_, it)| !it.paused) {
             self.running.entry(salt).or_insert_with(|| {
-                it.delivered = it
-                    .delivered
-                    .max(progress.entry(salt).or_default().delivered);
+                let known = progress.entry(salt).or_default();
+                if std::mem::replace(&mut known.rewound_ms, it.rewound_ms) != it.rewound_ms {
+                    known.delivered = 0;
+                }
+                it.delivered = it.delivered.max(known.delivered);
                 let work = worker::run(service.clone(), it.clone(), self.wake.subscribe());
                 (it, self.tasks.spawn(work))
             });
@@ -156,6 +160,7 @@ async fn checkpoint(service: &Service) -> Result<(), ErrorDetail> {
                 .feed
                 .progress()
                 .get(&it.salt)
+                .filter(|known| known.rewound_ms == it.rewound_ms)
                 .map_or(0, |it| it.delivered);
             if delivered > it.delivered {
                 it.delivered = delivered;
@@ -163,6 +168,7 @@ async fn checkpoint(service: &Service) -> Result<(), ErrorDetail> {
                     name: it.name.clone(),
                     salt: it.salt,
                     delivered,
+                    rewound_ms: it.rewound_ms,
                 });
             }
             if it.confirmed && !it.paused {

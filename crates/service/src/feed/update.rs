@@ -52,7 +52,7 @@ pub(super) async fn commit(
         let update = FeedUpdate {
             revision,
             change,
-            progress: Vec::new(),
+            ..Default::default()
         };
         let proposed = service
             .consensus

@@ -51,6 +51,8 @@ struct Worker {
     token_sent: bool,
     /// A parked event that is sent again, before the queue.
     again: Option<Message>,
+    /// The sequence before which the subscriber was last told of a fork.
+    told_fork: u64,
 }
 
 pub(super) async fn run(
@@ -66,6 +68,7 @@ pub(super) async fn run(
         scope: None,
         token_sent: false,
         again: None,
+        told_fork: 0,
     };
     let mut backoff = BACKOFF_MIN;
     loop {
@@ -337,7 +340,21 @@ impl Worker {
                 self.subscription.delivered = range.end - 1;
                 return Ok(Step::Loaded);
             }
-            let range = after + 1..discarded.map_or(u64::MAX, |it| it.0.start);
+            // The subscriber may have another history's events under the next sequences.
+            let forks = reading.read(|view| view.reserved(Series::ForkedEvents))?;
+            let forks = std::iter::successors(forks.next_range(0), |it| forks.next_range(it.0.end));
+            let fork = forks
+                .into_iter()
+                .find(|it| it.0.start > after.max(self.told_fork));
+            if let Some((_, time)) = fork.clone().filter(|it| it.0.start == after + 1) {
+                let cursor = reading.read(|view| cursor::at(view, after))?;
+                let notice = Message::restored(&(after + 1..after + 1), cursor, time.get());
+                self.queue.push_back(notice);
+                self.told_fork = after + 1;
+                return Ok(Step::Loaded);
+            }
+            let ends = discarded.into_iter().chain(fork).map(|it| it.0.start);
+            let range = after + 1..ends.min().unwrap_or(u64::MAX);
             let (reading, mut page) = scan(service, reading, scope.clone(), range, PAGE).await?;
             page.admit(service, context, &reading, scope, DELIVER)
                 .await?;
@@ -370,7 +387,9 @@ impl Worker {
             if progress.last_error.is_empty() && !error.is_empty() {
                 tracing::warn!(subscription = %self.subscription.name(), error, "a webhook is failing");
             }
-            progress.delivered = progress.delivered.max(self.delivered());
+            if progress.rewound_ms == self.subscription.rewound_ms {
+                progress.delivered = progress.delivered.max(self.delivered());
+            }
             error.clone_into(&mut progress.last_error);
             progress.failing = failing;
         }

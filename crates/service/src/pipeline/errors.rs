@@ -87,14 +87,14 @@ pub(crate) fn append_detail(error: &AppendError) -> ErrorDetail {
     }
 }
 
-/// A stored record could not be read. On a damaged one this node stops, rather than serve or spread what it holds; one that it does not
-/// understand is on all nodes, and must not stop one after another.
+/// A stored record could not be read. A damaged one starts this node's repair. One that it does not
+/// understand is on all nodes, so no repair would help.
 pub fn view_detail(node: &FaultCell, fault: ViewFault) -> ErrorDetail {
     tracing::error!(cause = %fault, "a read of the state failed");
     let code = match &fault {
         ViewFault::Unreadable(_) => Code::StorageFault,
         ViewFault::Damaged(_) => {
-            node.set(fault.into());
+            banyan_storage::internal::report_read(node, fault.into());
             Code::DataCorrupt
         }
     };

@@ -8,11 +8,12 @@ use std::{fs, io};
 use banyan_encrypted_fs::{FileSystem, Format, HEADER_BYTES, Inode, freeze_names};
 use banyan_io::durable;
 
-use super::ring::{MasterKey, Ring};
+use super::ring::{FILE, MasterKey, Ring};
 use super::survey::{
     Found, GROUPS, SCRATCH, STORES, databases, in_use, list, name_of, survey, unless_gone,
 };
 use crate::identity;
+use crate::repair::note_file_repaired;
 
 /// Files can change while they are copied, and are then left for the next pass.
 const PASSES: usize = 20;
@@ -67,6 +68,7 @@ impl Directory {
             allows_plain: !is_new,
             master: Arc::clone(master),
             master_id: String::new(),
+            json: Vec::new(),
         });
         if ring.keys.is_empty() {
             // An unusable key must not prevent a rollback.
@@ -76,6 +78,9 @@ impl Directory {
         }
         if ring.master_id != master.id()? {
             ring.write(path)?;
+        } else if ring.write_copies(path).is_ok_and(|it| it.contains(&FILE)) {
+            // A missing spare is no damage: earlier releases wrote none.
+            note_file_repaired(path, FILE);
         }
         // A process that was killed may not have synced the ring's name.
         durable::sync(path).map_err(text)?;
@@ -108,6 +113,15 @@ impl Directory {
         self.files
             .set_keys(ring.keys.iter().map(|it| it.0.clone()), ring.allows_plain);
         *self.ring.lock().unwrap_or_else(PoisonError::into_inner) = ring;
+        Ok(())
+    }
+
+    /// Rewrites from memory a copy of the ring that is damaged or missing.
+    pub(super) fn repair(&self) -> Result<(), String> {
+        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        for file in self.ring().write_copies(&self.path)? {
+            note_file_repaired(&self.path, file);
+        }
         Ok(())
     }
 

@@ -16,9 +16,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use banyan_encrypted_fs::{FileSystem, Format};
 
 use self::directory::{Directory, check_keys};
-pub(crate) use self::ring::FILE as KEY_RING;
 use self::ring::Ring;
 pub use self::ring::{EphemeralKey, KeyError, MasterKey};
+pub(crate) use self::ring::{FILE as KEY_RING, SPARE as SPARE_KEY_RING};
 use self::survey::{Found, databases, list, name_of, survey};
 use crate::lock::Hold;
 use crate::staging::{REPLACED, STAGED};
@@ -65,6 +65,20 @@ pub fn check_master_key(path: &Path, master: Option<&Arc<dyn MasterKey>>) -> Res
         .transpose()
         .map_err(key_error(path))?;
     Unlocked::check(path, master).map(drop)
+}
+
+/// Whether a data directory has a key ring.
+#[must_use]
+pub fn is_encrypted(path: &Path) -> bool {
+    Ring::exists(path)
+}
+
+/// Compares both copies of the key ring with the ring in memory, and rewrites a bad one. Blocks.
+///
+/// # Errors
+/// It cannot be written.
+pub fn repair_key_ring(stores: &Stores) -> Result<(), String> {
+    stores.encryption().map_or(Ok(()), |it| it.own.repair())
 }
 
 /// The keys of a directory that is only read.

@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 pub(crate) const FILE: &str = "keyring.json";
+/// An equal copy. Every encrypted file depends on the ring, and the outbox has no other source.
+pub(crate) const SPARE: &str = "keyring.spare.json";
 const FORMAT: u32 = 1;
 /// A key and the time of its creation.
 const ENTRY_BYTES: usize = 32 + 8;
@@ -98,26 +100,37 @@ pub(super) struct Ring {
     pub(super) master: Arc<dyn MasterKey>,
     /// The key that wraps the stored ring; empty if the ring must be wrapped again.
     pub(super) master_id: String,
+    /// What both files must contain.
+    pub(super) json: Vec<u8>,
 }
 
 impl Ring {
     pub(super) fn exists(directory: &Path) -> bool {
-        directory.join(FILE).exists()
+        [FILE, SPARE].iter().any(|it| directory.join(it).exists())
     }
 
     pub(super) fn read(
         directory: &Path,
         master: &Arc<dyn MasterKey>,
     ) -> Result<Option<Self>, String> {
-        let json = match fs::read(directory.join(FILE)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            json => json.map_err(|error| format!("cannot read {FILE}: {error}"))?,
+        let unusable = || {
+            format!("{FILE} has been altered, or is from a later release, and {SPARE} is no better")
         };
-        let unusable = || format!("{FILE} has been altered, or is from a later release");
-        let stored = serde_json::from_slice::<Stored>(&json).ok();
-        let stored =
-            stored.filter(|it| it.format == FORMAT && it.crc32c == crc32c::crc32c(&it.wrapped));
-        let stored = stored.ok_or_else(unusable)?;
+        let copy = |file: &str| {
+            let json = match fs::read(directory.join(file)) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+                json => json.map_err(|error| format!("cannot read {file}: {error}"))?,
+            };
+            let stored = serde_json::from_slice::<Stored>(&json).ok();
+            let is_intact =
+                |it: &Stored| it.format == FORMAT && it.crc32c == crc32c::crc32c(&it.wrapped);
+            let stored = stored.filter(is_intact).ok_or_else(unusable)?;
+            Ok::<_, String>(Some((stored, json)))
+        };
+        let (stored, json) = match (copy(FILE), copy(SPARE)) {
+            (Ok(Some(found)), _) | (_, Ok(Some(found))) => found,
+            (first, spare) => return first.and(spare).map(|_| None),
+        };
         let (found, configured) = (stored.master_key.escape_debug(), master.id()?);
         let body = Zeroizing::new(master.unwrap(&stored.wrapped).map_err(|cause| {
             format!("master key {configured} does not open {FILE}, which was wrapped by {found}: {cause}")
@@ -140,6 +153,7 @@ impl Ring {
             } else {
                 stored.master_key
             },
+            json,
         }))
     }
 
@@ -175,8 +189,18 @@ impl Ring {
             crc32c: crc32c::crc32c(&wrapped),
             wrapped,
         };
-        let json = serde_json::to_vec_pretty(&stored).map_err(|it| it.to_string())?;
-        durable::replace(&directory.join(FILE), &json)
-            .map_err(|it| format!("cannot write {FILE}: {it}"))
+        self.json = serde_json::to_vec_pretty(&stored).map_err(|it| it.to_string())?;
+        self.write_copies(directory).map(drop)
+    }
+
+    /// Rewrites each copy that differs from this ring, and returns their names.
+    pub(super) fn write_copies(&self, directory: &Path) -> Result<Vec<&'static str>, String> {
+        let mut wrong = vec![FILE, SPARE];
+        wrong.retain(|it| !fs::read(directory.join(it)).is_ok_and(|json| json == self.json));
+        for file in &wrong {
+            durable::replace(&directory.join(file), &self.json)
+                .map_err(|it| format!("cannot write {file}: {it}"))?;
+        }
+        Ok(wrong)
     }
 }

@@ -19,7 +19,7 @@ use super::install::{self, InstallError, VerifiedCheckpoint};
 use super::time::TimeChange;
 use super::upgrade::{self, UpgradeStep};
 use super::view::{Applied, StateView};
-use crate::fault::Fault;
+use crate::fault::{Fault, apply_stall, report_apply};
 use crate::identity;
 use crate::pending::Answer;
 
@@ -172,7 +172,8 @@ fn serve(
         }
         Err(fault) => {
             // What is given up because the store is being closed is no fault.
-            let fault = if core.closing.load(Ordering::SeqCst) {
+            let is_stalled = apply_stall(&core.fault).is_some();
+            let fault = if is_stalled || core.closing.load(Ordering::SeqCst) {
                 fault
             } else {
                 core.fault.set(fault)
@@ -194,6 +195,7 @@ fn apply_all(
     let mut rest = entries;
     while !rest.is_empty() {
         core.fault.check()?;
+        apply_stall(&core.fault).map_or(Ok(()), Err)?;
         let taken = apply_group(core, cache, digests, rest, &mut results)?;
         rest = &rest[taken..];
     }
@@ -213,7 +215,8 @@ fn apply_group(
     let bounds = core.options.group_bounds();
     let started = Instant::now();
     let view = StateView::over(cache.records(&generation, entries, bounds.commands)?);
-    let decided = decide(&view, core.applied(), entries, &bounds)?;
+    let decided = decide(&view, core.applied(), entries, &bounds);
+    let decided = decided.map_err(|fault| report_apply(&core.fault, fault))?;
     let batch = view.records.into_batch(decided.changes);
     core.counters.decide.add(started.elapsed());
     let ppm = (cache.filter_effectiveness() * 1e6) as u64;

@@ -6,7 +6,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -19,11 +21,11 @@ use serde::{Deserialize, Serialize};
 
 use super::core::Core;
 use super::digest::ManifestDigest;
-use super::generation::{Generation, families};
+use super::generation::{Generation, families, generation_directory};
 use super::records::unread;
 use super::verify::{Apart, VerifyError, verify};
 use super::view::{Applied, ReadView};
-use crate::fault::{Fault, FaultCell};
+use crate::fault::{Fault, FaultCell, report_read};
 use crate::files;
 use crate::identity::{self, FormatField};
 use crate::options::{Shared, StoreOptions};
@@ -174,6 +176,8 @@ struct Pinned {
     apart: Apart,
     /// Whether every file was found to match the manifest after a receiver had doubted one.
     proven: Mutex<bool>,
+    /// Whether a file that only the checkpoint has is damaged. The store then takes a new one.
+    is_spoiled: AtomicBool,
     since: Instant,
 }
 
@@ -207,9 +211,8 @@ impl Checkpoint {
         let file = file.inspect_err(|error| {
             // No receiver would get far enough to report it.
             if error.kind() == io::ErrorKind::InvalidData {
-                self.0
-                    .fault
-                    .set(Fault::damage("state", format!("{}: {error}", entry.name)));
+                let fault = Fault::damage("state", format!("{}: {error}", entry.name));
+                self.report(self.blame(&entry.name, fault));
             }
         })?;
         if file.read_at(&mut bytes, offset)? < bytes.len() {
@@ -240,23 +243,60 @@ impl Checkpoint {
         verify(&self.0.directory, &self.0.manifest, &self.0.apart)
     }
 
-    /// Does the same because a receiver found damage; once for each checkpoint, however many doubt it. What
-    /// does not match is a fault, and the data directory is refused from then on: the tables of a checkpoint are links to the state's own.
-    /// Reads everything; blocks.
+    /// Does the same because a receiver found damage; once for each checkpoint, however many doubt
+    /// it. Damage in a table of the state marks the state for replacement. Blocks.
     ///
     /// # Errors
-    /// The sticky fault: the node must stop.
+    /// The damage, or the sticky fault.
     pub fn prove(&self) -> Result<(), Fault> {
         let Pinned { fault, proven, .. } = &*self.0;
         fault.check()?;
         let mut proven = proven.lock().unwrap_or_else(PoisonError::into_inner);
-        if *proven {
-            return Ok(());
+        if self.is_spoiled() {
+            return Err(Fault::new("state", "the checkpoint has been replaced"));
         }
-        self.verify()
-            .map_err(|error| fault.set(error.into_fault()))?;
-        *proven = true;
+        if !*proven {
+            self.verify().map_err(|it| self.report(self.judge(it)))?;
+            *proven = true;
+        }
         Ok(())
+    }
+
+    /// Marks the state for replacement if the fault is its damage.
+    pub(super) fn report(&self, fault: Fault) -> Fault {
+        match fault.damaged {
+            true => report_read(&self.0.fault, fault),
+            false => fault,
+        }
+    }
+
+    /// What a failed verification says about the state.
+    pub(super) fn judge(&self, error: VerifyError) -> Fault {
+        match &error {
+            VerifyError::Io { name, .. }
+            | VerifyError::Size { name, .. }
+            | VerifyError::Checksum { name } => self.blame(&name.clone(), error.into_fault()),
+            _ => error.into_fault(),
+        }
+    }
+
+    /// Returns `fault` if the state shares the file. Otherwise only this checkpoint is lost.
+    pub(super) fn blame(&self, name: &str, fault: Fault) -> Fault {
+        let inode = |directory: &Path| Some(directory.join(name).metadata().ok()?.ino());
+        let state = self.0.directory.join("../../state");
+        let live = inode(&generation_directory(&state, self.0.manifest.generation));
+        if !fault.damaged || live.is_some() && live == inode(&self.0.directory) {
+            return fault;
+        }
+        self.0.is_spoiled.store(true, Ordering::Relaxed);
+        Fault::new(
+            "state",
+            format!("a checkpoint is replaced: {}", fault.cause),
+        )
+    }
+
+    pub(super) fn is_spoiled(&self) -> bool {
+        self.0.is_spoiled.load(Ordering::Relaxed)
     }
 
     fn new(
@@ -271,6 +311,7 @@ impl Checkpoint {
             fault,
             apart,
             proven: Mutex::new(false),
+            is_spoiled: AtomicBool::new(false),
             since: Instant::now(),
         }))
     }

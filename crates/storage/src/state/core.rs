@@ -217,12 +217,25 @@ impl Core {
 
     /// Removes what was received and never installed, once the state has come as far without it.
     pub(super) fn clear_inbox(&self) {
-        let Some(applied) = self.applied() else {
+        // A damaged state's replacement is needed although the state has passed it.
+        let is_sound = crate::fault::state_damage(&self.fault).is_none();
+        let Some(applied) = self.applied().filter(|_| is_sound) else {
             return;
         };
         if let Err(error) = self.inbox().clear(applied.position.index) {
             tracing::warn!(%error, "an obsolete received checkpoint could not be removed");
         }
+    }
+
+    /// Deletes the checkpoints whose own files are damaged, and returns whether there were any.
+    pub(super) fn discard_spoiled(&self) -> bool {
+        let spoiled = Vec::from_iter(self.checkpoints().extract_if(.., |it| it.is_spoiled()));
+        let any = !spoiled.is_empty();
+        if any {
+            crate::repair::note_file_repaired(&self.paths.data, "checkpoints");
+        }
+        remove(spoiled);
+        any
     }
 
     pub(super) fn checkpoint_at(&self, index: u64) -> Option<Checkpoint> {
@@ -344,8 +357,9 @@ pub(super) fn open_current(
             format!("generation {number} is missing"),
         )));
     }
-    let generation =
-        Generation::open(&paths.state, number, options, shared).map_err(database_error)?;
+    let is_damaged = crate::damage::unsound(&paths.data).is_some();
+    let generation = Generation::open_with(&paths.state, number, options, shared, is_damaged);
+    let generation = generation.map_err(database_error)?;
     if forming {
         durable::sync(&paths.state).map_err(io_error)?;
         generation::write_pointer(&paths.state, number).map_err(io_error)?;

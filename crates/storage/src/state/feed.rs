@@ -111,6 +111,9 @@ impl<S: Records> StateView<S> {
         if self.features()?.level < FeatureLevel::RELEASE_0_2 {
             return Ok(());
         }
+        if let Some(succession) = &update.succession {
+            return self.stage_succession(succession, changes);
+        }
         if let Some(change) = &update.change {
             if update.revision == self.feed_revision()? {
                 put(changes, &[REVISION], &(update.revision + 1));
@@ -121,11 +124,28 @@ impl<S: Records> StateView<S> {
         for progress in &update.progress {
             if let Some(name) = &progress.name
                 && let Some(mut stored) = self.subscription(name)?
-                && stored.salt == progress.salt
+                && (stored.salt, stored.rewound_ms) == (progress.salt, progress.rewound_ms)
                 && stored.delivered < progress.delivered
             {
                 stored.delivered = progress.delivered;
                 put(changes, &key(SUBSCRIPTION, name), &stored);
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes the webhooks that have passed the event `first` continue there.
+    pub(super) fn stage_rewind(
+        &self,
+        first: u64,
+        rewound_ms: i64,
+        changes: &mut Changes,
+    ) -> Result<(), ViewFault> {
+        put(changes, &[REVISION], &(self.feed_revision()? + 1));
+        for mut it in self.subscriptions()? {
+            if it.topic().is_none() {
+                (it.delivered, it.rewound_ms) = (it.delivered.min(first - 1), rewound_ms);
+                put(changes, &key(SUBSCRIPTION, it.name()), &it);
             }
         }
         Ok(())

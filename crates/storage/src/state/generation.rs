@@ -40,12 +40,25 @@ impl Generation {
         options: &StoreOptions,
         shared: &Shared,
     ) -> Result<Self, rocksdb::Error> {
+        Self::open_with(root, number, options, shared, false)
+    }
+
+    /// If it `is_damaged`, a bad table fails only the reads that need it, and not the opening or
+    /// all writes.
+    pub(super) fn open_with(
+        root: &Path,
+        number: u64,
+        options: &StoreOptions,
+        shared: &Shared,
+        is_damaged: bool,
+    ) -> Result<Self, rocksdb::Error> {
         let directory = generation_directory(root, number);
-        let db = DB::open_cf_descriptors(
-            &options.state_database(shared),
-            &directory,
-            families(options, shared),
-        )?;
+        let mut database = options.state_database(shared);
+        database.set_paranoid_checks(!is_damaged);
+        let db = DB::open_cf_descriptors(&database, &directory, families(options, shared))?;
+        if is_damaged {
+            set_compactions(&db, false)?;
+        }
         for family in GROWING {
             if let Some(handle) = db.cf_handle(family.name()) {
                 // By default RocksDB writes every file that has reached the last level once more as soon as no snapshot needs the sequence
@@ -67,6 +80,17 @@ impl Generation {
             .cf_handle(family.name())
             .ok_or_else(|| Fault::new("state", "a column family is missing"))
     }
+}
+
+/// Turns automatic compactions on or off. One that meets a damaged table fails for ever.
+pub(super) fn set_compactions(db: &DB, is_on: bool) -> Result<(), rocksdb::Error> {
+    let option = [(
+        "disable_auto_compactions",
+        if is_on { "false" } else { "true" },
+    )];
+    let families = Family::ALL.map(|it| db.cf_handle(it.name()));
+    let mut families = families.into_iter().flatten();
+    families.try_for_each(|it| db.set_options_cf(it, &option))
 }
 
 /// The column families with their options. `default` stays empty.

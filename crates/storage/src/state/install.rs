@@ -25,7 +25,7 @@ use super::generation::{Generation, generation_directory, write_pointer};
 use super::inbox::InboxHold;
 use super::verify::{Apart, VerifyError, verify_file, verify_records};
 use super::view::{Applied, ReadView};
-use crate::fault::{Fault, FaultCell};
+use crate::fault::{Fault, FaultCell, clear_state_damage, report_read, state_damage};
 use crate::{files, identity};
 
 /// Disk that a transfer leaves free, beside a twentieth of what it brings: the node writes its log and its state meanwhile.
@@ -133,7 +133,10 @@ impl Incoming {
             )));
         }
         let name = blake3::hash(&manifest.encode()).to_hex();
-        let own = core.checkpoints().clone();
+        let mut own = core.checkpoints().clone();
+        if state_damage(&core.fault).is_some() {
+            own.clear();
+        }
         let (directory, hold) = core
             .inbox()
             .begin(name.get(..32).unwrap_or_default(), &manifest, &own)
@@ -263,7 +266,7 @@ impl Incoming {
     ///
     /// # Errors
     /// [`InstallError::Verify`] for the first file that differs; [`InstallError::Receive`] if one could not be removed;
-    /// [`InstallError::Fault`] if a sync failed, or if a table that was taken over from this node's own state differs: the node must stop.
+    /// [`InstallError::Fault`] if a sync failed: the node must stop.
     pub fn verified(self) -> Result<VerifiedCheckpoint, InstallError> {
         self.fault.check()?;
         let sound = self.remove_damaged()?;
@@ -295,8 +298,8 @@ impl Incoming {
             let path = self.directory.join(&file.name);
             let linked = fs::metadata(&path).is_ok_and(|found| found.nlink() > 1);
             if linked && !matches!(error, VerifyError::Io { .. }) {
-                // It has rotted in the state. Removed here, it would be linked again with the next offer.
-                return Err(self.fault.set(error.into_fault()).into());
+                // It has rotted in the state, whose tables the next transfer therefore does not link.
+                report_read(&self.fault, Fault::damage("state", error.to_string()));
             }
             tracing::warn!(%error, "removing a received file that does not match the manifest");
             let _names = lock_names();
@@ -371,6 +374,7 @@ pub(super) fn install(core: &Core, verified: VerifiedCheckpoint) -> Result<Appli
     reached(InstallStep::Switched);
 
     core.replace(generation, applied, membership, &manifest.files);
+    clear_state_damage(&core.fault);
     reached(InstallStep::Swapped);
     Ok(applied)
 }

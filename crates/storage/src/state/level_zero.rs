@@ -38,6 +38,13 @@ pub(super) fn has_backlog(generation: &Generation) -> bool {
     })
 }
 
+/// After a failed write of its manifest, RocksDB keeps the tables that the manifest may name. A
+/// change of options counts as a write that succeeded, and would have them deleted
+/// (`VersionSet::ProcessManifestWrites`, 11.8).
+pub(super) fn may_change_options(generation: &Generation) -> bool {
+    int_property(&generation.db, None, BACKGROUND_ERRORS) == 0
+}
+
 /// Follows the load.
 pub(super) struct LevelZero {
     quiet_for: Duration,
@@ -67,9 +74,7 @@ impl LevelZero {
         if gather == (self.gathering == Some(generation.number)) {
             return Ok(());
         }
-        // After a failed write of its manifest RocksDB keeps the tables that the manifest may or may not name. A change of options counts as
-        // a write that succeeded, and would have them deleted (`VersionSet::ProcessManifestWrites`, 11.8).
-        if int_property(&generation.db, None, BACKGROUND_ERRORS) > 0 {
+        if !may_change_options(generation) {
             return Ok(());
         }
         self.gathering = gather.then_some(generation.number);

@@ -8,7 +8,7 @@ use super::checkpoint::{self, Checkpoint};
 use super::core::Core;
 use super::level_zero::has_backlog;
 use super::view::Applied;
-use crate::fault::Fault;
+use crate::fault::{Fault, report_read};
 use crate::pending::Answer;
 
 /// How long a replaced generation may lie about after its last reader is gone, and a received checkpoint after it has become useless. Also how late a
@@ -40,6 +40,10 @@ pub(super) fn run(core: &Core, jobs: &Receiver<UpkeepJob>) {
         core.bury();
         core.clear_inbox();
         core.release_checkpoints();
+        if core.discard_spoiled() {
+            // Consensus needs a checkpoint to send.
+            drop(take_checkpoint(core));
+        }
     }
 }
 
@@ -65,6 +69,7 @@ fn flush_if_due(core: &Core, since: Option<Instant>) -> Option<Instant> {
 
 fn take_checkpoint(core: &Core) -> Result<Checkpoint, Fault> {
     core.flush()?;
+    core.discard_spoiled();
     let generation = core.current();
     let result = {
         let mut hashes = core.hashes.lock().unwrap_or_else(PoisonError::into_inner);
@@ -78,6 +83,6 @@ fn take_checkpoint(core: &Core) -> Result<Checkpoint, Fault> {
         }
         // Nothing to take a checkpoint of is no reason to stop.
         Err(fault) if core.applied().is_none() => Err(fault),
-        Err(fault) => Err(core.fault.set(fault)),
+        Err(fault) => Err(report_read(&core.fault, fault)),
     }
 }

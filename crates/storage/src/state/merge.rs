@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile};
 
 use super::core::Core;
-use super::generation::Generation;
-use super::level_zero::LevelZero;
+use super::generation::{Generation, set_compactions};
+use super::level_zero::{LevelZero, may_change_options};
 use super::schema::GROWING;
-use crate::fault::Fault;
+use crate::fault::{Fault, state_damage};
 
 /// How often one merge is looked for.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -30,7 +30,17 @@ pub(super) fn run(core: &Core, stop: &Receiver<()>) {
     let mut level_zero = LevelZero::new(core.options.quiet_for);
     let quiet_rate = f64::from(core.options.quiet_commands_per_second);
     let (mut looked, mut commands) = (Instant::now(), 0);
+    let is_sound = || state_damage(&core.fault).is_none();
+    let mut compacts = is_sound();
     while stop.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {
+        let generation = core.current();
+        if compacts != is_sound() && may_change_options(&generation) {
+            compacts ^= set_compactions(&generation.db, !compacts).is_ok();
+        }
+        drop(generation);
+        if !is_sound() {
+            continue;
+        }
         let now = core.counters.commands.load(Ordering::Relaxed);
         let applied = now.saturating_sub(commands) as f64;
         let quiet = applied <= quiet_rate * looked.elapsed().as_secs_f64();

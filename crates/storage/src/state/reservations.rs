@@ -1,4 +1,4 @@
-//! Reserves the identifiers of history that a restore discards (ADR 0063).
+//! Reserves the identifiers of a discarded history (ADR 0063).
 //!
 //! PINs and serials are reserved one by one. Numbers that come from a counter are reserved as a
 //! range, which the counter then skips:
@@ -10,21 +10,21 @@
 use std::ops::Range;
 
 use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
-use banyan_domain::directory::{Approval, DirectoryKey, DirectoryValue, EntryId};
+use banyan_domain::directory::{Approval, DirectoryKey, DirectoryValue, EntryId, EntryKind};
+use banyan_domain::internal::Feature;
 use banyan_domain::moves::MoveView as _;
 use banyan_domain::{Mutation, Timestamp, View as _, ViewFault};
-use banyan_wire::record;
+use banyan_wire::record::feed::{Prints, Succession};
 use rocksdb::WriteOptions;
 
 use super::batch::Changes;
+use super::decide::stage;
 use super::records::{Records, unread};
 use super::schema::tags::{RESERVED_PIN, RESERVED_RANGE};
 use super::schema::{self, Family, cards};
 use super::store::StateStore;
 use super::view::{ReadView, StateView, fault};
 use crate::fault::Fault;
-
-const BATCH_BYTES: usize = 1 << 20;
 
 /// A kind of number that a counter gives out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +44,8 @@ pub enum Series {
     RevivedEvents = 6,
     /// Move request numbers.
     Moves = 7,
+    /// Event sequences that are in use, and that a discarded history had used for other events.
+    ForkedEvents = 8,
 }
 
 impl Series {
@@ -138,7 +140,7 @@ impl<S: Records> StateView<S> {
             Series::Persons => counters.next_person,
             Series::Households => counters.next_household,
             Series::Stays => counters.next_stay,
-            Series::Events | Series::RevivedEvents => counters.next_event,
+            Series::Events | Series::RevivedEvents | Series::ForkedEvents => counters.next_event,
             Series::CardFiles => self.card_number(&CardKey::Total)? + 1,
             Series::Moves => u64::from(self.last_move()?) + 1,
         })
@@ -165,6 +167,129 @@ impl<S: Records> StateView<S> {
         let prints = self.card(id)?.map_or(0, |card| card.prints.into());
         Ok(self.card_number(&CardKey::ReservedPrints(id))?.max(prints))
     }
+
+    /// Stages an entry that starts a new history. The view must show all earlier entries.
+    pub(super) fn stage_succession(
+        &self,
+        succession: &Succession,
+        changes: &mut Changes,
+    ) -> Result<(), ViewFault> {
+        let (time, end) = (Timestamp(succession.time_ms), self.next_in(Series::Events)?);
+        for pin in &succession.pins {
+            changes.put(Family::Indexes, &[&[RESERVED_PIN], &pin[..]].concat(), &[]);
+        }
+        for Prints { card, used } in &succession.prints {
+            let used = CardValue::Number(self.serials_used(CardId(*card))?.max(*used));
+            let key = CardKey::ReservedPrints(CardId(*card));
+            stage(changes, &Mutation::SetCardEntry(key, Some(used)), None);
+        }
+        let is_on = Feature::Succession.is_on(self.features()?);
+        let again = match (succession.revived_from, succession.forked_from) {
+            (first @ 1.., _) => Some((Series::RevivedEvents, first)),
+            (_, first @ 1..) if is_on => Some((Series::ForkedEvents, first)),
+            _ => None,
+        };
+        if let Some((series, first)) = again {
+            put_range(changes, series, first..end, time);
+            self.stage_rewind(first, if is_on { time.get() } else { 0 }, changes)?;
+        }
+        let mut skips = Vec::new();
+        for skip in &succession.skips {
+            if let Some(series) = Series::ALL.iter().find(|it| **it as u32 == skip.series) {
+                skips.push((*series, self.next_in(*series)?.max(skip.next) + skip.margin));
+            }
+        }
+        self.stage_skips(&skips, time, changes)?;
+        if succession.drop_approvals {
+            self.visit_directory(EntryKind::Officer, "", |officer| {
+                let key = DirectoryKey::Approvals(officer.entry.id);
+                stage(changes, &Mutation::SetDirectory(key, None), None);
+                true
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Makes each series continue at its number, and reserves the numbers that it skips.
+    fn stage_skips(
+        &self,
+        skips: &[(Series, u64)],
+        time: Timestamp,
+        changes: &mut Changes,
+    ) -> Result<(), ViewFault> {
+        let mut counters = self.counters()?;
+        for &(series, next) in skips {
+            let start = self.next_in(series)?;
+            if next <= start {
+                continue;
+            }
+            put_range(changes, series, start..next, time);
+            match series {
+                Series::Persons => {
+                    counters.next_person = next;
+                    counters.reserved += next - start;
+                }
+                Series::Households => counters.next_household = next,
+                Series::Stays => counters.next_stay = next,
+                Series::Events | Series::RevivedEvents | Series::ForkedEvents => {
+                    counters.next_event = next;
+                }
+                Series::CardFiles => {
+                    let total = Some(CardValue::Number(next - 1));
+                    stage(
+                        changes,
+                        &Mutation::SetCardEntry(CardKey::Total, total),
+                        None,
+                    );
+                }
+                Series::Moves => {
+                    let last = Some(DirectoryValue::Number(next - 1));
+                    let mutation = Mutation::SetDirectory(DirectoryKey::LastMove, last);
+                    stage(changes, &mutation, None);
+                }
+            }
+        }
+        stage(changes, &Mutation::PutCounters(counters), None);
+        Ok(())
+    }
+}
+
+/// The PINs and serials that `later` has issued or reserved and `own` has not, and the number of
+/// those serials. Blocks.
+pub fn unreserved(own: &ReadView, later: &ReadView) -> Result<(Succession, u64), ViewFault> {
+    let (mut found, mut serials) = (Succession::default(), 0);
+    for tag in [schema::PIN, RESERVED_PIN] {
+        later.visit_keys(tag, |key| {
+            let is_repeated =
+                tag == RESERVED_PIN && later.has_index_key(&retagged(schema::PIN, key))?;
+            if !is_repeated
+                && !own.has_index_key(&retagged(schema::PIN, key))?
+                && !own.has_index_key(&reserved(key))?
+            {
+                found.pins.push(key[1..].to_vec().into());
+            }
+            Ok(())
+        })?;
+    }
+    for tag in [cards::CARD, cards::RESERVED_PRINTS] {
+        later.visit_keys(tag, |key| {
+            let card = u64::from_be_bytes(key[1..].try_into().map_err(fault)?);
+            let is_repeated = tag != cards::CARD && later.card(CardId(card))?.is_some();
+            let known = own.serials_used(CardId(card))?;
+            let used = later.serials_used(CardId(card))?;
+            if used > known && !is_repeated {
+                found.prints.push(Prints { card, used });
+                serials += used - known;
+            }
+            Ok(())
+        })?;
+    }
+    Ok((found, serials))
+}
+
+/// The number of serials that a card file has used or reserved.
+pub fn serials_used(view: &ReadView, card: u64) -> Result<u64, ViewFault> {
+    view.serials_used(CardId(card))
 }
 
 impl StateStore {
@@ -176,41 +301,11 @@ impl StateStore {
     /// # Errors
     /// Either state cannot be read, or this one cannot be written.
     pub fn reserve(&self, later: &ReadView) -> Result<(u64, u64), Fault> {
-        let (mut pins, mut serials) = (0, 0);
-        for tag in [
-            schema::PIN,
-            RESERVED_PIN,
-            cards::CARD,
-            cards::RESERVED_PRINTS,
-        ] {
-            let (view, mut changes) = (self.view()?, Changes::default());
-            later.visit_keys(tag, |key| {
-                if matches!(tag, cards::CARD | cards::RESERVED_PRINTS) {
-                    let id = CardId(u64::from_be_bytes(key[1..].try_into().map_err(fault)?));
-                    let (known, used) = (view.serials_used(id)?, later.serials_used(id)?);
-                    if used > known {
-                        let value = record::encode_card_value(&CardValue::Number(used));
-                        changes.put(
-                            Family::Indexes,
-                            &retagged(cards::RESERVED_PRINTS, key),
-                            &value,
-                        );
-                        serials += used - known;
-                    }
-                } else if !view.has_index_key(&retagged(schema::PIN, key))?
-                    && !view.has_index_key(&reserved(key))?
-                {
-                    changes.put(Family::Indexes, &reserved(key), &[]);
-                    pins += 1;
-                }
-                if changes.bytes() >= BATCH_BYTES {
-                    write(&view, std::mem::take(&mut changes))?;
-                }
-                Ok(())
-            })?;
-            write(&view, changes)?;
-        }
-        Ok((pins, serials))
+        let (view, mut changes) = (self.view()?, Changes::default());
+        let (found, serials) = unreserved(&view, later)?;
+        view.stage_succession(&found, &mut changes)?;
+        write(&view, changes)?;
+        Ok((found.pins.len() as u64, serials))
     }
 
     /// Makes a series continue at `next`, and reserves the numbers that it skips. Blocks.
@@ -221,30 +316,7 @@ impl StateStore {
     /// The state cannot be read or written.
     pub fn skip_to(&self, series: Series, next: u64, time: Timestamp) -> Result<(), Fault> {
         let (view, mut changes) = (self.view()?, Changes::default());
-        let (start, mut counters) = (view.next_in(series)?, view.counters()?);
-        if next <= start {
-            return Ok(());
-        }
-        put_range(&mut changes, series, start..next, time);
-        let mut stage = |mutation| super::decide::stage(&mut changes, &mutation, None);
-        match series {
-            Series::Persons => {
-                counters.next_person = next;
-                counters.reserved += next - start;
-            }
-            Series::Households => counters.next_household = next,
-            Series::Stays => counters.next_stay = next,
-            Series::Events | Series::RevivedEvents => counters.next_event = next,
-            Series::CardFiles => {
-                let total = Some(CardValue::Number(next - 1));
-                stage(Mutation::SetCardEntry(CardKey::Total, total));
-            }
-            Series::Moves => {
-                let last = Some(DirectoryValue::Number(next - 1));
-                stage(Mutation::SetDirectory(DirectoryKey::LastMove, last));
-            }
-        }
-        stage(Mutation::PutCounters(counters));
+        view.stage_skips(&[(series, next)], time, &mut changes)?;
         Ok(write(&view, changes)?)
     }
 
@@ -268,7 +340,7 @@ impl StateStore {
         let value = (!unused.is_empty()).then_some(DirectoryValue::Approvals(unused));
         let mutation = Mutation::SetDirectory(DirectoryKey::Approvals(officer), value);
         let mut changes = Changes::default();
-        super::decide::stage(&mut changes, &mutation, None);
+        stage(&mut changes, &mutation, None);
         Ok(write(&self.view()?, changes)?)
     }
 }

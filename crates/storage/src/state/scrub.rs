@@ -1,5 +1,6 @@
 //! Scrubs the state through a checkpoint, whose tables are links to the state's own.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use banyan_domain::ViewFault;
@@ -8,7 +9,7 @@ use nix::errno::Errno;
 use super::checkpoint::{Checkpoint, CheckpointFile};
 use super::digest;
 use super::span::SPAN_BYTES;
-use super::verify::verify_digest;
+use super::verify::{verify_digest, verify_file, verify_records};
 use crate::fault::Fault;
 use crate::files;
 use crate::scrub::{Pace, ScrubError};
@@ -44,14 +45,38 @@ impl Checkpoint {
         };
         let source = self.apart().files.open(&self.directory().join(&file.name));
         let mut cancelled = None;
+        let failed = |error| self.blame(&file.name, failed(error));
         let hash = files::hash(&source.map_err(failed)?, |count| {
             let spent = pace.spend(count);
             spent.map_err(|error| io::Error::other(cancelled.insert(error).to_string()))
         });
         if hash.map_err(|error| cancelled.unwrap_or_else(|| failed(error).into()))? != file.blake3 {
             let cause = format!("{} does not match its checksum", file.name);
-            return Err(Fault::damage("state", cause).into());
+            return Err(self.blame(&file.name, Fault::damage("state", cause)).into());
         }
         Ok(())
     }
+}
+
+/// Checks the files of a checkpoint whose hashes are not `known`, and the records in them. Damage
+/// marks the state for replacement. Blocks.
+///
+/// # Errors
+/// The damage, or the failure to read.
+pub fn scrub_new_files(checkpoint: &Checkpoint, known: &BTreeSet<[u8; 32]>) -> Result<(), Fault> {
+    let (apart, directory) = (checkpoint.apart(), checkpoint.directory());
+    let mut manifest = checkpoint.manifest().clone();
+    // Comparing it would read every record.
+    manifest.digest = None;
+    let check = || {
+        let mut sound = BTreeSet::new();
+        for file in &manifest.files {
+            let is_known = file.name.ends_with(".sst") && known.contains(&file.blake3);
+            if is_known || verify_file(&apart.files, directory, file)? {
+                sound.insert(file.name.as_str());
+            }
+        }
+        verify_records(directory, &manifest, apart, &sound)
+    };
+    check().map_err(|error| checkpoint.report(checkpoint.judge(error)))
 }

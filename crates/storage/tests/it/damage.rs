@@ -1,29 +1,26 @@
-//! Tables that rot: found before anybody else gets them, and refused from then on.
+//! Tables that rot: found before anybody else gets them, and marked for replacement.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banyan_domain::{Position, ViewFault};
+use banyan_storage::internal::state_damage;
 use banyan_storage::{
-    CheckpointFile, CheckpointManifest, EntryKind, InstallError, ManifestDigest, OpenError, Pace,
-    ScrubError, StateEntry, Stores, VerifyError,
+    CheckpointFile, CheckpointManifest, EntryKind, InstallError, ManifestDigest, Pace, ScrubError,
+    StateEntry, Stores, VerifyError,
 };
 
-use crate::fixture::{open, run, try_open};
+use crate::fixture::{open, run};
 use crate::install::{donor, install, receiver, transfer};
 use crate::state::await_digests;
 use crate::workload::Workload;
 
-/// Closes the stores and looks why their directory is refused.
-fn refusal(stores: Stores, directory: &Path) -> String {
-    let closed = stores.closed();
-    drop(stores);
-    assert!(closed.wait(Duration::from_secs(60)));
-    match try_open(directory) {
-        Err(OpenError::FoundDamaged { what, .. }) => what,
-        other => panic!("not refused: {other:?}"),
-    }
+/// Reopens the stores, and returns the damage that they remember.
+fn damage_after_restart(stores: Stores, directory: &Path) -> Option<String> {
+    assert!(stores.fault().get().is_none(), "the node goes on");
+    crate::encryption::close(stores);
+    state_damage(&open(directory).fault())
 }
 
 /// The largest table of the state.
@@ -39,7 +36,7 @@ fn largest_table(directory: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_checkpoint_that_is_doubted_is_proven_or_a_fault() {
+fn a_checkpoint_that_is_doubted_is_proven_or_replaced() {
     let directory = tempfile::tempdir().unwrap();
     let (stores, checkpoint) = donor(directory.path());
     checkpoint.prove().unwrap();
@@ -66,11 +63,11 @@ fn a_checkpoint_that_is_doubted_is_proven_or_a_fault() {
         fault.to_string().contains("does not match its checksum"),
         "{fault}"
     );
-    assert_eq!(stores.fault().get().unwrap().cause, fault.cause);
-
-    // Nothing of this would be found when the directory is opened: the finding itself refuses it.
     drop((checkpoint, later));
-    assert_eq!(refusal(stores, directory.path()), fault.to_string());
+    let replacement = stores.state.checkpoint().wait().unwrap();
+    replacement.prove().unwrap();
+    drop(replacement);
+    assert_eq!(damage_after_restart(stores, directory.path()), None);
 }
 
 #[test]
@@ -104,7 +101,10 @@ fn a_table_that_rots_before_its_first_checkpoint_is_installed_nowhere() {
     let fault = checkpoint.prove().unwrap_err();
     assert!(fault.damaged, "{fault}");
     drop(checkpoint);
-    assert_eq!(refusal(stores, one.path()), fault.to_string());
+    assert_eq!(
+        damage_after_restart(stores, one.path()),
+        Some(fault.to_string())
+    );
 }
 
 #[test]

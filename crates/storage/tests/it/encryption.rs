@@ -97,8 +97,7 @@ fn plain(directory: &Path) -> String {
     names.join(" ")
 }
 
-const PLAIN: &str =
-    "CURRENT banyan-manifest.json identity.json journal.watermark keyring.json log.watermark";
+const PLAIN: &str = "CURRENT banyan-manifest.json identity.json journal.watermark keyring.json keyring.spare.json log.watermark";
 
 fn file_in(directory: &Path, extension: &str) -> PathBuf {
     let files = contents(directory)
@@ -203,6 +202,7 @@ fn a_missing_or_wrong_key_changes_no_file_and_starts_no_repair() {
     };
     let ring = root.path().join("keyring.json");
     let own = fs::read_to_string(&ring).unwrap();
+    fs::remove_file(root.path().join("keyring.spare.json")).unwrap();
     refused(&options(), "no [encryption] section");
     refused(&encrypted(), "does not open keyring.json");
     fs::write(&ring, own.replace("\"wrapped\": \"", "\"wrapped\": \"00")).unwrap();
@@ -213,6 +213,33 @@ fn a_missing_or_wrong_key_changes_no_file_and_starts_no_repair() {
     refused(&keyed, "keyring.json is missing");
     refused(&options(), "no [encryption] section");
     fs::write(&ring, own).unwrap();
+    open_with(root.path(), &keyed).unwrap();
+}
+
+#[test]
+fn a_bad_copy_of_the_key_ring_is_rewritten_from_the_other_or_from_memory() {
+    let (root, keyed) = (tempfile::tempdir().unwrap(), encrypted());
+    fill(root.path(), &keyed);
+    let copies = ["keyring.json", "keyring.spare.json"].map(|it| root.path().join(it));
+    let good = fs::read(&copies[0]).unwrap();
+    let flip = |copy: &Path, at: usize| {
+        let mut bytes = good.clone();
+        bytes[at] ^= 1 << (at % 8);
+        fs::write(copy, bytes).unwrap();
+    };
+    let are_equal = || fs::read(&copies[0]).unwrap() == fs::read(&copies[1]).unwrap();
+    for at in (0..good.len()).step_by(23) {
+        fs::write(&copies[1 - at % 2], &good).unwrap();
+        flip(&copies[at % 2], at);
+        close(open_with(root.path(), &keyed).unwrap());
+        assert!(are_equal(), "byte {at}");
+    }
+    let stores = open_with(root.path(), &keyed).unwrap();
+    flip(&copies[0], good.len() / 2);
+    fs::remove_file(&copies[1]).unwrap();
+    banyan_storage::internal::repair_key_ring(&stores).unwrap();
+    close(stores);
+    assert!(are_equal() && banyan_storage::internal::last_repair(root.path()).is_some());
     open_with(root.path(), &keyed).unwrap();
 }
 

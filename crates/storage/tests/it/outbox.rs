@@ -212,6 +212,7 @@ fn a_restore_finds_it_wherever_an_earlier_one_was_interrupted() {
         "outbox.watermark",
         "outbox",
         "keyring.json",
+        "keyring.spare.json",
         "log",
     ];
     let leaving = names.map(|it| (".", "replaced-1", it));

@@ -228,9 +228,9 @@ fn an_own_table_that_could_not_be_read_is_received() {
 }
 
 #[test]
-fn an_own_table_that_has_rotted_ends_the_node_and_is_not_taken_over_for_ever() {
+fn an_own_table_that_has_rotted_is_not_taken_over_again() {
     let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (_donor, stores, own, second) = installed(one.path(), two.path());
+    let (donor, stores, own, second) = installed(one.path(), two.path());
     let shared = tables(own.manifest())
         .into_iter()
         .find(|file| {
@@ -242,11 +242,12 @@ fn an_own_table_that_has_rotted_ends_the_node_and_is_not_taken_over_for_ever() {
     damage(&own.directory().join(&shared.name));
     let incoming = transfer(&stores, &second);
     let error = install(&stores, incoming).unwrap_err();
-    assert!(
-        matches!(&error, InstallError::Fault(fault) if fault.damaged),
-        "{error}"
-    );
-    assert!(stores.fault().get().is_some());
+    assert!(matches!(&error, InstallError::Verify(_)), "{error}");
+    let damage = || banyan_storage::internal::state_damage(&stores.fault());
+    assert!(damage().is_some() && stores.fault().get().is_none());
+    install(&stores, transfer(&stores, &second)).unwrap();
+    assert_eq!(damage(), None);
+    assert_equal(&stores, &donor);
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! The stored form of subscriptions and topics. Storage uses these messages without conversion.
 
 pub use crate::internal_v1::feed_update::Change;
+pub use crate::internal_v1::succession::Prints;
 pub use crate::internal_v1::{
-    CustomerChange, FeedName, FeedUpdate, StoredSubscription, StoredTopic, TopicMessage,
+    CustomerChange, FeedName, FeedUpdate, StoredSubscription, StoredTopic, Succession, TopicMessage,
 };
 
 /// How many messages a topic keeps. It is part of the stored format.

@@ -15,7 +15,8 @@ pub(super) fn find<V: Tables + 'static>(
 ) -> Read<Option<Restriction<V>>> {
     use CardState::{Cancelled, Held, Lost, Rejected, Replaced, Revoked};
     let (mut cards, mut imports) = (Vec::new(), Imports::default());
-    for (state, id) in later.card_files(&[Held, Replaced, Lost, Revoked, Rejected, Cancelled])? {
+    let restricted = [Held, Replaced, Lost, Revoked, Rejected, Cancelled];
+    for (state, id) in later.card_files(&restricted, since)? {
         let before = own.card(id)?;
         if before.as_ref().is_some_and(|it| it.state == state) {
             continue;

@@ -1,10 +1,10 @@
 //! Reads of whole tables, for the registers' part in restore and verify.
 
-use banyan_domain::cards::{CardId, CardState, Queue};
+use banyan_domain::cards::{CardId, CardState, CardView as _};
 use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::internal::Tables;
 use banyan_domain::moves::MoveView as _;
-use banyan_domain::{PersonId, ViewFault};
+use banyan_domain::{PersonId, Timestamp, ViewFault};
 use banyan_wire::record::decode_directory_value;
 
 use super::{StateView, decode_person, fault};
@@ -49,18 +49,17 @@ impl<S: Records> Tables for StateView<S> {
         Ok(())
     }
 
-    fn card_files(&self, states: &[CardState]) -> Result<Vec<(CardState, CardId)>, ViewFault> {
+    fn card_files(
+        &self,
+        states: &[CardState],
+        since: Timestamp,
+    ) -> Result<Vec<(CardState, CardId)>, ViewFault> {
         let mut files = Vec::new();
-        for (province, state) in self
-            .card_counts()?
-            .into_keys()
-            .filter(|it| states.contains(&it.1))
-        {
-            self.visit_card_queue(&Queue::Province(province), state, None, |(_, id)| {
-                files.push((state, id));
-                true
-            })?;
+        for id in crate::state::changed::card_files_since(self, since)? {
+            files.push((self.referenced_card(id)?.state, id));
         }
+        files.retain(|it| states.contains(&it.0));
+        files.sort_unstable();
         Ok(files)
     }
 

@@ -1,14 +1,16 @@
-//! Refills a node whose state was set aside, from a voter's checkpoint (ADR 0071).
+//! Replaces a damaged state with a voter's checkpoint (ADR 0071). No leader is needed.
 //!
-//! This runs before consensus starts, so the node neither votes nor acknowledges anything. It keeps
-//! its vote and every log entry that a leader may have counted. No leader is needed.
+//! The checkpoint is fetched and verified beside the old state. It is installed before consensus
+//! starts, so the node neither votes nor acknowledges anything meanwhile. The node keeps its vote
+//! and every log entry that a leader may have counted.
 
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::{NodeId, Position};
-use banyan_storage::{CheckpointManifest, Stores, VerifiedCheckpoint};
+use banyan_storage::internal::{replacement, state_damage};
+use banyan_storage::{CheckpointManifest, InstallError, LogStore, Stores, VerifiedCheckpoint};
 use banyan_wire::internal_v1::{
     self as wire, replicas_client::ReplicasClient, snapshot_frame::Kind,
 };
@@ -64,22 +66,98 @@ pub fn refill<'a>(
     donor: &'a Member,
 ) -> BoxFuture<'a, Result<Position, RefillError>> {
     Box::pin(async move {
-        let connections = Connections::new(cluster.to_owned(), tls);
-        let _ = connections
-            .fence
-            .set(Fence::open(stores.clone()).map_err(failed)?);
-        let checkpoint = Box::pin(fetch(stores, &connections, donor)).await?;
-        let position = stores
-            .state
-            .install(checkpoint)
-            .await
-            .map_err(failed)?
-            .position;
-        stores.state.checkpoint().await.map_err(failed)?;
-        fit_log(stores, node, position).await.map_err(failed)?;
-        stores.end_repair().map_err(failed)?;
-        Ok(position)
+        let checkpoint = Box::pin(fetch(stores, &connect(stores, cluster, tls)?, donor)).await?;
+        switch(stores, node, checkpoint).await
     })
+}
+
+/// Fetches and verifies a donor's state beside the one in use, and records it as the replacement.
+/// The result keeps other transfers from removing it.
+#[must_use]
+pub fn fetch_replacement<'a>(
+    stores: &'a Stores,
+    cluster: &'a str,
+    tls: PeerTls,
+    donor: &'a Member,
+) -> BoxFuture<'a, Result<VerifiedCheckpoint, RefillError>> {
+    Box::pin(async move {
+        let checkpoint = Box::pin(fetch(stores, &connect(stores, cluster, tls)?, donor)).await?;
+        fits(stores, checkpoint.manifest())?;
+        let manifest = Some(checkpoint.manifest().clone());
+        let recorded = replacement(stores.directory()).write(&manifest);
+        recorded.map(|()| checkpoint).map_err(failed)
+    })
+}
+
+/// Like [`refill`], from the result of [`fetch_replacement`]. Blocks.
+///
+/// # Errors
+/// There is none, or it can no longer be used.
+pub async fn install_replacement(stores: &Stores, node: NodeId) -> Result<Position, RefillError> {
+    let manifest = replacement(stores.directory()).read().map_err(failed)?;
+    let manifest = manifest.ok_or_else(|| failed("no replacement was fetched"))?;
+    fits(stores, &manifest)?;
+    let incoming = stores.state.begin_install(manifest).map_err(failed)?;
+    switch(stores, node, incoming.verified().map_err(failed)?).await
+}
+
+async fn switch(
+    stores: &Stores,
+    node: NodeId,
+    checkpoint: VerifiedCheckpoint,
+) -> Result<Position, RefillError> {
+    let position = install(stores, node, checkpoint).await.map_err(failed)?;
+    stores.end_repair().map_err(failed)?;
+    Ok(position)
+}
+
+/// Installs a state into a stopped node, and makes its log and its vote consistent with it.
+pub(crate) async fn install(
+    stores: &Stores,
+    node: NodeId,
+    checkpoint: VerifiedCheckpoint,
+) -> io::Result<Position> {
+    let installed = stores.state.install(checkpoint).await;
+    let position = installed.map_err(io::Error::other)?.position;
+    stores.state.checkpoint().await?;
+    fit_log(stores, node, position).await?;
+    Ok(position)
+}
+
+/// Applies the committed entries to a damaged state, up to the first that needs the damaged part.
+pub(crate) async fn apply_what_is_readable(stores: &Stores) {
+    let end = state_damage(&stores.fault()).and_then(|_| committed(&stores.log).ok());
+    let first = stores.state.applied().map_or(0, |it| it.position.index + 1);
+    for index in end.into_iter().flat_map(|end| first..=end) {
+        let records = stores.log.read(index..index + 1, 1).unwrap_or_default();
+        // Consensus reports any other failure when it starts.
+        if records.is_empty()
+            || crate::restore::replay(&stores.state, records)
+                .await
+                .is_err()
+        {
+            return;
+        }
+    }
+}
+
+fn connect(stores: &Stores, cluster: &str, tls: PeerTls) -> Result<Connections, RefillError> {
+    let connections = Connections::new(cluster.to_owned(), tls);
+    let fence = Fence::open(stores.clone()).map_err(failed)?;
+    let _ = connections.fence.set(fence);
+    Ok(connections)
+}
+
+/// Checks that this node's log can continue from a checkpoint.
+fn fits(stores: &Stores, manifest: &CheckpointManifest) -> Result<(), RefillError> {
+    if stores.log.bounds().purged > Some(manifest.index) {
+        return Err(failed("this node's log has moved past its state"));
+    }
+    let is_committed = committed(&stores.log).map_err(failed)? >= manifest.index;
+    if is_committed && conflicts(stores, manifest.position()).map_err(failed)? {
+        return Err(failed("its state contradicts this node's committed log"));
+    }
+    Ok(())
 }
 
 async fn fetch(
@@ -92,7 +170,13 @@ async fn fetch(
         ReplicasClient::new(channel.map_err(failed)?).max_decoding_message_size(FRAME_BYTES_MAX);
     let covers = stores.log.bounds().purged.unwrap_or(0);
     let (requests, waiting) = mpsc::channel(2);
-    let send = |want| requests.try_send(wire::FetchFrame { covers, want });
+    let send = |want| {
+        requests.try_send(wire::FetchFrame {
+            covers,
+            want,
+            doubts: false,
+        })
+    };
     send(None).map_err(failed)?;
     let call = TokioRuntime::timeout(
         OFFER_TIMEOUT,
@@ -103,10 +187,7 @@ async fn fetch(
         return Err(failed("the transfer did not begin with an offer"));
     };
     let manifest = CheckpointManifest::decode(&offer.manifest).map_err(failed)?;
-    let is_committed = committed(stores).map_err(failed)? >= manifest.index;
-    if is_committed && conflicts(stores, manifest.position()).map_err(failed)? {
-        return Err(failed("its state contradicts this node's committed log"));
-    }
+    fits(stores, &manifest)?;
     let incoming = Arc::new(stores.state.begin_install(manifest).map_err(failed)?);
     let needs = incoming.needs().map_err(failed)?.into_iter();
     let needs = needs.map(|(file, offset)| wire::FileNeed {
@@ -125,7 +206,17 @@ async fn fetch(
     }
     let incoming = Arc::into_inner(incoming).ok_or_else(|| failed("the files are in use"))?;
     let verified = spawn_blocking(move || incoming.verified()).await;
-    verified.map_err(failed)?.map_err(failed)
+    let verified = verified.map_err(failed)?;
+    if let Err(InstallError::Verify(_)) = verified {
+        // Otherwise a donor with a bad file would offer it again and again.
+        let doubt = wire::FetchFrame {
+            doubts: true,
+            ..Default::default()
+        };
+        let told = client.fetch_state(tokio_stream::once(doubt));
+        drop(TokioRuntime::timeout(OFFER_TIMEOUT, told).await);
+    }
+    verified.map_err(failed)
 }
 
 /// Makes the log and the vote consistent with a state at `position`.
@@ -158,8 +249,12 @@ fn conflicts(stores: &Stores, Position { term, index }: Position) -> io::Result<
         .any(|it| it.index == index && it.term != term))
 }
 
-fn committed(stores: &Stores) -> Result<u64, prost::DecodeError> {
-    let marker = stores.log.read_committed().unwrap_or_default();
+/// The last index that a log knows to be committed.
+///
+/// # Errors
+/// The marker is unreadable.
+pub fn committed(log: &LogStore) -> Result<u64, prost::DecodeError> {
+    let marker = log.read_committed().unwrap_or_default();
     Ok(wire::LogPosition::decode(marker)?.index)
 }
 
