@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use banyan_operator::cluster::access::status_of_all;
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -10,6 +11,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::session::{Session, Usual};
+
+const HEARD_WITHIN_MS: u64 = 100;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -51,6 +54,9 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
         .map(|name| voter(&status, name))
         .transpose()?;
     let leader_before = name_of(&status, status.leader_id);
+    if let (Some(id), Some(leader)) = (wanted, &leader_before) {
+        refuse_silent(&session, leader, id).await?;
+    }
     let leader = if transfer.dry_run {
         transfer.to.clone()
     } else {
@@ -98,8 +104,7 @@ pub(super) async fn first_status(session: &Session) -> Result<v1::StatusResponse
     if let Some(node) = &session.node {
         return Ok(session.client.status(node).await?.answer);
     }
-    let answers =
-        banyan_operator::cluster::access::status_of_all(&session.client, &session.nodes).await;
+    let answers = status_of_all(&session.client, &session.nodes).await;
     let mut reasons = Vec::new();
     let mut answered = Vec::new();
     for (name, answer) in answers {
@@ -119,6 +124,28 @@ pub(super) async fn first_status(session: &Session) -> Result<v1::StatusResponse
             )
             .with_next("banyan cluster status")
         })
+}
+
+/// Fails if neither the leader nor this client hears the voter. The client would retry in vain.
+async fn refuse_silent(session: &Session, leader: &str, id: u64) -> Result<(), Failure> {
+    let leader = [leader.to_owned()];
+    let mut answers = status_of_all(&session.client, &leader)
+        .await
+        .into_values()
+        .flatten();
+    let Some(status) = answers.next().filter(|it| it.node_id != id) else {
+        return Ok(());
+    };
+    let Some(member) = status.members.iter().find(|it| it.node_id == id) else {
+        return Ok(());
+    };
+    let is_heard = member.acknowledged_known && member.acknowledged_ms_ago < HEARD_WITHIN_MS;
+    let asked = status_of_all(&session.client, std::slice::from_ref(&member.node));
+    if is_heard || asked.await.values().any(Result::is_ok) {
+        return Ok(());
+    }
+    let message = format!("{} does not respond, so it cannot lead", member.node);
+    Err(Failure::new(Exit::Unavailable, message).with_next("banyan cluster status"))
 }
 
 fn voter(status: &v1::StatusResponse, name: &str) -> Result<u64, Failure> {

@@ -71,7 +71,7 @@ pub(crate) struct Retry {
     /// Tracking number, as on the slip
     #[arg(value_parser = tracking, required_unless_present = "all")]
     tracking: Option<String>,
-    /// Retry every item that needs review only because its key expired
+    /// Retry every item that needs review only because its key expired or your certificate was replaced
     #[arg(long, conflicts_with_all = ["tracking", "not_duplicate"])]
     all: bool,
     /// With --all, retry the items that a restore or recovery discarded instead
@@ -234,7 +234,18 @@ impl Retry {
                 .iter()
                 .filter(|it| it.reason() == OutboxReason::Undone)
                 .count();
-            for item in open.iter().filter(|it| it.reason() == reason) {
+            // An officer whose certificate was renewed meanwhile vouches for their own items.
+            let is_held =
+                |it: &v1::OutboxItem| !self.undone && it.reason() == OutboxReason::OfficerSuspended;
+            let mut caller = None;
+            if open.iter().any(is_held) {
+                let asked = session
+                    .client
+                    .who_am_i(session.node.as_deref(), Default::default());
+                caller = Some(asked.await?.answer.principal);
+            }
+            let is_own = |it: &v1::OutboxItem| is_held(it) && Some(&it.officer) == caller.as_ref();
+            for item in open.iter().filter(|it| it.reason() == reason || is_own(it)) {
                 match self.one(session, item).await {
                     Ok(item) => items.push(item),
                     // Each remaining item would wait for the timeout too.

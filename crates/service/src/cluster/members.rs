@@ -111,10 +111,12 @@ fn forecasts(
 async fn await_evidence(service: &Service, change: &MemberChange, within: Duration) {
     let deadline = Instant::now() + within;
     let is_unknown = || {
-        let mut all = forecasts(service, &service.consensus.status(), change)
-            .into_iter()
-            .flatten();
-        all.any(|it| it.verdict() == Verdict::Unknown)
+        let status = service.consensus.status();
+        // A member that was just added has not answered yet.
+        let is_new = |id| status.members.get(id).is_some_and(|it| it.acked.is_none());
+        let mut all = forecasts(service, &status, change).into_iter().flatten();
+        matches!(change, MemberChange::Voters { promote, .. } if promote.iter().any(is_new))
+            || all.any(|it| it.verdict() == Verdict::Unknown)
     };
     while is_unknown() && Instant::now() < deadline {
         sleep(Duration::from_millis(50)).await;
