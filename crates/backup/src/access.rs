@@ -11,9 +11,10 @@ use banyan_objects::{Error, Objects};
 use banyan_storage::ChainError;
 use banyan_wire::internal_v1::{AccessSegment, ArchivedRecord};
 use banyan_wire::record::access::ChainId;
-pub(crate) use chain::{Expected, SAMPLE_RECORDS, rotated};
+pub(crate) use chain::Expected;
 use futures::{StreamExt as _, stream};
 
+use crate::create::Upload;
 use crate::error::{BackupError, Result, local, or_damage};
 use crate::repository::CONCURRENCY;
 use crate::stream::{Gap, Head, cover, segment_name};
@@ -98,50 +99,23 @@ impl Replica {
             .collect())
     }
 
-    /// Archives the access store, uploads again what the repository has lost, and returns what it
-    /// must hold. With a `sample` seed, only some records are read and the others are listed.
-    pub(crate) async fn back_up_access(
-        &self,
-        repository: &Repository,
-        sample: Option<i64>,
-    ) -> Result<BTreeMap<String, u64>> {
-        let heads = self.stores.access.heads().map_err(local)?;
-        // A failure here must not prevent the backup. Archiving and verification report it.
-        let _ = self.archive_shipped(repository).await;
-        let mut budget = sample.map_or(u64::MAX, |_| SAMPLE_RECORDS);
-        for head in rotated(Vec::from_iter(heads.0.values()), sample) {
-            let repaired = self
-                .repair_chain(repository, head.id(), head.next, &mut budget)
-                .await;
-            if let Err(error @ BackupError::Unavailable(_)) = repaired {
-                return Err(error);
-            }
-        }
-        Ok(heads
-            .0
-            .iter()
-            .map(|(id, head)| (chain::name_of(*id), head.next))
-            .collect())
-    }
-
+    /// Uploads again the records that the repository has lost. Without `read_all`, they are only
+    /// listed.
     async fn repair_chain(
         &self,
         repository: &Repository,
         id: ChainId,
         end: u64,
-        budget: &mut u64,
+        read_all: bool,
     ) -> Result<()> {
         let stream = chain::stream_of(SHIPPED, id);
         let (mut head, mut from) = (repository.chain_head(SHIPPED, id).await?, 1);
         while from < end {
             let mut reader = repository.read(stream.clone(), &head, from).await?;
-            while *budget > 0
-                && let Ok(Some(batch)) = or_damage(reader.next().await)?
-            {
-                *budget = budget.saturating_sub(batch.len() as u64);
+            while read_all && let Ok(Some(batch)) = or_damage(reader.next().await)? {
                 from += batch.len() as u64;
             }
-            if *budget == 0 {
+            if !read_all {
                 from = from.max(reader.listed_end);
             }
             for (start, end) in &reader.unreadable {
@@ -236,6 +210,33 @@ impl Replica {
             .map_err(local)?;
         Ok(Some(segment.starting_at(from)))
     }
+}
+
+impl Upload<'_> {
+    /// Archives the access store, uploads again what the repository has lost, and returns what it
+    /// must hold.
+    pub(crate) async fn access(&self) -> Result<BTreeMap<String, u64>> {
+        let (replica, repository) = (self.replica, self.repository);
+        let heads = replica.stores.access.heads().map_err(local)?;
+        // A failure here must not prevent the backup. Archiving and verification report it.
+        let _ = replica.archive_shipped(repository).await;
+        for (id, head) in &heads.0 {
+            let read_all = self.options.full || self.suspect.contains(&object_of(*id));
+            let repaired = replica.repair_chain(repository, *id, head.next, read_all);
+            if let Err(error @ BackupError::Unavailable(_)) = repaired.await {
+                return Err(error);
+            }
+        }
+        let ends = heads.0.iter();
+        Ok(BTreeMap::from_iter(
+            ends.map(|(id, head)| (chain::name_of(*id), head.next)),
+        ))
+    }
+}
+
+/// What a note of damage calls a chain.
+pub(crate) fn object_of(id: ChainId) -> String {
+    chain::stream_of(SHIPPED, id)
 }
 
 impl Repository {

@@ -2,6 +2,7 @@
 //! `requested`, which is true when an operator asked for the run. They return whether they worked.
 
 mod archiving;
+pub(crate) mod images;
 mod operator;
 mod schedule;
 mod survey;
@@ -22,7 +23,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
-use crate::error::{Result, local};
+use crate::error::{BackupError, Result, local};
 use crate::settings::resolved;
 use crate::{Repository, Schedule, Settings};
 
@@ -66,7 +67,7 @@ pub struct Agent {
 
 #[derive(Default)]
 struct Known {
-    /// The repository in use, and when its key and credentials files were written.
+    /// The repository in use, and when its key and CA files were written.
     repository: Option<(Repository, [Option<SystemTime>; 2])>,
     /// The repository in which this node last took a lock.
     locked: Option<Repository>,
@@ -78,6 +79,7 @@ struct Known {
     archive_failure: Option<String>,
     /// When a backup was last taken because of damage.
     repaired: Option<Instant>,
+    refill: Option<images::Progress>,
 }
 
 impl Agent {
@@ -89,6 +91,13 @@ impl Agent {
         runtime: &Handle,
     ) -> Arc<Self> {
         let is_restoring = replica.stores.access_restore().read().unwrap_or(true);
+        let refill = images::pending(&replica.stores).read();
+        let known = Known {
+            refill: refill.unwrap_or(Some(Default::default())),
+            ..Default::default()
+        };
+        // A take-over that was killed has left it.
+        let _ = std::fs::remove_dir_all(replica.scratch());
         Arc::new(Self {
             replica,
             settings,
@@ -102,7 +111,7 @@ impl Agent {
             log_ms: AtomicI64::new(0),
             access_ms: AtomicI64::new(SystemClock.now().get()),
             restoring_access: AtomicBool::new(is_restoring),
-            known: std::sync::Mutex::default(),
+            known: std::sync::Mutex::new(known),
         })
     }
 
@@ -151,12 +160,12 @@ impl Agent {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The repository in use. It is opened again when its keys or credentials have changed.
+    /// The repository in use. It is opened again when its keys or its CAs have changed.
     fn repository(&self) -> Result<Option<Repository>> {
         let Some(target) = self.resolve(&BackupTarget::default())? else {
             return Ok(None);
         };
-        let files = [&self.settings.key_file, Path::new(&target.credentials_file)];
+        let files = [&self.settings.key_file, Path::new(&target.ca_file)];
         let written = files.map(|file| file.metadata().and_then(|it| it.modified()).ok());
         let cached = self.known().repository.clone();
         if let Some((repository, _)) = cached.filter(|it| it.0.target == target && it.1 == written)
@@ -166,6 +175,11 @@ impl Agent {
         let repository = Repository::open(target, &self.settings.key_file)?;
         self.known().repository = Some((repository.clone(), written));
         Ok(Some(repository))
+    }
+
+    fn required_repository(&self) -> Result<Repository> {
+        let unset = || BackupError::Invalid("the node has no backup repository".into());
+        self.repository()?.ok_or_else(unset)
     }
 
     /// Whether this node has found a repository at this place before.

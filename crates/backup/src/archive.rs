@@ -13,6 +13,7 @@ use crate::error::{BackupError, Result, local, or_damage};
 use crate::history::{CONFLICT, Fork, History};
 use crate::images::{self, Reuse};
 use crate::manifest::CHUNK_BYTES;
+use crate::repository::is_wrong_key;
 use crate::stream::{Gap, Head};
 use crate::{Replica, Repository};
 
@@ -23,6 +24,12 @@ const TAKE_OVER: &str =
 /// The parts of a log entry that backups read.
 pub(crate) fn payload_of(bytes: &[u8]) -> Result<ArchivedPayload> {
     ArchivedPayload::decode(bytes).map_err(local)
+}
+
+/// The log index and time of the first command from `index` on.
+pub(crate) fn witness(view: &ReadView, index: u64) -> Result<Option<(u64, i64)>> {
+    let first = view.audit_from(index, 0, 1).map_err(local)?;
+    Ok(first.first().map(|it| (it.position.index, it.time.get())))
 }
 
 /// This cluster's place in a repository.
@@ -89,6 +96,13 @@ impl Replica {
         let branch = all.last().map_or(0, |it| it.branch);
         let history = History { branch, ..own };
         let head = repository.head_or_guess(&history.stream()).await?;
+        if let Some((_, Some(cause))) = head
+            .as_ref()
+            .filter(|it| it.1.as_deref().is_some_and(is_wrong_key))
+        {
+            // A guessed head would overwrite it.
+            return Err(BackupError::Damaged(cause.clone()));
+        }
         let mut head = head.map(|(head, _)| head).filter(|head| head.next > 0);
         let mut is_forked = false;
         if let Some(head) = &mut head {
@@ -136,7 +150,7 @@ impl Replica {
     }
 
     /// Whether this node's history includes the end of the archive. True if it cannot tell yet.
-    async fn continues(
+    pub(crate) async fn continues(
         &self,
         repository: &Repository,
         history: History,
@@ -172,10 +186,8 @@ impl Replica {
         Ok(head.last.is_empty() || head.last == restore::hash_of(&own))
     }
 
-    /// The log index and time of the first command from `index` on.
     fn witness(&self, index: u64) -> Result<Option<(u64, i64)>> {
-        let first = self.view()?.audit_from(index, 0, 1).map_err(local)?;
-        Ok(first.first().map(|it| (it.position.index, it.time.get())))
+        witness(&self.view()?, index)
     }
 
     fn check_origin(&self, head: &mut Head) -> Result<()> {
@@ -336,7 +348,8 @@ impl Replica {
                 )?);
             }
         }
-        let saved = repository.save_images(self.images.as_ref(), &mut names, Reuse::Present);
+        // An image that cannot be saved stays in the list, so that verification reports it.
+        let saved = repository.save_images(self.images.as_ref(), names.clone(), Reuse::Present);
         saved.await?;
         Ok(names)
     }

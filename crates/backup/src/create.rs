@@ -1,17 +1,18 @@
-//! Takes a backup: checks a checkpoint, and uploads what the repository lacks or has lost.
+//! Takes a backup: checks and uploads what the repository lacks, or has been found to have lost.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_storage::{Checkpoint, Pace, ScrubError};
+use banyan_storage::internal::scrub_new_files;
+use banyan_storage::{Checkpoint, CheckpointFile};
+use banyan_wire::backup::RestoredState;
 use banyan_wire::json::timestamp;
 use banyan_wire::v1::BackupSummary;
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, TryStreamExt as _};
 
 use crate::Replica;
-use crate::error::{BackupError, Result, local, or_damage};
-use crate::images::{self, Reuse};
+use crate::error::{BackupError, Result, local};
 use crate::manifest::{CHUNK_BYTES, Manifest, add_to_parity, chunks, parity_name, spare};
 use crate::repository::{CONCURRENCY, Repository};
 
@@ -20,144 +21,152 @@ use crate::repository::{CONCURRENCY, Repository};
 pub(crate) struct Options {
     /// Upload all files and images again, and check all access records.
     pub(crate) full: bool,
-    /// Check all images and access records, because damage was found.
-    pub(crate) thorough: bool,
     pub(crate) take_over: bool,
+    /// Whether the repository replaces one that has vanished.
+    pub(crate) is_replacement: bool,
+    pub(crate) accept_lost_images: bool,
     pub(crate) scheduled: bool,
     /// The time between two rounds of archiving.
     pub(crate) interval: Duration,
+    pub(crate) check_period: Duration,
+}
+
+/// One backup, and what it knows of the repository without reading its objects.
+pub(crate) struct Upload<'a> {
+    pub(crate) replica: &'a Replica,
+    pub(crate) repository: &'a Repository,
+    pub(crate) options: Options,
+    /// The newest backup so far.
+    pub(crate) previous: Option<&'a Manifest>,
+    /// The objects that were found damaged.
+    pub(crate) suspect: BTreeSet<String>,
+    /// The stored sizes of the chunks, lists and parity.
+    present: BTreeMap<String, u64>,
 }
 
 impl Replica {
+    /// Also returns a report if the backup starts a history that discards another.
     pub(crate) async fn create(
         &self,
         repository: &Repository,
         options: Options,
-    ) -> Result<BackupSummary> {
+    ) -> Result<(BackupSummary, Option<RestoredState>)> {
+        self.catch_up().await?;
+        let report = Box::pin(self.succeed(repository, options, false)).await?;
         let started_ms = self.catch_up().await?;
         let checkpoint = self.stores.state.checkpoint().await.map_err(local)?;
         let mut state = checkpoint.manifest().clone();
         let own = (self.history(&state.membership)?, state.index);
         let history = self.start_archive(repository, own, options.take_over, options.interval);
         let history = Box::pin(history).await?;
-        self.check_state(&checkpoint).await?;
-        // It has just been checked, and would make a restore read every record again.
+        // It would make a restore read every record again.
         state.digest = None;
         let (last_write, persons) = checkpoint.statistics().map_err(local)?;
 
-        let time = timestamp(started_ms).unwrap_or_default();
-        let mut summary = BackupSummary {
-            id: time.replace(['-', ':'], ""),
-            node: self.name.clone(),
-            time,
-            position: state.index,
-            persons,
-            bytes: state.bytes(),
-            ..Default::default()
+        let (backups, noted) = (
+            repository.backups().await?,
+            repository.noted_damage().await?,
+        );
+        let mut upload = Upload {
+            replica: self,
+            repository,
+            options,
+            previous: backups.manifests.last(),
+            suspect: noted.values().cloned().collect(),
+            present: BTreeMap::new(),
         };
-        let mut present = BTreeSet::new();
         if !options.full {
-            present.extend(repository.names("chunks").await?);
-            present.extend(repository.names(&spare("parity")).await?);
+            upload.present.extend(repository.sizes("chunks").await?);
+            let parity = repository.sizes(&spare("parity")).await?;
+            upload.present.extend(parity);
         }
-        summary.uploaded_bytes = upload_state(repository, &checkpoint, &present).await?;
-        drop(checkpoint);
-        let sample = (!options.full && !options.thorough).then_some(started_ms);
-        let reuse = if options.full {
-            Reuse::Never
-        } else {
-            Reuse::Intact
-        };
-        let images = self.upload_images(repository, &present, (sample, reuse), &mut summary);
-        let manifest = Manifest {
-            image_lists: Box::pin(images).await?,
-            access: Box::pin(self.back_up_access(repository, sample)).await?,
-            summary,
+        let time = timestamp(started_ms).unwrap_or_default();
+        let mut manifest = Manifest {
+            summary: BackupSummary {
+                id: time.replace(['-', ':'], ""),
+                node: self.name.clone(),
+                time,
+                position: state.index,
+                persons,
+                bytes: state.bytes(),
+                uploaded_bytes: upload.state(checkpoint, &backups.manifests).await?,
+                ..Default::default()
+            },
             history,
             started_ms,
             last_write_ms: last_write.get(),
             checkpoint: state,
+            image_lists: Vec::new(),
             checked: true,
             scheduled: options.scheduled,
+            access: Box::pin(upload.access()).await?,
+            lists: Vec::new(),
+            image_cutoff_ms: 0,
             damage: None,
         };
+        Box::pin(upload.images(&mut manifest)).await?;
         for name in [manifest.name(), spare(&manifest.name())] {
             repository.put_json(&name, &manifest).await?;
         }
-        Ok(manifest.summary)
-    }
-
-    /// Reads every file and record. Damage starts this node's repair.
-    async fn check_state(&self, checkpoint: &Checkpoint) -> Result<()> {
-        let checkpoint = checkpoint.clone();
-        let result = Pace::run(u64::MAX, move |pace| checkpoint.scrub(pace)).await;
-        if let Err(ScrubError::Damaged(fault)) = &result
-            && self
-                .consensus
-                .status()
-                .voter_sets
-                .iter()
-                .any(|it| it.len() > 1)
-        {
-            self.stores.fault().set(fault.clone());
-        }
-        result.map_err(local)
-    }
-
-    /// No reference is ever dropped, so the current state lists all the checkpoint's images.
-    /// With a `sample` seed, only some of the images of earlier backups are read again.
-    async fn upload_images(
-        &self,
-        repository: &Repository,
-        present: &BTreeSet<String>,
-        (sample, reuse): (Option<i64>, Reuse),
-        summary: &mut BackupSummary,
-    ) -> Result<Vec<String>> {
-        let list_name =
-            |names: &[String]| format!("chunks/{}", blake3::hash(names.join("\n").as_bytes()));
-        let (groups, mut lists) = (images::groups(&self.view()?)?, Vec::new());
-        let hours = self.view()?.attachment_hours().map_err(local)?;
-        let count = groups.len() + hours.len();
-        for number in 0..count {
-            let mut names = match groups.get(number) {
-                Some(group) => images::referenced(&self.view()?, group.clone())?,
-                None => images::scans(&self.view()?, hours[number - groups.len()])?,
-            };
-            let name = list_name(&names);
-            let is_listed =
-                present.contains(&name) && or_damage(repository.get(&name).await)?.is_ok();
-            if !is_listed || sample.is_none_or(|seed| images::is_sampled(number, count, seed)) {
-                let (wanted, store) = (names.len(), self.images.as_ref());
-                summary.uploaded_bytes += repository.save_images(store, &mut names, reuse).await?;
-                summary.images_missing += (wanted - names.len()) as u64;
-                // A list is written after its images.
-                if !is_listed || names.len() < wanted {
-                    repository.put_json(&list_name(&names), &names).await?;
-                }
-            }
-            summary.image_count += names.len() as u64;
-            lists.push(list_name(&names));
-            tokio::task::yield_now().await;
-        }
-        Ok(lists)
+        let notes = Vec::from_iter(noted.into_keys());
+        repository.delete_all(&notes).await?;
+        Ok((manifest.summary, report))
     }
 }
 
-/// Uploads the chunks and parity that are absent or damaged, and returns the chunks' size.
-async fn upload_state(
-    repository: &Repository,
-    checkpoint: &Checkpoint,
-    present: &BTreeSet<String>,
-) -> Result<u64> {
-    let ensure = |name: String, data: Bytes| async move {
-        if present.contains(&name) && or_damage(repository.get(&name).await)?.is_ok() {
-            return Ok(None);
+impl Upload<'_> {
+    /// Whether the repository lists an object, and no damage is known in it.
+    pub(crate) fn is_reusable(&self, name: &str) -> bool {
+        self.present.contains_key(name) && !self.suspect.contains(name)
+    }
+
+    /// The objects of a file that must be uploaded.
+    fn lacking(&self, file: &CheckpointFile) -> BTreeSet<String> {
+        let objects = chunks(file).into_iter().chain([(0, parity_name(file))]);
+        let is_sound = |(offset, name): &(u64, String)| {
+            let size = (file.size - offset).min(CHUNK_BYTES as u64);
+            self.is_reusable(name)
+                && self.present[name] == banyan_objects::internal::stored_size(size)
+        };
+        objects.filter(|it| !is_sound(it)).map(|it| it.1).collect()
+    }
+
+    /// Checks and uploads the files that the repository lacks, and returns the chunks' size. Damage
+    /// starts this node's repair.
+    async fn state(&self, checkpoint: Checkpoint, earlier: &[Manifest]) -> Result<u64> {
+        let checked = earlier.iter().filter(|it| it.checked);
+        let checked = checked.flat_map(|it| &it.checkpoint.files);
+        let checked = BTreeSet::from_iter(checked.map(|it| it.blake3));
+        let files = &checkpoint.manifest().files;
+        let lacking = Vec::from_iter(files.iter().map(|it| self.lacking(it)));
+        let complete = files.iter().zip(&lacking).filter(|it| it.1.is_empty());
+        let known = &BTreeSet::from_iter(complete.map(|it| it.0.blake3)) & &checked;
+        let held = checkpoint.clone();
+        let scrubbed = tokio::task::spawn_blocking(move || scrub_new_files(&held, &known));
+        scrubbed.await.map_err(local)?.map_err(local)?;
+        let mut bytes = 0;
+        for (number, lacking) in lacking.iter().enumerate().filter(|it| !it.1.is_empty()) {
+            bytes += self.file(&checkpoint, number, lacking).await?;
         }
-        repository.put(&name, &data).await?;
-        Ok::<_, BackupError>(Some((name, data.len() as u64)))
-    };
-    let mut bytes = 0;
-    for (number, file) in checkpoint.manifest().files.iter().enumerate() {
+        Ok(bytes)
+    }
+
+    async fn file(
+        &self,
+        checkpoint: &Checkpoint,
+        number: usize,
+        lacking: &BTreeSet<String>,
+    ) -> Result<u64> {
+        let (repository, file) = (self.repository, &checkpoint.manifest().files[number]);
+        let ensure = |name: String, data: Bytes| async move {
+            let is_needed = lacking.contains(&name)
+                && (!self.present.contains_key(&name) || repository.needs_upload(&name).await?);
+            if !is_needed {
+                return Ok(None);
+            }
+            repository.put(&name, &data).await?;
+            Ok::<_, BackupError>(Some((name, data.len() as u64)))
+        };
         let (mut uploads, mut uploaded) = (FuturesUnordered::new(), Vec::new());
         let (mut hasher, mut parity) = (blake3::Hasher::new(), Vec::new());
         for (offset, name) in chunks(file) {
@@ -182,7 +191,6 @@ async fn upload_state(
             )));
         }
         ensure(parity_name(file), parity.into()).await?;
-        bytes += sizes.iter().sum::<u64>();
+        Ok(sizes.iter().sum())
     }
-    Ok(bytes)
 }

@@ -1,21 +1,21 @@
-//! Copies card images and scans between the image store and a repository.
-
-use std::ops::Range;
+//! The images and scans that a state refers to, and their upload to a repository.
 
 use banyan_domain::attachments::Hour;
-use banyan_domain::cards::{CardId, CardKey, CardView as _};
+use banyan_domain::cards::{Capture, CardId, CardKey, CardView as _};
+use banyan_domain::internal::kept_captures;
 use banyan_objects::{Error, Objects};
 use banyan_storage::{ReadView, Series};
 use banyan_wire::attachments;
 use banyan_wire::cards::object_name;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
-use crate::error::{BackupError, Result, local, or_damage};
+use crate::error::{BackupError, Result, local};
 use crate::repository::Repository;
 
-const CONCURRENCY: usize = 16;
-const CARDS_PER_LIST: u64 = 1_000;
-const SAMPLE_LISTS: usize = 100;
+pub(crate) const CONCURRENCY: usize = 16;
+const CARDS_PER_PAGE: u64 = 1_000;
+/// The pages from this one on hold scans, one hour of uploads each.
+const SCAN_PAGES: u64 = 1 << 40;
 
 /// Which of the repository's copies need no upload.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,42 +25,75 @@ pub(crate) enum Reuse {
     Never,
 }
 
-/// The card file numbers in the groups that share a list of images.
-pub(crate) fn groups(view: &ReadView) -> Result<Vec<Range<u64>>> {
-    let total = view.card_number(&CardKey::Total).map_err(local)?;
-    let reserved = view.reserved(Series::CardFiles).map_err(local)?;
-    let firsts = (1..=total).step_by(CARDS_PER_LIST as usize);
-    let groups = firsts.map(|first| first..first + CARDS_PER_LIST);
-    Ok(groups
-        .filter(|it| reserved.at_or_after(it.start) < it.end.min(total + 1))
-        .collect())
+/// The images that share a list in a backup: those of 1,000 card files, or one hour's scans.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Page(pub(crate) u64);
+
+impl Page {
+    /// The pages of a state, in order.
+    pub(crate) fn all(view: &ReadView) -> Result<Vec<Self>> {
+        let total = view.card_number(&CardKey::Total).map_err(local)?;
+        let reserved = view.reserved(Series::CardFiles).map_err(local)?;
+        let firsts = (1..=total).step_by(CARDS_PER_PAGE as usize);
+        let used =
+            firsts.filter(|it| reserved.at_or_after(*it) < (it + CARDS_PER_PAGE).min(total + 1));
+        let hours = view.attachment_hours().map_err(local)?.into_iter();
+        let cards = used.map(|first| Self::of_card(CardId(first)));
+        Ok(cards.chain(hours.map(Self::of_hour)).collect())
+    }
+
+    pub(crate) fn of_card(id: CardId) -> Self {
+        Self(id.get().saturating_sub(1) / CARDS_PER_PAGE)
+    }
+
+    fn of_hour(hour: Hour) -> Self {
+        Self(SCAN_PAGES + u64::from(hour.0))
+    }
+
+    /// The page of an image or a scan, by its object's name.
+    pub(crate) fn of_name(name: &str) -> Option<Self> {
+        match Vec::from_iter(name.split('/'))[..] {
+            [attachments::DIRECTORY, hour, _] => Some(Self::of_hour(Hour(hour.parse().ok()?))),
+            ["cards", _, _, file] => {
+                Some(Self::of_card(CardId(file.split('.').next()?.parse().ok()?)))
+            }
+            _ => None,
+        }
+    }
+
+    pub(crate) fn hour(self) -> Option<Hour> {
+        self.0.checked_sub(SCAN_PAGES)?.try_into().ok().map(Hour)
+    }
+
+    /// The names of the objects that must exist.
+    pub(crate) fn names(self, view: &ReadView) -> Result<Vec<String>> {
+        let Some(hour) = self.hour() else {
+            let first = self.0 * CARDS_PER_PAGE + 1;
+            return referenced(view, first..first + CARDS_PER_PAGE);
+        };
+        let ids = view.attachments_of_hour(hour).map_err(local)?;
+        Ok(ids.into_iter().map(attachments::object_name).collect())
+    }
 }
 
-/// Whether list `number` is among the lists whose images are read this time. The sample moves
-/// with `seed`.
-pub(crate) fn is_sampled(number: usize, lists: usize, seed: i64) -> bool {
-    (number + seed.unsigned_abs() as usize) % lists < SAMPLE_LISTS
-}
-
-/// The names of the images that these card files refer to.
+/// The names of the images that these card files keep.
 pub(crate) fn referenced(view: &ReadView, ids: impl Iterator<Item = u64>) -> Result<Vec<String>> {
     let mut names = Vec::new();
     for id in ids.map(CardId) {
-        let Some(card) = view.card(id).map_err(local)? else {
-            continue;
-        };
-        for capture in view.captures(&card).map_err(local)? {
-            let images = capture.images.iter();
-            names.extend(images.map(|(at, hash)| object_name(id, capture.round, *at, hash)));
+        if let Some(card) = view.card(id).map_err(local)? {
+            names.extend(names_of(id, &kept_captures(view, &card).map_err(local)?));
         }
     }
     Ok(names)
 }
 
-/// The names of the scans that were uploaded in an hour. They share a list.
-pub(crate) fn scans(view: &ReadView, hour: Hour) -> Result<Vec<String>> {
-    let ids = view.attachments_of_hour(hour).map_err(local)?;
-    Ok(ids.into_iter().map(attachments::object_name).collect())
+pub(crate) fn names_of(id: CardId, captures: &[Capture]) -> Vec<String> {
+    let mut names = Vec::new();
+    for capture in captures {
+        let images = capture.images.iter();
+        names.extend(images.map(|(at, hash)| object_name(id, capture.round, *at, hash)));
+    }
+    names
 }
 
 pub(crate) fn required(store: Option<&Objects>) -> Result<&Objects> {
@@ -69,76 +102,45 @@ pub(crate) fn required(store: Option<&Objects>) -> Result<&Objects> {
     store.ok_or_else(|| BackupError::Invalid(cause.into()))
 }
 
-fn unavailable(error: Error) -> BackupError {
+pub(crate) fn unavailable(error: Error) -> BackupError {
     BackupError::Unavailable(format!("cannot use the image store: {error}"))
 }
 
 impl Repository {
-    /// Uploads images and returns the bytes sent. An image that the store has lost is removed from
-    /// `names`, because it must not block all later backups.
+    /// Uploads images. Returns the bytes sent, and the images that neither the store nor the
+    /// repository has. Those must not block the backup of everything else.
     pub(crate) async fn save_images(
         &self,
         store: Option<&Objects>,
-        names: &mut Vec<String>,
+        names: Vec<String>,
         reuse: Reuse,
-    ) -> Result<u64> {
+    ) -> Result<(u64, Vec<String>)> {
         let save = |name: String| async move {
-            let is_intact = async || Ok(or_damage(self.get(&name).await)?.is_ok());
-            let reused = match reuse {
+            let is_reused = match reuse {
                 Reuse::Present => self.contains(&name).await?,
-                Reuse::Intact => is_intact().await?,
+                Reuse::Intact => !self.needs_upload(&name).await?,
                 Reuse::Never => false,
             };
-            if reused {
-                return Ok((Some(name), 0));
+            if is_reused {
+                return Ok((0, None));
             }
             match required(store)?.get(&name).await {
-                Ok(data) => self
-                    .put(&name, &data)
-                    .await
-                    .map(|()| (Some(name), data.len())),
+                Ok(data) => self.put(&name, &data).await.map(|()| (data.len(), None)),
                 Err(Error::NotFound | Error::Corrupt { .. }) => {
-                    tracing::warn!("the image store has lost an image; run `banyan card collect`");
-                    Ok((is_intact().await?.then(|| name.clone()), 0))
+                    tracing::warn!(
+                        "cannot read an image from the store; run `banyan card collect`"
+                    );
+                    Ok((0, self.needs_upload(&name).await?.then_some(name)))
                 }
                 Err(error) => Err(unavailable(error)),
             }
         };
-        let mut saves = stream::iter(std::mem::take(names))
-            .map(save)
-            .buffered(CONCURRENCY);
-        let mut bytes = 0;
-        while let Some((name, sent)) = saves.try_next().await? {
-            names.extend(name);
+        let mut saves = stream::iter(names).map(save).buffered(CONCURRENCY);
+        let (mut bytes, mut lost) = (0, Vec::new());
+        while let Some((sent, name)) = saves.try_next().await? {
             bytes += sent as u64;
+            lost.extend(name);
         }
-        Ok(bytes)
-    }
-
-    /// Reads images, adds those that `store` lacks to it, and returns the failures.
-    pub(crate) async fn load_images(
-        &self,
-        store: Option<&Objects>,
-        names: Vec<String>,
-    ) -> Vec<BackupError> {
-        let load = |name: String| async move {
-            let data = self.get(&name).await?;
-            match store {
-                Some(store) if store.verify(&name).await != Ok(true) => {
-                    store.put(&name, &data).await.map_err(unavailable)
-                }
-                _ => Ok(()),
-            }
-        };
-        let mut loads = stream::iter(names).map(load).buffered(CONCURRENCY);
-        let mut failures = Vec::new();
-        while let Some(result) = loads.next().await {
-            match result {
-                Ok(()) => {}
-                Err(error @ BackupError::Damaged(_)) => failures.push(error),
-                Err(error) => return vec![error],
-            }
-        }
-        failures
+        Ok((bytes, lost))
     }
 }

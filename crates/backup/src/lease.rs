@@ -49,6 +49,15 @@ impl Repository {
         kind: Lock,
         work: impl Future<Output = Result<T>>,
     ) -> Result<T> {
+        self.try_locked(kind, work).await?
+    }
+
+    /// As [`Repository::locked`]. The outer error means that the lock could not be written.
+    pub(crate) async fn try_locked<T>(
+        &self,
+        kind: Lock,
+        work: impl Future<Output = Result<T>>,
+    ) -> Result<Result<T>> {
         let (process, now) = (std::process::id(), SystemClock.now().get());
         let lock = format!("locks/{}/{process}.{now}", kind.name());
         let (renewed, expiry) = watch::channel(Instant::now());
@@ -57,6 +66,8 @@ impl Repository {
             .unwrap_or_else(PoisonError::into_inner)
             .insert(lock.clone());
         self.put(&lock, &[0]).await?;
+        // That write may have been retried for long.
+        renewed.send_replace(Instant::now());
         let (mut renewal, (this, name)) = (JoinSet::new(), (self.clone(), lock.clone()));
         renewal.spawn(async move {
             for count in 1_u64.. {
@@ -86,7 +97,7 @@ impl Repository {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .remove(&lock);
-        result
+        Ok(result)
     }
 
     /// Deletes the locks of operations that were cancelled. Call it before the process ends.
@@ -97,7 +108,7 @@ impl Repository {
         }
     }
 
-    async fn wait_for_others(&self, own: Lock) -> Result<()> {
+    pub(crate) async fn wait_for_others(&self, own: Lock) -> Result<()> {
         let (other, patience) = match own {
             Lock::Create => (Lock::Prune.name(), WAIT_MAX),
             Lock::Prune => (Lock::Create.name(), Duration::ZERO),

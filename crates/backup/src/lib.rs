@@ -14,6 +14,8 @@
 //! access/shipped/CHAIN/... access records, from the leader's access store
 //! spares/...               copies of the marker and the manifests, and parity of state files
 //! verified                 the result of the latest scheduled verification
+//! damaged/HASH             the name of an object that the next backup must replace
+//! reports/TIME             what a restore, recovery or take-over has read and discarded
 //! conflict                 left by a cluster whose log does not continue the archive
 //! probes/NODE              written by each voter and read by the others, to prove that they share it
 //! locks/...                leases that keep `create` and `prune` apart
@@ -28,14 +30,18 @@ mod error;
 mod history;
 mod images;
 mod lease;
+mod lists;
 mod manifest;
 mod merge;
 mod prune;
+mod refill;
 mod rekey;
 mod repository;
 mod restore;
+mod rotation;
 mod settings;
 mod stream;
+mod succession;
 mod verify;
 
 pub use access::with_records;
@@ -47,5 +53,11 @@ pub use settings::{Schedule, Settings};
 /// For this workspace only, and outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::agent::target::{Opened, open_for_probe, target_in_use};
+    pub use crate::agent::images::{image_fallback, image_progress, restore_images};
+    pub use crate::agent::target::{Opened, open_for_probe, stored_target, target_in_use};
+    pub use crate::refill::is_in_production;
+    pub use crate::rotation::Rotation;
+    pub use crate::succession::disks::DiskSource;
+    pub use crate::succession::recover::{Recovery, RecoveryFailure};
+    pub use crate::succession::take_over::LOSS_REPORT;
 }

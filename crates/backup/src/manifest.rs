@@ -13,6 +13,7 @@ use tokio::task::JoinSet;
 
 use crate::error::{BackupError, Result, local, or_damage};
 use crate::history::History;
+use crate::lists::ListInfo;
 use crate::repository::{CONCURRENCY, Repository};
 
 pub(crate) const CHUNK_BYTES: usize = 4 << 20;
@@ -38,6 +39,12 @@ pub(crate) struct Manifest {
     /// For each access chain, the number after the last record that the repository must have.
     #[serde(default)]
     pub(crate) access: BTreeMap<String, u64>,
+    /// What each of `image_lists` covers. Empty before release 0.4.
+    #[serde(default)]
+    pub(crate) lists: Vec<ListInfo>,
+    /// The repository no longer has the images of applications that were abandoned before this.
+    #[serde(default)]
+    pub(crate) image_cutoff_ms: i64,
     /// Set if only the spare copy could be read.
     #[serde(skip)]
     pub(crate) damage: Option<String>,
@@ -48,6 +55,18 @@ impl Manifest {
         format!("backups/{}", self.summary.id)
     }
 
+    /// Fails if the backup lacks images whose loss no operator has accepted.
+    pub(crate) fn check_complete(&self) -> Result<()> {
+        let accepted: u64 = self.lists.iter().map(|it| it.accepted).sum();
+        match self.summary.images_missing.saturating_sub(accepted) {
+            0 => Ok(()),
+            count => Err(BackupError::Damaged(format!(
+                "backup {} lacks {count} images or scans that {} could not read from the image store; check its image key and `banyan card collect`. If they are lost, run `banyan backup create --accept-lost-images`",
+                self.summary.id, self.summary.node
+            ))),
+        }
+    }
+
     /// The names of its chunks and image lists.
     pub(crate) fn chunk_names(&self) -> impl Iterator<Item = String> {
         let state = self.checkpoint.files.iter().flat_map(chunks);
@@ -56,6 +75,7 @@ impl Manifest {
 }
 
 /// The backups of a repository.
+#[derive(Default)]
 pub(crate) struct Backups {
     /// Oldest first.
     pub(crate) manifests: Vec<Manifest>,
@@ -152,7 +172,20 @@ impl Repository {
         &'a self,
         files: &'a [CheckpointFile],
     ) -> impl Stream<Item = Result<(usize, u64, Vec<u8>)>> + Unpin + 'a {
-        let of_file = move |number: usize| std::iter::repeat(number).zip(chunks(&files[number]));
+        self.read_from(files, (0..files.len()).map(|it| (it, 0)).collect())
+    }
+
+    /// The same for some of the files, each from the chunk that holds an offset.
+    pub(crate) fn read_from<'a>(
+        &'a self,
+        files: &'a [CheckpointFile],
+        starts: Vec<(usize, u64)>,
+    ) -> impl Stream<Item = Result<(usize, u64, Vec<u8>)>> + Unpin + 'a {
+        let of_file = move |(number, start): (usize, u64)| {
+            let needed = chunks(&files[number]).into_iter();
+            std::iter::repeat(number).zip(needed.skip(start as usize / CHUNK_BYTES))
+        };
+        let all = Vec::from_iter(starts.into_iter().flat_map(of_file));
         let read = move |(number, (offset, name)): (usize, (u64, String))| async move {
             // A task decrypts the chunk while the caller works on earlier ones.
             let (this, mut task) = (self.clone(), JoinSet::new());
@@ -166,9 +199,7 @@ impl Repository {
             let data = rebuilt.map_err(|_| BackupError::Damaged(cause.clone()))?;
             self.fall_back(cause).map(|()| (number, offset, data))
         };
-        stream::iter((0..files.len()).flat_map(of_file))
-            .map(read)
-            .buffered(CONCURRENCY)
+        stream::iter(all).map(read).buffered(CONCURRENCY)
     }
 
     async fn rebuild(&self, file: &CheckpointFile, offset: u64) -> Result<Vec<u8>> {

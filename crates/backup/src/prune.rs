@@ -5,11 +5,22 @@ use std::collections::BTreeSet;
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_wire::backup::Pruned;
 
-use crate::Repository;
 use crate::error::{BackupError, Result};
 use crate::lease::Lock;
 use crate::manifest::{Backups, Manifest, parity_name, spare};
+use crate::rotation::Rotation;
 use crate::stream::range_of;
+use crate::{Repository, Schedule};
+
+/// Without a lock, this many objects are deleted between two checks for a running backup.
+const UNLOCKED_BATCH: usize = 16;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    DryRun,
+    Locked,
+    Unlocked,
+}
 
 /// Which backups to delete.
 #[derive(Clone, Copy)]
@@ -51,19 +62,24 @@ impl Repository {
 
     pub(crate) async fn prune_by(&self, retention: Retention, dry_run: bool) -> Result<Pruned> {
         self.check(None).await?;
-        let work = Box::pin(self.remove_old(retention, dry_run));
         if dry_run {
-            work.await
-        } else {
-            self.locked(Lock::Prune, work).await
+            return Box::pin(self.remove_old(retention, Mode::DryRun)).await;
+        }
+        let work = Box::pin(self.remove_old(retention, Mode::Locked));
+        match self.try_locked(Lock::Prune, work).await {
+            Ok(result) => result,
+            // A full volume has no room for the lock, and needs pruning most.
+            Err(_) => Box::pin(self.remove_old(retention, Mode::Unlocked)).await,
         }
     }
 
-    async fn remove_old(&self, retention: Retention, dry_run: bool) -> Result<Pruned> {
-        let backups = self.backups().await?;
+    async fn remove_old(&self, retention: Retention, mode: Mode) -> Result<Pruned> {
+        let (backups, now) = (self.backups().await?, SystemClock.now().get());
         // An old backup may be the only good one.
-        self.verify_newest(&backups, SystemClock.now().get())
+        let sample = Rotation::new(now, now, Schedule::default().check_period);
+        self.verify_newest(&backups, sample, BTreeSet::new())
             .await?;
+        let dry_run = mode == Mode::DryRun;
         let (old, kept) = retention.split(&backups);
         let mut removed = Vec::from_iter(old.iter().map(|it| it.summary.id.clone()));
         for (id, cause) in &backups.unreadable {
@@ -103,7 +119,13 @@ impl Repository {
                 self.delete(&spare(&name)).await?;
                 self.delete(&name).await?;
             }
-            self.delete_all(&Vec::from_iter(unused)).await?;
+            for names in Vec::from_iter(unused).chunks(UNLOCKED_BATCH) {
+                if mode == Mode::Unlocked {
+                    // The space that is freed may let a backup begin, which could reuse these.
+                    self.wait_for_others(Lock::Prune).await?;
+                }
+                self.delete_all(names).await?;
+            }
         }
         Ok(Pruned {
             dry_run,

@@ -40,7 +40,9 @@ impl Repository {
             "backups",
             "cards",
             "chunks",
+            "damaged",
             "log",
+            "reports",
             "spares",
         ];
         let mut directories = Vec::from(tops.map(String::from));

@@ -1,9 +1,10 @@
 //! A backup repository: object access and the format marker.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use banyan_objects::internal::{UNKNOWN_KEY, open_store};
 use banyan_objects::{Error, Keys, Location, Store};
 use banyan_wire::v1::BackupTarget;
 use serde::de::DeserializeOwned;
@@ -16,6 +17,7 @@ use crate::settings::{is_private_tmp, locate};
 pub(crate) const CONCURRENCY: usize = 4;
 pub(crate) const MARKER: &str = "repository";
 pub(crate) const SPARE_MARKER: &str = "spares/repository";
+pub(crate) const DAMAGED: &str = "damaged";
 const FORMAT: u32 = 1;
 const WRONG_KEY: &str = "wrong key";
 
@@ -41,7 +43,8 @@ impl Repository {
     pub fn open(target: BackupTarget, key_file: &Path) -> Result<Self> {
         let keys = Keys::load(key_file).map_err(|error| BackupError::Invalid(error.to_string()))?;
         let (location, prefix) = locate(&target)?;
-        let store = Store::open(location, prefix, keys).map_err(BackupError::Invalid)?;
+        let ca_file = Some(Path::new(&target.ca_file)).filter(|_| !target.ca_file.is_empty());
+        let store = open_store(location, prefix, keys, ca_file).map_err(BackupError::Invalid)?;
         Ok(Self {
             target,
             store: Arc::new(store),
@@ -104,7 +107,7 @@ impl Repository {
     pub(crate) async fn repair_marker(&self, cluster: &str) -> Result<()> {
         self.with_spares().check(Some(cluster)).await?;
         for name in [MARKER, SPARE_MARKER] {
-            if or_damage(self.get(name).await)?.is_err() {
+            if self.needs_upload(name).await? {
                 self.write_marker(cluster, &[name]).await?;
             }
         }
@@ -166,6 +169,31 @@ impl Repository {
         self.explain(name, self.store.get(name).await)
     }
 
+    /// Whether an object is missing or damaged. Fails for one under an unknown key, which must not
+    /// be overwritten.
+    pub(crate) async fn needs_upload(&self, name: &str) -> Result<bool> {
+        match self.store.get(name).await {
+            Err(Error::Corrupt { causes }) if causes != UNKNOWN_KEY => Ok(true),
+            Err(Error::NotFound) => Ok(true),
+            found => self.explain(name, found).map(|_| false),
+        }
+    }
+
+    /// Has the next backup replace an object. A reader that may not write leaves no note.
+    pub(crate) async fn note_damage(&self, name: &str) {
+        let _ = self.put(&damage_note(name), name.as_bytes()).await;
+    }
+
+    /// The objects that were found damaged, by the names of their notes.
+    pub(crate) async fn noted_damage(&self) -> Result<BTreeMap<String, String>> {
+        let mut noted = BTreeMap::new();
+        for note in self.names(DAMAGED).await? {
+            let name = or_damage(self.get(&note).await)?.unwrap_or_default();
+            noted.insert(note, String::from_utf8_lossy(&name).into_owned());
+        }
+        Ok(noted)
+    }
+
     pub(crate) async fn put(&self, name: &str, data: &[u8]) -> Result<()> {
         self.explain(name, self.store.put(name, data).await)
     }
@@ -219,7 +247,7 @@ impl Repository {
                 "cannot access {}/{name}: {causes}",
                 self.target.url
             )),
-            Error::Corrupt { causes } if causes == "unknown key" => BackupError::Damaged(format!(
+            Error::Corrupt { causes } if causes == UNKNOWN_KEY => BackupError::Damaged(format!(
                 "{WRONG_KEY}: {}/{name} is encrypted with a key that is not in the key file",
                 self.target.url
             )),
@@ -227,6 +255,10 @@ impl Repository {
             error => damaged(name, error),
         })
     }
+}
+
+fn damage_note(name: &str) -> String {
+    format!("{DAMAGED}/{}", blake3::hash(name.as_bytes()))
 }
 
 /// Whether damage means that the key file lacks a key.

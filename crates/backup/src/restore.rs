@@ -1,8 +1,6 @@
 //! Restores nodes. Every data directory is built and checked before any is replaced.
 
-mod carry;
 mod guard;
-mod later;
 mod state;
 
 use std::collections::BTreeMap;
@@ -13,18 +11,23 @@ use banyan_consensus::network::Probed;
 use banyan_consensus::{Clock as _, Member, SystemClock};
 use banyan_domain::NodeId;
 use banyan_objects::Objects;
+use banyan_storage::internal::{mark_resumable, replaced_in, resume_staging, suspend_staging};
 use banyan_storage::outbox::is_open;
-use banyan_storage::{FirstStart, Identity, OpenError, Setting, Staging, StoreOptions, Stores};
+use banyan_storage::{
+    FirstStart, Identity, OpenError, Setting, Staging, StoreOptions, Stores, timeline_of,
+};
 use banyan_wire::backup::{RestoreOptions, Restored, Until};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredOutboxItem;
 use futures::future::BoxFuture;
 
 use crate::Repository;
-use crate::access::Expected;
 use crate::error::{BackupError, Result, chain, local, or_damage};
+use crate::history::History;
 use crate::manifest::{Backups, Manifest};
 use crate::repository::is_wrong_key;
+use crate::succession::archive::Archive;
+use crate::succession::disks::{DiskSource, Disks};
 
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(600);
 /// With more access records than this, the running node restores them.
@@ -55,14 +58,19 @@ pub struct Surroundings {
     pub probe: Option<Box<dyn Fn() -> BoxFuture<'static, Vec<Probed>> + Send + Sync>>,
     /// Whether the restored nodes are configured to read this repository.
     pub reads_repository: bool,
+    /// The directories of [`RestoreOptions::disks`], with their keys.
+    #[doc(hidden)]
+    pub disks: Vec<DiskSource>,
 }
 
 struct Restore<'a> {
-    repository: &'a Repository,
+    archive: Archive<'a>,
     options: &'a RestoreOptions,
-    backups: &'a Backups,
-    /// The access records that the restored history refers to.
-    access: Expected,
+    surroundings: &'a Surroundings,
+    /// The directories that are replaced, and those that earlier restores have replaced.
+    replaced: Vec<DiskSource>,
+    /// What the first voter's restore has read.
+    seen: Vec<(History, u64)>,
     report: Restored,
 }
 
@@ -88,18 +96,19 @@ impl Repository {
             false => self.clone(),
         };
         for node in nodes {
-            offer_spares(repository.check(Some(&node.identity.cluster)).await)?;
+            offer_older(repository.check(Some(&node.identity.cluster)).await, None)?;
         }
         let backups = &self.backups().await?;
         let bases = bases(backups, options)?;
-        let stagings = nodes.iter().map(|node| node.stage(options));
+        let work = work_of(self, backups, bases[0], options);
+        let stagings = nodes.iter().map(|node| node.stage(options, &work));
         let stagings = stagings.collect::<Result<Vec<_>>>()?;
-        let guard = Box::pin(self.guard(surroundings, nodes, options)).await?;
         let mut restore = Restore {
-            repository,
+            archive: Archive::new(repository, backups, options.allow_incomplete),
             options,
-            backups,
-            access: Expected::default(),
+            surroundings,
+            replaced: replaced(nodes, &stagings, bases[0].history),
+            seen: Vec::new(),
             report: Restored {
                 dry_run: options.dry_run,
                 backup: bases[0].summary.id.clone(),
@@ -107,36 +116,26 @@ impl Repository {
                 ..Default::default()
             },
         };
-        restore.check_choice(bases[0]).await?;
-        let staged = || nodes.iter().zip(&stagings);
-        let outboxes = staged().map(|(node, staging)| restore.outbox(node, staging));
-        let outboxes = outboxes.collect::<Result<Vec<_>>>()?;
-        for ((node, staging), outbox) in staged().zip(outboxes) {
-            let (path, restore, bases) = (&staging.path(), &mut restore, &bases);
-            let build = |stores: Stores| async move {
-                if let Some(members) = &node.members {
-                    Box::pin(restore.state(node, &stores, bases, members, path)).await?;
-                    Box::pin(restore.access(&stores, surroundings)).await?;
-                }
-                stores.outbox().adopt(outbox).map_err(local)?;
-                restore.report.outbox_items += stores.outbox().open_items();
-                if !options.test {
-                    stores.backup_target().write(&self.target).map_err(local)?;
-                    stores
-                        .repository_seen()
-                        .write(&self.target.url)
-                        .map_err(local)?;
-                }
-                stores.timeline().write(&guard.timeline).map_err(local)
-            };
-            with_stores(path, &node.identity, &node.options, build).await?;
+        let built = Box::pin(restore.build(nodes, &stagings, (&bases, &work))).await;
+        if let Err(BackupError::Unavailable(cause)) = &built {
+            let kept = stagings.into_iter().map(suspend_staging).filter(|it| *it);
+            return Err(BackupError::Unavailable(match kept.count() {
+                0 => cause.clone(),
+                _ => format!("{cause}; run the same command again to resume"),
+            }));
         }
-        let mut report = restore.report;
+        built?;
+        let Restore {
+            archive,
+            mut report,
+            seen,
+            ..
+        } = restore;
+        report.skipped.extend(archive.skipped);
         report.recovered = repository.recovered();
         if options.dry_run {
             return Ok(report);
         }
-        self.check_still_quiet(&guard).await?;
         let label = SystemClock.now().get().to_string();
         for (node, staging) in nodes.iter().zip(stagings) {
             if node.members.is_some() {
@@ -149,11 +148,83 @@ impl Repository {
                 .replaced
                 .extend(staging.commit(&label).map_err(local)?);
         }
+        if let Some(state) = report.state.as_ref().filter(|_| !options.test) {
+            self.file_report(seen, state).await;
+        }
         Ok(report)
     }
 }
 
-impl Restore<'_> {
+impl<'a> Restore<'a> {
+    /// Builds the new content of every directory.
+    async fn build(
+        &mut self,
+        nodes: &[Destination],
+        stagings: &[Staging],
+        (bases, work): (&[&'a Manifest], &str),
+    ) -> Result<()> {
+        let (repository, options) = (self.archive.repository, self.options);
+        let guard = Box::pin(repository.guard(self.surroundings, nodes, options)).await?;
+        self.report.joins_running_cluster = guard.joins;
+        self.check_choice(bases[0]).await?;
+        let staged = || nodes.iter().zip(stagings);
+        let outboxes = staged().map(|(node, staging)| self.outbox(node, staging));
+        let outboxes = outboxes.collect::<Result<Vec<_>>>()?;
+        for store in nodes.iter().filter_map(|it| it.images.as_ref()) {
+            if options.test {
+                crate::refill::claim_for_test(store, options.dry_run).await?;
+            }
+        }
+        let has_first = nodes.iter().any(|node| node.members.is_some());
+        for ((node, staging), outbox) in staged().zip(outboxes) {
+            let (path, this) = (&staging.path(), &mut *self);
+            let build = |stores: Stores| async move {
+                if let Some(members) = &node.members {
+                    let work = Some(work).filter(|_| !options.dry_run);
+                    mark_resumable(path, work).map_err(local)?;
+                    Box::pin(this.state(node, &stores, bases, members)).await?;
+                } else if !has_first && !options.test {
+                    Box::pin(this.check_disk(node, path)).await?;
+                }
+                stores.outbox().adopt(outbox).map_err(local)?;
+                this.report.outbox_items += stores.outbox().open_items();
+                if !options.test {
+                    let target = &repository.target;
+                    stores.backup_target().write(target).map_err(local)?;
+                    stores.repository_seen().write(&target.url).map_err(local)?;
+                }
+                stores.timeline().write(&guard.timeline).map_err(local)
+            };
+            with_stores(path, &node.identity, &node.options, build).await?;
+        }
+        repository.check_still_quiet(&guard).await
+    }
+
+    /// Refuses to replace, without the first voter, a disk whose last writes exist nowhere else.
+    async fn check_disk(&mut self, node: &Destination, scratch: &Path) -> Result<()> {
+        let (mut disks, source) = (Disks::default(), node.as_source());
+        let cluster = &node.identity.cluster;
+        disks.add(&source, false, cluster, scratch).await?;
+        let Some(disk) = disks.all.first() else {
+            return Ok(());
+        };
+        if !self.archive.repository.lacks_writes_of(disk).await? {
+            return Ok(());
+        }
+        let cause = format!(
+            "{} is newer than the archive, with writes up to position {} that no restore has read",
+            disk.name, disk.last
+        );
+        if !self.options.force && !self.report.joins_running_cluster {
+            return Err(BackupError::Invalid(format!(
+                "{cause}. Restore the first voter first, with --disk and a copy of this directory if its own disk lacks them. To give them up, pass --force"
+            )));
+        }
+        let skipped = &mut self.report.skipped;
+        skipped.push(format!("{cause}; they stay in the previous data"));
+        Ok(())
+    }
+
     /// The queued commands that a node keeps. No backup has them.
     fn outbox(&mut self, node: &Destination, staging: &Staging) -> Result<Vec<StoredOutboxItem>> {
         let cause = match staging.outbox(&node.identity.cluster, &node.options) {
@@ -179,30 +250,30 @@ impl Restore<'_> {
 
     /// Checks that no newer backup or history than `base` is lost or unreadable.
     async fn check_choice(&mut self, base: &Manifest) -> Result<()> {
-        let (repository, backups) = (self.repository, self.backups);
+        let (repository, backups) = (self.archive.repository, self.archive.backups);
         if self.options.backup.is_none() {
             repository.check_single_history(backups).await?;
             for (_, cause) in backups.unreadable.range(base.summary.id.clone()..) {
                 offer_older(repository.fall_back(cause.clone()), Some(base))?;
             }
         }
-        self.tolerate(repository.verify_none_lost(&backups.manifests).await)
+        let verified = repository.verify_none_lost(&backups.manifests).await;
+        self.archive.tolerate(verified)
     }
 
     /// Fills the first voter's access store, or leaves that to the running node. Every journal
     /// starts empty, as a new chain.
-    async fn access(&mut self, stores: &Stores, surroundings: &Surroundings) -> Result<()> {
-        let repository = self.repository;
-        let chains = repository.chains(std::mem::take(&mut self.access)).await?;
+    async fn access(&mut self, stores: &Stores) -> Result<()> {
+        let repository = self.archive.repository;
+        let expected = std::mem::take(&mut self.archive.access);
+        let chains = repository.chains(expected).await?;
         for cause in chains.iter().filter_map(|it| it.damage.clone()) {
-            self.tolerate(Err(BackupError::Damaged(cause)))?;
+            self.archive.tolerate(Err(BackupError::Damaged(cause)))?;
         }
         let records: u64 = chains.iter().map(|it| it.end() - 1).sum();
-        let may_defer =
-            surroundings.reads_repository && !self.options.test && !self.options.dry_run;
-        if may_defer && records > INLINE_RECORDS_MAX {
+        if self.may_defer() && !self.options.dry_run && records > INLINE_RECORDS_MAX {
             for chain in &chains {
-                self.tolerate(chain.check_end(repository).await)?;
+                self.archive.tolerate(chain.check_end(repository).await)?;
             }
             self.report.access_records_deferred = records;
             return stores.access_restore().write(&true).map_err(local);
@@ -211,29 +282,13 @@ impl Restore<'_> {
         self.report.access_records = records;
         damage
             .into_iter()
-            .try_for_each(|cause| self.tolerate(Err(BackupError::Damaged(cause))))
+            .try_for_each(|cause| self.archive.tolerate(Err(BackupError::Damaged(cause))))
     }
 
-    /// Handles damage that loses data, but still leaves a consistent state.
-    fn tolerate(&mut self, result: Result<()>) -> Result<()> {
-        let Err(BackupError::Damaged(cause)) = result else {
-            return result;
-        };
-        if !self.options.allow_incomplete {
-            let advice = "; --allow-incomplete restores without it";
-            return Err(BackupError::Damaged(
-                cause.trim_end_matches(advice).to_owned() + advice,
-            ));
-        }
-        if !self.report.skipped.contains(&cause) {
-            self.report.skipped.push(cause);
-        }
-        Ok(())
+    /// Whether the restored first voter can read the repository by itself.
+    fn may_defer(&self) -> bool {
+        self.surroundings.reads_repository && !self.options.test
     }
-}
-
-fn offer_spares<T>(result: Result<T>) -> Result<T> {
-    offer_older(result, None)
 }
 
 /// Adds to a damage error how to restore in spite of it.
@@ -251,10 +306,18 @@ fn offer_older<T>(result: Result<T>, older: Option<&Manifest>) -> Result<T> {
 }
 
 impl Destination {
-    fn stage(&self, options: &RestoreOptions) -> Result<Staging> {
+    fn as_source(&self) -> DiskSource {
+        DiskSource {
+            name: format!("the disk of {}", self.name),
+            directory: self.directory.clone(),
+            options: self.options.clone(),
+        }
+    }
+
+    fn stage(&self, options: &RestoreOptions, work: &str) -> Result<Staging> {
         let cluster = &self.identity.cluster;
-        let staging =
-            Staging::begin(&self.directory).map_err(|error| BackupError::Invalid(chain(&error)))?;
+        let staging = resume_staging(&self.directory, work);
+        let staging = staging.map_err(|error| BackupError::Invalid(chain(&error)))?;
         let cause = match &options.confirm {
             Some(name) if name != cluster => {
                 format!("--confirm requires the full cluster name: {cluster}")
@@ -267,6 +330,37 @@ impl Destination {
         };
         Err(BackupError::Invalid(cause))
     }
+}
+
+/// The nodes' directories, and what earlier restores have set aside in them since `history` began.
+fn replaced(nodes: &[Destination], stagings: &[Staging], history: History) -> Vec<DiskSource> {
+    let mut sources = Vec::from_iter(nodes.iter().map(Destination::as_source));
+    for (node, staging) in nodes.iter().zip(stagings) {
+        let mut earlier = replaced_in(staging);
+        earlier.retain(|it| {
+            timeline_of(it)
+                .read()
+                .is_ok_and(|it| it >= history.timeline)
+        });
+        sources.extend(earlier.into_iter().map(|directory| DiskSource {
+            name: directory.display().to_string(),
+            directory,
+            options: node.options.clone(),
+        }));
+    }
+    sources
+}
+
+/// Names a restore, so that only the same one continues its interrupted work.
+fn work_of(
+    repository: &Repository,
+    backups: &Backups,
+    base: &Manifest,
+    options: &RestoreOptions,
+) -> String {
+    let newest = backups.manifests.last().map(|it| &it.summary.id);
+    let (url, base) = (&repository.target.url, &base.summary.id);
+    format!("{url} {newest:?} {base} {options:?}")
 }
 
 /// Runs `work` on new stores, and closes them.
@@ -300,6 +394,13 @@ fn bases<'a>(backups: &'a Backups, options: &RestoreOptions) -> Result<Vec<&'a M
         Until::Time(time) => it.last_write_ms.max(it.history.timeline) <= time,
         Until::Position(index) => it.checkpoint.index <= index,
     });
+    // A later backup without later writes may still hold an upgrade from after that time.
+    if let Until::Time(time) = options.until
+        && let Some(before) = all.iter().rfind(|it| it.started_ms <= time)
+    {
+        let format = before.checkpoint.format;
+        all.retain(|it| it.started_ms <= time || it.checkpoint.format <= format);
+    }
     if all.is_empty() {
         return Err(BackupError::NotFound(format!(
             "the restore point precedes the oldest usable backup, taken at {oldest}"

@@ -31,6 +31,8 @@ pub struct Schedule {
     pub max_age: Duration,
     /// The number of scheduled backups to keep.
     pub keep: usize,
+    /// The time within which verifications read every image and access record.
+    pub check_period: Duration,
 }
 
 impl Default for Schedule {
@@ -41,6 +43,7 @@ impl Default for Schedule {
             verify_every: day,
             max_age: 2 * day,
             keep: 7,
+            check_period: 180 * day,
         }
     }
 }
@@ -56,6 +59,7 @@ impl Settings {
             endpoint: or(&target.endpoint, &self.target.endpoint),
             region: or(&target.region, &self.target.region),
             credentials_file: or(&target.credentials_file, &self.target.credentials_file),
+            ca_file: or(&target.ca_file, &self.target.ca_file),
         }
     }
 
@@ -84,6 +88,7 @@ pub(crate) fn locate(target: &BackupTarget) -> Result<(Location, &str)> {
     }
     banyan_objects::parse_endpoint(&target.endpoint).map_err(BackupError::Invalid)?;
     let (bucket, prefix) = path.split_once('/').unwrap_or((path, ""));
+    banyan_objects::internal::parse_prefix(prefix).map_err(BackupError::Invalid)?;
     let region = Some(target.region.as_str()).filter(|region| !region.is_empty());
     let location = Location::S3 {
         endpoint: target.endpoint.clone(),

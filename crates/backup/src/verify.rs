@@ -2,41 +2,52 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_storage::{Identity, StoreOptions, Stores};
+use banyan_storage::{CheckpointFile, Identity, StoreOptions, Stores};
 use banyan_wire::backup::Catalogue;
 use banyan_wire::json::timestamp;
-use futures::TryStreamExt as _;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 
-use crate::access::{Expected, SAMPLE_RECORDS, rotated};
+use crate::access::{Expected, object_of};
 use crate::archive::payload_of;
 use crate::error::{BackupError, Result, damaged, local, or_damage};
 use crate::history::History;
-use crate::images::is_sampled;
-use crate::manifest::{Backups, Manifest, parity_name, spare};
+use crate::images;
+use crate::manifest::{Backups, Manifest, chunks, parity_name, spare};
 use crate::repository::{Repository, SPARE_MARKER};
 use crate::restore::with_stores;
+use crate::rotation::Rotation;
 
 pub(crate) const VERIFIED: &str = "verified";
 
 /// The result of a scheduled verification.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Verified {
     pub(crate) backup: String,
+    /// When all state files and the images that were due were last read.
     pub(crate) time_ms: i64,
     pub(crate) damage: Option<String>,
+    /// Whether `damage` is a failure to read, which may pass.
+    pub(crate) is_unreadable: bool,
+    /// The hashes of the state files that have been read since `time_ms`.
+    pub(crate) files: BTreeSet<String>,
 }
 
 /// One verification. Objects that backups share are read once.
 struct Verification<'a> {
     repository: &'a Repository,
-    /// If set, only a sample of the images and access records is read.
-    sample: Option<i64>,
-    files: BTreeSet<[u8; 32]>,
+    /// If set, only the images and access records that are due are read.
+    sample: Option<Rotation>,
+    /// Damage in what this backup needs is noted for the next one to repair.
+    newest: &'a Manifest,
+    files: BTreeSet<String>,
     lists: BTreeSet<&'a str>,
     /// How far each history's log has been read.
     ends: BTreeMap<History, u64>,
     access: Expected,
+    /// The first damage. Reading goes on, so that all damaged objects are noted.
+    damage: Option<String>,
 }
 
 impl Repository {
@@ -66,7 +77,7 @@ impl Repository {
                 return Err(BackupError::Damaged(cause.clone()));
             }
         }
-        Box::pin(self.verify_backups(&backups, &selected, None)).await?;
+        Box::pin(self.verify_backups(&backups, &selected, None, BTreeSet::new())).await?;
         let mut catalogue = self.catalogue(&selected).await?;
         let mut spares = BTreeSet::new();
         for manifest in selected.iter().filter(|it| it.checked) {
@@ -75,6 +86,7 @@ impl Repository {
         }
         for name in spares {
             if or_damage(self.get(&name).await)?.is_err() {
+                self.note_damage(&name).await;
                 catalogue
                     .warnings
                     .push(format!("the spare copy {name} is damaged or missing"));
@@ -83,34 +95,51 @@ impl Repository {
         Ok(catalogue)
     }
 
-    /// Verifies what a restore without options needs, with a sample of images and access records.
-    pub(crate) async fn verify_newest(&self, backups: &Backups, seed: i64) -> Result<()> {
+    /// Verifies what a restore without options needs, with the images and access records that are
+    /// due. The state files in `read` are not read again.
+    pub(crate) async fn verify_newest(
+        &self,
+        backups: &Backups,
+        sample: Rotation,
+        read: BTreeSet<String>,
+    ) -> Result<()> {
         let all = backups.select(None)?;
         let newest = all[all.len() - 1];
         self.check_single_history(backups).await?;
         if let Some((_, cause)) = backups.unreadable.range(newest.summary.id.clone()..).next() {
             return Err(BackupError::Damaged(cause.clone()));
         }
-        Box::pin(self.verify_backups(backups, &[newest], Some(seed))).await
+        Box::pin(self.verify_backups(backups, &[newest], Some(sample), read)).await
     }
 
     async fn verify_backups(
         &self,
         backups: &Backups,
         selected: &[&Manifest],
-        sample: Option<i64>,
+        sample: Option<Rotation>,
+        files: BTreeSet<String>,
     ) -> Result<()> {
+        let Some(newest) = backups.manifests.last() else {
+            return Ok(());
+        };
         self.verify_none_lost(&backups.manifests).await?;
         let mut it = Verification {
             repository: self,
             sample,
-            files: BTreeSet::new(),
+            newest,
+            files,
             lists: BTreeSet::new(),
             ends: BTreeMap::new(),
             access: Expected::default(),
+            damage: None,
         };
         for manifest in selected {
             it.backup(manifest).await?;
+        }
+        // Lists that are not due are not read.
+        if sample.is_some() {
+            let listed = self.find_objects(newest).await;
+            it.keep(listed)?;
         }
         // A restore also rebuilds the end of each later history, to reserve its numbers.
         for newest in backups.newest_from(selected[0].history) {
@@ -118,20 +147,19 @@ impl Repository {
                 it.backup(newest).await?;
             }
         }
-        let mut budget = sample.map_or(u64::MAX, |_| SAMPLE_RECORDS);
-        for chain in rotated(self.chains(it.access).await?, sample) {
-            if let Some(cause) = chain.damage {
-                return Err(BackupError::Damaged(cause));
+        let chains = self.chains(it.access).await?;
+        let total = chains.iter().map(|chain| chain.end()).sum();
+        for chain in &chains {
+            if let Err(cause) = or_damage(chain.verify(self, sample, total).await)? {
+                self.note_damage(&object_of(chain.id)).await;
+                it.damage.get_or_insert(cause);
             }
-            if budget > 0 {
-                let read = chain
-                    .read(self, chain.id.start(), budget, |_| Ok(()))
-                    .await?;
-                budget = budget.saturating_sub(read);
-            }
-            chain.check_end(self).await?;
         }
-        Ok(())
+        match it.damage {
+            Some(cause) => Err(BackupError::Damaged(cause)),
+            // Backups share their images, so the newest one speaks for all.
+            None => newest.check_complete(),
+        }
     }
 
     /// Fails if the newest backup may not be the one that an operator means.
@@ -187,28 +215,37 @@ impl Repository {
 
 impl<'a> Verification<'a> {
     async fn backup(&mut self, manifest: &'a Manifest) -> Result<()> {
-        let result = async {
-            if let Some(cause) = &manifest.damage {
-                return Err(BackupError::Damaged(cause.clone()));
-            }
-            self.state(manifest).await?;
-            let lists = &manifest.image_lists;
-            for (number, list) in lists.iter().enumerate() {
-                if self.lists.insert(list) {
-                    let names = self.repository.get_json(list).await?;
-                    if self
-                        .sample
-                        .is_none_or(|seed| is_sampled(number, lists.len(), seed))
-                    {
-                        self.images(names).await?;
-                    }
+        let earlier = self.damage.take();
+        self.damage.clone_from(&manifest.damage);
+        let state = Box::pin(self.state(manifest)).await;
+        self.keep(state)?;
+        let (lists, count) = (&manifest.image_lists, manifest.image_lists.len() as u64);
+        for (number, list) in lists.iter().enumerate() {
+            let page = manifest
+                .lists
+                .get(number)
+                .map_or(number as u64, |it| it.page);
+            if self.sample.is_none_or(|it| it.is_due(page, count)) && self.lists.insert(list) {
+                let names = self.repository.get_json(list).await;
+                let is_needed = self.newest.image_lists.contains(list);
+                match self.keep(names)? {
+                    Some(names) => self.images(names, is_needed).await?,
+                    None if is_needed => self.repository.note_damage(list).await,
+                    None => {}
                 }
             }
-            self.log(manifest).await
-        };
-        let id = &manifest.summary.id;
-        let result = or_damage(Box::pin(result).await)?;
-        result.map_err(|cause| BackupError::Damaged(format!("{cause} (backup {id})")))
+        }
+        let log = Box::pin(self.log(manifest)).await;
+        self.keep(log)?;
+        let named = |cause| format!("{cause} (backup {})", manifest.summary.id);
+        self.damage = earlier.or(self.damage.take().map(named));
+        Ok(())
+    }
+
+    /// Remembers damage instead of failing.
+    fn keep<T>(&mut self, result: Result<T>) -> Result<Option<T>> {
+        let found = or_damage(result)?.map_err(|cause| self.damage.get_or_insert(cause));
+        Ok(found.ok())
     }
 
     async fn state(&mut self, manifest: &Manifest) -> Result<()> {
@@ -243,13 +280,23 @@ impl<'a> Verification<'a> {
         }
         self.access.add_all(&manifest.access);
         for file in &manifest.checkpoint.files {
-            if self.files.insert(file.blake3) {
-                let mut chunks = repository.read_files(std::slice::from_ref(file));
-                let mut hasher = blake3::Hasher::new();
-                while let Some((.., data)) = chunks.try_next().await? {
-                    hasher.update(&data);
+            if self.files.insert(hash_of(file)) {
+                let mut shared = self.newest.checkpoint.files.iter();
+                let is_needed = shared.any(|it| it.blake3 == file.blake3);
+                let (mut hasher, mut is_whole) = (blake3::Hasher::new(), true);
+                let mut read = repository.read_files(std::slice::from_ref(file));
+                for (_, name) in chunks(file) {
+                    match self.keep(read.try_next().await)?.flatten() {
+                        Some((.., data)) => _ = hasher.update(&data),
+                        None => {
+                            is_whole = false;
+                            if is_needed {
+                                repository.note_damage(&name).await;
+                            }
+                        }
+                    }
                 }
-                if hasher.finalize() != file.blake3 {
+                if is_whole && hasher.finalize() != file.blake3 {
                     return Err(damaged(&file.name, "checksum mismatch"));
                 }
             }
@@ -267,19 +314,34 @@ impl<'a> Verification<'a> {
         self.access.add_all(&head.access);
         let mut reader = self.repository.read(stream, &head, from).await?;
         while let Some(batch) = reader.next().await? {
-            let mut images = Vec::new();
-            for (_, record) in batch {
+            let (newest, mut images) = (self.newest, [Vec::new(), Vec::new()]);
+            for (index, record) in batch {
                 self.access.add_entry(&payload_of(&record.payload)?);
-                images.extend(record.images);
+                let is_needed =
+                    manifest.history == newest.history && index > newest.checkpoint.index;
+                images[usize::from(is_needed)].extend(record.images);
             }
-            self.images(images).await?;
+            for (names, is_needed) in images.into_iter().zip([false, true]) {
+                self.images(names, is_needed).await?;
+            }
         }
         self.ends.insert(manifest.history, reader.end);
         Ok(())
     }
 
-    async fn images(&self, names: Vec<String>) -> Result<()> {
-        let mut failures = self.repository.load_images(None, names).await;
-        failures.pop().map_or(Ok(()), Err)
+    async fn images(&mut self, names: Vec<String>, is_needed: bool) -> Result<()> {
+        let repository = self.repository;
+        let read = |name: String| async move { (repository.get(&name).await.map(drop), name) };
+        let mut reads = stream::iter(names).map(read).buffered(images::CONCURRENCY);
+        while let Some((result, name)) = reads.next().await {
+            if self.keep(result)?.is_none() && is_needed {
+                repository.note_damage(&name).await;
+            }
+        }
+        Ok(())
     }
+}
+
+pub(crate) fn hash_of(file: &CheckpointFile) -> String {
+    blake3::Hash::from(file.blake3).to_string()
 }

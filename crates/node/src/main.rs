@@ -28,7 +28,7 @@ Exit codes:
     4  unusable data directory: uninitialised, locked, damaged, or wrong cluster, node or format
     5  cannot listen on an address
     6  unusable certificates or keys
-    7  the key of the data directory is missing or wrong (BNY-0505)
+    7  the key of the data directory is wrong or not configured (BNY-0505)
    10  fatal runtime error: read the log before restarting
   130  a second signal forced an immediate exit";
 
@@ -218,6 +218,8 @@ fn manual(directory: &Path) -> anyhow::Result<ExitCode> {
 }
 
 fn backup(request: &str) -> anyhow::Result<ExitCode> {
+    // A restore must not go on after the operator has stopped `banyan`.
+    nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGKILL)?;
     serde_json::to_writer(io::stdout(), &banyan_node::node::run_backup_action(request))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -56,3 +56,9 @@ pub fn allow(needed: u64) -> Result<(), OpenFilesError> {
     }
     Ok(())
 }
+
+/// How many more files than it needs this process may open.
+pub(crate) fn spare(config: &NodeConfig) -> u64 {
+    let limit = getrlimit(Resource::RLIMIT_NOFILE).map_or(0, |(current, _)| current);
+    limit.saturating_sub(needed(config))
+}

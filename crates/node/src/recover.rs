@@ -6,12 +6,15 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use banyan_node::config::NodeConfig;
+use banyan_node::internal::RecoveryOptions;
 use banyan_node::node::Survivor;
 use banyan_node::program::exit;
+use banyan_wire::backup::RestoredState;
+use banyan_wire::internal::succession::describe;
 use clap::Args;
 use serde::Serialize;
 
-/// Without `--confirm` it only says what this node holds, and whether it could go on without the lost ones.
+/// Without `--confirm`, it only reports what would be kept and lost.
 #[derive(Debug, Args)]
 pub(crate) struct Recover {
     /// The node's configuration file; the node must be stopped
@@ -20,6 +23,12 @@ pub(crate) struct Recover {
     /// Permanently lost members; they can never rejoin
     #[arg(long, value_name = "NODE", value_delimiter = ',')]
     lost: Vec<String>,
+    /// Also read this surviving data directory, or that of the node with this configuration file
+    #[arg(long, value_name = "PATH", requires = "lost")]
+    disk: Vec<PathBuf>,
+    /// Continue from this node's own log, although the archive or another disk has later writes
+    #[arg(long, requires = "lost")]
+    discard_later: bool,
     /// Perform the recovery; takes the full cluster name
     #[arg(long, value_name = "CLUSTER", requires = "lost")]
     confirm: Option<String>,
@@ -46,6 +55,9 @@ struct Shape {
     /// The index at which it began, if it was begun by this command.
     #[serde(skip_serializing_if = "Option::is_none")]
     begun_at: Option<u64>,
+    /// With `--lost`: what is kept and lost, as in a restore's report.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    state: Option<RestoredState>,
 }
 
 pub(crate) fn run(arguments: &Recover) -> anyhow::Result<ExitCode> {
@@ -86,12 +98,15 @@ fn recover(
 ) -> anyhow::Result<Shape> {
     let remains = &survivor.remains;
     let lost = survivor.ids(&arguments.lost)?;
-    let mut begun_at = None;
+    let (mut begun_at, mut state) = (None, None);
     if !lost.is_empty() {
-        survivor.judge(&lost)?;
-        if arguments.confirm.is_some() {
-            begun_at = Some(survivor.begin_anew(&lost)?.index);
-        }
+        let options = RecoveryOptions {
+            disks: arguments.disk.clone(),
+            discard_later: arguments.discard_later,
+            dry_run: arguments.confirm.is_none(),
+        };
+        let (begin, report) = banyan_node::internal::recover(survivor, &lost, &options)?;
+        (begun_at, state) = ((!options.dry_run).then_some(begin.index), Some(report));
     }
     let voters: BTreeSet<&String> = remains
         .voter_sets
@@ -110,6 +125,7 @@ fn recover(
         lost: arguments.lost.clone(),
         incarnation: remains.incarnation + u64::from(begun_at.is_some()),
         begun_at,
+        state,
     })
 }
 
@@ -123,15 +139,18 @@ fn words(shape: &Shape) -> String {
         shape.voters.join(", ")
     );
     let lost = shape.lost.join(", ");
+    let lines = shape.state.iter().flat_map(describe);
+    let report = String::from_iter(lines.map(|line| line + "\n"));
     match shape.begun_at {
         Some(index) => format!(
-            "Incarnation {} of {cluster} begins at entry {index}, with {node} as its only voter. Permanently removed: {lost}.\n\
+            "{report}Report: recovery-report.json in the data directory.\n\
+             Incarnation {} of {cluster} begins at entry {index}, with {node} as its only voter. Permanently removed: {lost}.\n\
              Start {node}, then promote the other surviving voters: banyan member promote NODE ...\n",
             shape.incarnation
         ),
         None if shape.lost.is_empty() => holds,
         None => format!(
-            "{holds}It can be recovered without {lost}. Writes stored only on those nodes would be lost.\n\
+            "{holds}It can be recovered without {lost}.\n{report}\
              Nothing was done: --confirm requires the full cluster name.\n"
         ),
     }

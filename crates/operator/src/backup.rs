@@ -59,8 +59,18 @@ impl Participants {
     pub async fn create(
         &self,
         operator: &Client,
-        mut request: RunBackupRequest,
+        request: RunBackupRequest,
     ) -> Result<Created, BackupError> {
+        Ok(self.create_reporting(operator, request).await?.0)
+    }
+
+    /// As [`Participants::create`], with [`RunBackupResponse::report`].
+    #[doc(hidden)]
+    pub async fn create_reporting(
+        &self,
+        operator: &Client,
+        mut request: RunBackupRequest,
+    ) -> Result<(Created, String), BackupError> {
         let snapshot = RunBackupRequest {
             snapshot: true,
             ..request.clone()
@@ -81,17 +91,18 @@ impl Participants {
             .filter(|(node, _)| **node != self.source);
         let jobs = others.map(|(node, reachable)| async move {
             if !reachable {
-                return Some(format!("{node}: unreachable"));
+                return Some(format!("{node}: unreachable, or not in the contexts file"));
             }
             let result = run_job(operator, node, request.clone()).await;
             result.err().map(|error| error.to_string())
         });
         let warnings = join_all(jobs).await.into_iter().flatten().collect();
-        Ok(Created {
+        let created = Created {
             backup,
             repository,
             warnings,
-        })
+        };
+        Ok((created, response.report))
     }
 }
 

@@ -417,6 +417,9 @@ impl LocalCluster {
         let mut nodes = self.nodes_left();
         nodes.retain(|name| !self.simulated.contains(name));
         for name in &nodes {
+            self.layout.check_master_key(name)?;
+        }
+        for name in &nodes {
             self.start_node(name)?;
         }
         self.wait_answering(&nodes, self.ready_within).await?;

@@ -56,6 +56,7 @@ pub mod internal {
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
     pub use crate::caller::postpone;
+    pub use crate::cards::collect::set_check_period;
     pub use crate::cards::images::decoder_error;
     pub use crate::cluster::sites::{site_by_id, site_title};
     pub use crate::health::files::{Files, RESTART_CHECK, observe_files};

@@ -103,6 +103,8 @@ pub struct Service {
     pub(crate) certificate_check: Option<Arc<crate::outbox::vouch::CertificateCheck>>,
     /// Whether the data comes from `backup restore --test`.
     pub(crate) test_copy: bool,
+    /// The time within which the copies of every image are checked.
+    pub(crate) check_period: Duration,
 }
 
 impl From<Arc<ServiceParts>> for Service {
@@ -130,6 +132,7 @@ impl Service {
             outbox: Arc::new(crate::outbox::queue::Queue::open(&parts.stores)),
             certificate_check: None,
             doubts: Arc::default(),
+            check_period: banyan_backup::Schedule::default().check_period,
             test_copy: parts.stores.is_test_copy(),
             usage: Arc::new(Usage::new(parts.stores.journal.sequences().end)),
             parts,

@@ -99,7 +99,7 @@ pub struct RestoreOptions {
     pub until: Until,
     /// The cluster's name, required to replace existing data.
     pub confirm: Option<String>,
-    /// Tolerate damage in access records, images and the history after the restore point.
+    /// Tolerate damage in access records and the history after the restore point.
     pub allow_incomplete: bool,
     /// Build and check the restored data, then discard it.
     pub dry_run: bool,
@@ -113,6 +113,8 @@ pub struct RestoreOptions {
     pub test: bool,
     /// Leave an outbox with the previous data if it cannot be carried over.
     pub ignore_outbox: bool,
+    /// Other surviving data directories to read, or the configuration files of their nodes.
+    pub disks: Vec<PathBuf>,
 }
 
 /// The content of a repository.
@@ -155,12 +157,19 @@ pub struct Restored {
     /// The number of open outbox items that the nodes keep.
     #[serde(default)]
     pub outbox_items: u64,
+    /// Whether the first voter refills the image store after it has started.
+    #[serde(default)]
+    pub images_deferred: bool,
+    /// Whether the nodes join a restored cluster that already serves.
+    #[serde(default)]
+    pub joins_running_cluster: bool,
     /// The file in the first voter's data directory that holds this result.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub report: Option<PathBuf>,
 }
 
-/// The state at the restore point.
+/// The start of a new history by a restore, a quorum recovery or a take-over: what it continues
+/// from, and what became of the rest.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct RestoredState {
     /// The last replayed log index.
@@ -192,6 +201,21 @@ pub struct RestoredState {
     /// Subscriptions that were added after the restore point. They get no notice.
     #[serde(default)]
     pub discarded_subscriptions: Vec<String>,
+    /// The last log index of each source that was read: `archive`, or a disk.
+    #[serde(default)]
+    pub sources: BTreeMap<String, u64>,
+    /// The source that had the last write of the new history.
+    #[serde(default)]
+    pub continued_from: String,
+    /// What may be lost without appearing in `discarded`, one line each.
+    #[serde(default)]
+    pub unknown: Vec<String>,
+    /// The record numbers that the kept and a discarded history had both issued already.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub records_issued_twice: Vec<u64>,
+    /// The records whose PIN a discarded history had given to another person.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub records_with_shared_pin: Vec<u64>,
 }
 
 /// The result of retiring keys.

@@ -53,5 +53,6 @@ pub use generated::banyan::v1;
 pub mod internal {
     pub mod conditions;
     pub mod forecast;
+    pub mod succession;
     pub mod transfers;
 }

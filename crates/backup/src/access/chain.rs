@@ -10,10 +10,12 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use super::DIRECTORIES;
 use crate::Repository;
 use crate::error::{BackupError, Result, damaged, local, or_damage};
+use crate::rotation::Rotation;
 use crate::stream::Head;
 
 /// The number of access records that scheduled work reads in one run.
-pub(crate) const SAMPLE_RECORDS: u64 = 1_000_000;
+/// The records that a rotating verification reads together.
+const BLOCK_RECORDS: u64 = 10_000;
 const HEADS_CONCURRENCY: usize = 32;
 
 /// The streams that hold one chain.
@@ -107,6 +109,28 @@ impl Chain {
         }
     }
 
+    /// Reads the records that are due, or all. The repository has `total` access records.
+    pub(crate) async fn verify(
+        &self,
+        repository: &Repository,
+        sample: Option<Rotation>,
+        total: u64,
+    ) -> Result<()> {
+        if let Some(cause) = &self.damage {
+            return Err(BackupError::Damaged(cause.clone()));
+        }
+        let size = sample.map_or(u64::MAX, |_| BLOCK_RECORDS);
+        let firsts = std::iter::successors(Some(1_u64), |it| it.checked_add(size));
+        for first in firsts.take_while(|it| *it == 1 || *it < self.end()) {
+            let key = self.id.chain ^ first;
+            if sample.is_none_or(|it| it.is_due(key, total / BLOCK_RECORDS)) {
+                let head = self.id.at(first, Default::default());
+                self.read(repository, head, size, |_| Ok(())).await?;
+            }
+        }
+        self.check_end(repository).await
+    }
+
     /// Checks that the chain reaches what the registry knows of, without reading its records.
     pub(crate) async fn check_end(&self, repository: &Repository) -> Result<()> {
         if self.end() < self.expected {
@@ -167,13 +191,6 @@ impl Repository {
             .map(|(id, it)| Chain { id, ..it })
             .collect())
     }
-}
-
-/// The items, starting at one that `seed` selects.
-pub(crate) fn rotated<T>(mut items: Vec<T>, seed: Option<i64>) -> Vec<T> {
-    let first = seed.unwrap_or(0).unsigned_abs() as usize % items.len().max(1);
-    items.rotate_left(first);
-    items
 }
 
 pub(super) fn name_of(id: ChainId) -> String {

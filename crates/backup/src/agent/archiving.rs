@@ -80,6 +80,12 @@ impl Agent {
         let claim = Box::pin(replica.claim(repository, own)).await?;
         let journal = Box::pin(replica.archive_journal(repository, claim.may_write())).await;
         replica.note_fork(repository, &claim).await?;
+        if claim.is_forked && replica.consensus.leads() {
+            // A rival may keep extending the archive, so its end alone would repeat this for ever.
+            let until_ms = claim.head.as_ref().map_or(0, |it| it.complete_ms);
+            let started_ms = now - self.started.elapsed().as_millis() as i64;
+            Box::pin(replica.avoid_archived_numbers(until_ms.min(started_ms))).await?;
+        }
         if !claim.may_write() {
             return Err(BackupError::Invalid(claim.conflict.unwrap_or_default()));
         }
@@ -112,8 +118,7 @@ impl Agent {
             if !requested && !self.is_restoring_access() {
                 return Ok(false);
             }
-            let unset = || BackupError::Invalid("the node has no backup repository".into());
-            let repository = self.repository()?.ok_or_else(unset)?;
+            let repository = self.required_repository()?;
             let stores = &self.replica.stores;
             repository
                 .with_spares()

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_wire::backup::RestoredState;
 use banyan_wire::v1::{BackupSummary, BackupTarget, RunBackupRequest, RunBackupResponse};
 use tokio::sync::watch;
 
 use super::{Agent, is_at, vanished};
 use crate::Repository;
 use crate::create::Options;
-use crate::error::{BackupError, Result};
+use crate::error::{BackupError, Result, local};
 use crate::lease::Lock;
 
 const POLL: Duration = Duration::from_secs(1);
@@ -55,6 +56,11 @@ impl Agent {
             return Ok(());
         };
         let repository = Repository::open(target.clone(), &self.settings.key_file)?;
+        if request.plan_take_over {
+            let report = Box::pin(self.plan_take_over(&repository)).await?;
+            response.report = encode(report)?;
+            return Ok(());
+        }
         if request.snapshot {
             if !replica.voter {
                 return Err(BackupError::Invalid(
@@ -64,11 +70,12 @@ impl Agent {
             let _locking = self.locking.lock().await;
             let options = Options {
                 full: request.full,
-                thorough: self.known().survey.damage.is_some(),
+                accept_lost_images: request.accept_lost_images,
                 take_over: request.take_over,
                 ..Default::default()
             };
-            response.backup = Some(self.back_up(&repository, options).await?);
+            let (backup, report) = self.back_up(&repository, options).await?;
+            (response.backup, response.report) = (Some(backup), encode(report)?);
         }
         if request.follow {
             self.follow(target).await?;
@@ -88,13 +95,15 @@ impl Agent {
     pub(super) async fn back_up(
         &self,
         repository: &Repository,
-        options: Options,
-    ) -> Result<BackupSummary> {
-        let (replica, interval) = (&self.replica, self.interval());
+        mut options: Options,
+    ) -> Result<(BackupSummary, Option<RestoredState>)> {
+        let replica = &self.replica;
+        (options.interval, options.check_period) = (self.interval(), self.schedule.check_period);
         match repository.check_exists().await {
             Err(BackupError::NotFound(_)) => {
                 // An empty mount point must not become a second repository.
-                if !options.take_over && self.was_seen_by_any_voter(repository).await? {
+                options.is_replacement = self.was_seen_by_any_voter(repository).await?;
+                if options.is_replacement && !options.take_over {
                     return Err(BackupError::Invalid(vanished(repository)));
                 }
                 repository.initialise(&replica.cluster).await?;
@@ -105,16 +114,27 @@ impl Agent {
             }
         }
         self.known().locked = Some(repository.clone());
-        let create = Box::pin(replica.create(
-            repository,
-            Options {
-                interval,
-                ..options
-            },
-        ));
-        let backup = repository.locked(Lock::Create, create).await?;
+        let create = Box::pin(replica.create(repository, options));
+        let (backup, report) = repository.locked(Lock::Create, create).await?;
         tracing::info!(id = backup.id, position = backup.position, "backup created");
-        Ok(backup)
+        Ok((backup, report))
+    }
+
+    async fn plan_take_over(&self, repository: &Repository) -> Result<Option<RestoredState>> {
+        let (replica, _locking) = (&self.replica, self.locking.lock().await);
+        let mut options = Options {
+            take_over: true,
+            ..Default::default()
+        };
+        match repository.with_spares().check(Some(&replica.cluster)).await {
+            Err(BackupError::NotFound(_)) if self.was_seen_by_any_voter(repository).await? => {
+                options.is_replacement = true;
+            }
+            Err(BackupError::NotFound(_)) => return Ok(None),
+            checked => checked?,
+        }
+        replica.catch_up().await?;
+        replica.succeed(repository, options, true).await
     }
 
     async fn was_seen_by_any_voter(&self, repository: &Repository) -> Result<bool> {
@@ -125,4 +145,9 @@ impl Agent {
         // Another voter may just have created it.
         Ok(was_seen && repository.check_exists().await.is_err())
     }
+}
+
+fn encode(report: Option<RestoredState>) -> Result<String> {
+    let json = report.map(|it| serde_json::to_string(&it)).transpose();
+    Ok(json.map_err(local)?.unwrap_or_default())
 }

@@ -11,9 +11,10 @@ use super::survey::Survey;
 use super::{Agent, age};
 use crate::Repository;
 use crate::create::Options;
-use crate::error::{BackupError, Result, or_damage};
+use crate::error::{BackupError, Result};
 use crate::prune::Retention;
-use crate::verify::{VERIFIED, Verified};
+use crate::rotation::Rotation;
+use crate::verify::{VERIFIED, Verified, hash_of};
 
 /// Damage that a new backup does not repair must not cause backups without pause.
 const REPAIR_PAUSE: Duration = Duration::from_secs(3_600);
@@ -29,12 +30,11 @@ impl Agent {
                 return Ok(false);
             };
             let options = Options {
-                thorough: survey.damage.is_some(),
                 scheduled: true,
                 ..Default::default()
             };
             Box::pin(self.back_up(&repository, options)).await?;
-            if options.thorough {
+            if survey.damage.is_some() {
                 self.known().repaired = Some(Instant::now());
             }
             self.survey(true).await.map(|_| true)
@@ -57,27 +57,43 @@ impl Agent {
                 || survey.damage.is_some() && may_repair)
     }
 
-    /// Verifies the newest backup, and records the result in the repository.
+    /// Verifies the newest backup, and records the result in the repository. Between the periodic
+    /// runs, each new backup's own files are read.
     pub fn verify_if_due(&self, requested: bool) -> BoxFuture<'_, Result<bool>> {
         Box::pin(async move {
-            let Some((repository, _)) = self.when_due(requested, Self::is_verification_due).await?
-            else {
+            let due = self.when_due(requested, Self::is_verification_due).await?;
+            let Some((repository, survey)) = due else {
                 return Ok(false);
             };
-            let (time_ms, backups) = (SystemClock.now().get(), repository.backups().await?);
-            let result = or_damage(repository.verify_newest(&backups, time_ms).await)?;
+            let (now, backups) = (SystemClock.now().get(), repository.backups().await?);
+            let (every, newest) = (self.schedule.verify_every, backups.manifests.last());
+            let before = now - every.as_millis() as i64;
+            let mut last = survey.verified.unwrap_or(Verified {
+                time_ms: before,
+                ..Default::default()
+            });
+            let is_periodic = requested || age(last.time_ms) >= every;
+            if is_periodic {
+                last.files.clear();
+            }
+            let since = if is_periodic { last.time_ms } else { now };
+            let sample = Rotation::new(since, now, self.schedule.check_period);
+            let result = repository.verify_newest(&backups, sample, last.files).await;
+            let is_unreadable = matches!(result, Err(BackupError::Unavailable(_)));
+            let files = newest.iter().flat_map(|it| &it.checkpoint.files);
             let verified = Verified {
-                backup: backups
-                    .manifests
-                    .last()
-                    .map(|it| it.summary.id.clone())
-                    .unwrap_or_default(),
-                time_ms,
-                damage: result.clone().err(),
+                backup: newest.map(|it| it.summary.id.clone()).unwrap_or_default(),
+                time_ms: match is_periodic && !is_unreadable {
+                    true => now,
+                    false => last.time_ms,
+                },
+                damage: result.as_ref().err().map(ToString::to_string),
+                is_unreadable,
+                files: files.filter(|_| result.is_ok()).map(hash_of).collect(),
             };
             repository.put_json(VERIFIED, &verified).await?;
-            self.survey(false).await?;
-            result.map(|()| true).map_err(BackupError::Damaged)
+            self.survey(true).await?;
+            result.map(|()| true)
         })
     }
 
@@ -90,7 +106,7 @@ impl Agent {
         newest.is_some_and(|newest| {
             !every.is_zero()
                 && survey.verified.as_ref().is_none_or(|last| {
-                    age(last.time_ms) >= every || last.damage.is_some() && last.backup != newest.id
+                    age(last.time_ms) >= every || last.is_unreadable || last.backup != newest.id
                 })
         })
     }

@@ -15,7 +15,8 @@ use super::{Agent, age, vanished};
 use crate::Repository;
 use crate::error::{BackupError, Result, damaged, or_damage};
 use crate::history::History;
-use crate::manifest::Manifest;
+use crate::manifest::{Manifest, spare};
+use crate::repository::DAMAGED;
 use crate::stream::Head;
 use crate::verify::{VERIFIED, Verified};
 
@@ -217,7 +218,8 @@ impl Agent {
         let claim = Box::pin(replica.claim(&repository, own)).await?;
         (survey.conflict, survey.damage) = (claim.conflict, lenient.recovered().pop());
         if let (None, Some(head)) = (&survey.conflict, claim.head) {
-            let key = (claim.history, repository.names("backups").await?);
+            let (backups, notes) = (repository.names("backups"), repository.names(DAMAGED));
+            let key = (claim.history, [backups.await?, notes.await?].concat());
             let last = self.known().survey.listing.clone();
             let listing = match last {
                 Some(it) if !requested && it.key == key && Instant::now() < it.expires => it,
@@ -261,6 +263,11 @@ impl Agent {
             if or_damage(repository.find_objects(manifest).await)?.is_err() {
                 damage = or_damage(repository.find_objects(manifest).await)?.err();
             }
+            damage = damage.or(or_damage(manifest.check_complete())?.err());
+            // A damaged spare does not prevent a restore.
+            let mut noted = repository.noted_damage().await?.into_values();
+            let noted = noted.find(|it| !it.starts_with(&spare("")));
+            damage = damage.or(noted.map(|it| damaged(&it, "found damaged").to_string()));
         }
         Ok(Listing {
             key,
@@ -278,7 +285,7 @@ impl Agent {
 
 impl Repository {
     /// Checks that a backup's chunks and the log after it are listed.
-    async fn find_objects(&self, manifest: &Manifest) -> Result<()> {
+    pub(crate) async fn find_objects(&self, manifest: &Manifest) -> Result<()> {
         if let Some(cause) = &manifest.damage {
             return Err(BackupError::Damaged(cause.clone()));
         }

@@ -6,15 +6,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::internal::{facts, record_facts};
+use banyan_consensus::internal::{facts, record_facts, stored_facts};
 use banyan_domain::View as _;
 use banyan_domain::internal::Feature;
 use banyan_objects::Store;
+use banyan_storage::Stores;
 use banyan_wire::internal_v1::ClusterFacts;
 use banyan_wire::v1::BackupTarget;
 use futures::future::BoxFuture;
 
 use super::{Agent, vanished};
+use crate::Settings;
 use crate::error::{BackupError, Result, local};
 use crate::settings::resolved;
 
@@ -39,19 +41,8 @@ impl Agent {
     }
 
     fn followed(&self) -> Result<BackupTarget> {
-        let named: BackupTarget = self.replica.stores.backup_target().read().map_err(local)?;
-        let Some(mut target) = facts(&self.replica.consensus).repository.clone() else {
-            return Ok(named);
-        };
-        // Each node may keep its credentials in another place.
-        let own = match named.url == target.url {
-            true => &named.credentials_file,
-            false => &self.settings.target.credentials_file,
-        };
-        if !own.is_empty() {
-            target.credentials_file.clone_from(own);
-        }
-        Ok(target)
+        let replicated = facts(&self.replica.consensus).repository.clone();
+        followed(&self.settings, &self.replica.stores, replicated)
     }
 
     /// Makes this the repository in use: for the whole cluster, if this node is a voter.
@@ -75,6 +66,41 @@ impl Agent {
         }
         replica.stores.backup_target().write(target).map_err(local)
     }
+}
+
+fn followed(
+    settings: &Settings,
+    stores: &Stores,
+    replicated: Option<BackupTarget>,
+) -> Result<BackupTarget> {
+    let named: BackupTarget = stores.backup_target().read().map_err(local)?;
+    let Some(mut target) = replicated else {
+        return Ok(named);
+    };
+    // Each node may keep its credentials and CAs in another place.
+    let own = match named.url == target.url {
+        true => &named,
+        false => &settings.target,
+    };
+    for (file, own) in [
+        (&mut target.credentials_file, &own.credentials_file),
+        (&mut target.ca_file, &own.ca_file),
+    ] {
+        if !own.is_empty() {
+            file.clone_from(own);
+        }
+    }
+    Ok(target)
+}
+
+/// The repository that a stopped node would use, if any.
+pub fn stored_target(settings: &Settings, stores: &Stores) -> Result<Option<BackupTarget>> {
+    let facts = stored_facts(&stores.state.membership().unwrap_or_default()).map_err(local)?;
+    let target = match settings.target.url.is_empty() {
+        true => followed(settings, stores, facts.repository)?,
+        false => settings.target.clone(),
+    };
+    Ok(Some(target).filter(|it| !it.url.is_empty()))
 }
 
 /// The repository that a node uses, if any.

@@ -23,6 +23,8 @@ const CLOCK_ERROR_MAX_MS: i64 = 3_600_000;
 #[derive(Clone, Copy)]
 pub(super) struct Guard {
     pub(super) timeline: i64,
+    /// Whether the nodes join a restored cluster that already runs.
+    pub(super) joins: bool,
     /// The archive's progress, which must not change until the restore commits.
     quiet: Option<Progress>,
 }
@@ -49,6 +51,7 @@ impl Repository {
         let has_first = nodes.iter().any(|node| node.members.is_some());
         let unguarded = |timeline| Guard {
             timeline,
+            joins: false,
             quiet: None,
         };
         let probed = match &surroundings.probe {
@@ -92,7 +95,10 @@ impl Repository {
             (Some((timeline, _)), _)
                 if !has_first && nodes.iter().all(|it| it.predates(timeline)) =>
             {
-                Ok(unguarded(timeline))
+                Ok(Guard {
+                    joins: true,
+                    ..unguarded(timeline)
+                })
             }
             (Some((_, sign)), _) => Err(alive(&sign)),
             (None, Some(node)) if has_first => Err(BackupError::Invalid(format!(
@@ -100,6 +106,7 @@ impl Repository {
             ))),
             (None, _) => Ok(Guard {
                 timeline: progress.next_timeline(has_first),
+                joins: false,
                 quiet: Some(progress),
             }),
         }

@@ -1,40 +1,23 @@
-//! Rebuilds the replicated state: installs a backup and replays the log.
+//! Rebuilds the first voter's state from a backup, the archive and the surviving disks.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
+use banyan_consensus::internal::copy_state;
 use banyan_consensus::{Member, restore};
-use banyan_domain::NodeId;
-use banyan_storage::{InstallError, LogRecord, StateStore, Stores};
-use banyan_wire::backup::{RestoredState, Until};
+use banyan_domain::{FeatureLevel, NodeId};
+use banyan_storage::internal::mark_resumable;
+use banyan_storage::{StateStore, Stores};
+use banyan_wire::backup::Until;
 use banyan_wire::json::timestamp;
-use futures::TryStreamExt as _;
 
-use super::{Destination, Restore, offer_older, offer_spares};
-use crate::archive::payload_of;
-use crate::error::{BackupError, Result, chain, damaged, local, or_damage};
+use super::{Destination, Restore, offer_older};
+use crate::error::{BackupError, Result, local, or_damage};
+use crate::images::{self, Page};
 use crate::manifest::Manifest;
-use crate::{Repository, images};
-
-impl Repository {
-    pub(crate) async fn install(&self, state: &StateStore, manifest: &Manifest) -> Result<()> {
-        if let Some(cause) = &manifest.damage {
-            self.fall_back(cause.clone())?;
-        }
-        let incoming = state
-            .begin_install(manifest.checkpoint.clone())
-            .map_err(local)?;
-        let mut chunks = self.read_files(&manifest.checkpoint.files);
-        while let Some((file, offset, data)) = chunks.try_next().await? {
-            incoming.write(file, offset, &data).map_err(local)?;
-        }
-        let verified = incoming.verified().map_err(|error| match error {
-            InstallError::Verify(_) => damaged(&manifest.name(), chain(&error)),
-            error => local(error),
-        })?;
-        state.install(verified).await.map(drop).map_err(local)
-    }
-}
+use crate::succession::archive::{ARCHIVE, Workspace, reaches};
+use crate::succession::disks::Disks;
+use crate::succession::ledger::Ledger;
+use crate::succession::{Relation, Succession};
 
 impl<'a> Restore<'a> {
     /// `bases` are the backups to try, newest first.
@@ -44,133 +27,163 @@ impl<'a> Restore<'a> {
         stores: &Stores,
         bases: &[&'a Manifest],
         members: &BTreeMap<NodeId, Member>,
-        path: &Path,
     ) -> Result<()> {
-        let (state, until) = (&stores.state, self.options.until);
-        let base = self.install_first(state, bases).await?;
-        self.report.backup.clone_from(&base.summary.id);
-        self.access.add_all(&base.access);
-        if !base.checked {
-            let anchors = state
-                .view()
-                .map_err(local)?
-                .access_anchors()
-                .map_err(local)?;
-            anchors
-                .0
-                .values()
-                .for_each(|head| self.access.add(head.id(), head.next));
-        }
-        if !matches!(until, Until::End) {
-            self.replay(state, base, until, Some(node)).await?;
-        } else if self.options.backup.is_none() || self.options.replay {
-            let replayed = self.replay(state, base, until, Some(node)).await;
-            self.tolerate(replayed.and_then(|()| reaches(state, base, bases[0])))?;
-        }
-        self.listed_images(node, state, base).await?;
-        let applied = state.applied();
-        let mut restored = RestoredState {
-            position: applied.map_or(0, |it| it.position.index),
-            last_write: applied.and_then(|it| timestamp(it.time.get())),
-            persons: state
-                .view()
-                .map_err(local)?
-                .count_persons()
-                .map_err(local)?,
-            ..Default::default()
-        };
-        if let Until::Position(_) = until {
-            let (digest, _) = state.digest_now().map_err(local)?;
-            restored.digest = Some(blake3::Hash::from(digest).to_string());
-        }
-        let scratch = path.join("later");
-        Box::pin(self.honour_later(node, state, base, &scratch, &mut restored)).await?;
-        self.report.state = Some(restored);
-        let incarnations = self
-            .backups
-            .manifests
-            .iter()
-            .map(|it| it.history.incarnation);
-        let (id, incarnation) = (
+        let (state, path, id) = (
+            &stores.state,
+            stores.directory(),
             NodeId(node.identity.node),
-            incarnations.fold(0, u64::max) + 1,
         );
+        let base = self.install_first(state, bases).await?;
+        let mut disks = self.open_disks(node, stores, base).await?;
+        let mut ledger = Ledger::private(state, id);
+        let is_at_end = self
+            .replay(&mut ledger, (base, bases[0]), &mut disks)
+            .await?;
+        if is_at_end {
+            self.archive.note_end(base.history, state, &mut disks)?;
+            self.adopt_longer_disk(stores, base, &mut disks).await?;
+        }
+        let mut succession = Succession::default();
+        let source = disks.followed.take().unwrap_or(ARCHIVE.into());
+        succession.keep(&ledger.view()?, &source)?;
+        if let Until::Position(_) = self.options.until {
+            let (digest, _) = state.digest_now().map_err(local)?;
+            succession.report.digest = Some(blake3::Hash::from(digest).to_string());
+        }
+        let workspace = Workspace {
+            path,
+            identity: &node.identity,
+            options: &node.options,
+        };
+        let place = (&mut disks, workspace);
+        Box::pin(self.discard_later(&mut succession, (state, base, is_at_end), place)).await?;
+        disks
+            .discard(&mut succession, (state, base.history))
+            .await?;
+        if let Some(time) = self.archive.describe(&mut succession.report).await? {
+            let sources = &succession.report.sources;
+            let is_read = |it: &&Member| sources.contains_key(&format!("the disk of {}", it.name));
+            let unread = members.values().filter(|it| it.voter && !is_read(it));
+            let unread = Vec::from_iter(unread.map(|it| it.name.as_str())).join(", ");
+            let cause = format!("writes after {time} that reached only the disks of {unread}");
+            succession
+                .report
+                .unknown
+                .extend((!unread.is_empty()).then_some(cause));
+        }
+        Box::pin(self.access(stores)).await?;
+        Box::pin(self.images(node, stores)).await?;
+
+        let archived = self.archive.backups.manifests.iter();
+        let incarnations = archived.map(|it| it.history.incarnation);
+        let incarnations = incarnations.chain(disks.all.iter().filter_map(|it| it.incarnation));
+        let incarnation = incarnations.fold(0, u64::max) + 1;
+        self.seen = self.archive.seen_with(&disks);
+        drop(disks);
+        mark_resumable(path, None).map_err(local)?;
+        // Reserving needs level 3. Without it the level stays, so a restore can undo an upgrade.
+        if succession.is_empty() && ledger.features()?.level < FeatureLevel::RELEASE_0_3 {
+            self.report.state = Some(succession.report);
+        } else {
+            let (report, refused) = Box::pin(succession.begin(&mut ledger)).await?;
+            self.report.state = Some(report);
+            for cause in refused {
+                self.archive.tolerate(Err(BackupError::Damaged(cause)))?;
+            }
+        }
         let begun = restore::begin(stores, id, members, incarnation).await;
         begun.map(drop).map_err(local)
     }
 
     /// Installs the first backup or, if the options allow it, the first that is not damaged.
     async fn install_first(
-        &self,
+        &mut self,
         state: &StateStore,
         bases: &[&'a Manifest],
     ) -> Result<&'a Manifest> {
-        let mut failure = None;
+        let (repository, mut failure) = (self.archive.repository, None);
         for base in bases {
-            match or_damage(Box::pin(self.repository.install(state, base)).await)? {
-                Ok(()) => return Ok(base),
-                Err(cause) => {
-                    offer_older(
-                        self.repository.fall_back(cause.clone()),
-                        bases.get(1).copied(),
-                    )?;
-                    failure.get_or_insert(cause);
+            let Err(cause) = or_damage(Box::pin(repository.install(state, base)).await)? else {
+                self.report.backup.clone_from(&base.summary.id);
+                self.archive.access.add_all(&base.access);
+                if !base.checked {
+                    let anchors = state.view().map_err(local)?.access_anchors();
+                    for head in anchors.map_err(local)?.0.values() {
+                        self.archive.access.add(head.id(), head.next);
+                    }
                 }
-            }
+                return Ok(base);
+            };
+            offer_older(repository.fall_back(cause.clone()), bases.get(1).copied())?;
+            failure.get_or_insert(cause);
         }
         Err(BackupError::Damaged(failure.unwrap_or_default()))
     }
 
-    /// Applies the entries after a backup, and restores their images to `node`.
-    pub(super) async fn replay(
-        &mut self,
-        state: &StateStore,
+    async fn open_disks(
+        &self,
+        node: &Destination,
+        stores: &Stores,
         base: &Manifest,
-        until: Until,
-        node: Option<&Destination>,
-    ) -> Result<()> {
-        let (repository, stream) = (self.repository, base.history.stream());
-        let (head, damage) = repository.required_head(&stream).await?;
-        self.tolerate(damage.map_or(Ok(()), |cause| Err(BackupError::Damaged(cause))))?;
-        self.access.add_all(&head.access);
-        let mut log = repository
-            .read(stream, &head, base.checkpoint.index + 1)
-            .await?;
-        let mut reached = false;
-        while !reached && let Some(batch) = log.next().await? {
-            let (mut entries, mut images) = (Vec::new(), Vec::new());
-            for (index, record) in batch {
-                let payload = payload_of(&record.payload)?;
-                reached = match until {
-                    Until::End => false,
-                    Until::Time(time) => payload
-                        .batch
-                        .as_ref()
-                        .is_some_and(|it| it.leader_time_ms > time),
-                    Until::Position(last) => index > last,
-                };
-                if reached {
-                    break;
-                }
-                self.access.add_entry(&payload);
-                images.extend(record.images);
-                entries.push(LogRecord {
-                    index,
-                    term: record.term,
-                    bytes: record.payload,
-                });
-            }
-            restore::replay(state, entries).await.map_err(local)?;
-            if let Some(node) = node {
-                self.images(node, images).await?;
-            }
+    ) -> Result<Disks> {
+        let (mut disks, cluster) = (Disks::default(), &node.identity.cluster);
+        let replaced = self.replaced.iter().map(|it| (it, false));
+        for (source, named) in replaced.chain(self.surroundings.disks.iter().map(|it| (it, true))) {
+            disks
+                .add(source, named, cluster, stores.directory())
+                .await?;
         }
-        let complete = log.complete_ms.max(base.started_ms);
+        // A test copy's writes are nobody's, and an earlier succession has dealt with old disks.
+        disks.all.retain(|it| it.timeline >= 0);
+        for disk in disks.all.iter_mut().filter(|it| it.is_before(base.history)) {
+            disk.is_covered = !self.archive.repository.lacks_writes_of(disk).await?;
+        }
+        Ok(disks)
+    }
+
+    /// Replays to the restore point. Returns whether that is the end of the base's history.
+    async fn replay(
+        &mut self,
+        ledger: &mut Ledger<'_>,
+        (base, newest): (&Manifest, &Manifest),
+        disks: &mut Disks,
+    ) -> Result<bool> {
+        let (options, archive, until) = (self.options, &mut self.archive, self.options.until);
         let end = match until {
-            _ if reached => return Ok(()),
-            Until::Time(time) if time > complete => timestamp(complete).unwrap_or_default(),
-            Until::Position(last) if last >= log.end => format!("position {}", log.end - 1),
-            _ => return Ok(()),
+            Until::End if options.backup.is_some() && !options.replay => {
+                let (repository, stream) = (archive.repository, base.history.stream());
+                let (head, damage) = repository.required_head(&stream).await?;
+                let index = ledger.position().index;
+                let has_more = head.next > index + 1 || disks.all.iter().any(|it| it.last > index);
+                return Ok(damage.is_none() && !has_more);
+            }
+            Until::End => {
+                let replayed = archive.replay(ledger, (base.history, disks), until).await;
+                let is_whole = replayed.is_ok() || options.backup.is_none();
+                archive.tolerate(replayed.and_then(|_| reaches(ledger.state, base, newest)))?;
+                let (head, _) = archive
+                    .repository
+                    .required_head(&base.history.stream())
+                    .await?;
+                let has_gap = head.next > ledger.position().index + 1 && options.backup.is_some();
+                return Ok(is_whole && !has_gap);
+            }
+            _ => match archive.replay(ledger, (base.history, disks), until).await? {
+                None => return Ok(false),
+                Some(complete_ms) => complete_ms.max(base.started_ms),
+            },
+        };
+        let index = ledger.position().index;
+        let end = match until {
+            Until::Time(time) if time > end => timestamp(end).unwrap_or_default(),
+            Until::Position(last) if last > index => format!("position {index}"),
+            _ => {
+                let (head, _) = archive
+                    .repository
+                    .required_head(&base.history.stream())
+                    .await?;
+                return Ok(head.next <= index + 1);
+            }
         };
         Err(BackupError::NotFound(format!(
             "the archive after backup {} is complete only until {end}; choose an earlier point, or omit --until",
@@ -178,53 +191,126 @@ impl<'a> Restore<'a> {
         )))
     }
 
-    /// Restores a backup's images. If a list of them is damaged, the state says what it held.
-    async fn listed_images(
+    /// Takes the state of a disk that has every archived write and more, if no log leads there.
+    async fn adopt_longer_disk(
         &mut self,
-        node: &Destination,
-        state: &StateStore,
+        stores: &Stores,
         base: &Manifest,
+        disks: &mut Disks,
     ) -> Result<()> {
-        let view = state.view().map_err(local)?;
-        let mut groups = images::groups(&view)?.into_iter();
-        let mut hours = Vec::new();
-        for list in &base.image_lists {
-            let group = groups.next().unwrap_or_default();
-            let names = match or_damage(self.repository.get_json(list).await)? {
-                Ok(names) => names,
-                Err(cause) => {
-                    offer_spares(self.repository.fall_back(cause))?;
-                    // The position of a list does not tell which hour's scans it held.
-                    hours = view.attachment_hours().map_err(local)?;
-                    images::referenced(&view, group)?
-                }
-            };
-            self.images(node, names).await?;
+        if self.options.backup.is_some() || !matches!(self.options.until, Until::End) {
+            return Ok(());
         }
-        for hour in hours {
-            self.images(node, images::scans(&view, hour)?).await?;
+        let state = &stores.state;
+        disks
+            .all
+            .sort_by_key(|it| (it.timeline, it.incarnation, it.last));
+        for at in (0..disks.all.len()).rev() {
+            let disk = &disks.all[at];
+            let parting = disk.parting(&state.view().map_err(local)?);
+            let is_open = !disk.is_covered && !disk.is_before(base.history);
+            let Some(parting) = parting.filter(|it| is_open && it.other_goes_on) else {
+                continue;
+            };
+            let index = state.applied().map_or(0, |it| it.position.index);
+            if parting.own_goes_on || disk.last < index {
+                return Err(BackupError::Invalid(format!(
+                    "two histories fit: {} and the archive each have writes that the other lacks. To restore the archive's, pass --backup {} --replay. To keep the disk's, start its cluster and run `banyan backup create --take-over`",
+                    disk.name, base.summary.id
+                )));
+            }
+            mark_resumable(stores.directory(), None).map_err(local)?;
+            let copied = match disk.finish().await {
+                Ok(Some(from)) => copy_state(from, state).await.map_err(local),
+                other => Err(other
+                    .err()
+                    .unwrap_or(BackupError::Local("it has no state".into()))),
+            };
+            match copied {
+                Ok(checkpoint) => drop(state.install(checkpoint).await.map_err(local)?),
+                Err(error) => {
+                    let cause = format!(
+                        "{} is newer than the archive, but damaged: {error}",
+                        disk.name
+                    );
+                    self.archive.tolerate(Err(BackupError::Damaged(cause)))?;
+                    continue;
+                }
+            }
+            let history = crate::history::History {
+                timeline: disk.timeline,
+                ..base.history
+            };
+            disks.followed = Some(disk.name.clone());
+            disks.cover(history, state)?;
         }
         Ok(())
     }
 
-    async fn images(&mut self, node: &Destination, names: Vec<String>) -> Result<()> {
-        if !names.is_empty() {
-            let store = images::required(node.images.as_ref())?;
-            let store = (!self.options.dry_run).then_some(store);
-            for failure in self.repository.load_images(store, names).await {
-                self.tolerate(Err(failure))?;
+    /// Discards each archived history that goes beyond the restore point.
+    async fn discard_later(
+        &mut self,
+        succession: &mut Succession,
+        (state, base, is_at_end): (&StateStore, &Manifest, bool),
+        (disks, workspace): (&mut Disks, Workspace<'_>),
+    ) -> Result<()> {
+        let ends = self.archive.backups.newest_from(base.history);
+        for newest in ends
+            .iter()
+            .filter(|it| !is_at_end || it.history != base.history)
+        {
+            let (history, place) = (newest.history, (&mut *disks, workspace));
+            let relation = if ends.iter().any(|it| history.is_abandoned_by(it.history)) {
+                Relation::Abandoned
+            } else if history.timeline == base.history.timeline {
+                Relation::Continuation
+            } else {
+                Relation::Branch
+            };
+            let discarded = self
+                .archive
+                .discard(succession, state, (newest, relation), place);
+            let goes_on = Box::pin(discarded).await?;
+            // The first history of a take-over says which writes of that time were meant to stay.
+            let is_take_over = ends
+                .iter()
+                .find(|it| it.history.branch > base.history.branch);
+            let is_take_over = is_take_over.is_some_and(|it| it.history == history);
+            if is_take_over
+                && goes_on
+                && history.timeline == base.history.timeline
+                && self.options.backup.is_none()
+            {
+                return Err(BackupError::Invalid(format!(
+                    "two histories fit: at that time the archive has writes that a later take-over gave up. To restore them, add --backup {}. For the history that was kept, choose an earlier time, or its backup {}",
+                    base.summary.id, newest.summary.id
+                )));
             }
         }
         Ok(())
     }
-}
 
-/// Fails unless the log after `base` has brought the state as far as the backup `newest`.
-pub(super) fn reaches(state: &StateStore, base: &Manifest, newest: &Manifest) -> Result<()> {
-    let index = state.applied().map_or(0, |it| it.position.index);
-    if base.history == newest.history && index >= newest.checkpoint.index {
-        return Ok(());
+    /// Leaves the images to the running node or, if it cannot read the repository, refills them.
+    async fn images(&mut self, node: &Destination, stores: &Stores) -> Result<()> {
+        let newest = self.archive.backups.manifests.last();
+        let lacking = or_damage(newest.map_or(Ok(()), Manifest::check_complete))?;
+        self.report.skipped.extend(lacking.err());
+        let view = stores.state.view().map_err(local)?;
+        for page in Page::all(&view)? {
+            let names = page.names(&view)?;
+            if names.is_empty() {
+                continue;
+            }
+            let store = images::required(node.images.as_ref())?;
+            if self.may_defer() || self.options.dry_run {
+                self.report.images_deferred = self.may_defer();
+                let pending = crate::agent::images::pending(stores);
+                return pending.write(&Some(Default::default())).map_err(local);
+            }
+            for (_, cause) in self.archive.repository.refill(store, names).await? {
+                self.archive.tolerate(Err(BackupError::Damaged(cause)))?;
+            }
+        }
+        Ok(())
     }
-    let cause = format!("the log after backup {} does not reach it", base.summary.id);
-    Err(damaged(&newest.name(), cause))
 }

@@ -68,6 +68,9 @@ struct S3 {
     /// File with S3 credentials [default: backup.credentials_file]
     #[arg(long, value_name = "FILE")]
     credentials_file: Option<String>,
+    /// File with the CAs of the S3 endpoint [default: backup.ca_file, or the system's]
+    #[arg(long, value_name = "FILE")]
+    ca_file: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -102,6 +105,7 @@ impl S3 {
             endpoint: self.endpoint.clone().unwrap_or_default(),
             region: self.region.clone().unwrap_or_default(),
             credentials_file: resolve(self.credentials_file.as_deref()),
+            ca_file: resolve(self.ca_file.as_deref()),
         }
     }
 }
@@ -220,12 +224,14 @@ fn describe(catalogue: &Catalogue) -> String {
         "backup", "node", "position", "persons", "images", "state", "uploaded",
     ]);
     for backup in &catalogue.backups {
+        let lacking = Some(backup.images_missing).filter(|it| *it > 0);
+        let lacking = lacking.map_or(String::new(), |it| format!(", lacks {it}"));
         rows.add_row([
             backup.id.clone(),
             backup.node.clone(),
             backup.position.to_string(),
             backup.persons.to_string(),
-            backup.image_count.to_string(),
+            format!("{}{lacking}", backup.image_count),
             HumanBytes(backup.bytes).to_string(),
             HumanBytes(backup.uploaded_bytes).to_string(),
         ]);

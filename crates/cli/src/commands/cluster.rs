@@ -387,6 +387,9 @@ pub(crate) fn cluster_failure(error: &ClusterError) -> Failure {
         ClusterError::Elapsed(_) | ClusterError::CatchingUp(_) | ClusterError::Bootstrap(_) => {
             Exit::Unavailable
         }
+        ClusterError::File { path, .. } if path.ends_with("master.key") => {
+            return Failure::of_banyand(Exit::Fault, error);
+        }
         // Earlier lines of the log may be from another run.
         ClusterError::Ended { tail, .. }
             if tail.lines().last().is_some_and(|it| {

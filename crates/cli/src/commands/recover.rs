@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 use banyan_operator::cluster::LocalCluster;
 use banyan_operator::cluster::access;
 use banyan_operator::evidence;
+use banyan_wire::backup::RestoredState;
+use banyan_wire::internal::succession::describe;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
 use clap::Args;
@@ -60,6 +62,9 @@ struct Shape {
     /// The directory with the signed record of it.
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<String>,
+    /// What the recovery has kept and lost.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    state: Option<RestoredState>,
 }
 
 #[derive(Serialize)]
@@ -165,6 +170,7 @@ fn survey(answered: &[v1::StatusResponse], lost: &[String]) -> Result<Shape, Fai
         lost: lost.to_vec(),
         begun: false,
         record: None,
+        state: None,
         holds: left
             .iter()
             .map(|status| Holds {
@@ -210,8 +216,10 @@ async fn begin_anew(session: &Session, directory: &Path, shape: &mut Shape) -> R
     }
     let gone: Vec<String> = shape.lost.iter().chain(&shape.ahead).cloned().collect();
     note(&format!("recovering from {}", shape.from));
-    let begun = cluster.begin_anew(&shape.from, &gone).await;
-    begun.map_err(|error| cluster_failure(&error))?;
+    let begun = cluster.begin_anew_reading(&shape.from, &gone, &shape.ahead);
+    let printed = begun.await.map_err(|error| cluster_failure(&error))?;
+    let printed: serde_json::Value = printed.parse().unwrap_or_default();
+    shape.state = serde_json::from_value(printed["state"].clone()).ok();
     shape.begun = true;
     let record = file(&cluster, shape)?;
     shape.record = Some(record.display().to_string());
@@ -290,13 +298,14 @@ fn words(shape: &Shape) -> String {
     if !shape.silent.is_empty() {
         lines.push(format!("Unreachable members: {}.", shape.silent.join(", ")));
     }
-    if !shape.ahead.is_empty() {
+    if !shape.ahead.is_empty() && !shape.begun {
         lines.push(format!(
-            "These nodes are ahead of every surviving voter: {}. Their extra entries cannot be recovered: keep their data directories as evidence.",
+            "These nodes are ahead of every surviving voter: {}. To keep their entries, stop them and pass each data directory to `banyand recover` with --disk.",
             shape.ahead.join(", ")
         ));
     }
     if shape.begun {
+        lines.extend(shape.state.iter().flat_map(describe));
         lines.push(format!(
             "Recovered {cluster} from {from}. Permanently removed: {}.\nThe signed record: {}",
             shape
@@ -320,12 +329,15 @@ fn words(shape: &Shape) -> String {
         .chain(&shape.ahead)
         .map(String::as_str)
         .collect();
-    let gone = gone.join(",");
+    let (gone, disks) = (
+        gone.join(","),
+        " --disk DIRECTORY".repeat(shape.ahead.len()),
+    );
     lines.push(format!(
-        "{cluster} can be recovered from {from}, which has the longest log of the surviving voters. Acknowledged writes after its last entry would be lost.\n\
+        "{cluster} can be recovered from {from}, which has the longest log of the surviving voters. Later writes are lost unless the backup archive or another disk has them; `banyand recover` without --confirm reports which.\n\
          Unreachable nodes may still be running. If they are behind a network partition, recovery would create two diverging registries. Check the machines directly, and restore the voters if at all possible.\n\
          Keep the data of the removed nodes: `banyand outbox adopt` recovers their queued commands.\n\
-         Nothing was done. Stop {from} and run this on its machine, replacing CLUSTER with the cluster name:\n  banyand recover --config FILE --lost {gone} --confirm CLUSTER\n\
+         Nothing was done. Stop {from} and run this on its machine, replacing CLUSTER with the cluster name:\n  banyand recover --config FILE --lost {gone}{disks} --confirm CLUSTER\n\
          For a cluster on this machine:\n  banyan recover --dir DIRECTORY --lost {gone} --confirm CLUSTER"
     ));
     lines.join("\n")

@@ -20,6 +20,7 @@ pub(super) struct RawBackup {
     endpoint: Option<Value>,
     region: Option<Value>,
     credentials_file: Option<Value>,
+    ca_file: Option<Value>,
     interval: Option<Value>,
     every: Option<Value>,
     verify_every: Option<Value>,
@@ -59,6 +60,7 @@ impl RawBackup {
                 base,
                 &text("backup.credentials_file", self.credentials_file),
             ),
+            ca_file: absolute(base, &text("backup.ca_file", self.ca_file)),
         };
         let [default, min, max] = [5, 1, 3_600].map(Duration::from_secs);
         let settings = Settings {

@@ -17,6 +17,7 @@ pub(super) struct RawChecks {
     digest_every: Option<Value>,
     scrub_every: Option<Value>,
     scrub_rate: Option<Value>,
+    objects_period: Option<Value>,
 }
 
 /// A period of zero turns a check off.
@@ -26,6 +27,8 @@ pub(crate) struct Checks {
     pub(crate) scrub_every: Duration,
     /// Per second.
     pub(crate) scrub_rate: ByteCount,
+    /// The time within which every image and archived access record is checked.
+    pub(crate) objects_period: Duration,
 }
 
 impl RawChecks {
@@ -43,6 +46,12 @@ impl RawChecks {
                 default,
                 min..=max,
             ),
+            objects_period: reader.duration(
+                "checks.objects_period",
+                self.objects_period.as_ref(),
+                banyan_backup::Schedule::default().check_period,
+                DAY..=10 * PERIOD_MAX,
+            ),
         }
     }
 }
@@ -54,6 +63,7 @@ impl Checks {
             "digest_every": time(self.digest_every),
             "scrub_every": time(self.scrub_every),
             "scrub_rate": self.scrub_rate.to_string(),
+            "objects_period": time(self.objects_period),
         })
     }
 }

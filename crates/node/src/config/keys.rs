@@ -35,6 +35,12 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
             .faults
             .push(format!("backup.key_file: {}", chain(&error)));
     }
+    if let Some(backup) = &config.backup
+        && !backup.target.ca_file.is_empty()
+        && let Err(cause) = banyan_objects::internal::read_roots(backup.target.ca_file.as_ref())
+    {
+        report.faults.push(format!("backup.ca_file: {cause}"));
+    }
     let clock: SharedClock = Arc::new(SystemClock);
     if let Err(error) = Providers::open_with(&config.oidc, config.data_dir(), &clock) {
         report.faults.push(format!("oidc: {error}"));

@@ -174,7 +174,9 @@ impl Node {
             raw_values,
         };
         let services = Arc::new(started.service_parts(&parts));
-        let service = Service::new(Arc::clone(&services), images);
+        let mut service = Service::new(Arc::clone(&services), images);
+        let period = started.config.checks.objects_period;
+        banyan_service::internal::set_check_period(&mut service, period);
         let service = service.with_backups(started.backups.agent());
         let service = service
             .with_signer(Arc::clone(&started.certificates))
@@ -296,6 +298,9 @@ impl Node {
         // A restart then replays less; what is not flushed is in the log.
         if let Err(fault) = self.stores.state.flush().wait() {
             tracing::error!(%fault, "the state was not flushed");
+        }
+        if let Err(cause) = banyan_storage::internal::repair_key_ring(&self.stores) {
+            tracing::error!(cause, "a damaged copy of the key ring was not replaced");
         }
         let closed = self.stores.closed();
         drop(self.consensus);

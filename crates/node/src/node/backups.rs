@@ -39,7 +39,9 @@ impl Backups {
         };
         // Jobs read local disks on these threads.
         let runtime = runtime("backup", 4)?;
-        let agent = Agent::new(replica, settings, config.backup_schedule, runtime.handle());
+        let mut schedule = config.backup_schedule;
+        schedule.check_period = config.checks.objects_period;
+        let agent = Agent::new(replica, settings, schedule, runtime.handle());
         Ok(Self(Some((agent, runtime))))
     }
 

@@ -36,7 +36,12 @@ pub(super) fn open_stores(
     if let Some(warning) = config.master_key().and_then(|it| it.warning()) {
         tracing::warn!("{warning}");
     }
-    open_stores_with(config, first_start, &store_options(config))
+    let mut options = store_options(config);
+    // An upgrade must not need a higher limit, so the access store uses only what is left over.
+    let spare = i32::try_from(crate::open_files::spare(config)).unwrap_or(i32::MAX);
+    let most = options.open_files_max.max(options.access_files_max);
+    options.access_files_max = options.access_files_max.saturating_add(spare).min(most);
+    open_stores_with(config, first_start, &options)
 }
 
 /// Opens a stopped node's stores for a command. A plain directory stays plain.

@@ -1,7 +1,8 @@
 //! `banyand backup`: the operations of `banyan backup` that need no running cluster.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use banyan_backup::internal::DiskSource;
 use banyan_backup::{Destination, Repository, Surroundings};
 use banyan_consensus::network::probe;
 use banyan_domain::NodeId;
@@ -56,7 +57,8 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
         }
         Action::Restore(options) => {
             let nodes: Result<Vec<_>, _> = configs.iter().map(destination).collect();
-            let surroundings = surroundings(&configs, &url, &key_file);
+            let mut surroundings = surroundings(&configs, &url, &key_file);
+            surroundings.disks = other_disks(&configs, &options.disks)?;
             json!(runtime.block_on(repository.restore_in(&surroundings, &nodes?, &options))?)
         }
     })
@@ -107,6 +109,40 @@ fn surroundings(configs: &[NodeConfig], url: &str, key_file: &Path) -> Surroundi
         }));
     }
     surroundings
+}
+
+/// The directories that `--disk` names: each is a node's configuration file, or a data directory
+/// that the first voter's keys open.
+fn other_disks(configs: &[NodeConfig], paths: &[PathBuf]) -> Result<Vec<DiskSource>, BackupError> {
+    let is_first = |it: &&NodeConfig| {
+        let first = it.topology().first_voter();
+        first.is_some_and(|first| first.id() == it.node().id())
+    };
+    let unused = || BackupError::Invalid("only the first voter's restore reads --disk".into());
+    let source =
+        |path: &PathBuf| disk_source(configs.iter().find(is_first).ok_or_else(unused)?, path);
+    paths.iter().map(source).collect()
+}
+
+pub(super) fn disk_source(own: &NodeConfig, path: &Path) -> Result<DiskSource, BackupError> {
+    let other = path.is_file().then(|| NodeConfig::load(path));
+    let other = other.transpose().map_err(invalid)?.map(|it| it.config);
+    let directory = other.as_ref().map_or(path, NodeConfig::data_dir);
+    let identity = std::fs::read(directory.join("identity.json")).ok();
+    let identity = identity.and_then(|json| serde_json::from_slice::<Identity>(&json).ok());
+    let unknown = || format!("{} is not a data directory", directory.display());
+    let id = identity
+        .ok_or_else(|| BackupError::Invalid(unknown()))?
+        .node;
+    let node = own.topology().nodes().iter().find(|it| it.id().get() == id);
+    Ok(DiskSource {
+        name: node.map_or_else(
+            || directory.display().to_string(),
+            |it| format!("the disk of {}", it.name()),
+        ),
+        directory: directory.to_owned(),
+        options: store_options(other.as_ref().unwrap_or(own)),
+    })
 }
 
 fn destination(config: &NodeConfig) -> Result<Destination, BackupError> {

@@ -335,18 +335,13 @@ fn lose_each_site(seed: u64) -> BTreeSet<ClusterService> {
                 .map(|it| it.certainty());
             let expected = match works.iter().filter(|it| **it).count() {
                 // The repository may already hold the images that are unreadable.
-                _ if service == ClusterService::Backups
+                _ if [ClusterService::Backups, ClusterService::Images].contains(&service)
                     && predicted == Some(Certainty::Possible) =>
                 {
                     predicted
                 }
                 count if count == works.len() => None,
-                // Only some images may be unreadable under any leader.
-                0 if service != ClusterService::Images
-                    || predicted != Some(Certainty::Possible) =>
-                {
-                    Some(Certainty::Certain)
-                }
+                0 => Some(Certainty::Certain),
                 _ => Some(Certainty::Possible),
             };
             assert_eq!(

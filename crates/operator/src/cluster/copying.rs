@@ -38,7 +38,7 @@ impl Copy {
     /// # Errors
     /// [`ClusterError::Recover`] with what `banyand` said against it.
     pub fn begin_anew(self, others: &[String]) -> Result<LocalCluster, ClusterError> {
-        self.cluster.recover(&self.node, others)?;
+        self.cluster.recover(&self.node, others, &[])?;
         let keys = self.cluster.layout.pki();
         symlink(&self.keys, &keys).map_err(|source| ClusterError::File { path: keys, source })?;
         Ok(self.cluster)

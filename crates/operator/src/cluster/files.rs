@@ -150,6 +150,24 @@ impl Layout {
         self.node(name).join("master.key")
     }
 
+    /// Fails if a node's configuration names a master key that is gone. The node would wait for it.
+    pub(super) fn check_master_key(&self, name: &str) -> Result<(), ClusterError> {
+        let config = fs::read_to_string(self.node_config(name)).unwrap_or_default();
+        let path = self.master_key(name);
+        if !config.contains(ENCRYPTION.trim_end()) || path.exists() {
+            return Ok(());
+        }
+        let code = banyan_wire::errors::Code::EncryptionKey;
+        let cause = format!(
+            "{} {}: {} is missing",
+            code.label(),
+            code.name(),
+            path.display()
+        );
+        let source = io::Error::other(cause);
+        Err(ClusterError::File { path, source })
+    }
+
     pub fn node_log(&self, name: &str) -> PathBuf {
         self.node(name).join("banyand.log")
     }

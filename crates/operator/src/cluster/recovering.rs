@@ -16,11 +16,24 @@ impl LocalCluster {
     /// # Errors
     /// [`ClusterError::Recover`] with what `banyand` said against it; the node runs again then, too. [`ClusterError`] as for other starts and stops.
     pub async fn begin_anew(&mut self, node: &str, lost: &[String]) -> Result<(), ClusterError> {
+        self.begin_anew_reading(node, lost, &[]).await.map(drop)
+    }
+
+    /// As [`LocalCluster::begin_anew`], and also stops and reads the `ahead` nodes, which must be
+    /// among the lost. Returns what `banyand recover --json` has printed.
+    #[doc(hidden)]
+    pub async fn begin_anew_reading(
+        &mut self,
+        node: &str,
+        lost: &[String],
+        ahead: &[String],
+    ) -> Result<String, ClusterError> {
         self.expect_here(node)?;
         let one = [node.to_owned()];
-        self.will_end(&one)?;
-        self.stop_nodes(&one, STOPPED_WITHIN).await?;
-        let recovered = self.recover(node, lost);
+        let stopped = [&one[..], ahead].concat();
+        self.will_end(&stopped)?;
+        self.stop_nodes(&stopped, STOPPED_WITHIN).await?;
+        let recovered = self.recover(node, lost, ahead);
         if recovered.is_ok() {
             let lost = lost.iter().filter_map(|name| self.node_id(name));
             let lost: Vec<u64> = lost.map(NodeId::get).collect();
@@ -29,21 +42,31 @@ impl LocalCluster {
         }
         self.start_node(node)?;
         self.wait_answering(&one, self.ready_within).await?;
-        recovered?;
-        self.wait_leading(node, self.ready_within).await
+        let report = recovered?;
+        self.wait_leading(node, self.ready_within).await?;
+        Ok(report)
     }
 
     /// Has `banyand recover` write to the data of a node that does not run.
-    pub(super) fn recover(&self, node: &str, lost: &[String]) -> Result<(), ClusterError> {
+    pub(super) fn recover(
+        &self,
+        node: &str,
+        lost: &[String],
+        disks: &[String],
+    ) -> Result<String, ClusterError> {
+        let disks = disks.iter().map(|it| self.layout.node_config(it));
         let recovered = Command::new(&self.banyand)
             .arg("recover")
             .arg("--config")
             .arg(self.layout.node_config(node))
             .args(["--lost", &lost.join(",")])
-            .args(["--confirm", self.topology.cluster()])
+            .args(["--confirm", self.topology.cluster(), "--json"])
+            .args(disks.flat_map(|it| ["--disk".into(), it]))
             .output();
         let said = match recovered {
-            Ok(output) if output.status.success() => return Ok(()),
+            Ok(output) if output.status.success() => {
+                return Ok(String::from_utf8_lossy(&output.stdout).into());
+            }
             Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
             Err(error) => error.to_string(),
         };

@@ -1,17 +1,21 @@
 //! Deletes orphaned card images and scans, and restores missing copies.
 //!
 //! An upload is an orphan once its round is over, or its file is closed, and no capture names it.
-//! Both conditions are permanent, so collection needs no grace period and cannot race a capture.
+//! The images of a rejected or withdrawn application become orphans when their retention ends.
+//! These conditions are permanent, so collection needs no grace period and cannot race a capture.
 //! A scan's upload is an orphan once it has expired by the replicated time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use banyan_backup::internal::Rotation;
 use banyan_domain::attachments::{AttachmentId, Hour};
 use banyan_domain::cards::{CardId, CardKey, CardView as _};
+use banyan_domain::internal::{image_cutoff, kept_captures};
 use banyan_domain::policy::Denial;
-use banyan_domain::{PersonId, Role, VersionNumber, View as _, ViewFault};
+use banyan_domain::{PersonId, Role, Timestamp, VersionNumber, View as _, ViewFault};
 use banyan_objects::{Error, Objects};
+use banyan_storage::internal::expired_since;
 use banyan_storage::{ReadView, Series};
 use banyan_wire::attachments;
 use banyan_wire::cards::{FILES_PER_PAGE, object_name, page_prefix};
@@ -26,7 +30,8 @@ use crate::{CallContext, Service};
 
 const CONCURRENT_CHECKS: usize = 32;
 const DAY: Duration = Duration::from_secs(86_400);
-const PAGES_PER_DAY: usize = 1_000;
+/// The pages of files, and of scans, that every round takes. New images are there.
+const NEWEST_PAGES: usize = 500;
 /// The pages from this one on hold scans, one hour of uploads each.
 const SCAN_PAGES: u64 = 1 << 40;
 
@@ -88,7 +93,7 @@ impl Page {
                     u32::MAX
                 },
             );
-            for capture in view.captures(&card)? {
+            for capture in kept_captures(view, &card)? {
                 for (position, hash) in &capture.images {
                     found.referenced.insert(
                         object_name(card.id, capture.round, *position, hash),
@@ -179,7 +184,13 @@ fn pages(view: &ReadView) -> Result<impl Iterator<Item = u64> + use<>, ViewFault
         .map(|id| id / FILES_PER_PAGE))
 }
 
-/// The daily job. It takes the newest pages, and as many older ones in rotation.
+/// Sets the time within which the job checks the copies of every image.
+pub fn set_check_period(service: &mut Service, period: Duration) {
+    service.check_period = period;
+}
+
+/// The daily job. It takes the newest pages, those with expired images, and a day's share of the
+/// others.
 pub(crate) fn job() -> Job {
     Job::new(
         "card-images",
@@ -190,7 +201,10 @@ pub(crate) fn job() -> Job {
             Box::pin(async move {
                 let result = round.step(run.service).await;
                 if result != Ok(Outcome::More) {
-                    *round = Round::default();
+                    *round = Round {
+                        cleared: round.cleared,
+                        ..Round::default()
+                    };
                 }
                 result
             })
@@ -206,8 +220,12 @@ struct Round {
     /// The pages that are left; `None` before the first step.
     pages: Option<Vec<u64>>,
     damaged: usize,
-    /// Whether the round takes every page, and has reached every store so far.
+    /// Whether the round takes every page.
     is_complete: bool,
+    has_missed_store: bool,
+    /// The retention cutoff of this round, and of the last one that reached every store.
+    cutoff: Timestamp,
+    cleared: Timestamp,
 }
 
 impl Round {
@@ -215,17 +233,27 @@ impl Round {
         let failed = |error: ErrorDetail| error.message;
         if self.pages.is_none() {
             let all = service.read_local(|view| Ok(Vec::from_iter(pages(view)?)));
-            let day = service.clock.now_ms() as usize / DAY.as_millis() as usize;
+            let now = service.clock.now_ms();
+            let since = now - (DAY + 2 * DAY / 24).as_millis() as i64;
+            let rotation = Rotation::new(since, now, service.check_period);
             let kinds = [
                 all.map_err(failed)?,
                 scan_pages(service).await.map_err(failed)?,
             ];
-            self.is_complete = kinds.iter().all(|it| it.len() <= PAGES_PER_DAY);
-            self.pages = Some(kinds.map(|it| pages_of_day(it, day)).concat());
+            let (total, cleared) = (kinds.iter().map(Vec::len).sum::<usize>(), self.cleared);
+            let mut due = BTreeSet::from_iter(kinds.map(|it| pages_of_day(it, rotation)).concat());
+            self.is_complete = due.len() == total;
+            let expiry = |view: &ReadView| Ok((image_cutoff(view)?, expired_since(view, cleared)?));
+            let (cutoff, expired) = service.read_local(expiry).map_err(failed)?;
+            due.extend(expired.iter().map(|it| it.get() / FILES_PER_PAGE));
+            (self.pages, self.cutoff) = (Some(Vec::from_iter(due)), cutoff);
         }
         let Some(index) = self.pages.as_mut().and_then(Vec::pop) else {
-            if self.is_complete {
-                service.note_images_repaired();
+            if !self.has_missed_store {
+                self.cleared = self.cutoff;
+                if self.is_complete {
+                    service.note_images_repaired();
+                }
             }
             return match self.damaged {
                 0 => Ok(Outcome::Done),
@@ -241,17 +269,17 @@ impl Round {
         let found = collect(store, index, page, &request)
             .await
             .map_err(failed)?;
-        self.is_complete &= found.unreachable_sites.is_empty();
+        self.has_missed_store |= !found.unreachable_sites.is_empty();
         self.damaged += found.damaged_cards.len() + found.damaged_attachments.len();
         Ok(Outcome::More)
     }
 }
 
-fn pages_of_day(mut all: Vec<u64>, day: usize) -> Vec<u64> {
-    let newest = all.split_off(all.len().saturating_sub(PAGES_PER_DAY / 2));
-    let turns = all.len().div_ceil(PAGES_PER_DAY / 2).max(1);
-    let older = all.chunks(PAGES_PER_DAY / 2).nth(day % turns);
-    [older.unwrap_or_default(), &newest].concat()
+fn pages_of_day(mut all: Vec<u64>, rotation: Rotation) -> Vec<u64> {
+    let count = all.len() as u64;
+    let newest = all.split_off(all.len().saturating_sub(NEWEST_PAGES));
+    all.retain(|page| rotation.is_due(*page, count));
+    [all, newest].concat()
 }
 
 async fn collect(
@@ -327,12 +355,17 @@ mod tests {
     }
 
     #[test]
-    fn daily_rounds_are_bounded_and_together_cover_every_page() {
-        let rounds = [0, 1, 2, 3].map(|day| pages_of_day((0..2_345).collect(), day));
+    fn daily_rounds_cover_every_page_within_the_period() {
+        let day = DAY.as_millis() as i64;
+        let round = |at: i64| {
+            let rotation = Rotation::new(at * day, (at + 1) * day, 4 * DAY);
+            pages_of_day((0..2_345).collect(), rotation)
+        };
+        let rounds = [0, 1, 2, 3].map(round);
         assert!(
             rounds
                 .iter()
-                .all(|it| it.len() <= PAGES_PER_DAY && it.contains(&2_344))
+                .all(|it| it.len() <= 1_100 && it.contains(&2_344))
         );
         let all = BTreeSet::from_iter(rounds.concat());
         assert_eq!(all.len(), 2_345);

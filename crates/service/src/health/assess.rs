@@ -112,8 +112,12 @@ impl Service {
             let time = banyan_wire::json::timestamp(not_after.saturating_mul(1000));
             health.add(check, format!("{name}, {}", time.unwrap_or_default()));
         }
-        if let Some(damage) = &seen.damage {
+        let state_damage = banyan_storage::internal::state_damage(&self.stores.fault());
+        if let Some(damage) = seen.damage.as_ref().or(state_damage.as_ref()) {
             health.add(Check::STORE_DAMAGED, damage);
+        }
+        if seen.has_loss_report {
+            health.add(Check::WRITES_LOST, "");
         }
         if let Some(time) = seen.repaired_ms
             && self.clock.now_ms().abs_diff(time) < REPAIR_WARNING_MS
@@ -177,6 +181,10 @@ impl Service {
             (
                 Check::ACCESS_RESTORING,
                 agent.is_restoring_access().then(String::new),
+            ),
+            (
+                Check::IMAGES_RESTORING,
+                banyan_backup::internal::image_progress(agent),
             ),
         ] {
             if let Some(detail) = detail {

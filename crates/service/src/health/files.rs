@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use banyan_backup::internal::LOSS_REPORT;
 use banyan_consensus::internal::member;
 use banyan_objects::Keys;
 use banyan_objects::internal::{key_ids, keys_of};
-use banyan_storage::internal::repair_times;
+use banyan_storage::internal::last_repair;
 use banyan_topology::Topology;
 use banyan_wire::v1::SharedKey;
 use tokio::time::timeout;
@@ -61,14 +62,16 @@ pub fn observe_files(service: &Service, files: Files) {
         own.document_key = document_key.unwrap_or_else(not_configured);
         own.keys = keys;
     });
-    let repairs = repair_times(service.stores.directory()).read();
+    let repaired_ms = last_repair(service.stores.directory());
+    let has_loss_report = service.stores.directory().join(LOSS_REPORT).exists();
     let site_mismatch = files
         .topology
         .as_ref()
         .and_then(|it| site_mismatch(service, it));
     let mut seen = service.observations();
     seen.site_mismatch = site_mismatch;
-    seen.repaired_ms = repairs.ok().and_then(|it| it.last().copied());
+    seen.repaired_ms = repaired_ms;
+    seen.has_loss_report = has_loss_report;
     seen.loopback = files.loopback.as_deref().map(plain);
     if let Some(topology) = files.topology {
         seen.topology = Some(topology.into());

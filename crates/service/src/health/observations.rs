@@ -25,8 +25,10 @@ pub(crate) struct Observations {
     pub(crate) damage: Option<String>,
     /// How the configured master key differs from the one in use.
     pub(crate) master_key: Option<String>,
-    /// When this node last repaired its state.
+    /// When this node last repaired its state or a file.
     pub(super) repaired_ms: Option<i64>,
+    /// Whether the data directory has a report of lost writes.
+    pub(super) has_loss_report: bool,
     /// Why other hosts cannot reach this node.
     pub(super) loopback: Option<String>,
     pub(super) site_mismatch: Option<String>,

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_backup::internal::open_for_probe;
+use banyan_backup::internal::{is_in_production, open_for_probe};
 use banyan_consensus::internal::facts;
 use banyan_domain::NodeId;
 use banyan_objects::internal::{exclude, location_of, stores_of};
@@ -128,7 +128,46 @@ pub(crate) fn jobs(service: &Service) -> Vec<Job> {
             Box::pin(prove_repository(run.service, failures))
         })
     });
-    images.into_iter().chain(repository).collect()
+    let guard = service
+        .images
+        .as_ref()
+        .filter(|_| service.test_copy)
+        .map(|images| {
+            for (site, _) in stores_of(images) {
+                exclude(
+                    images,
+                    &site,
+                    Some("the store has not been checked yet".into()),
+                );
+            }
+            Job::new(
+                "image-stores",
+                Placement::EveryNode,
+                PERIOD,
+                || (),
+                |(), run| Box::pin(avoid_production(run.service)),
+            )
+            .first_after(Duration::ZERO)
+            .retry_after(RETRY)
+        });
+    images.into_iter().chain(repository).chain(guard).collect()
+}
+
+/// Keeps a test copy from writing to a store that a real cluster uses.
+async fn avoid_production(service: &Service) -> Result<Outcome, String> {
+    let mut result = Ok(Outcome::Done);
+    if let Some(images) = &service.images {
+        for (site, store) in stores_of(images) {
+            let cause = match is_in_production(&store).await {
+                Ok(false) => None,
+                Ok(true) => Some(format!("image store {site} belongs to another cluster")),
+                Err(error) => Some(cause(error)),
+            };
+            result = cause.clone().map_or(result, Err);
+            exclude(images, &site, cause);
+        }
+    }
+    result
 }
 
 async fn prove_images(service: &Service, failures: &mut Failures) -> Result<Outcome, String> {
@@ -283,7 +322,7 @@ fn publish(
 /// Keeps new copies out of the stores that this voter does not share with any other. An old report
 /// still counts, so a voter that is down does not take its proof with it.
 fn exclude_unshared(service: &Service) {
-    let Some(images) = &service.images else {
+    let Some(images) = service.images.as_ref().filter(|_| !service.test_copy) else {
         return;
     };
     let members = service.consensus.status().members;

@@ -129,7 +129,7 @@ codes! {
         => "Compare the node and reason in the error with `banyan cluster status`.";
     SurvivalAtRisk 117 "BNY-0117" "SURVIVAL_AT_RISK" Request FailedPrecondition 409
         "the change would violate the survival goal or lose quorum"
-        => "Restore the unavailable voters first, or add a voter before removing one.";
+        => "Repair unavailable voters and broken links first, promote new voters together in one command, or add a voter before removing one.";
     LinksNotCut 118 "BNY-0118" "LINKS_NOT_CUT" Request FailedPrecondition 409
         "network fault injection is disabled on this node"
         => "Set `cut_links = true` in `[drills]` of the node's configuration and restart the node.";
@@ -142,7 +142,7 @@ codes! {
         "the command needs a higher feature level than the cluster has" => "Ask an operator to finalize the upgrade, then send the command again.";
     ImageNotStored 122 "BNY-0122" "IMAGE_NOT_STORED" Request FailedPrecondition 409
         "the image is not in the image store"
-        => "Capture the images again; an upload must finish before its capture is submitted.";
+        => "If you are capturing, upload the images again before you submit. Otherwise the image was deleted or lost; the centre checks with `banyan card collect`.";
     NotQueueable 123 "BNY-0123" "NOT_QUEUEABLE" Request FailedPrecondition 409
         "this node cannot queue the command"
         => "Queue only births, deaths and stays, one at a time, at a node of your own province.";

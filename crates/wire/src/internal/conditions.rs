@@ -62,7 +62,7 @@ macro_rules! health_conditions {
             REPLICAS_DIFFER "replicas_differ" Nothing Critical Replicas "runbooks/damage.md"
                 "the replicas differ, and none has a clear majority";
             STORE_DAMAGED "store_damaged" Nothing Critical Replicas "runbooks/damage.md"
-                "the scrub found damage that this node cannot repair";
+                "this node has damaged data that it has not replaced";
             RECENTLY_REPAIRED "recently_repaired" Nothing Warning Replicas "runbooks/damage.md"
                 "this node repaired damaged data in the last 7 days, so its disk may be failing";
             NOT_ENCRYPTED "not_encrypted" Nothing Warning Nodes "operate/encryption.md"
@@ -80,7 +80,7 @@ macro_rules! health_conditions {
             BACKUP_STALE "backup_stale" Nothing Critical Backups "backup.md"
                 "there is no recent restorable backup";
             BACKUP_DAMAGED "backup_damaged" Nothing Critical Backups "backup.md"
-                "the newest backup is damaged";
+                "the newest backup is damaged, lacks images or cannot be read";
             BACKUP_CONFLICT "backup_conflict" Nothing Critical Backups "backup.md"
                 "the backup repository holds another history, or has vanished";
             ARCHIVE_STALLED "archive_stalled" Nothing Critical Backups "backup.md"
@@ -91,6 +91,10 @@ macro_rules! health_conditions {
                 "no voter can use the backup repository";
             ACCESS_RESTORING "access_restoring" Nothing Warning Backups "backup.md"
                 "older access records are still being restored";
+            IMAGES_RESTORING "images_restoring" Nothing Warning Backups "backup.md"
+                "the image store is still being refilled from the backup repository";
+            WRITES_LOST "writes_lost" Nothing Warning Backups "runbooks/quorum-lost.md"
+                "the archive held writes that a recovery could not read; see lost-writes-report.json";
             TEST_COPY "test_copy" Nothing Warning Backups "backup.md"
                 "this cluster is a test restore, without backups, webhooks or matcher";
             IMAGE_STORE_UNUSABLE "image_store_unusable" Nothing Warning Services "operate/health.md"

@@ -27,7 +27,7 @@ pub fn subject(stop: &Stop) -> String {
         ClusterService::Replication => format!("replication to {}", stop.node),
         ClusterService::Images => "reading images".to_owned(),
         ClusterService::Uploads => "storing images".to_owned(),
-        ClusterService::Restart => format!("{} for good", stop.node),
+        ClusterService::Restart => format!("{} until its files are corrected", stop.node),
         service => word(service.as_str_name()),
     }
 }

@@ -1,9 +1,12 @@
 //! `banyan backup create`.
 
-use banyan_operator::backup::Participants;
+use banyan_operator::backup::{Participants, run_job};
+use banyan_wire::backup::RestoredState;
+use banyan_wire::internal::succession::describe;
 use banyan_wire::v1::RunBackupRequest;
 use clap::Args;
 use indicatif::HumanBytes;
+use serde_json::{Value, json};
 
 use super::S3;
 use crate::exit::Exit;
@@ -27,7 +30,10 @@ pub(crate) struct Create {
     /// Use the repository for this cluster although it holds another history, or has vanished
     #[arg(long)]
     take_over: bool,
-    /// Only show which node would take the backup
+    /// Count the backup as complete without the images that the image store has lost
+    #[arg(long)]
+    accept_lost_images: bool,
+    /// Only show which node would take the backup, and what --take-over would discard
     #[arg(long)]
     dry_run: bool,
 }
@@ -40,41 +46,85 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         return Err(Failure::new(Exit::Unavailable, "no voter is reachable"));
     };
     nodes.source = session.node.unwrap_or(nodes.source);
+    let target = Some(arguments.s3.target(arguments.to.as_deref()));
     if arguments.dry_run {
-        let plan = serde_json::json!({ "dry_run": true, "node": nodes.source });
+        let mut state = None;
+        if arguments.take_over {
+            let request = RunBackupRequest {
+                target,
+                plan_take_over: true,
+                ..Default::default()
+            };
+            state = parse(
+                &run_job(&session.client, &nodes.source, request)
+                    .await?
+                    .report,
+            );
+        }
+        let plan = json!({ "dry_run": true, "node": nodes.source });
         global
             .output()
-            .answer(&plan, || format!("Would back up from {}.", nodes.source));
+            .answer(&with_state(plan, state.as_ref()), || {
+                let first = format!("Would back up from {}.", nodes.source);
+                text_of([first].into_iter().chain(state.iter().flat_map(describe)))
+            });
         return Ok(Exit::Done);
     }
     let request = RunBackupRequest {
-        target: Some(arguments.s3.target(arguments.to.as_deref())),
+        target,
         full: arguments.full,
         follow: !arguments.no_archive,
         take_over: arguments.take_over,
+        accept_lost_images: arguments.accept_lost_images,
         ..Default::default()
     };
-    let created = nodes.create(&session.client, request).await?;
-    let (backup, missing) = (&created.backup, created.backup.images_missing);
-    global.output().answer(&created, || {
-        let mut text = format!(
-            "Created backup {} in {} from {}: {} persons, {} images, {} uploaded.",
-            backup.id,
-            created.repository,
-            backup.node,
-            backup.persons,
-            backup.image_count,
-            HumanBytes(backup.uploaded_bytes)
-        );
-        if missing > 0 {
-            text +=
-                &format!("\nThe image store has lost {missing} images; see `banyan card collect`.");
-        }
-        for warning in &created.warnings {
-            text += &format!("\nAccess records not archived: {warning}");
-        }
-        text
-    });
-    let complete = missing == 0 && created.warnings.is_empty();
+    let (created, report) = nodes.create_reporting(&session.client, request).await?;
+    let (backup, missing, state) = (
+        &created.backup,
+        created.backup.images_missing,
+        parse(&report),
+    );
+    global
+        .output()
+        .answer(&with_state(json!(created), state.as_ref()), || {
+            let mut lines = Vec::from_iter(state.iter().flat_map(describe));
+            let report = format!(
+                "Report: take-over-report.json in the data directory of {}.",
+                backup.node
+            );
+            lines.extend(state.as_ref().map(|_| report));
+            lines.push(format!(
+                "Created backup {} in {} from {}: {} persons, {} images, {} uploaded.",
+                backup.id,
+                created.repository,
+                backup.node,
+                backup.persons,
+                backup.image_count,
+                HumanBytes(backup.uploaded_bytes)
+            ));
+            let lost =
+                format!("The image store has lost {missing} images; see `banyan card collect`.");
+            lines.extend((missing > 0).then_some(lost));
+            let warnings = created.warnings.iter();
+            lines.extend(warnings.map(|it| format!("Access records not archived: {it}")));
+            text_of(lines.into_iter())
+        });
+    let complete = (missing == 0 || arguments.accept_lost_images) && created.warnings.is_empty();
     Ok(if complete { Exit::Done } else { Exit::Partial })
+}
+
+/// The report of a new history; `None` if none began.
+fn parse(report: &str) -> Option<RestoredState> {
+    serde_json::from_str(report).ok()
+}
+
+fn with_state(mut answer: Value, state: Option<&RestoredState>) -> Value {
+    if let Some(state) = state {
+        answer["state"] = json!(state);
+    }
+    answer
+}
+
+fn text_of(lines: impl Iterator<Item = String>) -> String {
+    Vec::from_iter(lines).join("\n")
 }

@@ -1,7 +1,8 @@
 //! `banyan backup restore`.
 
 use banyan_operator::backup::execute;
-use banyan_wire::backup::{Action, RestoreOptions, Restored, RestoredState, Until};
+use banyan_wire::backup::{Action, RestoreOptions, Restored, Until};
+use banyan_wire::internal::succession;
 use clap::Args;
 
 use super::Access;
@@ -9,8 +10,6 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::moment;
-
-const CARRIED_LINES_MAX: usize = 20;
 
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
@@ -28,16 +27,19 @@ pub(crate) struct Restore {
     /// Work around damage with spare copies, or with an older backup and the log; loses nothing
     #[arg(long)]
     fall_back: bool,
-    /// Restore although the cluster is alive; its nodes will stop, and later writes are lost
+    /// Restore although the cluster is alive or a follower's disk is newer; later writes are lost
     #[arg(long, conflicts_with = "test")]
     force: bool,
+    /// Also read this surviving data directory, or that of the node with this configuration file
+    #[arg(long, value_name = "PATH")]
+    disk: Vec<std::path::PathBuf>,
     /// Make a copy that never archives, sends no webhooks and cannot stop production's nodes
     #[arg(long)]
     test: bool,
     /// Move existing data aside; takes the full cluster name
     #[arg(long, value_name = "CLUSTER")]
     confirm: Option<String>,
-    /// As --fall-back, and skip what stays damaged: images, access records or the end of the log
+    /// As --fall-back, and skip what stays damaged: access records or the end of the log
     #[arg(long)]
     allow_incomplete: bool,
     /// Restore even if a node's outbox cannot be kept; it stays with the previous data
@@ -67,6 +69,7 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
         force: arguments.force,
         test: arguments.test,
         ignore_outbox: arguments.ignore_outbox,
+        disks: arguments.disk,
     };
     let source = arguments.access.source(global);
     let restored = match arguments.access.cluster(global) {
@@ -104,14 +107,16 @@ fn describe(restored: &Restored, next_step: &str) -> String {
     let mut lines = vec![format!(
         "{verb} {nodes} from backup {backup}, with {access_records} access records."
     )];
-    lines.push(match &restored.state {
-        Some(state) => format!(
-            "{} persons at position {}; last write: {}.\n{} later PINs and {} later card serials are reserved.",
-            state.persons, state.position, state.last_write.as_deref().unwrap_or("none"), state.reserved_pins, state.reserved_serials
-        ),
-        None => "The records will come from the topology's first voter: restore it too.".into(),
+    lines.extend(match &restored.state {
+        Some(state) => succession::describe(state),
+        None if restored.joins_running_cluster => {
+            vec!["The records will come from the restored cluster, which already runs.".into()]
+        }
+        None => vec![
+            "The records will come from the topology's first voter, which must be restored too."
+                .into(),
+        ],
     });
-    lines.extend(restored.state.iter().flat_map(describe_later));
     lines.push(
         "Offices that queued items since then must run `banyan outbox retry --all --undone`."
             .into(),
@@ -123,6 +128,9 @@ fn describe(restored: &Restored, next_step: &str) -> String {
         lines.push(format!(
             "{deferred} access records follow once the nodes run."
         ));
+    }
+    if restored.images_deferred {
+        lines.push("Images are read from the repository until the job `image-restore` has refilled the store.".into());
     }
     lines.extend(
         restored
@@ -149,42 +157,10 @@ fn describe(restored: &Restored, next_step: &str) -> String {
             .map(|path| format!("Previous data: {}", path.display())),
     );
     if !restored.dry_run {
-        lines.push(next_step.into());
+        lines.push(match restored.joins_running_cluster {
+            true => "Start the nodes.".into(),
+            false => next_step.into(),
+        });
     }
     lines.join("\n")
-}
-
-/// What became of the history after the restore point.
-fn describe_later(state: &RestoredState) -> Vec<String> {
-    let mut lines = Vec::new();
-    for (title, counts) in [
-        ("Discarded", &state.discarded),
-        (
-            "Already discarded by an earlier restore or recovery",
-            &state.discarded_earlier,
-        ),
-    ] {
-        if !counts.is_empty() {
-            let counts = counts.iter().map(|(name, count)| format!("{count} {name}"));
-            lines.push(format!("{title}: {}.", Vec::from_iter(counts).join(", ")));
-        }
-    }
-    let carried = state.carried_forward.iter().take(CARRIED_LINES_MAX);
-    lines.extend(carried.map(|it| format!("Carried forward: {it}")));
-    if let more @ 1.. = state
-        .carried_forward
-        .len()
-        .saturating_sub(CARRIED_LINES_MAX)
-    {
-        lines.push(format!(
-            "Carried forward: {more} more; see the report or --json"
-        ));
-    }
-    let untold = state.discarded_subscriptions.iter();
-    lines.extend(
-        untold.map(|it| {
-            format!("Subscription {it} is discarded and gets no notice; tell its owner.")
-        }),
-    );
-    lines
 }

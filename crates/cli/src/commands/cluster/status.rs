@@ -213,7 +213,12 @@ pub(super) fn backup_line(nodes: &[&v1::StatusResponse]) -> Option<String> {
         .find(|it| !it.is_empty())?;
     Some(format!(
         "newest restorable backup in {url}: {}",
-        last_backup(nodes).as_deref().unwrap_or("none")
+        last_backup(nodes)
+            .as_deref()
+            .unwrap_or(match access::leader(nodes.iter().copied()) {
+                Some(_) => "none",
+                None => "unknown without a leader; run `banyan backup list`",
+            })
     ))
 }
 

@@ -132,7 +132,10 @@ impl Outage<'_> {
     /// An image is lost with any two stores, and most images are in the two preferred ones.
     fn images(&self, leader: NodeId, sites: &[&str]) -> Option<Stop> {
         let stores = Vec::from_iter(sites.iter().map(|site| self.readable(leader, site)));
-        let is_certain = stores.iter().take(COPIES).all(Result::is_err);
+        // A read falls back to the repository, which has most images.
+        let backups = self.table.evidence(leader).and_then(repository);
+        let has_fallback = backups.is_some_and(|it| is_in(it.probe.as_ref(), ProbeState::Works));
+        let is_certain = stores.iter().take(COPIES).all(Result::is_err) && !has_fallback;
         let causes = Vec::from_iter(stores.into_iter().filter_map(Result::err));
         if causes.len() >= COPIES {
             return Some(stop(ClusterService::Images, is_certain, join(causes)));

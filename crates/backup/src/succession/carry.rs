@@ -1,56 +1,73 @@
-//! Carries the restrictions of discarded history into a restored state. They are applied as
-//! ordinary commands of the principal `restore`, so they appear in histories and in the audit. A
-//! deletion keeps its author.
+//! Carries the restrictions of a discarded history into the kept one. They are applied as ordinary
+//! commands of the principal `restore`, so they appear in histories and in the audit. A deletion
+//! keeps its author.
 
 mod directory;
 
-use banyan_domain::cards::{CardSettings, CardView as _, MatchingMode};
+use banyan_consensus::{Clock as _, SystemClock};
+use banyan_domain::cards::{CardKey, CardSettings, CardView as _, MatchingMode};
 use banyan_domain::directory::{
     self as entries, DirectoryChange, DirectoryView as _, Entry, Terms,
 };
-use banyan_domain::internal::{Carried, Restriction, restrictions};
+use banyan_domain::internal::{Carried, Feature, Restriction, restrictions};
 use banyan_domain::{
     Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
-    Office, Principal, Role, SourceDocument, Text, Timestamp, VersionNumber, ViewFault,
+    Office, PersonId, Principal, Role, SourceDocument, Text, Timestamp, Verdict, VersionNumber,
+    View as _, ViewFault,
 };
-use banyan_storage::{EntryKind, EntryResult, ReadView, StateEntry, StateStore};
+use banyan_storage::ReadView;
 use banyan_wire::backup::RestoredState;
-use banyan_wire::command::{command_to_wire, fingerprint};
+use banyan_wire::command::{command_to_wire, envelope_to_wire, fingerprint};
+use banyan_wire::internal_v1::{CommandBatch, log_payload::Kind};
 use banyan_wire::record::feed::{Change, CustomerChange, FeedName, FeedUpdate, StoredSubscription};
 
-use crate::error::{Result, local};
+use super::Relation;
+use super::ledger::Ledger;
+use super::parting::Parting;
+use crate::error::{BackupError, Result, local};
 
 const PRINCIPAL: &str = banyan_domain::internal::RESTORE_PRINCIPAL;
 const BATCH: usize = 256;
+/// In a running cluster, another change to the feed can come first.
+const FEED_TRIES: usize = 10;
 
-/// What one discarded history restricted after the restore point.
+/// What one discarded history has restricted since it parted from the kept one.
 pub(super) struct Restrictions {
     /// Its final entries: purposes, then organisations, then officers.
     entries: Vec<(Entry, Terms)>,
     registers: Vec<Restriction<ReadView>>,
     requires_matching: bool,
+    /// Its retention period for images, if that is shorter.
+    retention_days: Option<u32>,
     subscriptions: Vec<(Change, &'static str)>,
     discarded_subscriptions: Vec<String>,
     former_customers: Vec<CustomerChange>,
 }
 
 impl Restrictions {
-    /// With `is_same_timeline`, `later` once had every subscription of `own`.
     pub(super) fn find(
         own: &ReadView,
         later: &ReadView,
-        is_same_timeline: bool,
+        parting: &Parting,
+        relation: Relation,
     ) -> std::result::Result<Self, ViewFault> {
-        let since = own.applied()?.map_or(Timestamp(0), |it| it.time);
+        // The kept history may since have lifted what the last shared command restricted.
+        let since = Timestamp(parting.time.get() + i64::from(parting.own_goes_on));
+        let is_continuation = relation == Relation::Continuation && !parting.own_goes_on;
+        let [ours, theirs] = [own, later].map(|it| it.card_number(&CardKey::ImageRetention));
+        let (ours, theirs) = (ours?, theirs?);
+        let is_shorter = theirs > 0 && (ours == 0 || theirs < ours);
         let is_required =
             |view: &ReadView| Ok(view.matching_mode()? == Some(MatchingMode::Required));
         let mut found = Self {
             entries: directory::restricted(own, later, since)?,
             registers: restrictions(own, later, since)?,
             requires_matching: is_required(later)? && !is_required(own)?,
+            retention_days: (is_shorter && Feature::ImageRetention.is_on(own.features()?))
+                .then_some(theirs as u32),
             subscriptions: Vec::new(),
             discarded_subscriptions: Vec::new(),
-            former_customers: former_customers(own, later)?,
+            former_customers: former_customers(own, later, parting)?,
         };
         for old in own.subscriptions()? {
             let new = later
@@ -58,7 +75,7 @@ impl Restrictions {
                 .filter(|it| it.salt == old.salt);
             found
                 .subscriptions
-                .extend(subscription_change(old, new, is_same_timeline));
+                .extend(subscription_change(old, new, is_continuation));
         }
         for new in later.subscriptions()? {
             if own
@@ -77,16 +94,16 @@ impl Restrictions {
             && self.subscriptions.is_empty()
             && self.former_customers.is_empty()
             && !self.requires_matching
+            && self.retention_days.is_none()
     }
 
     /// Applies the restrictions and reports them. Returns those that the rules refused.
     pub(super) async fn apply(
         self,
-        state: &StateStore,
-        node: NodeId,
+        ledger: &mut Ledger<'_>,
         report: &mut RestoredState,
     ) -> Result<Vec<String>> {
-        let (view, mut commands) = (state.view().map_err(local)?, Vec::new());
+        let (view, mut commands) = (ledger.view()?, Vec::new());
         for (later, terms) in &self.entries {
             let own = view.entry(later.kind(), &later.id).map_err(local)?;
             let expected_version = own.as_ref().map_or(VersionNumber(0), |it| it.version);
@@ -108,50 +125,55 @@ impl Restrictions {
             }
         }
         drop(view);
-        let mut refused = submit(state, node, commands, report).await?;
+        let commands = commands.into_iter().map(Carried::from).collect();
+        let mut refused = submit(ledger, commands, report).await?;
         for restriction in self.registers {
-            let commands = restriction(&state.view().map_err(local)?).map_err(local)?;
-            refused.extend(submit(state, node, commands, report).await?);
+            let commands = restriction(&ledger.view()?).map_err(local)?;
+            refused.extend(submit(ledger, commands, report).await?);
         }
-        let mode = state
-            .view()
-            .map_err(local)?
-            .matching_mode()
-            .map_err(local)?;
+        let mode = ledger.view()?.matching_mode().map_err(local)?;
+        let mut commands = Vec::new();
+        let mut configure = |line: String, settings| {
+            commands.push((line, Command::ConfigureCards(Box::new(settings))).into());
+        };
         if self.requires_matching && mode != Some(MatchingMode::Required) {
             let settings = CardSettings {
                 matching: Some(MatchingMode::Required),
                 ..Default::default()
             };
-            let commands = [(
-                "biometric checks: required".to_owned(),
-                Command::ConfigureCards(Box::new(settings)),
-            )];
-            refused.extend(submit(state, node, commands, report).await?);
+            configure("biometric checks: required".into(), settings);
         }
+        if let Some(days) = self.retention_days {
+            let settings = CardSettings {
+                image_retention_days: Some(days),
+                ..Default::default()
+            };
+            configure(format!("retention of images: {days} days"), settings);
+        }
+        refused.extend(submit(ledger, commands, report).await?);
         for (change, effect) in self.subscriptions {
-            let view = state.view().map_err(local)?;
             let (name, mut change) = match &change {
                 Change::PutSubscription(it) => (it.name().clone(), change),
                 Change::RemoveSubscription(name) => (name.clone(), change),
                 _ => continue,
             };
             // An earlier history may have removed or paused it.
-            let Some(current) = view.subscription(&name).map_err(local)? else {
+            let Some(current) = ledger.view()?.subscription(&name).map_err(local)? else {
                 continue;
             };
             if let Change::PutSubscription(it) = &mut change {
                 it.paused |= current.paused;
                 it.held |= current.held;
+                it.rewound_ms = current.rewound_ms;
             }
-            change_feed(state, change).await?;
+            change_feed(ledger, change).await?;
             report
                 .carried_forward
                 .push(format!("subscription {name}: {effect}"));
         }
         for change in self.former_customers {
             let (list, count) = (change.list.clone().unwrap_or_default(), change.remove.len());
-            change_feed(state, Change::Customers(change)).await?;
+            change_feed(ledger, Change::Customers(change)).await?;
             report
                 .carried_forward
                 .push(format!("customers {list}: {count} removed"));
@@ -167,50 +189,43 @@ impl Restrictions {
 
 /// Applies commands and reports their lines. Returns those that the rules refused.
 async fn submit(
-    state: &StateStore,
-    node: NodeId,
-    commands: impl IntoIterator<Item = impl Into<Carried>>,
+    ledger: &mut Ledger<'_>,
+    commands: Vec<Carried>,
     report: &mut RestoredState,
 ) -> Result<Vec<String>> {
-    let commands: Vec<Carried> = commands.into_iter().map(Into::into).collect();
     let mut refused = Vec::new();
     for batch in commands.chunks(BATCH) {
-        let (time, index) = state
-            .applied()
-            .map_or((Timestamp(0), 0), |it| (it.time, it.position.index));
-        let seal = |(at, carried)| envelope(carried, node, time, (index, at));
-        let envelopes = batch
-            .iter()
-            .enumerate()
-            .map(seal)
-            .collect::<Result<Vec<_>>>()?;
-        let records = vec![None; envelopes.len()];
-        let results = apply(
-            state,
-            EntryKind::Commands {
-                time,
-                envelopes,
-                records,
-            },
-        )
-        .await?;
-        for (Carried { line, .. }, outcome) in batch
-            .iter()
-            .zip(results.into_iter().flat_map(|it| it.outcomes))
-        {
-            match outcome.result {
-                Ok(_) => report.carried_forward.push(line.clone()),
-                Err(cause) => refused.push(format!("cannot carry forward \"{line}\": {cause}")),
-            }
+        let (time, index) = (ledger.time(), ledger.position().index);
+        let seal = |(at, carried)| envelope(carried, ledger.node, time, (index, at));
+        let envelopes = batch.iter().enumerate().map(seal);
+        let envelopes = envelopes.collect::<Result<Vec<_>>>()?;
+        let entry = CommandBatch {
+            leader_time_ms: time.get(),
+            commands: envelopes.iter().map(envelope_to_wire).collect(),
+        };
+        ledger.write(Kind::Batch(entry)).await?;
+        let view = ledger.view()?;
+        for (Carried { line, .. }, it) in batch.iter().zip(&envelopes) {
+            let stored = view.outcome(&it.actor.principal, &it.key).map_err(local)?;
+            let cause = match stored.map(|it| it.verdict) {
+                Some(Verdict::Rejected { rejection, .. }) => rejection.to_string(),
+                None => "it was refused".into(),
+                Some(_) => {
+                    report.carried_forward.push(line.clone());
+                    continue;
+                }
+            };
+            refused.push(format!("cannot carry forward \"{line}\": {cause}"));
         }
     }
     Ok(refused)
 }
 
-/// The customers that `own` lists and `later` does not.
+/// The customers that both histories had, and that `later` no longer lists.
 fn former_customers(
     own: &ReadView,
     later: &ReadView,
+    parting: &Parting,
 ) -> std::result::Result<Vec<CustomerChange>, ViewFault> {
     let (mut changes, purposes) = (
         Vec::new(),
@@ -223,13 +238,12 @@ fn former_customers(
                 id: purpose.entry.id.as_str().into(),
             };
             let mut remove = Vec::new();
-            for person in own.customers(&list, banyan_domain::PersonId(0), usize::MAX)? {
-                remove.extend(
-                    later
-                        .customer(&list, person)?
-                        .is_none()
-                        .then_some(person.get()),
-                );
+            for person in own.customers(&list, PersonId(0), usize::MAX)? {
+                let is_new =
+                    parting.own_goes_on && own.customer(&list, person)? >= Some(parting.event);
+                if !is_new && later.customer(&list, person)?.is_none() {
+                    remove.push(person.get());
+                }
             }
             changes.extend((!remove.is_empty()).then(|| CustomerChange {
                 list: Some(list),
@@ -244,11 +258,11 @@ fn former_customers(
 fn subscription_change(
     old: StoredSubscription,
     new: Option<StoredSubscription>,
-    is_same_timeline: bool,
+    is_continuation: bool,
 ) -> Option<(Change, &'static str)> {
     let put = |it| Change::PutSubscription(Box::new(it));
     match new {
-        None if is_same_timeline => {
+        None if is_continuation => {
             Some((Change::RemoveSubscription(old.name().clone()), "removed"))
         }
         Some(new) if new.secret_version > old.secret_version => {
@@ -288,60 +302,39 @@ fn subscription_change(
     }
 }
 
-/// Makes webhooks continue at the event `first`, which their subscribers were told to undo.
-pub(super) async fn deliver_again(state: &StateStore, first: u64) -> Result<()> {
-    let all = state
-        .view()
-        .map_err(local)?
-        .subscriptions()
-        .map_err(local)?;
-    for old in all
-        .into_iter()
-        .filter(|it| it.topic().is_none() && it.delivered >= first)
-    {
-        // An existing subscription would keep its progress.
-        change_feed(state, Change::RemoveSubscription(old.name().clone())).await?;
-        let rewound = StoredSubscription {
-            delivered: first - 1,
-            ..old
+async fn change_feed(ledger: &mut Ledger<'_>, change: Change) -> Result<()> {
+    for _ in 0..FEED_TRIES {
+        let update = FeedUpdate {
+            revision: ledger.view()?.feed_revision().map_err(local)?,
+            change: Some(change.clone()),
+            ..Default::default()
         };
-        change_feed(state, Change::PutSubscription(Box::new(rewound))).await?;
+        ledger.write(Kind::Feed(update)).await?;
+        if is_applied(&ledger.view()?, &change).map_err(local)? {
+            return Ok(());
+        }
     }
-    Ok(())
+    let cause = "the subscriptions keep changing; try again";
+    Err(BackupError::Unavailable(cause.into()))
 }
 
-async fn change_feed(state: &StateStore, change: Change) -> Result<()> {
-    let update = FeedUpdate {
-        revision: state
-            .view()
-            .map_err(local)?
-            .feed_revision()
-            .map_err(local)?,
-        change: Some(change),
-        ..Default::default()
-    };
-    apply(state, EntryKind::Feed(update)).await.map(drop)
-}
-
-/// Drops the approvals of searches, because each may be used once and may have been used since.
-pub(super) fn drop_approvals(state: &StateStore) -> Result<()> {
-    let view = state.view().map_err(local)?;
-    for officer in directory::all(&view, entries::EntryKind::Officer).map_err(local)? {
-        state
-            .set_approvals(officer.entry.id, Vec::new())
-            .map_err(local)?;
-    }
-    Ok(())
-}
-
-/// Applies an entry that is in no log. Only a state that no other node has yet may get one.
-pub(super) async fn apply(state: &StateStore, kind: EntryKind) -> Result<Vec<EntryResult>> {
-    let mut position = state.applied().map(|it| it.position).unwrap_or_default();
-    position.index += 1;
-    state
-        .apply(vec![StateEntry { position, kind }])
-        .await
-        .map_err(local)
+fn is_applied(view: &ReadView, change: &Change) -> std::result::Result<bool, ViewFault> {
+    Ok(match change {
+        Change::PutSubscription(new) => {
+            let stored = view.subscription(new.name())?;
+            stored.is_none_or(|it| it.has_settings_of(new))
+        }
+        Change::RemoveSubscription(name) => view.subscription(name)?.is_none(),
+        Change::Customers(CustomerChange {
+            list: Some(list),
+            remove,
+            ..
+        }) => {
+            let mut listed = remove.iter().map(|it| view.customer(list, PersonId(*it)));
+            listed.all(|it| it == Ok(None))
+        }
+        _ => true,
+    })
 }
 
 fn envelope(
@@ -367,7 +360,7 @@ fn envelope(
     };
     let mut unique = [0; 10];
     blake3::Hasher::new()
-        .update(format!("{place:?}").as_bytes())
+        .update(format!("{place:?} {}", SystemClock.now().get()).as_bytes())
         .finalize_xof()
         .fill(&mut unique);
     Ok(Envelope {

@@ -1,0 +1,90 @@
+//! Refills the image store after a restore, and serves the images that it still lacks.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banyan_objects::internal::Fallback;
+use banyan_storage::{Setting, Stores};
+use futures::future::BoxFuture;
+use serde::{Deserialize, Serialize};
+
+use super::Agent;
+use crate::error::{BackupError, Result, local};
+use crate::images::{Page, required};
+
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How far the refill has come, in pages.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    next_page: u64,
+    done: u64,
+    total: u64,
+    lost_images: u64,
+}
+
+/// Set while the first voter has images to refill.
+pub(crate) fn pending(stores: &Stores) -> Setting<Option<Progress>> {
+    Setting::at(stores.directory(), "image-restore.json")
+}
+
+/// Describes a refill that has not finished.
+#[must_use]
+pub fn image_progress(agent: &Agent) -> Option<String> {
+    let Progress { done, total, .. } = agent.known().refill?;
+    Some(format!("{done} of {total} groups of images are done"))
+}
+
+/// Continues a refill. An operator who has `requested` a run can also start one.
+pub fn restore_images(agent: &Agent, requested: bool) -> BoxFuture<'_, Result<bool>> {
+    Box::pin(async move {
+        let started = agent.known().refill;
+        let Some(mut progress) = started.or(requested.then(Progress::default)) else {
+            return Ok(false);
+        };
+        let (replica, repository) = (&agent.replica, agent.required_repository()?);
+        let save = |progress| {
+            agent.known().refill = progress;
+            pending(&replica.stores).write(&progress).map_err(local)
+        };
+        let mut pages = Page::all(&replica.view()?)?;
+        pages.retain(|it| it.0 >= progress.next_page);
+        progress.total = progress.done + pages.len() as u64;
+        for page in pages {
+            save(Some(progress))?;
+            let names = page.names(&replica.view()?)?;
+            if !names.is_empty() {
+                let store = required(replica.images.as_ref())?;
+                for (name, _) in repository.refill(store, names).await? {
+                    // The next backup then reports it until an operator accepts the loss.
+                    repository.note_damage(&name).await;
+                    progress.lost_images += 1;
+                }
+            }
+            (progress.next_page, progress.done) = (page.0 + 1, progress.done + 1);
+        }
+        save(None)?;
+        match progress.lost_images {
+            0 => Ok(true),
+            count => Err(BackupError::Damaged(format!(
+                "{count} images are in neither the image store nor the repository; see `banyan card collect`"
+            ))),
+        }
+    })
+}
+
+/// Reads an image or a scan from the repository in use.
+#[must_use]
+pub fn image_fallback(agent: &Arc<Agent>) -> Fallback {
+    let agent = Arc::downgrade(agent);
+    Box::new(move |name| {
+        let agent = Page::of_name(name).and_then(|_| agent.upgrade());
+        let repository = agent.and_then(|it| it.repository().ok().flatten());
+        let name = name.to_owned();
+        Box::pin(async move {
+            let repository = repository?;
+            let read = tokio::time::timeout(READ_TIMEOUT, repository.get(&name)).await;
+            read.ok()?.ok().filter(|data| !data.is_empty())
+        })
+    })
+}
