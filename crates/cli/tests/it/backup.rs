@@ -169,10 +169,10 @@ async fn a_pruned_backup_passes_the_drill_and_a_damaged_one_replaces_nothing() {
     shell(&desk, "cp -r repo partial && rm partial/log/*/*-*");
     let salvaged =
         desk.types("banyan --json backup restore --from partial --allow-incomplete --dry-run");
-    assert_eq!(
-        salvaged.ends_with(8).answer("backup restore")["state"]["persons"],
-        2
-    );
+    // The disks have what this archive lacks.
+    let state = &salvaged.ends_with(0).answer("backup restore")["state"];
+    assert_eq!(state["persons"], 3);
+    assert_ne!(state["continued_from"], "the archive");
     assert_eq!(shell(&desk, data), before);
 
     backup(&desk, "verify --from repo");

@@ -424,3 +424,46 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
     assert_eq!(sent[5].json()["kind"], "RegistryRestored");
     it.finish();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_take_over_tells_a_webhook_which_events_to_undo() {
+    let mut it = Story::start().await;
+    it.subscribe("a");
+    it.birth(1, INSIDE);
+    it.status("0/delivered", "1").await;
+    it.run("operator@central", "backup create --to repo");
+    let restart = async |it: &mut Story, line: &str| {
+        it.cluster.stop(WITHIN).await.unwrap();
+        it.desk.types(line).ends_with(0);
+        it.cluster = crate::backup::start(&it.desk, &[]).await;
+    };
+    restart(&mut it, "cp -a cluster/nodes snapshot").await;
+    it.birth(2, INSIDE);
+    let sent = it.receiver.wait("a", 2).await;
+    let [kept, lost] = [0, 1].map(|at| &sent[at].headers["webhook-id"]);
+    crate::backup::archived(&it.desk).await;
+    restart(&mut it, "rm -r cluster/nodes && mv snapshot cluster/nodes").await;
+
+    let pin = it.birth(3, INSIDE);
+    it.run("operator@central", "backup create --take-over");
+    let resume = format!("events watch --purpose tax --once --from {lost}");
+    it.refused(&resume, &format!("the last surviving cursor is {kept}"));
+    // A subscriber that undoes what each notice says ends with the registry's events.
+    let agrees = async || {
+        let mut copy: Vec<Value> = Vec::new();
+        for message in it.receiver.wait("a", 2).await.iter().map(Received::json) {
+            let at = copy.iter().position(|it| it["cursor"] == message["cursor"]);
+            match (message["kind"] == "RegistryRestored", at) {
+                (true, Some(at)) => copy.truncate(at + 1),
+                (false, None) => copy.push(message),
+                _ => {}
+            }
+        }
+        let is_equal = copy.len() == 2 && copy[1]["pin"] == pin && copy == it.watch("--from start");
+        is_equal.then_some(()).ok_or(format!("{copy:?}"))
+    };
+    wait_for::condition("the subscriber's copy", WITHIN, agrees)
+        .await
+        .unwrap();
+    it.finish();
+}

@@ -1,8 +1,10 @@
 //! Recovery as an operator meets it: damage, rollbacks, rival clusters and restores.
 
+mod images;
 mod replicas;
 mod repository;
 mod restores;
+mod succession;
 
 use std::fs;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::{WITHIN, finish, healthy, json, shows};
-use crate::backup::{look_up, shell};
+use crate::backup::{look_up, shell, start};
 use crate::cards::register;
 use crate::desk;
 
@@ -154,5 +154,124 @@ async fn a_cluster_whose_addresses_have_all_changed_records_the_new_ones() {
     assert_eq!(updated["steps"].as_array().unwrap().len(), 4);
     healthy(&desk).await;
     look_up(&desk, &pin, 0);
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cut_off_province_serves_and_queues_on_a_damaged_state_until_it_has_a_donor() {
+    let (mut cluster, desk) = desk::cluster().await;
+    let pin = register(&desk, 1);
+    shell(
+        &desk,
+        "banyan digest && banyan --node nghe-an-1 job run scrub",
+    );
+    let voters = names(["central-1", "recovery-1", "da-nang-1"]);
+    cluster.kill(&voters).await.unwrap();
+    // The table's footer was read when it was opened, so only the scrub notices.
+    let data = "cluster/nodes/nghe-an-1/data";
+    let table = shell(&desk, &format!("ls -S {data}/state/*/*.sst | head -n1"));
+    let mut bytes = fs::read(desk.folder.join(&table)).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(desk.folder.join(&table), bytes).unwrap();
+    desk.types("banyan --node nghe-an-1 job run scrub");
+    let jobs = "banyan --node nghe-an-1 job list";
+    shows(&desk, jobs, "no voter can refill the state yet").await;
+    let office = "banyan --as registrar@nghe-an --node nghe-an-1";
+    shell(&desk, &format!("{office} person get {pin}"));
+    desk.types(&format!(
+        "{office} death register {pin} --date 2025-03-04 --office HT.40 --document 1 --queue"
+    ))
+    .ends_with(10);
+
+    for voter in &voters {
+        cluster.start_node(voter).unwrap();
+    }
+    shows(&desk, &format!("ls {data}"), "damaged-state").await;
+    shows(&desk, &format!("{office} person get {pin}"), "deceased").await;
+    healthy(&desk).await;
+    shell(
+        &desk,
+        &format!("banyan digest && test ! -e {data}/unsound.txt"),
+    );
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_node_without_a_registry_stops_nobody() {
+    let (mut cluster, desk) = desk::cluster().await;
+    let pin = register(&desk, 1);
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    shell(&desk, "rm -r cluster/nodes/da-nang-1/data");
+    let restore = "backup restore --from repo --config cluster/nodes/da-nang-1/node.toml";
+    json(&desk, restore, 0);
+    for node in ["da-nang-1", "central-1", "recovery-1"] {
+        cluster.start_node(node).unwrap();
+    }
+    register(&desk, 2);
+    look_up(&desk, &pin, 0);
+    shell(&desk, "! ls cluster/nodes/[cr]*/data/taken-out.txt");
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_with_a_bad_table_on_every_node_keeps_its_quorum() {
+    let (prepared, _, desk) = desk::prepared();
+    drop(prepared);
+    // A plain table names its column family.
+    shell(
+        &desk,
+        r"sed -i '/^\[encryption\]/,/^$/d' cluster/nodes/*/node.toml",
+    );
+    let mut cluster = start(&desk, &[]).await;
+    let pin = register(&desk, 1);
+    shell(&desk, "banyan digest");
+    let all = cluster.node_names();
+    cluster.stop_nodes(&all, WITHIN).await.unwrap();
+    for node in &all {
+        let family = if node == "central-1" {
+            "audit"
+        } else {
+            "versions"
+        };
+        let tables = format!("grep -la name{family} cluster/nodes/{node}/data/state/*/*.sst");
+        for table in shell(&desk, &tables).lines() {
+            let mut bytes = fs::read(desk.folder.join(table)).unwrap();
+            *bytes.last_mut().unwrap() ^= 1;
+            fs::write(desk.folder.join(table), bytes).unwrap();
+        }
+        cluster.start_node(node).unwrap();
+    }
+    let damaged = "echo $(banyan --json cluster status | grep -c '\"store_damaged\"') nodes";
+    shows(&desk, damaged, "4 nodes").await;
+    shows(
+        &desk,
+        "banyan leader transfer --to central-1 && echo leads",
+        "leads",
+    )
+    .await;
+    // Only central-1 can apply this.
+    shell(
+        &desk,
+        &format!(
+            "banyan --as centre@central death register {pin} --date 2025-03-04 --office HT.40 --document 1"
+        ),
+    );
+    let stalled = "echo $(grep -l 'no entry can be applied' cluster/nodes/*/*.log | wc -l) nodes";
+    shows(&desk, stalled, "3 nodes").await;
+    register(&desk, 2);
+
+    cluster.kill_all().await.unwrap();
+    for node in &all {
+        cluster.start_node(node).unwrap();
+    }
+    shows(&desk, damaged, "4 nodes").await;
+    register(&desk, 3);
+    shell(
+        &desk,
+        "banyan --as registrar@nghe-an --node nghe-an-1 outbox list",
+    );
+    shell(&desk, "! ls -d cluster/nodes/*/data/damaged-state");
+    cluster.stop(WITHIN).await.unwrap();
     finish(cluster, desk);
 }

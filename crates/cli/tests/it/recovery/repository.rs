@@ -43,10 +43,8 @@ async fn verify_passes_exactly_when_a_restore_succeeds_and_no_single_object_bloc
         ("repository", true),
         ("backups/*", true),
         ("chunks/*.*", true),
-        ("chunks/*[0-9a-f][0-9a-f]", true),
         ("log/*/head", true),
         ("log/*/*-*", false),
-        ("cards/*", true),
         ("access/shipped/*/head", true),
         ("access/shipped/*/*-*", false),
         ("access/journals/*/head", true),
@@ -96,6 +94,7 @@ async fn verify_passes_exactly_when_a_restore_succeeds_and_no_single_object_bloc
                 );
             }
             fs::write(&path, intact).unwrap();
+            shell(&desk, "rm -rf repo/damaged");
         }
     }
     shell(&desk, "rm -r repo/access");

@@ -290,3 +290,41 @@ async fn a_restore_brings_back_scans_and_keeps_a_withdrawal() {
     shell(&desk, "banyan verify");
     finish(cluster, desk);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_to_before_an_upgrade_undoes_it() {
+    let (prepared, _, desk) = desk::prepared();
+    drop(prepared);
+    let edit = |script: &str| {
+        shell(
+            &desk,
+            &format!("sed -i '{script}' cluster/nodes/*/node.toml"),
+        )
+    };
+    let limit = r"s/^\[node\]$/&\nfeature_level_max = 3/";
+    edit(limit);
+    let mut cluster = start(&desk, &[]).await;
+    let pin = register(&desk, 1);
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    edit("/feature_level_max/d");
+    let mut cluster = start(&desk, &[]).await;
+    let point = now(&desk);
+    shell(&desk, "banyan upgrade finalize && banyan backup create");
+    register(&desk, 2);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+
+    edit(limit);
+    let restore = format!("backup restore --from repo --confirm banyan-typed --until {point}");
+    let state = &json(&desk, &restore, 0)["state"];
+    assert_eq!(
+        state["discarded"],
+        serde_json::json!({ "RegisterBirth": 1 })
+    );
+    assert_eq!(state["reserved_pins"], 1);
+    let cluster = start(&desk, &[]).await;
+    look_up(&desk, &pin, 0);
+    finish(cluster, desk);
+}

@@ -1,0 +1,115 @@
+//! Images in backups and restores, on directories and on S3.
+
+#[path = "../../../../objects/tests/it/seaweed.rs"]
+#[expect(dead_code, reason = "shared with the tests of the object store")]
+mod seaweed;
+
+use std::fs;
+
+use banyan_drill::load::cards::CardOffice;
+use banyan_objects::{Keys, Location, Store};
+
+use super::{WITHIN, finish, healthy, json, shows};
+use crate::backup::{look_up, refused, shell, start};
+use crate::cards::{CENTRE, resident};
+use crate::desk::{self, Desk};
+
+/// Production reads every image of an application.
+fn produce(desk: &Desk) -> String {
+    shell(desk, &format!("{CENTRE} new-signer ds --dir keys"));
+    let line = format!("{CENTRE} produce --signer keys/ds.pem --out out >&2 && ls out | wc -l");
+    shell(desk, &line)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_serves_while_image_sites_are_down_and_refills_them_later() {
+    let (mut cluster, desk) = desk::cluster().await;
+    let pin = resident(&desk, 1);
+    assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+
+    let restore = "backup restore --from repo --confirm banyan-typed";
+    assert_eq!(json(&desk, restore, 0)["images_deferred"], true);
+    shell(&desk, "rm -r cluster/images/*");
+    let cluster = start(&desk, &[]).await;
+    shows(&desk, "banyan --json cluster status", "images_restoring").await;
+    assert_eq!(produce(&desk), "1");
+
+    shell(&desk, "cd cluster/images && mkdir central recovery da-nang");
+    let copies = "echo $(find cluster/images/*/cards -type f | wc -l) copies";
+    shows(&desk, copies, "28 copies").await;
+    healthy(&desk).await;
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepted() {
+    let (cluster, desk) = desk::cluster().await;
+    let pin = resident(&desk, 1);
+    assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
+    json(&desk, "backup create --to repo", 0);
+    let image = shell(&desk, "cd repo && find cards -type f | head -n1");
+    shell(&desk, &format!("truncate -s -1 repo/{image}"));
+    refused(&desk, "verify --from repo", 1, "damaged");
+    json(&desk, "backup create", 0);
+    json(&desk, "backup verify --from repo", 0);
+
+    shell(&desk, &format!("rm repo/{image} cluster/images/*/{image}"));
+    refused(&desk, "verify --from repo", 1, "damaged");
+    json(&desk, "backup create", 8);
+    let lacking = json(&desk, "backup create", 8);
+    assert_eq!(lacking["images_missing"], 1);
+    let verify = |id| format!("verify --from repo --backup {id}");
+    refused(&desk, &verify(&lacking["id"]), 1, "lacks");
+    shows(&desk, "banyan --json cluster status", "backup_damaged").await;
+    let accepted = json(&desk, "backup create --accept-lost-images", 0);
+    json(&desk, &format!("backup {}", verify(&accepted["id"])), 0);
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs SeaweedFS"]
+async fn interop_a_cluster_and_its_images_are_backed_up_to_s3_and_restored() {
+    let root = tempfile::tempdir().unwrap();
+    let server = seaweed::Seaweed::start(root.path());
+    let (mut cluster, desk) = desk::cluster().await;
+    let credentials = "aws_access_key_id = test-id\naws_secret_access_key = test-secret\n";
+    fs::write(desk.folder.join("s3"), credentials).unwrap();
+    let endpoint = format!("http://127.0.0.1:{}", server.s3_port());
+    let repository = format!("s3://backups/banyan --endpoint {endpoint} --credentials-file s3");
+    let bucket = Location::S3 {
+        endpoint,
+        bucket: "backups".into(),
+        region: "us-east-1".into(),
+        credentials_file: desk.folder.join("s3"),
+    };
+    // The first write creates the bucket, and is retried until the server is ready.
+    let keys = Keys::load(cluster.layout().backup_key()).unwrap();
+    let store = Store::open(bucket, "other", keys).unwrap();
+    store.put("ready", b"").await.unwrap();
+    let office = CardOffice::of(&cluster).unwrap();
+    let in_backup = resident(&desk, 1);
+    assert!(office.enrol(&in_backup).await.unwrap());
+    let create = format!("banyan backup create --to {repository}");
+    shows(&desk, &create, "14 images").await;
+    let in_log = resident(&desk, 2);
+    assert!(office.enrol(&in_log).await.unwrap());
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+
+    shell(&desk, "rm -r cluster/nodes/*/data cluster/images/*/*");
+    json(&desk, &format!("backup verify --from {repository}"), 0);
+    json(&desk, &format!("backup restore --from {repository}"), 0);
+    let cluster = start(&desk, &[]).await;
+    look_up(&desk, &in_backup, 0);
+    assert_eq!(produce(&desk), "2");
+    let copies = "echo $(find cluster/images/*/cards -type f | wc -l) copies";
+    shows(&desk, copies, "56 copies").await;
+    healthy(&desk).await;
+    let prune = format!("banyan backup prune --keep 1 --from {repository} && echo pruned");
+    shows(&desk, &prune, "pruned").await;
+    json(&desk, &format!("backup verify --from {repository}"), 0);
+    finish(cluster, desk);
+}
