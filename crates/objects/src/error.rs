@@ -62,6 +62,16 @@ pub(crate) enum SiteError {
     Corrupt(&'static str),
     #[error("{0}")]
     Unreachable(String),
+    /// Unreachable for reads, since the site may be misconfigured. Some servers create the bucket
+    /// on the first write.
+    #[error("bucket does not exist")]
+    NoBucket,
+}
+
+impl SiteError {
+    pub(crate) const fn is_unreachable(&self) -> bool {
+        matches!(self, Self::Unreachable(_) | Self::NoBucket)
+    }
 }
 
 impl From<io::Error> for SiteError {
@@ -78,7 +88,7 @@ impl From<object_store::Error> for SiteError {
         }
         let text = cause.to_string();
         if text.contains("<Code>NoSuchBucket<") {
-            return Self::Unreachable("bucket does not exist".into());
+            return Self::NoBucket;
         }
         if matches!(error, object_store::Error::NotFound { .. }) {
             return Self::Missing;

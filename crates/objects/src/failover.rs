@@ -24,9 +24,7 @@ pub(crate) struct Replies<'a, T> {
 impl<T> Replies<'_, T> {
     pub(crate) fn unreachable_count(&self) -> usize {
         let errors = self.failed.values();
-        errors
-            .filter(|error| matches!(error, SiteError::Unreachable(_)))
-            .count()
+        errors.filter(|error| error.is_unreachable()).count()
     }
 
     pub(crate) fn unavailable(&self) -> Error {

@@ -228,7 +228,7 @@ impl Site {
             result = request => result,
             () = stalled => Err(SiteError::Unreachable("timed out".into())),
         };
-        if matches!(result, Err(SiteError::Unreachable(_))) {
+        if result.as_ref().is_err_and(SiteError::is_unreachable) {
             self.demote();
         }
         result

@@ -175,7 +175,8 @@ async fn retry<T, F: Future<Output = Result<T, SiteError>>>(
                     causes: cause.into(),
                 });
             }
-            Err(SiteError::Unreachable(causes)) => {
+            Err(error @ (SiteError::Unreachable(_) | SiteError::NoBucket)) => {
+                let causes = error.to_string();
                 // The S3 client has used up its own retries if it took this long.
                 let delay = delays.next().filter(|_| began.elapsed() < s3::PATIENCE / 2);
                 delay.ok_or(Error::Unavailable { causes })?

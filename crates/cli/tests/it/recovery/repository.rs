@@ -212,7 +212,7 @@ async fn a_live_cluster_is_safe_from_restores_and_test_copies() {
         &copy_desk,
         &format!("restore {from}"),
         2,
-        "archive is advancing",
+        "the cluster is alive: its archive",
     );
     json(&copy_desk, &format!("backup restore {from} --test"), 0);
     let copy = start(&copy_desk, &[]).await;
