@@ -1,6 +1,7 @@
 //! What a PKI directory needs to know about an issued certificate.
 
 use std::fmt::Display;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use banyan_wire::identity::{Authority, Identity};
@@ -20,6 +21,8 @@ pub struct Certificate {
     pub serial: SerialNumber,
     pub not_after: OffsetDateTime,
     pub(crate) issuer: Vec<u8>,
+    /// Its DNS names and IP addresses.
+    pub(crate) hosts: Vec<String>,
 }
 
 impl Certificate {
@@ -31,7 +34,7 @@ impl Certificate {
             let parsed = pem.parse_x509().map_err(damaged(path))?;
             let names = parsed.subject_alternative_name().map_err(damaged(path))?;
             let names = names.iter().flat_map(|names| &names.value.general_names);
-            let uris = names.filter_map(|name| match name {
+            let uris = names.clone().filter_map(|name| match name {
                 GeneralName::URI(uri) => Some(*uri),
                 _ => None,
             });
@@ -41,6 +44,7 @@ impl Certificate {
                 serial: SerialNumber::from_slice(parsed.raw_serial()),
                 not_after: parsed.validity().not_after.to_datetime(),
                 issuer: parsed.issuer().as_raw().to_vec(),
+                hosts: names.filter_map(host_of).collect(),
             });
         }
         Ok(all)
@@ -51,6 +55,18 @@ impl Certificate {
         let first = Self::parse(path, text)?.into_iter().next();
         first.ok_or_else(|| damaged(path)("it holds no certificate"))
     }
+}
+
+fn host_of(name: &GeneralName<'_>) -> Option<String> {
+    let address = match *name {
+        GeneralName::DNSName(name) => return Some(name.to_owned()),
+        GeneralName::IPAddress(bytes) => match <[u8; 4]>::try_from(bytes) {
+            Ok(v4) => IpAddr::from(v4),
+            Err(_) => IpAddr::from(<[u8; 16]>::try_from(bytes).ok()?),
+        },
+        _ => return None,
+    };
+    Some(address.to_string())
 }
 
 /// The name of the CA that issues certificates with this identity.

@@ -4,14 +4,16 @@ use std::fs::File;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use banyan_topology::Topology;
+use banyan_topology::{Node, Site, Topology};
 use banyan_wire::identity::{Identity, principal_of};
 use rcgen::ExtendedKeyUsagePurpose::ServerAuth;
 
 use crate::certificate::{authority_of, damaged};
-use crate::identities::{self, Principal};
+use crate::identities::{self, Principal, PrincipalRole};
 use crate::{ABIS, Authority, Certificate, Leaf, Maker, Options, PkiError, Validity};
-use crate::{contexts_file, files, find_node, host_names, node_directory, revocation};
+use crate::{
+    contexts_file, files, find_node, host_names, node_directory, revocation, server_names,
+};
 
 /// An open PKI directory. It is locked, so that concurrent revocations cannot lose each other.
 #[derive(Debug)]
@@ -117,7 +119,8 @@ impl Directory {
     }
 
     /// Replaces the keys and certificates of these nodes and principals; the old ones stay valid.
-    /// A principal keeps its identity. A node's identity and address come from the topology.
+    /// A principal keeps its identity. A node's identity and address come from the topology. Its
+    /// further server names do too if its site lists any, and are otherwise kept.
     pub fn renew(
         &self,
         names: &[String],
@@ -145,11 +148,71 @@ impl Directory {
                 continue;
             }
             let [peers, servers] = ["peer", "server"].map(|ca| Authority::read(&self.path, ca));
-            for (stem, leaf) in maker.node_leaves(find_node(topology, name)?, &peers?, &servers?)? {
+            let (node, kept) = (find_node(topology, name)?, further_names(name, &current));
+            let further = server_names(topology, node).unwrap_or(&kept);
+            for (stem, leaf) in maker.node_leaves(node, further, &peers?, &servers?)? {
                 renewed.push(self.store(&node_directory(&self.path, name), stem, &leaf)?);
             }
         }
         Ok(renewed)
+    }
+
+    /// Whether a node's certificates have the identity and the names that the topology gives it.
+    #[doc(hidden)]
+    pub fn fits(&self, node: &Node, topology: &Topology) -> Result<bool, PkiError> {
+        let current = self.current(node.name())?;
+        let [peer, server] = current.as_slice() else {
+            return Ok(false);
+        };
+        let identity = Identity::parse(&identities::of_node(topology, node))?;
+        let host = canonical(node.host());
+        let has_listed_names = |listed: &[String]| {
+            let listed = Vec::from_iter(listed.iter().map(|it| canonical(it)));
+            let further = further_names(node.name(), &current);
+            listed.iter().all(|it| server.hosts.contains(it))
+                && further.iter().all(|it| listed.contains(it))
+        };
+        Ok(peer.identity == Some(identity)
+            && current.iter().all(|it| it.hosts.contains(&host))
+            && server_names(topology, node).is_none_or(has_listed_names))
+    }
+
+    /// Gives the contexts that `pki` wrote the topology's current endpoints, and leaves edited ones
+    /// alone. Returns whether the file differed.
+    #[doc(hidden)]
+    pub fn refresh_contexts(&self, topology: &Topology) -> Result<bool, PkiError> {
+        let old = files::read_optional(&contexts_file(&self.path))?;
+        let sections = old.trim_end().split("\n\n");
+        let sections = sections.map(|it| self.refreshed(it, topology).unwrap_or(it.to_owned()));
+        let new = Vec::from_iter(sections).join("\n\n");
+        let differs = new != old.trim_end();
+        if differs && !self.dry_run {
+            files::replace(&self.path, &[("contexts.toml", &(new + "\n"))])?;
+        }
+        Ok(differs)
+    }
+
+    fn refreshed(&self, section: &str, topology: &Topology) -> Option<String> {
+        let (name, _) = section.strip_prefix("[contexts.\"")?.split_once('"')?;
+        let (head, endpoints) = section.split_once(".endpoints]\n")?;
+        let home = head.lines().find_map(|it| it.strip_prefix("home = "));
+        let home = home.unwrap_or_default().trim_matches('"');
+        let site = topology.node(home).map(Node::site);
+        let site = site.or(topology.site(home).map(Site::name));
+        let principal = identities::find(topology, name).or_else(|| {
+            let role = match authority_of(self.current(name).ok()?.first()?.identity.as_ref()) {
+                "operator" => PrincipalRole::Operator,
+                _ => PrincipalRole::Centre,
+            };
+            let home = site.unwrap_or(identities::centre_site(topology)).to_owned();
+            let name = name.to_owned();
+            Some(Principal { name, home, role })
+        })?;
+        let new = identities::render_context(topology, &principal, "");
+        let is_generated = |line: &str| line.starts_with("home = ") || new.contains(line);
+        let is_node = |line: &str| line.split_once(" = ").is_some_and(|it| self.is_node(it.0));
+        (head.lines().all(is_generated) && endpoints.lines().all(is_node))
+            .then(|| new.trim().into())
     }
 
     /// Revokes every certificate ever issued to these names, or only those that were replaced.
@@ -260,4 +323,18 @@ impl Directory {
         }
         Certificate::first(&folder.join(pem_file), pem)
     }
+}
+
+/// The names that a node's server certificate has beyond the node's own name and address.
+fn further_names(node: &str, certificates: &[Certificate]) -> Vec<String> {
+    let [peer, server] = certificates else {
+        return Vec::new();
+    };
+    let is_further = |it: &&String| *it != node && !peer.hosts.contains(it);
+    server.hosts.iter().filter(is_further).cloned().collect()
+}
+
+fn canonical(host: &str) -> String {
+    host.parse::<IpAddr>()
+        .map_or(host.to_owned(), |it| it.to_string())
 }

@@ -380,6 +380,7 @@ impl Maker<'_> {
     fn node_leaves(
         &self,
         node: &Node,
+        further_names: &[String],
         peers: &Authority,
         servers: &Authority,
     ) -> Result<[(&'static str, Leaf); 2], PkiError> {
@@ -390,12 +391,10 @@ impl Maker<'_> {
             Ok(names)
         });
         let peer = self.leaf(node.name(), peer_names, &[ServerAuth, ClientAuth], peers)?;
-        let server = self.leaf(
-            node.name(),
-            host_names(node.host(), node.name()),
-            &[ServerAuth],
-            servers,
-        )?;
+        let further = further_names.iter().map(String::as_str);
+        let names = [node.host(), node.name()].into_iter().chain(further);
+        let names = names.map(host_name).collect();
+        let server = self.leaf(node.name(), names, &[ServerAuth], servers)?;
         Ok([("peer", peer), ("server", server)])
     }
 
@@ -422,7 +421,9 @@ impl Maker<'_> {
     ) -> Result<(), PkiError> {
         let folder = node_directory(directory, node.name());
         make_directory(&folder)?;
-        for (name, (pem, key)) in self.node_leaves(node, &authorities.peer, &authorities.server)? {
+        let further = server_names(self.topology, node).unwrap_or_default();
+        let leaves = self.node_leaves(node, further, &authorities.peer, &authorities.server)?;
+        for (name, (pem, key)) in leaves {
             write_pair(&folder, name, &pem, &key)?;
         }
         let crls = files::read_optional(&directory.join(revocation::BUNDLE))?;
@@ -463,12 +464,16 @@ fn uri(text: &str) -> Result<SanType, rcgen::Error> {
 
 /// The names under which a node is called: its host, and its own name for those who map it.
 fn host_names(host: &str, name: &str) -> Result<Vec<SanType>, rcgen::Error> {
-    let host = match host.parse::<IpAddr>() {
+    [host, name].into_iter().map(host_name).collect()
+}
+
+fn host_name(host: &str) -> Result<SanType, rcgen::Error> {
+    Ok(match host.parse::<IpAddr>() {
         Ok(address) => SanType::IpAddress(address),
         Err(_) => SanType::DnsName(Ia5String::try_from(host.to_owned())?),
-    };
-    Ok(vec![
-        host,
-        SanType::DnsName(Ia5String::try_from(name.to_owned())?),
-    ])
+    })
+}
+
+fn server_names<'a>(topology: &'a Topology, node: &Node) -> Option<&'a [String]> {
+    topology.site(node.site())?.server_names()
 }

@@ -219,3 +219,60 @@ fn document_keys_reach_every_node_and_are_never_dropped() {
     fs::remove_file(folder.path().join("document-keys.json")).unwrap();
     assert!(directory.document_key(true, &[]).is_err());
 }
+
+#[test]
+fn a_renewal_keeps_further_server_names_unless_the_site_lists_others() {
+    let (folder, plain) = made();
+    let with = |names: &str| {
+        let line = format!("role = \"central\"\nserver_names = [{names}]");
+        let text = plain.to_toml().replace("role = \"central\"", &line);
+        Topology::parse(&text).unwrap().topology
+    };
+    let directory = Directory::open(folder.path(), false).unwrap();
+    let fits = |it: &Topology| directory.fits(it.node("central-1").unwrap(), it).unwrap();
+    let renew = |topology: &Topology| {
+        let renewed = directory
+            .renew(&["central-1".into()], topology, 30)
+            .unwrap();
+        assert!(fits(topology) && renewed[0].hosts.len() == 2);
+        renewed[1].hosts.join(" ")
+    };
+    let named = with("'registry.example', '2001:DB8::1'");
+    assert!(!fits(&named));
+    let further = "central-1 registry.example 2001:db8::1";
+    assert_eq!(renew(&named), format!("127.0.1.1 {further}"));
+    let id = plain.node("central-1").unwrap().id();
+    let moved = plain
+        .with_hosts(&[(id, "192.0.2.1".into())].into())
+        .unwrap();
+    assert!(!fits(&moved));
+    assert_eq!(renew(&moved), format!("192.0.2.1 {further}"));
+    assert_eq!(renew(&with("")), "127.0.1.1 central-1");
+}
+
+#[test]
+fn contexts_follow_the_topology_unless_they_were_edited() {
+    let (folder, topology) = made();
+    let (directory, file) = (
+        Directory::open(folder.path(), false).unwrap(),
+        contexts_file(folder.path()),
+    );
+    let (name, home) = ("lan@vinh".to_owned(), "nghe-an".to_owned());
+    let role = identities::PrincipalRole::Registrar {
+        province: "40".into(),
+    };
+    directory
+        .issue(&identities::Principal { name, home, role }, &topology, 30)
+        .unwrap();
+    let edited = "\n[contexts.\"own\"]\ntoken_file = \"t\"\n[contexts.\"own\".endpoints]\ncentral-1 = \"https://127.0.1.1:1\"\n";
+    let before = fs::read_to_string(&file).unwrap();
+    fs::write(&file, format!("{before}{edited}")).unwrap();
+    assert!(!directory.refresh_contexts(&topology).unwrap());
+    let at_centre = topology
+        .nodes_at("central")
+        .map(|it| (it.id(), "192.0.2.1".into()));
+    let moved = topology.with_hosts(&at_centre.collect()).unwrap();
+    assert!(directory.refresh_contexts(&moved).unwrap());
+    let expected = before.replace("127.0.1.1", "192.0.2.1") + edited;
+    assert_eq!(fs::read_to_string(&file).unwrap(), expected);
+}

@@ -250,6 +250,10 @@ fn check_site(index: usize, raw: RawSite, faults: &mut Faults) -> Option<Site> {
     let province = faults.optional(&key("province"), raw.province);
     let province = faults.checked(&key("province"), province, PROVINCE_RULE, is_province);
     let address = faults.host(&key("address"), raw.address);
+    let server_names = faults.optional(&key("server_names"), raw.server_names);
+    for name in server_names.iter().flatten().filter(|it| !is_host(it)) {
+        faults.add(key("server_names"), format!("{name:?}"), HOST_RULE);
+    }
     let check_commands = |raw| commands::check(&key("commands"), raw, faults);
     let commands = raw.commands.and_then(check_commands);
     Some(Site {
@@ -258,6 +262,7 @@ fn check_site(index: usize, raw: RawSite, faults: &mut Faults) -> Option<Site> {
         role: role?,
         province,
         address,
+        server_names,
         commands,
     })
 }

@@ -18,6 +18,21 @@ pub struct SiteCommands {
 }
 
 impl SiteCommands {
+    /// The commands of the script `./control`.
+    #[doc(hidden)]
+    pub fn of_control_script() -> Self {
+        let command = |verb| {
+            let parts = ["./control", verb, "{node}", "{address}"];
+            SiteCommand(parts.map(str::to_owned).to_vec())
+        };
+        Self {
+            start: command("start"),
+            stop: command("stop"),
+            kill: command("kill"),
+            runs: command("runs"),
+        }
+    }
+
     pub(crate) fn by_key(&self) -> [(&'static str, &SiteCommand); 4] {
         [
             ("start", &self.start),

@@ -90,6 +90,7 @@ pub struct Site {
     pub(crate) role: SiteRole,
     pub(crate) province: Option<String>,
     pub(crate) address: Option<String>,
+    pub(crate) server_names: Option<Vec<String>>,
     pub(crate) commands: Option<SiteCommands>,
 }
 
@@ -117,6 +118,11 @@ impl Site {
     /// How drills start and end its nodes, where it says so.
     pub fn commands(&self) -> Option<&SiteCommands> {
         self.commands.as_ref()
+    }
+
+    /// Further names for the server certificates of its nodes, such as a load balancer's.
+    pub fn server_names(&self) -> Option<&[String]> {
+        self.server_names.as_deref()
     }
 
     /// Host of those nodes of the site that name none of their own.
@@ -288,6 +294,28 @@ impl Topology {
         for site in &mut self.sites {
             site.commands = None;
         }
+        self
+    }
+
+    /// The same cluster without the keys that only a workstation uses. Every release reads it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_nodes(&self) -> Self {
+        let mut plain = self.clone().without_commands();
+        for site in &mut plain.sites {
+            site.server_names = None;
+        }
+        plain
+    }
+
+    /// The same cluster without these learners, and without the sites that they leave empty.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_learners(mut self, names: &[String]) -> Self {
+        self.nodes
+            .retain(|it| it.is_voter() || !names.contains(&it.name));
+        self.sites
+            .retain(|site| self.nodes.iter().any(|it| it.site == site.name));
         self
     }
 

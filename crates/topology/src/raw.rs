@@ -38,6 +38,9 @@ pub(crate) struct RawTopology {
     pub(crate) ports: RawPorts,
     pub(crate) sites: Vec<RawSite>,
     pub(crate) nodes: Vec<RawNode>,
+    /// Only `banyan deploy` reads this section.
+    #[serde(rename = "deploy")]
+    _deploy: toml::Table,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -74,6 +77,7 @@ pub(crate) struct RawSite {
     pub(crate) role: Value<String>,
     pub(crate) province: Value<String>,
     pub(crate) address: Value<String>,
+    pub(crate) server_names: Value<Vec<String>>,
     pub(crate) commands: Option<RawCommands>,
 }
 

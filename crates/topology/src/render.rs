@@ -43,6 +43,9 @@ fn write_all(topology: &Topology, out: &mut String) -> std::fmt::Result {
         if let Some(address) = &site.address {
             writeln!(out, "address = {}", quoted(address))?;
         }
+        if let Some(names) = &site.server_names {
+            writeln!(out, "server_names = {}", toml::Value::from(names.clone()))?;
+        }
         if let Some(commands) = &site.commands {
             writeln!(out, "\n[sites.commands]")?;
             for (key, command) in commands.by_key() {
