@@ -1,6 +1,6 @@
 //! A connection to the cluster as somebody: contexts are found, the principal chosen, nodes named.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use banyan_client::{Client, Context, Contexts, Options};
 
@@ -101,7 +101,18 @@ fn usual_places() -> Vec<PathBuf> {
     if let Some(home) = std::env::home_dir() {
         places.push(home.join(".config/banyan/contexts.toml"));
     }
+    places.push(PathBuf::from("pki/contexts.toml"));
     places
+}
+
+/// The current directory if it describes a cluster, and otherwise that of the demo.
+pub(crate) fn usual_directory() -> &'static str {
+    let exists = |path| Path::new(path).exists();
+    if exists("topology.toml") && exists("pki") && !exists(DEMO_CONTEXTS) {
+        "."
+    } else {
+        "target/demo"
+    }
 }
 
 fn principal(global: &Global, contexts: &Contexts, usual: Usual) -> Result<String, Failure> {

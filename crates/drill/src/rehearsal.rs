@@ -30,7 +30,7 @@ use crate::observer::Observer;
 use crate::rehearsal::plan::{Plan, Strike};
 use crate::rehearsal::scenario::Kind;
 use crate::reports::outbox::QueuedBirths;
-use crate::reports::timeline::Timeline;
+use crate::reports::timeline::{Span, Timeline};
 
 /// The first write of a load is acknowledged within this time, or the cluster is in no state for a drill.
 const FIRST_WRITE_WITHIN: Duration = Duration::from_secs(30);
@@ -87,8 +87,8 @@ pub struct Outcome {
     pub began: OffsetDateTime,
     /// Whether the leader was killed or cut off.
     pub leader_lost: bool,
-    /// After a kill or a cut: from its begin to the first acknowledgement of a write that was first sent after it. Else as `longest_pause`: nothing
-    /// marks a moment from which writes could not go on. `None`: there was no such acknowledgement.
+    /// After a kill or a cut: the longest pause until a write that was first sent after it is
+    /// acknowledged. Otherwise `longest_pause`. `None`: there was no such acknowledgement.
     pub rto: Option<Duration>,
     /// The longest time in which nobody got a write acknowledged, from the strike to the end.
     pub longest_pause: Duration,
@@ -229,12 +229,26 @@ pub async fn run_with_outbox(
             papers = office.queue_all((0..QUEUED_BIRTHS).map(birth)).await;
         }
     });
-    let struck =
+    let mut struck =
         fault_injection::carry_out(cluster, &plan, queuing, options, &history, observer).await?;
     tokio::time::sleep(options.after).await;
     let until = history.now();
     workload.stop().await?;
     let seen = probes.stop().await?;
+
+    let (required, absent) = (
+        Vec::from_iter(struck.away.iter().map(|it| it.node.clone())),
+        cluster.absent().len(),
+    );
+    cluster
+        .wait_present(&required, options.caught_up_within)
+        .await?;
+    let gone = Vec::from_iter(
+        cluster.absent()[absent..]
+            .iter()
+            .map(|it| Span::new(it, Duration::ZERO, until)),
+    );
+    struck.away.extend(gone.clone());
 
     // The timings leave out queued births, which wait for the whole cut.
     let writes = history.writes();
@@ -262,7 +276,7 @@ pub async fn run_with_outbox(
     let longest_pause = history::longest_pause(&writes, struck.from, until);
     let rto = match &plan.strike {
         Strike::Kill(_) | Strike::Cut(_) | Strike::Fill(_) if !is_damage => {
-            history::recovery_time(&writes, struck.from, struck.until)
+            history::pause_at_fault(&writes, struck.from, struck.until)
         }
         _ => Some(longest_pause),
     };
@@ -271,7 +285,7 @@ pub async fn run_with_outbox(
     reads.retain(|read| while_down(read.started));
     // A node that is cut off answers local reads all the time, and says how old they are.
     let silent = match &plan.strike {
-        Strike::Cut(_) => &[][..],
+        Strike::Cut(_) => gone.as_slice(),
         _ => struck.away.as_slice(),
     };
     let learners = cluster.topology().learners();

@@ -12,6 +12,7 @@
 //! nothing else is ever signalled.
 
 mod abis;
+mod absence;
 pub mod access;
 mod backups;
 mod clients;
@@ -19,7 +20,7 @@ mod copying;
 mod damaging;
 mod disks;
 mod error;
-mod files;
+pub(crate) mod files;
 mod in_place;
 mod links;
 mod ports;
@@ -132,6 +133,7 @@ pub struct LocalCluster {
     /// Wrappers of nodes. A cluster that was found running has none: its nodes start as any.
     particular: BTreeMap<String, Particular>,
     ready_within: Duration,
+    absence: Option<absence::Absence>,
 }
 
 impl LocalCluster {
@@ -260,6 +262,7 @@ impl LocalCluster {
             lost: BTreeSet::new(),
             particular: BTreeMap::new(),
             ready_within: Duration::from_secs(60),
+            absence: None,
         }
     }
 
@@ -280,17 +283,14 @@ impl LocalCluster {
     pub async fn status(&mut self) -> Result<Vec<NodeState>, ClusterError> {
         let operator = self.operator()?;
         let mut answers = access::status_of_all(&operator, &self.node_names()).await;
-        let mut states = Vec::new();
+        let (mut states, running) = (Vec::new(), self.running());
         for node in self.topology.nodes() {
-            let process = self.processes.get_mut(node.name());
-            let (pid, running) = process.map_or((None, false), |process| {
-                (process.mark().map(|mark| mark.pid), process.runs())
-            });
+            let mark = self.processes.get(node.name()).and_then(NodeProcess::mark);
             states.push(NodeState {
                 name: node.name().to_owned(),
                 site: node.site().to_owned(),
-                pid,
-                running,
+                pid: mark.map(|mark| mark.pid),
+                running: running.iter().any(|it| it == node.name()),
                 status: answers
                     .remove(node.name())
                     .unwrap_or_else(|| Err("was not asked".to_owned())),
@@ -322,6 +322,10 @@ impl LocalCluster {
 
     /// The names of the nodes that run.
     pub fn running(&mut self) -> Vec<String> {
+        if self.is_remote() {
+            let states = self.remote_states(&self.node_names()).into_iter();
+            return Vec::from_iter(states.filter(|it| it.1 == Some(true)).map(|it| it.0));
+        }
         self.processes
             .iter_mut()
             .filter_map(|(name, process)| process.runs().then(|| name.clone()))
@@ -381,7 +385,7 @@ impl LocalCluster {
                 false => Ok(()),
             };
         }
-        if let Some(NodeProcess::Remote(process)) = self.processes.get(name) {
+        if let Some(process) = self.remote_process(name) {
             process.start().map_err(|source| ClusterError::Start {
                 node: name.to_owned(),
                 source,

@@ -7,4 +7,12 @@ pub mod backup;
 pub mod cluster;
 pub mod digest;
 pub mod evidence;
+mod host;
 pub mod jobs;
+
+/// For this workspace only, and outside the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::cluster::files::new_key;
+    pub use crate::host::{CONFIG_DIR, DEPLOY_RECORD, HostError, ask_host, on_host};
+}

@@ -14,7 +14,8 @@ use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal::damage::{Damage, DamageError};
 use banyan_drill::rehearsal::plan::PlanError;
 use banyan_drill::rehearsal::scenario::{Kind, Scenario};
-use banyan_operator::cluster::LocalCluster;
+use banyan_operator::cluster::{ClusterError, LocalCluster};
+use banyan_wire::errors::Code;
 use clap::{Args, Subcommand};
 use serde::Serialize;
 
@@ -25,6 +26,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::output::{table, text_of};
+
+const SCRATCH: &str = "Start one with `banyan cluster up --dir scratch`, and pass `--dir scratch`.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -187,8 +190,8 @@ struct How {
 /// On which cluster, and what clients do there.
 #[derive(Debug, Args)]
 struct Load {
-    /// Directory passed to `cluster up`, or a directory for drills at real sites
-    #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
+    /// Directory of `deploy` or `cluster up`
+    #[arg(long, value_name = "DIRECTORY", default_value = crate::session::usual_directory())]
     dir: PathBuf,
     /// Number of clients that read and write during the drill
     #[arg(long, value_name = "COUNT", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
@@ -302,7 +305,20 @@ fn attach(directory: &Path) -> Result<LocalCluster, Failure> {
 /// A drill's error with its exit code.
 pub(crate) fn drill_failure(error: DrillError) -> Failure {
     match error {
-        DrillError::Cluster(error) => cluster_failure(&error),
+        DrillError::Cluster(error) => {
+            let (failure, code) = match &error {
+                ClusterError::Links { source, .. } | ClusterError::Disk { source, .. } => {
+                    (cluster_failure(&error), source.code())
+                }
+                _ => return cluster_failure(&error),
+            };
+            let setting = match code {
+                Some(Code::LinksNotCut) => "cut_links",
+                Some(Code::DiskNotDisturbed) => "disturb_disk",
+                _ => return failure,
+            };
+            failure.with_advice(format!("Set drills.{setting} = true on every node, or use a scratch cluster from `banyan cluster up`."))
+        }
         DrillError::Plan(error) => plan_failure(&error),
         DrillError::Call { what, source } => {
             let mut failure = Failure::from(source);
@@ -317,7 +333,7 @@ pub(crate) fn drill_failure(error: DrillError) -> Failure {
 fn damage_failure(error: &DamageError) -> Failure {
     match error {
         DamageError::Plan(error) => plan_failure(error),
-        _ => Failure::because(Exit::Usage, error).with_next("banyan cluster status"),
+        _ => Failure::because(Exit::Usage, error).with_advice(SCRATCH),
     }
 }
 

@@ -15,7 +15,7 @@ use crate::load::history::History;
 use crate::load::workload::{self, Writers};
 use crate::observer::Observer;
 
-/// How many persons all nodes hold, once they agree.
+/// How many persons the nodes hold, once they agree on the test persons.
 pub(crate) async fn persons_now(
     cluster: &mut LocalCluster,
     nodes: &[String],
@@ -29,8 +29,10 @@ pub(crate) async fn persons_now(
             .values()
             .filter_map(|count| count.as_ref().ok().copied())
             .collect();
+        // Offices keep changing the other count.
+        let all_have = |count| counts.iter().all(|it| it.test_persons == count);
         match counts.first() {
-            Some(first) if counts.len() == nodes.len() && counts.iter().all(|c| c == first) => {
+            Some(first) if counts.len() == nodes.len() && all_have(first.test_persons) => {
                 Ok(*first)
             }
             _ => Err(format!("{counts:?}")),
@@ -122,10 +124,7 @@ pub(crate) async fn compare_with(
     let operator = cluster.operator()?;
     let mut told = persons_told(&operator, &all).await;
     if shared && promises.births.persons == 0 {
-        let others = checker::discount_others(&mut told, persons_before.persons);
-        if others > 0 {
-            observer.note(&format!("other clients added {others} persons meanwhile"));
-        }
+        checker::discount_others(&mut told, persons_before.persons);
     }
     verdict
         .violations

@@ -257,6 +257,17 @@ pub fn recovery_time(
         .min()
 }
 
+/// Like [`recovery_time`], without the time in which writes still or already succeeded. A fault
+/// that is injected over SSH takes effect at an unknown moment between its two bounds.
+pub(crate) fn pause_at_fault(
+    writes: &[Write],
+    fault_from: Duration,
+    fault_until: Duration,
+) -> Option<Duration> {
+    let recovered = fault_from + recovery_time(writes, fault_from, fault_until)?;
+    Some(longest_pause(writes, fault_from, recovered))
+}
+
 /// The longest time that any single client went without an acknowledged write, between two moments of the run.
 ///
 /// A client's time runs from `from` to its first acknowledgement, between its acknowledgements, and from its last to `until`.
@@ -357,6 +368,15 @@ pub(crate) mod tests {
         let at = Duration::from_millis;
         assert_eq!(recovery_time(&writes, at(100), at(102)), Some(at(620)));
         assert_eq!(recovery_time(&writes, at(900), at(902)), None);
+    }
+
+    #[test]
+    fn the_pause_at_a_fault_leaves_out_the_time_of_a_slow_command() {
+        let acknowledgements = [500, 1_000, 2_400, 3_000, 4_000, 5_000, 6_000, 7_100];
+        let writes = acknowledgements.map(|at| acknowledged(0, 1, at - 10, at));
+        let at = Duration::from_millis;
+        assert_eq!(pause_at_fault(&writes, at(0), at(7_000)), Some(at(1_400)));
+        assert_eq!(pause_at_fault(&writes, at(0), at(8_000)), None);
     }
 
     #[test]

@@ -28,7 +28,7 @@ pub enum DamageError {
     #[error(transparent)]
     Plan(#[from] PlanError),
     #[error(
-        "this drill changes the data directory of {node}, which is not in nodes/{node}/data under --dir"
+        "this drill needs a scratch cluster: it damages the data directory of {node}, which is not in nodes/{node}/data under --dir"
     )]
     Elsewhere { node: String },
 }

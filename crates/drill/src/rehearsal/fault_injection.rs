@@ -17,6 +17,8 @@ use crate::reports::timeline::Span;
 
 /// A node that was asked to stop hands over what it has and is gone within this time, or is killed.
 const STOPPED_WITHIN: Duration = Duration::from_secs(20);
+/// How long a drill tries to start a node on another machine.
+const START_PATIENCE: Duration = Duration::from_secs(600);
 const LEADS_WITHIN: Duration = Duration::from_secs(30);
 /// What a slow disk takes longer for each sync: a worn one, or one that shares its controller with a backup.
 const SYNC_DELAY: Duration = Duration::from_millis(300);
@@ -78,7 +80,7 @@ async fn kill(
 ) -> Result<Struck, DrillError> {
     observer.note(&format!("SIGKILL to {}", nodes.join(", ")));
     let leader_lost = holds_leader(cluster, nodes).await?;
-    cluster.will_end(nodes)?;
+    cluster.will_end_for(nodes, options.down)?;
     let from = history.now();
     let missed = cluster.send_kill(nodes)?;
     let until = history.now();
@@ -86,13 +88,11 @@ async fn kill(
     if let Some(node) = missed.into_iter().next() {
         return Err(ClusterError::NotRunning { node }.into());
     }
-    cluster.kill(nodes).await?;
+    cluster.reap(nodes).await?;
     tokio::time::sleep(options.down).await;
 
     let back = history.now();
-    for node in nodes {
-        cluster.start_node(node)?;
-    }
+    cluster.start_again(nodes, START_PATIENCE).await?;
     observer.note(&format!("{} started again", nodes.join(", ")));
     let struck = Struck {
         from,
@@ -291,10 +291,7 @@ async fn whole_again(
     history: &History,
     observer: &mut dyn Observer,
 ) -> Result<Struck, DrillError> {
-    let all = cluster.node_names();
-    cluster
-        .wait_caught_up(&all, options.caught_up_within)
-        .await?;
+    wait_for_return(cluster, nodes, options).await?;
     let whole = history.now();
     let caught_up = whole - struck.back;
     observer.note(&format!(
@@ -308,6 +305,19 @@ async fn whole_again(
         caught_up,
         ..struck
     })
+}
+
+/// Provinces that the drill did not touch may come and go.
+async fn wait_for_return(
+    cluster: &mut LocalCluster,
+    nodes: &[String],
+    options: &Options,
+) -> Result<u64, ClusterError> {
+    let voters = cluster.topology().voters().map(|it| it.name().to_owned());
+    let required = Vec::from_iter(voters.chain(nodes.iter().cloned()));
+    cluster
+        .wait_caught_up(&required, options.caught_up_within)
+        .await
 }
 
 async fn lead(
@@ -335,7 +345,6 @@ async fn restart(
     history: &History,
     observer: &mut dyn Observer,
 ) -> Result<Struck, DrillError> {
-    let all = cluster.node_names();
     let from = history.now();
     let mut away = Vec::with_capacity(nodes.len());
     let mut caught_up = Duration::ZERO;
@@ -348,10 +357,8 @@ async fn restart(
             observer.note(&format!("{node} did not stop in time and was killed"));
         }
         let started = Instant::now();
-        cluster.start_node(node)?;
-        cluster
-            .wait_caught_up(&all, options.caught_up_within)
-            .await?;
+        cluster.start_again(one, START_PATIENCE).await?;
+        wait_for_return(cluster, one, options).await?;
         caught_up = caught_up.max(started.elapsed());
         let whole = history.now();
         observer.note(&format!(

@@ -97,8 +97,12 @@ impl Plan {
     pub async fn make(cluster: &mut LocalCluster, scenario: &Scenario) -> Result<Plan, PlanError> {
         let states = whole(cluster).await?;
         let status = speaker(&states)?;
-        let members = Members::of(status);
-        let strike = members.strike(cluster, scenario)?;
+        let mut members = Members::of(status);
+        members
+            .learners
+            .retain(|it| !cluster.absent().contains(&it.node));
+        let strike = members.strike(cluster, scenario);
+        let strike = strike.map_err(|error| name_absent(cluster, error))?;
         Ok(members.judge(scenario, strike, cluster.topology().survival_goal()))
     }
 
@@ -126,6 +130,24 @@ impl Plan {
     /// Whether writes stop until the nodes are back: fewer voters stay than a majority.
     pub fn stops_writes(&self) -> bool {
         self.voters_left < self.majority
+    }
+}
+
+/// Explains a scenario that fails because its target was left out.
+fn name_absent(cluster: &LocalCluster, error: PlanError) -> PlanError {
+    let is_target = |node: &&String| match &error {
+        PlanError::Cluster(ClusterError::NoNode { name }) => name == *node,
+        PlanError::Cluster(ClusterError::NoSite { name }) => cluster
+            .whole_topology()
+            .nodes_at(name)
+            .any(|it| it.name() == *node),
+        other => matches!(other, PlanError::NoProvince),
+    };
+    let nodes = Vec::from_iter(cluster.absent().iter().filter(is_target).cloned());
+    if nodes.is_empty() {
+        error
+    } else {
+        PlanError::NotWhole { nodes }
     }
 }
 

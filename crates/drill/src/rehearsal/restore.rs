@@ -45,16 +45,45 @@ pub async fn run(cluster: &LocalCluster, mut source: Source) -> Result<RestoreRe
         target: Some(target.clone()),
         ..Default::default()
     };
-    let in_use = run_job(&operator, &nodes.source, job(&source.target)).await?;
-    match in_use.target {
-        Some(target) if source.target.url.is_empty() => source.target = target,
+    // Paths on this machine mean nothing to a node on another.
+    let (given, mut at_node) = (source.target.clone(), source.target.clone());
+    if cluster.is_remote() || given.url.is_empty() {
+        (at_node.credentials_file, at_node.ca_file) = Default::default();
+    }
+    match run_job(&operator, &nodes.source, job(&at_node))
+        .await?
+        .target
+    {
+        Some(target) if given.url.is_empty() || given.url == target.url => at_node = target,
         Some(_) => {}
+        None if cluster.is_remote() => {
+            let cause = "this cluster has no backups to restore; set backup.url first";
+            return Err(BackupError::Invalid(cause.into()));
+        }
         None => {
-            source.target.url = scratch.0.join("repository").display().to_string();
+            at_node.url = scratch.0.join("repository").display().to_string();
             report.temporary_backup = true;
-            nodes.create(&operator, job(&source.target)).await?;
+            nodes.create(&operator, job(&at_node)).await?;
         }
     }
+    if cluster.is_remote() && at_node.url.starts_with('/') && !Path::new(&at_node.url).is_dir() {
+        let cause = format!(
+            "the repository {} is not mounted on this machine",
+            at_node.url
+        );
+        return Err(BackupError::Invalid(cause));
+    }
+    let or = |given: String, default: String| if given.is_empty() { default } else { given };
+    source.target = BackupTarget {
+        url: at_node.url.clone(),
+        endpoint: or(given.endpoint, at_node.endpoint.clone()),
+        region: or(given.region, at_node.region.clone()),
+        credentials_file: or(
+            given.credentials_file,
+            cluster.own_copy(&at_node.credentials_file),
+        ),
+        ca_file: or(given.ca_file, cluster.own_copy(&at_node.ca_file)),
+    };
     report.repository.clone_from(&source.target.url);
 
     let live = digest::compare(&operator, slice::from_ref(&nodes.source), TIMEOUT);
@@ -66,7 +95,7 @@ pub async fn run(cluster: &LocalCluster, mut source: Source) -> Result<RestoreRe
         )));
     };
     (report.position, report.live_digest) = (live.position, hex::encode(digest));
-    run_job(&operator, &nodes.source, job(&source.target)).await?;
+    run_job(&operator, &nodes.source, job(&at_node)).await?;
 
     let restored = restore(cluster.topology(), &scratch.0, source, &mut report);
     if let Err(error) = Box::pin(restored).await {

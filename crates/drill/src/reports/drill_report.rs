@@ -124,12 +124,10 @@ impl DrillReport {
             path: folder.clone(),
             source,
         };
-        let page = self.page_with(outbox)?;
-        let filed = DrillReport {
-            page_blake3: Some(hash(&page)),
-            ..self.clone()
-        };
-        let filed = WithOutbox::new(filed, outbox.cloned());
+        let mut filed = WithOutbox::new(self.clone(), outbox.cloned());
+        filed.absent = cluster.absent().to_vec();
+        let page = self.page_with(filed.rows().collect())?;
+        filed.report.page_blake3 = Some(hash(&page));
         let json = serde_json::to_string_pretty(&filed).map_err(|error| used(error.into()))?;
         fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join(JSON), json + "\n"))
@@ -205,10 +203,10 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError::Picture`].
     pub fn page(&self) -> Result<String, ReportError> {
-        self.page_with(None)
+        self.page_with(Vec::new())
     }
 
-    fn page_with(&self, outbox: Option<&QueuedBirths>) -> Result<String, ReportError> {
+    fn page_with(&self, further: Vec<(String, String)>) -> Result<String, ReportError> {
         let picture = picture::draw(&self.timeline).map_err(|error| ReportError::Picture {
             reason: error.to_string(),
         })?;
@@ -236,7 +234,7 @@ impl DrillReport {
                     (self.broken_promises())
                     (self.tiles())
                     figure { (PreEscaped(picture)) }
-                    (self.table(outbox))
+                    (self.table(further))
                 }
             }
         }
@@ -297,9 +295,9 @@ impl DrillReport {
         }
     }
 
-    fn table(&self, outbox: Option<&QueuedBirths>) -> Markup {
+    fn table(&self, further: Vec<(String, String)>) -> Markup {
         let mut rows = self.drill.lines();
-        rows.extend(outbox.map(QueuedBirths::row));
+        rows.extend(further);
         html! {
             table {
                 @for (label, value) in rows { tr { th { (label) } td { (value) } } }
@@ -314,7 +312,7 @@ impl DrillReport {
                 }
             }
             p.note {
-                "All figures come from the client history of this run. Times are measured from the first signal sent. Reads count as paused when a running node took more than 250 ms to respond; partitioned nodes are not expected to serve linearizable reads."
+                "All figures come from the client history of this run. Reads count as paused when a running node took more than 250 ms to respond; partitioned nodes are not expected to serve linearizable reads."
             }
         }
     }

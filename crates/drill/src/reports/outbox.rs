@@ -32,7 +32,7 @@ impl QueuedBirths {
     }
 }
 
-/// A report with its `outbox` key. The report types are closed and cannot gain the field.
+/// A report with its further keys. The report types are closed and cannot gain fields.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct WithOutbox<T> {
@@ -40,10 +40,24 @@ pub struct WithOutbox<T> {
     pub report: T,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outbox: Option<QueuedBirths>,
+    /// The learners that were offline, and took no part.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub absent: Vec<String>,
 }
 
 impl<T> WithOutbox<T> {
     pub fn new(report: T, outbox: Option<QueuedBirths>) -> Self {
-        Self { report, outbox }
+        Self {
+            report,
+            outbox,
+            absent: Vec::new(),
+        }
+    }
+
+    /// Labels and values for a report's table.
+    pub fn rows(&self) -> impl Iterator<Item = (String, String)> {
+        let absent = (!self.absent.is_empty())
+            .then(|| ("absent, and not checked".to_owned(), self.absent.join(", ")));
+        self.outbox.iter().map(QueuedBirths::row).chain(absent)
     }
 }

@@ -359,7 +359,8 @@ pub(super) fn read_topology(path: &Path) -> Result<Topology, ClusterError> {
         })
 }
 
-pub(super) fn new_key() -> String {
+/// Returns a random key as 64 hex digits.
+pub fn new_key() -> String {
     hex::encode(StdRng::from_os_rng().random::<[u8; 32]>())
 }
 

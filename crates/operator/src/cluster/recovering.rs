@@ -76,7 +76,7 @@ impl LocalCluster {
 
     /// Refuses a cluster whose data directories are on other machines.
     pub(super) fn expect_here(&self, node: &str) -> Result<(), ClusterError> {
-        if !self.banyand.as_os_str().is_empty() {
+        if !self.is_remote() {
             return Ok(());
         }
         let said = "it runs on another machine: run `banyand recover` there".to_owned();

@@ -1,8 +1,10 @@
-//! Nodes on other machines: started and ended by the commands that the topology has for their sites.
+//! Nodes on other machines, started and stopped by their site's commands or over SSH.
 //!
 //! ```text
-//! <directory>/topology.toml   with [sites.commands] at every site
-//!             pki/            server-ca.pem, operator-ca.pem, and under clients/ the certificates and keys of the operator and the centre
+//! <directory>/topology.toml   optionally with [sites.commands]
+//!             deploy.json     if `banyan deploy` manages the hosts: sites without commands use SSH
+//!             control         otherwise, the script for sites without commands
+//!             pki/            the CAs' certificates, and the operator's and the centre's keys
 //! ```
 //! What a drill writes down goes beside them, as for a local cluster.
 
@@ -10,25 +12,39 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::thread;
+use std::time::Duration;
 
-use banyan_topology::{Node, SiteCommand, SiteCommands, Topology};
+use banyan_topology::{Node, SiteCommands, Topology};
 use nix::sys::signal::Signal;
 use tokio::runtime::{Handle, RuntimeFlavor};
 
 use super::process::{NodeProcess, Starter};
 use super::{ClusterError, Layout, LocalCluster};
+use crate::host::{self, CONFIG_DIR, DEPLOY_RECORD, UNREACHED};
 
-/// No command to a machine takes longer: a node that is asked to stop has to hand over what it has.
-const COMMAND_SECONDS: &str = "60";
-/// Codes with which a command ends that did not get to the machine: that of `ssh`, those of a program that is not there or may not be run, and that of
-/// `timeout`.
-const UNREACHED: [i32; 5] = [124, 125, 126, 127, 255];
+/// Enough for a node to hand over leadership and stop.
+const COMMAND_LIMIT: Duration = Duration::from_secs(60);
+/// Tells a site's command after how many seconds the host should start the node by itself.
+const RESTART_AFTER: &str = "BANYAN_RESTART_AFTER";
+
+#[derive(Debug, Clone, Copy)]
+enum Verb {
+    Start,
+    Stop,
+    Kill,
+    Runs,
+}
 
 /// A node's process on another machine.
 #[derive(Debug, Clone)]
 pub(super) struct RemoteProcess {
     node: Node,
-    commands: SiteCommands,
+    /// `None`: systemd over SSH.
+    commands: Option<SiteCommands>,
+    is_deployed: bool,
+    /// How long a drill keeps the node stopped.
+    pub(super) outage: Duration,
 }
 
 impl RemoteProcess {
@@ -38,8 +54,8 @@ impl RemoteProcess {
     }
 
     /// The same, or why it cannot be asked.
-    fn found(&self) -> io::Result<bool> {
-        let output = self.output(&self.commands.runs)?;
+    pub(super) fn found(&self) -> io::Result<bool> {
+        let output = self.output(Verb::Runs)?;
         match output.status.code() {
             Some(code) if !UNREACHED.contains(&code) => Ok(code == 0),
             _ => Err(io::Error::other(format!(
@@ -51,17 +67,39 @@ impl RemoteProcess {
     }
 
     pub(super) fn start(&self) -> io::Result<()> {
-        self.run(&self.commands.start)
+        self.run(Verb::Start)?;
+        if self.is_deployed && self.commands.is_some() {
+            // Cancels the timer, which otherwise finds the node running.
+            let _ = self.on_host(&["start_node", self.node.name()]);
+        }
+        Ok(())
+    }
+
+    /// Has the host start the node after the outage, even if this machine is gone by then.
+    pub(super) fn schedule_start(&self) -> io::Result<()> {
+        match self.is_deployed {
+            true => self.on_host(&["revive", self.node.name(), &self.restart_after()]),
+            false => Ok(()),
+        }
+    }
+
+    fn restart_after(&self) -> String {
+        (self.outage + COMMAND_LIMIT).as_secs().to_string()
+    }
+
+    fn on_host(&self, call: &[&str]) -> io::Result<()> {
+        let done = blocking(|| host::on_host(self.node.host(), call, None, COMMAND_LIMIT));
+        done.map(drop).map_err(io::Error::other)
     }
 
     /// Ends it; `false` where it did not run. There are commands for SIGTERM and SIGKILL alone.
     pub(super) fn signal(&self, signal: Signal) -> io::Result<bool> {
-        let command = match signal {
-            Signal::SIGTERM => &self.commands.stop,
-            Signal::SIGKILL => &self.commands.kill,
+        let verb = match signal {
+            Signal::SIGTERM => Verb::Stop,
+            Signal::SIGKILL => Verb::Kill,
             _ => return Err(io::Error::from(io::ErrorKind::Unsupported)),
         };
-        match self.run(command) {
+        match self.run(verb) {
             Ok(()) => Ok(true),
             // What is gone already cannot be ended, and commands say so each in its own way.
             Err(error) if self.found()? => Err(error),
@@ -69,24 +107,58 @@ impl RemoteProcess {
         }
     }
 
-    fn run(&self, command: &SiteCommand) -> io::Result<()> {
-        let output = self.output(command)?;
+    fn run(&self, verb: Verb) -> io::Result<()> {
+        let output = self.output(verb)?;
         if output.status.success() {
             return Ok(());
         }
-        let (program, _) = command.for_node(&self.node);
+        let program = self.command(verb).map_or("ssh".into(), |it| it.0);
         let said = String::from_utf8_lossy(&output.stderr);
         let text = format!("{program} ended with {}: {}", output.status, said.trim());
         Err(io::Error::other(text))
     }
 
+    fn command(&self, verb: Verb) -> Option<(String, Vec<String>)> {
+        let commands = self.commands.as_ref()?;
+        let command = match verb {
+            Verb::Start => &commands.start,
+            Verb::Stop => &commands.stop,
+            Verb::Kill => &commands.kill,
+            Verb::Runs => &commands.runs,
+        };
+        Some(command.for_node(&self.node))
+    }
+
+    /// The command line that an operator can use to start the node.
+    pub(super) fn start_command(&self) -> String {
+        let (host, name) = (self.node.host(), self.node.name());
+        match self.command(Verb::Start) {
+            Some((program, arguments)) => format!("{program} {}", arguments.join(" ")),
+            None => format!("ssh {host} sudo systemctl start banyand@{name}"),
+        }
+    }
+
     /// What the command brought forth. A line that hangs must not hold up the nodes behind others: `timeout` (coreutils) ends it.
-    fn output(&self, command: &SiteCommand) -> io::Result<Output> {
-        let (program, arguments) = command.for_node(&self.node);
+    fn output(&self, verb: Verb) -> io::Result<Output> {
+        let Some((program, arguments)) = self.command(verb) else {
+            let function = match verb {
+                Verb::Start => "start_node",
+                Verb::Stop => "stop_node",
+                Verb::Kill => "kill_node",
+                Verb::Runs => "runs",
+            };
+            let call = [function, self.node.name()];
+            return blocking(|| host::output(self.node.host(), &call, None, COMMAND_LIMIT));
+        };
         blocking(|| {
             Command::new("timeout")
-                .args(["--signal=KILL", COMMAND_SECONDS, &program])
+                .args([
+                    "--signal=KILL",
+                    &COMMAND_LIMIT.as_secs().to_string(),
+                    &program,
+                ])
                 .args(&arguments)
+                .env(RESTART_AFTER, self.restart_after())
                 .stdin(Stdio::null())
                 .output()
         })
@@ -114,11 +186,11 @@ impl LocalCluster {
         }
     }
 
-    /// A cluster whose nodes run on other machines, for drills: the directory has its topology, with commands for every site, and the keys of
+    /// A cluster whose nodes run on other machines, for drills: the directory has its topology and the keys of
     /// its operator and its centre. Nothing in it is ever started or ended but by a drill.
     ///
     /// # Errors
-    /// [`ClusterError::NoCluster`] where there is no topology, or a site of it has no commands.
+    /// [`ClusterError::NoCluster`] where there is no topology, or no way to control one of its sites.
     pub fn remote(directory: &Path) -> Result<LocalCluster, ClusterError> {
         let layout = Layout::new(directory)?;
         let no_cluster = || ClusterError::NoCluster {
@@ -128,7 +200,7 @@ impl LocalCluster {
             return Err(no_cluster());
         }
         let topology = layout.read_topology()?;
-        let processes = processes(&topology).ok_or_else(no_cluster)?;
+        let processes = processes(&topology, &layout.directory).ok_or_else(no_cluster)?;
         let leaving = layout
             .read_state()?
             .map_or_else(BTreeSet::new, |state| state.leaving);
@@ -138,18 +210,65 @@ impl LocalCluster {
         cluster.leaving = leaving;
         Ok(cluster)
     }
+
+    /// Whether the nodes run on other machines.
+    #[doc(hidden)]
+    pub fn is_remote(&self) -> bool {
+        self.banyand.as_os_str().is_empty()
+    }
+
+    /// This directory's copy of a file that the nodes have at `path`.
+    #[doc(hidden)]
+    pub fn own_copy(&self, path: &str) -> String {
+        match Path::new(path).strip_prefix(CONFIG_DIR) {
+            Ok(file) if self.is_remote() => self.layout.directory.join(file).display().to_string(),
+            _ => path.to_owned(),
+        }
+    }
+
+    pub(super) fn remote_process(&self, name: &str) -> Option<&RemoteProcess> {
+        match self.processes.get(name)? {
+            NodeProcess::Remote(process) => Some(process),
+            _ => None,
+        }
+    }
+
+    /// Asks all hosts at once whether these nodes run. `None`: the host cannot be asked.
+    pub(super) fn remote_states(&self, nodes: &[String]) -> BTreeMap<String, Option<bool>> {
+        let processes = nodes
+            .iter()
+            .filter_map(|it| Some((it, self.remote_process(it)?)));
+        blocking(|| {
+            thread::scope(|scope| {
+                let asked = processes.map(|(name, it)| (name, scope.spawn(|| it.found().ok())));
+                let asked = Vec::from_iter(asked).into_iter();
+                asked
+                    .map(|(name, it)| (name.clone(), it.join().ok().flatten()))
+                    .collect()
+            })
+        })
+    }
 }
 
-/// The processes of all nodes; `None` where somebody's site has no commands.
-fn processes(topology: &Topology) -> Option<BTreeMap<String, NodeProcess>> {
+/// The processes of all nodes; `None` if a site cannot be controlled.
+fn processes(topology: &Topology, directory: &Path) -> Option<BTreeMap<String, NodeProcess>> {
+    let is_deployed = directory.join(DEPLOY_RECORD).exists();
+    let has_script = directory.join("control").is_file();
     let nodes = topology.nodes().iter();
     nodes
         .map(|node| {
-            let commands = topology.site(node.site())?.commands()?.clone();
-            let node = node.clone();
-            let name = node.name().to_owned();
-            let process = NodeProcess::Remote(RemoteProcess { node, commands });
-            Some((name, process))
+            let commands = match topology.site(node.site())?.commands() {
+                None if is_deployed => None,
+                None if has_script => Some(SiteCommands::of_control_script()),
+                commands => Some(commands?.clone()),
+            };
+            let process = RemoteProcess {
+                node: node.clone(),
+                commands,
+                is_deployed,
+                outage: Duration::ZERO,
+            };
+            Some((node.name().to_owned(), NodeProcess::Remote(process)))
         })
         .collect()
 }

@@ -48,6 +48,12 @@ impl LocalCluster {
     /// [`ClusterError::NoNode`], [`ClusterError::Signal`].
     pub async fn kill(&mut self, nodes: &[String]) -> Result<(), ClusterError> {
         self.send_kill(nodes)?;
+        self.reap(nodes).await
+    }
+
+    /// Waits for the end of nodes that were sent SIGKILL.
+    #[doc(hidden)]
+    pub async fn reap(&mut self, nodes: &[String]) -> Result<(), ClusterError> {
         for name in nodes {
             self.wait_for_end(name).await?;
         }

@@ -1,5 +1,6 @@
 //! `drill all`: every scenario in turn, and what each came to in one file.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
@@ -45,6 +46,9 @@ struct Shape {
     drills: Vec<Line>,
     /// The file that holds them, too.
     summary: String,
+    /// The learners that any of the drills ran without.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    absent: BTreeSet<String>,
 }
 
 pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Failure> {
@@ -65,7 +69,7 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
         ),
         None => None,
     };
-    let mut lines = Vec::new();
+    let (mut lines, mut absent) = (Vec::new(), BTreeSet::new());
     for kind in Kind::ALL {
         // The leader's machine, and the site of the centre: the losses that hurt most.
         let scenario = match kind {
@@ -81,6 +85,10 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             Kind::DiskStall => Scenario::DiskStall { node: None },
             Kind::DiskFull => Scenario::DiskFull { node: None },
         };
+        if kind == Kind::ProvinceCutOff && cluster.topology().learners().next().is_none() {
+            note("province-cut-off is skipped: no province is online");
+            continue;
+        }
         if !global.json {
             note(kind.name());
         }
@@ -108,6 +116,7 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             .map_err(|error| filed::failure(&error))?;
         let verified = DrillReport::verify(&folder, &cluster.layout().operator_authority());
         lines.push(Line::of(&report, alert_fired, verified.is_ok()));
+        absent.extend(cluster.absent().to_vec());
     }
     drop(custody);
 
@@ -124,6 +133,7 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
     let shape = Shape {
         drills: lines,
         summary: path.display().to_string(),
+        absent,
     };
     global.output().answer(&shape, || words(&shape));
     Ok(if all_held { Exit::Done } else { Exit::Fault })
@@ -179,5 +189,10 @@ fn words(shape: &Shape) -> String {
             if line.held() { "yes" } else { "NO" }.to_owned(),
         ]);
     }
-    format!("{}\n\nJSON summary: {}", text_of(&rows), shape.summary)
+    let absent = String::from_iter(shape.absent.iter().map(|it| format!("{it} was absent.\n")));
+    format!(
+        "{}\n\n{absent}JSON summary: {}",
+        text_of(&rows),
+        shape.summary
+    )
 }

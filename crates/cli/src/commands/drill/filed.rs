@@ -22,8 +22,8 @@ pub(crate) struct Filed {
     /// Report directory or file [default: the most recent drill's]
     #[arg(value_name = "PATH")]
     path: Option<PathBuf>,
-    /// Directory passed to `cluster up`
-    #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
+    /// Directory of `deploy` or `cluster up`
+    #[arg(long, value_name = "DIRECTORY", default_value = crate::session::usual_directory())]
     dir: PathBuf,
 }
 
@@ -67,6 +67,8 @@ struct Shape<'a> {
     drill: &'a demo_report::Drill,
     #[serde(skip_serializing_if = "Option::is_none")]
     outbox: Option<&'a QueuedBirths>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    absent: &'a [String],
     state_digest_equal: bool,
     broken: &'a [String],
     /// The page for people; the report for programs lies beside it.
@@ -117,8 +119,7 @@ pub(super) fn show(global: &Global, arguments: &Filed) -> Result<Exit, Failure> 
     if let Some(report) = RestoreReport::read(&folder) {
         return Ok(super::restore::show(global, &report, &folder));
     }
-    let filed = DrillReport::read_with_outbox(&folder).map_err(|error| failure(&error))?;
-    Ok(tell(global, &filed.report, filed.outbox.as_ref(), &folder))
+    tell(global, &folder)
 }
 
 pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failure> {
@@ -146,27 +147,27 @@ pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failur
 }
 
 /// Tells what a drill found and where that is filed.
-pub(super) fn tell(
-    global: &Global,
-    report: &DrillReport,
-    outbox: Option<&QueuedBirths>,
-    folder: &Path,
-) -> Exit {
+pub(super) fn tell(global: &Global, folder: &Path) -> Result<Exit, Failure> {
+    let filed = DrillReport::read_with_outbox(folder).map_err(|error| failure(&error))?;
+    let report = &filed.report;
     let shape = Shape {
         passed: report.passed,
         goal_held: report.goal_held,
         drill: &report.drill,
-        outbox,
+        outbox: filed.outbox.as_ref(),
+        absent: &filed.absent,
         state_digest_equal: report.state_digest_equal,
         broken: &report.broken,
         report: DrillReport::page_in(folder).display().to_string(),
     };
-    global.output().answer(&shape, || words(&shape));
-    if shape.passed {
+    global
+        .output()
+        .answer(&shape, || words(&shape, filed.rows()));
+    Ok(if shape.passed {
         Exit::Done
     } else {
         Exit::Fault
-    }
+    })
 }
 
 pub(super) fn failure(error: &ReportError) -> Failure {
@@ -183,10 +184,9 @@ pub(super) fn failure(error: &ReportError) -> Failure {
     Failure::because(exit, error)
 }
 
-fn words(shape: &Shape<'_>) -> String {
+fn words(shape: &Shape<'_>, further: impl Iterator<Item = (String, String)>) -> String {
     let mut rows = bare_table();
-    let outbox = shape.outbox.map(QueuedBirths::row);
-    for (label, value) in shape.drill.lines().into_iter().chain(outbox) {
+    for (label, value) in shape.drill.lines().into_iter().chain(further) {
         rows.add_row([label, value]);
     }
     rows.add_row([

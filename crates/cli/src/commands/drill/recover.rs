@@ -10,7 +10,8 @@ use clap::Args;
 use serde::Serialize;
 
 use super::guard::Guard;
-use super::{attach, plan_failure, run};
+use super::{SCRATCH, attach, plan_failure, run};
+use crate::commands::cluster::cluster_failure;
 use crate::commands::recover;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -24,7 +25,7 @@ pub(crate) struct Recover {
     #[arg(value_name = "NODE")]
     voter: Option<String>,
     /// Directory passed to `cluster up`
-    #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
+    #[arg(long, value_name = "DIRECTORY", default_value = crate::session::usual_directory())]
     dir: PathBuf,
     /// Only show which voter would be copied
     #[arg(long)]
@@ -46,7 +47,15 @@ struct Shape {
 
 pub(super) async fn rehearse(global: &Global, arguments: &Recover) -> Result<Exit, Failure> {
     let mut cluster = attach(&arguments.dir)?;
+    if cluster.is_remote() {
+        let message = "this drill needs a scratch cluster: it copies a voter's data directory, which is on another machine";
+        return Err(Failure::usage(message).with_advice(SCRATCH));
+    }
     let custody = run::custody(&cluster)?;
+    cluster
+        .leave_out_absent()
+        .await
+        .map_err(|error| cluster_failure(&error))?;
     let chosen = Plan::spare(&mut cluster, arguments.voter.as_deref()).await;
     let node = chosen.map_err(|error| plan_failure(&error))?;
     let without = Scenario::NodeDown {

@@ -38,6 +38,8 @@ struct Planned {
     down_seconds: Option<u64>,
     clients: u16,
     losses: Vec<serde_json::Value>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    absent: Vec<String>,
 }
 
 fn stops(losses: &[Loss]) -> impl Iterator<Item = (&str, &Stop)> {
@@ -68,6 +70,7 @@ pub(super) async fn rehearse(
             plan,
             down_seconds: down,
             clients: how.load.clients,
+            absent: cluster.absent().to_vec(),
         };
         global
             .output()
@@ -81,7 +84,7 @@ pub(super) async fn rehearse(
     let folder = report
         .file_with(&cluster, outbox.as_ref())
         .map_err(|error| filed::failure(&error))?;
-    Ok(filed::tell(global, &report, outbox.as_ref(), &folder))
+    filed::tell(global, &folder)
 }
 
 /// The right to take nodes away. Taken before a plan, which another drill would make worthless.
@@ -114,6 +117,10 @@ async fn predict(
         let message = format!("--override requires the full cluster name: {name}");
         return Err(Failure::usage(message));
     }
+    cluster
+        .leave_out_absent()
+        .await
+        .map_err(|error| cluster_failure(&error))?;
     let plan = match fault {
         Fault::Scenario(scenario) => Plan::make(cluster, scenario)
             .await
@@ -246,7 +253,10 @@ fn words(planned: &Planned, losses: &[Loss]) -> String {
         }
     };
     let effects = stops(losses).map(|(lost, stop)| format!("Losing {lost} {}.\n", effect(stop)));
-    let effects = String::from_iter(effects);
+    let mut effects = String::from_iter(effects);
+    if !planned.absent.is_empty() {
+        effects += &format!("Absent, and left out: {}.\n", planned.absent.join(", "));
+    }
     format!(
         "Would {does}, while {} clients write births, deaths and corrections of synthetic persons.\n\
          Remaining voters: {} of {}, {} are needed: {writes}. This is {goal}.\n\

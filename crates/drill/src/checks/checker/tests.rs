@@ -152,7 +152,7 @@ fn counts_tell_loss_from_duplication_and_silence_from_both() {
 }
 
 #[test]
-fn other_clients_registrations_neither_are_nor_hide_a_violation() {
+fn other_clients_writes_neither_are_nor_hide_a_violation() {
     let count = |persons, test_persons| Headcount {
         persons,
         test_persons,
@@ -168,8 +168,6 @@ fn other_clients_registrations_neither_are_nor_hide_a_violation() {
         [Violation::Duplicated { .. }]
     ));
     assert!(matches!(found(count(17, 4))[..], [Violation::Lost { .. }]));
-    assert!(matches!(
-        found(count(9, 5))[..],
-        [Violation::NotChecked { .. }]
-    ));
+    assert!(found(count(9, 5)).is_empty());
+    assert!(matches!(found(count(9, 4))[..], [Violation::Lost { .. }]));
 }

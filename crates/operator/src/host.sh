@@ -1,0 +1,193 @@
+# What `banyan deploy`, `banyan cluster report` and drills do on a host, as root. host.rs appends
+# the call of one function. The first argument of most is the node's name.
+# shellcheck shell=bash
+set -euo pipefail
+export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+umask 027
+cd /
+etc=/etc/banyan
+# NODE.previous holds the files that an unconfirmed change replaced. NODE.restart marks a change
+# that the running node has not read.
+state=$etc/.deploy
+overrides=/run/systemd/system
+
+digest() { sha256sum | cut -c1-64; }
+unit() { systemctl show --value --property="$2" "banyand@$1"; }
+as_banyan() { runuser -u banyan -- "$@"; }
+end_unit() { systemctl stop "$@" 2>/dev/null || true; }
+
+# NODE DATA_DIR. Prints one fact per line, and of secrets only digests.
+inspect() {
+  local program pid file keys dir=$2
+  [ -d /run/systemd/system ] || { echo "this host does not run systemd" >&2; return 1; }
+  unlisten "$1"
+  echo "clock $(date +%s%3N)"
+  dpkg-query -W -f '${db:Status-Status} ${Version}\n' banyan 2>/dev/null | sed -n 's/^installed/package/p' || true
+  if program=$(command -v banyand); then echo "program $(digest <"$program") $program"; fi
+  pid=$(unit "$1" MainPID)
+  if [ "$pid" != 0 ]; then
+    echo running
+    if [[ $(readlink "/proc/$pid/exe") == *' (deleted)' ]]; then echo old_program; fi
+  elif [ "$(unit "$1" ExecMainStatus)" = 10 ]; then
+    echo fatal
+  fi
+  if systemctl is-enabled --quiet "banyand@$1" 2>/dev/null; then echo enabled; fi
+  if [ -e "$state/$1.restart" ]; then echo unconfirmed; fi
+  if [ -f "$dir/identity.json" ]; then echo "identity $(base64 -w0 "$dir/identity.json")"; fi
+  until [ -d "$dir" ]; do dir=$(dirname -- "$dir"); done
+  echo "free $(($(stat -f -c '%a * %S' "$dir")))"
+  awk '$4 == "0A" { sub(/.*:/, "", $2); print "listens", $2 }' /proc/net/tcp*
+  [ -d $etc ] || return 0
+  cd $etc
+  for file in "$1.toml" topology.toml "pki/nodes/$1/peer-ca.pem"; do
+    if [ -f "$file" ]; then echo "text $(base64 -w0 "$file") $file"; fi
+  done
+  find . -path ./.deploy -prune -o -xtype f ! -name $'*\n*' -printf '%P\n' | while IFS= read -r file; do
+    keys=$(head -c 65536 "./$file" | { grep -aoE '[0-9a-fA-F]{64}' || true; } |
+      while read -r key; do printf %s, "$(printf %s "${key,,}" | digest)"; done)
+    echo "file $(digest <"./$file") $keys $file"
+  done
+}
+
+# NODE HOST PORT... Answers on the ports of a node that does not run, so that links can be tried.
+listen() {
+  local port ports=()
+  for port in "${@:3}"; do ports+=(--listen "$port"); done
+  systemd-run --quiet --collect --unit "banyand-probe-$1" --property RuntimeMaxSec=300 \
+    systemd-socket-activate --accept "${ports[@]}" true
+  for _ in {1..50}; do
+    if (: <"/dev/tcp/127.0.0.1/$3") 2>/dev/null; then break; fi
+    sleep 0.1
+  done
+  getent ahosts -- "$2" | awk 'NR == 1 { print $1 }' || true
+}
+unlisten() { end_unit "banyand-probe-$1"; }
+
+# NAME HOST PORT... Prints each name whose port does not accept a connection.
+unreachable() {
+  while (($#)); do
+    # shellcheck disable=SC2016 # The inner shell expands these.
+    { timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$2" "$3" 2>/dev/null || echo "$1"; } &
+    shift 3
+  done
+  wait
+}
+
+# DIGEST. Installs the package on standard input, which restarts nothing.
+install_package() {
+  local file=/var/cache/banyan.deb
+  cat >$file
+  [ "$(digest <$file)" = "$1" ] || { echo "the package arrived damaged" >&2; return 1; }
+  export DEBIAN_FRONTEND=noninteractive
+  umask 022
+  dpkg --install $file >/dev/null 2>&1 ||
+    apt-get -qq -o DPkg::Lock::Timeout=120 install --reinstall --allow-downgrades --no-remove $file >/dev/null
+  rm $file
+}
+
+# NODE 'NODES TO RESTART' then KIND PATH BASE64 for each file. Checks the result in a copy first.
+# A file of the kind "new" never replaces one, and one of the kind "keep" is never rolled back.
+configure() {
+  local node=$1 restarts=$2 stage=$state/$1.stage previous=$state/$1.previous kind path index
+  local files=("${@:3}")
+  rm -rf "$stage"
+  install -d -m 750 -g banyan $state "$stage"
+  find $etc -mindepth 1 -maxdepth 1 ! -name .deploy -exec cp -aL -t "$stage" {} +
+  for ((index = 0; index < ${#files[@]}; index += 3)); do
+    kind=${files[index]} path=${files[index + 1]}
+    if [ "$kind" = new ] && [ -e "$etc/$path" ]; then continue; fi
+    mkdir -p "$(dirname "$stage/$path")"
+    printf %s "${files[index + 2]}" | base64 -d >"$stage/$path"
+  done
+  chown -R root:banyan "$stage"
+  chmod -R u=rwX,g=rX,o= "$stage"
+  if ! as_banyan banyand config check "$stage/$node.toml" 2>/dev/null | sed "s|$stage/||g" >&2; then
+    rm -rf "$stage"
+    return 1
+  fi
+  for path in $restarts; do touch "$state/$path.restart"; done
+  sync -f "$stage"
+  for ((index = 0; index < ${#files[@]}; index += 3)); do
+    kind=${files[index]} path=${files[index + 1]}
+    if [ "$kind" = new ] && [ -e "$etc/$path" ]; then continue; fi
+    if [ "$kind" = replace ] && [ -e "$etc/$path" ] && [ ! -e "$previous/$path" ]; then
+      mkdir -p "$(dirname "$previous/$path")"
+      ln -f "$etc/$path" "$previous/$path"
+    fi
+    (cd $etc && as_group mkdir -p "./$(dirname -- "$path")")
+    mv -f "$stage/$path" "$etc/$path"
+  done
+  sync -f $etc
+  rm -rf "$stage"
+}
+as_group() { setpriv --regid banyan --clear-groups "$@"; }
+
+# NODE PATH... Ends a change, and deletes these files, which no node of the host needs.
+confirm() {
+  local path
+  for path in "${@:2}"; do rm -f "$etc/$path"; done
+  rm -rf "$state/$1.previous" "$state/$1.restart"
+}
+
+# Puts back the files that the unconfirmed change replaced, and restarts the node.
+roll_back() {
+  local path previous=$state/$1.previous
+  if [ -d "$previous" ]; then
+    find "$previous" ! -type d -printf '%P\n' | while IFS= read -r path; do
+      [ "$previous/$path" -ef "$etc/$path" ] || mv -f "$previous/$path" "$etc/$path"
+    done
+    sync -f $etc
+  fi
+  restart "$1"
+  confirm "$1"
+}
+
+# Starts the node once with --first-start, under the service's own settings such as a credential.
+first_start() {
+  local file=$overrides/banyand@$1.service.d/first-start.conf
+  mkdir -p "${file%/*}"
+  printf '[Service]\nExecStart=\nExecStart=banyand --config %s --first-start\n' "$etc/$1.toml" >"$file"
+  systemctl daemon-reload
+  systemctl restart "banyand@$1" || true
+  drop_first_start "$1"
+}
+drop_first_start() {
+  local file=$overrides/banyand@$1.service.d/first-start.conf
+  if [ -e "$file" ]; then rm "$file" && systemctl daemon-reload; fi
+}
+
+restart() {
+  drop_first_start "$1"
+  systemctl reset-failed "banyand@$1" 2>/dev/null || true
+  systemctl restart "banyand@$1"
+}
+enable_unit() { systemctl enable --quiet "banyand@$1"; }
+runs() { systemctl is-active --quiet "banyand@$1"; }
+# NODE LINES
+logs() { journalctl --quiet --no-pager --output cat --lines "$2" --unit "banyand@$1"; }
+
+# NODE SECONDS. The host starts the node by itself then, should a drill not come back to it.
+revive() {
+  end_unit "banyand-revive-$1.timer"
+  systemd-run --quiet --collect --unit "banyand-revive-$1" --on-active "$2" \
+    --timer-property AccuracySec=1s systemctl start "banyand@$1"
+}
+start_node() {
+  systemctl start "banyand@$1"
+  end_unit "banyand-revive-$1.timer"
+}
+stop_node() { systemctl stop "banyand@$1"; }
+# Without the stop, systemd would restart the node.
+kill_node() {
+  systemctl kill --signal=KILL "banyand@$1"
+  stop_node "$1"
+}
+
+versions() {
+  banyand --version
+  uname -srm
+  grep PRETTY_NAME /etc/os-release
+  systemctl show --property=ActiveState,SubState,NRestarts,ExecMainStatus,MemoryCurrent "banyand@$1"
+  df -h /var/lib/banyan
+}
+show_config() { as_banyan banyand config show --config "$etc/$1.toml"; }
