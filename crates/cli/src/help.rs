@@ -24,7 +24,7 @@ const GROUPS: &[(&str, &str)] = &[
     ),
     (
         "For cluster operators",
-        "cluster leader member upgrade backup key job recover digest verify drill pki",
+        "deploy cluster leader member upgrade backup key job recover digest verify drill pki",
     ),
     ("For developers", "demo synth"),
     ("For everyone", "console whoami explain completions help"),

@@ -150,7 +150,10 @@ enum Noun {
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),
-    /// Clusters: init, status, check, set-time; local clusters: prepare, up, down
+    /// Hosts that match a topology file: plan, apply, targets
+    #[command(subcommand)]
+    Deploy(commands::deploy::Command),
+    /// Clusters: init, status, check, report, set-time; local clusters: prepare, up, down
     #[command(subcommand)]
     Cluster(cluster::Command),
     /// Leadership: transfer
@@ -297,6 +300,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Stats(command) => stats::run(global, command).await,
         Noun::Import(command) => import::run(global, &command).await,
         Noun::Synth(command) => synth::run(global, &command).await,
+        Noun::Deploy(command) => Box::pin(commands::deploy::run(global, command)).await,
         Noun::Cluster(command) => cluster::run(global, command).await,
         Noun::Leader(command) => leader::run(global, &command).await,
         Noun::Member(command) => member::run(global, &command).await,
@@ -458,6 +462,7 @@ mod tests {
             "import",
             "synth",
             "synth live",
+            "deploy apply",
             "cluster init",
             "cluster set-time",
             "cluster up",

@@ -2,6 +2,7 @@
 
 mod check;
 mod init;
+mod report;
 mod set_time;
 mod status;
 
@@ -35,6 +36,8 @@ pub(crate) enum Command {
     /// Exit non-zero unless there is a leader, writes are accepted, the survival goal is held,
     /// replicas agree and backups are recent
     Check,
+    /// Write one archive of every node's status, versions, configuration, metrics and recent logs
+    Report(report::Report),
     /// Stop the nodes started by `cluster up`, keeping their data
     Down(Down),
 }
@@ -98,6 +101,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::SetTime(arguments) => set_time::run(global, arguments).await,
         Command::Status => status::run(global).await,
         Command::Check => check::run(global).await,
+        Command::Report(arguments) => Box::pin(report::run(global, &arguments)).await,
         Command::Down(down) => stop(global, &down).await,
     }
 }

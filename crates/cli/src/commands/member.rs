@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use banyan_client::Client;
 use banyan_topology::{Node, Site, Topology};
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
@@ -244,10 +245,18 @@ pub(super) async fn ask(
     request: v1::ChangeMembersRequest,
     until: Instant,
 ) -> Result<v1::ChangeMembersResponse, Failure> {
-    let node = session.any_node()?;
+    ask_at(&session.client, session.any_node()?, request, until).await
+}
+
+pub(super) async fn ask_at(
+    client: &Client,
+    node: &str,
+    request: v1::ChangeMembersRequest,
+    until: Instant,
+) -> Result<v1::ChangeMembersResponse, Failure> {
     let mut in_doubt = false;
     loop {
-        let asked = session.client.change_members(node, request.clone()).await;
+        let asked = client.change_members(node, request.clone()).await;
         match asked {
             Ok(answer) => return Ok(answer.answer),
             Err(error) => {
@@ -282,7 +291,7 @@ fn new_node(topology: &Path, name: &str) -> Result<v1::NewMember, Failure> {
     Ok(new_member(&topology, node))
 }
 
-fn new_member(topology: &Topology, node: &Node) -> v1::NewMember {
+pub(super) fn new_member(topology: &Topology, node: &Node) -> v1::NewMember {
     let site = topology.site(node.site());
     let of_site = |text: fn(&Site) -> &str| site.map(text).unwrap_or_default().to_owned();
     v1::NewMember {
@@ -302,12 +311,8 @@ fn new_member(topology: &Topology, node: &Node) -> v1::NewMember {
 fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<v1::NewMember>, Failure> {
     let has_changed = |new: &v1::NewMember| {
         let mut members = status.members.iter().filter(|it| it.node_id == new.node_id);
-        members.any(|it| {
-            // A node of an earlier release reports no evidence, and knows no sites.
-            let is_other_site = (&it.site_role, &it.province) != (&new.site_role, &new.province);
-            (&it.peer_endpoint, &it.client_endpoint) != (&new.peer_endpoint, &new.client_endpoint)
-                || is_other_site && status.evidence.is_some()
-        })
+        // A node of an earlier release reports no evidence, and knows no sites.
+        members.any(|it| differs(it, new, status.evidence.is_some()))
     };
     let topology = read_topology(topology)?;
     let planned = topology
@@ -315,6 +320,13 @@ fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<v1::NewMemb
         .iter()
         .map(|node| new_member(&topology, node));
     Ok(planned.filter(has_changed).collect())
+}
+
+/// Whether a member has other endpoints, or another site role or province, than it should.
+pub(super) fn differs(old: &v1::MemberStatus, new: &v1::NewMember, knows_sites: bool) -> bool {
+    old.peer_endpoint != new.peer_endpoint
+        || old.client_endpoint.trim_start_matches("https://") != new.client_endpoint
+        || knows_sites && (&old.site_role, &old.province) != (&new.site_role, &new.province)
 }
 
 fn add(node: &v1::NewMember) -> Planned {

@@ -15,6 +15,7 @@ pub(crate) mod customer;
 pub(crate) mod death;
 pub(crate) mod decision;
 pub(crate) mod demo;
+pub(crate) mod deploy;
 pub(crate) mod digest;
 pub(crate) mod directory;
 pub(crate) mod document;

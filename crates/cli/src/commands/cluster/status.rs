@@ -151,6 +151,13 @@ const EVIDENCE_WAIT: Duration = Duration::from_secs(3);
 /// Of a node that runs and is no member.
 const NO_MEMBER: &str = "none";
 
+/// What `cluster status --json` prints.
+pub(super) fn to_json(
+    answers: &BTreeMap<String, Result<v1::StatusResponse, String>>,
+) -> serde_json::Value {
+    serde_json::json!(shape_of(answers, true))
+}
+
 pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
     let nodes = match &session.node {

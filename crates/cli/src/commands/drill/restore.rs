@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::{Listed, attach, filed, run};
 use crate::commands::backup::Repository;
+use crate::commands::deploy::backup_key;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
@@ -22,8 +23,8 @@ pub(super) const LISTED: Listed = Listed {
 pub(crate) struct Restore {
     #[command(flatten)]
     repository: Repository,
-    /// Directory passed to `cluster up`, or a directory for drills at real sites
-    #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
+    /// Directory of `deploy` or `cluster up`
+    #[arg(long, value_name = "DIRECTORY", default_value = crate::session::usual_directory())]
     dir: PathBuf,
     /// Only show what would be done, like `drill plan`
     #[arg(long)]
@@ -45,7 +46,13 @@ pub(super) async fn rehearse(
     }
     let _custody = run::custody(&cluster)?;
     let mut source = arguments.repository.source(Vec::new());
-    source.key_file.get_or_insert(cluster.layout().backup_key());
+    let deployed = || backup_key(&cluster.layout().directory).filter(|_| cluster.is_remote());
+    let own = Some(cluster.layout().backup_key()).filter(|it| it.is_file());
+    source.key_file = source.key_file.or(own).or_else(deployed);
+    if !source.key_file.as_deref().is_some_and(Path::is_file) {
+        let advice = "Name the file with --key-file.";
+        return Err(Failure::usage("the backup key was not found").with_advice(advice));
+    }
     let drill = Box::pin(async { Ok(restore::run(&cluster, source).await) });
     let report = run::until_interrupted(drill).await??;
     let folder = report

@@ -1,0 +1,214 @@
+//! What the hosts have and can reach.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use banyan_operator::internal::ask_host;
+use banyan_topology::Node;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use futures::{StreamExt as _, stream};
+use serde::Deserialize;
+
+use super::settings::{Config, Settings};
+
+/// SSH sessions at a time.
+pub(super) const PARALLEL: usize = 16;
+/// For a command that transfers little.
+pub(super) const LIMIT: Duration = Duration::from_secs(180);
+const CONNECT_WITHIN: Duration = Duration::from_secs(5);
+
+/// By node name: what was found, or why the host could not be asked.
+pub(super) type Hosts = BTreeMap<String, Result<Host, String>>;
+
+/// One node's view of its host.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Host {
+    /// The least by which its clock differs from this machine's.
+    pub(super) skew: Duration,
+    pub(super) package: Option<String>,
+    /// The digest and path of `banyand`.
+    pub(super) program: Option<(String, String)>,
+    pub(super) is_running: bool,
+    /// The running program has since been replaced on disk.
+    pub(super) is_old_program: bool,
+    /// The node exited with an error that needs an operator.
+    pub(super) has_fatal_error: bool,
+    pub(super) is_enabled: bool,
+    /// An earlier run changed its files, and did not see it healthy afterwards.
+    pub(super) is_unconfirmed: bool,
+    pub(super) data: Option<Data>,
+    pub(super) free_bytes: u64,
+    pub(super) listens: BTreeSet<u16>,
+    /// Files by their path in the configuration directory.
+    pub(super) files: BTreeMap<String, Installed>,
+    pub(super) texts: BTreeMap<String, String>,
+    /// What its own name resolves to there, if the node does not run.
+    pub(super) own_address: Option<std::net::IpAddr>,
+    /// The nodes whose peer port it cannot reach.
+    pub(super) cannot_reach: Vec<String>,
+    /// This machine cannot reach its client port.
+    pub(super) is_hidden: bool,
+}
+
+/// Whose data the data directory holds. Empty if its identity is unreadable.
+#[derive(Debug, Clone, Default, Deserialize)]
+pub(super) struct Data {
+    pub(super) cluster: String,
+    pub(super) node: u64,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Installed {
+    pub(super) digest: String,
+    /// The digest of each hexadecimal key in it.
+    pub(super) keys: Vec<String>,
+}
+
+impl Host {
+    /// Reads the output of `inspect`, which ran between these two times of this machine's clock.
+    fn parse(text: &str, (began, ended): (i64, i64)) -> Self {
+        let mut host = Self::default();
+        let decode = |text| BASE64_STANDARD.decode(text).unwrap_or_default();
+        for line in text.lines() {
+            let (fact, value) = line.split_once(' ').unwrap_or((line, ""));
+            let (first, rest) = value.split_once(' ').unwrap_or((value, ""));
+            match fact {
+                "clock" => {
+                    let clock: i64 = value.parse().unwrap_or_default();
+                    host.skew =
+                        Duration::from_millis(clock.abs_diff(clock.clamp(began, ended.max(began))));
+                }
+                "package" => host.package = Some(value.into()),
+                "program" => host.program = Some((first.into(), rest.into())),
+                "running" => host.is_running = true,
+                "old_program" => host.is_old_program = true,
+                "fatal" => host.has_fatal_error = true,
+                "enabled" => host.is_enabled = true,
+                "unconfirmed" => host.is_unconfirmed = true,
+                "identity" => {
+                    host.data = Some(serde_json::from_slice(&decode(value)).unwrap_or_default())
+                }
+                "free" => host.free_bytes = value.parse().unwrap_or_default(),
+                "listens" => host.listens.extend(u16::from_str_radix(value, 16)),
+                "text" => drop(
+                    host.texts
+                        .insert(rest.into(), String::from_utf8_lossy(&decode(first)).into()),
+                ),
+                "file" => {
+                    let (keys, path) = rest.split_once(' ').unwrap_or_default();
+                    let keys = keys.split_terminator(',').map(str::to_owned).collect();
+                    host.files.insert(
+                        path.into(),
+                        Installed {
+                            digest: first.into(),
+                            keys,
+                        },
+                    );
+                }
+                _ => {}
+            }
+        }
+        host
+    }
+
+    pub(super) fn config(&self, node: &str) -> Option<Config> {
+        self.texts
+            .get(&format!("{node}.toml"))?
+            .parse()
+            .ok()
+            .map(Config)
+    }
+
+    /// The node's ports that another program uses.
+    pub(super) fn taken_ports(&self, node: &Node) -> Vec<u16> {
+        let ports = node.ports();
+        let ports = [ports.peer, ports.client, ports.http, ports.health].into_iter();
+        ports
+            .filter(|it| !self.is_running && self.listens.contains(it))
+            .collect()
+    }
+}
+
+/// Inspects every host, and tries the links between voters and all other nodes in both directions.
+pub(super) async fn inspect(settings: &Settings) -> Hosts {
+    let now = || banyan_client::new_key().made().get();
+    let nodes = settings.topology.nodes();
+    let found = in_parallel(nodes, async |node| {
+        let (began, call) = (
+            now(),
+            ["inspect", node.name(), settings.config(node).data_dir()],
+        );
+        let text = ask(node, &call).await?;
+        let mut host = Host::parse(&text, (began, now()));
+        let is_probed = !host.is_running && host.taken_ports(node).is_empty();
+        if is_probed {
+            let [peer, client] = [node.ports().peer, node.ports().client].map(|it| it.to_string());
+            let address = ask(node, &["listen", node.name(), node.host(), &peer, &client]).await?;
+            host.own_address = address.trim().parse().ok();
+        }
+        Ok::<_, String>((host, is_probed))
+    });
+    let found = Vec::from_iter(nodes.iter().zip(found.await));
+    let listens = |to: &Node, port| {
+        let mut all = found.iter().filter(|it| it.0 == to).flat_map(|it| &it.1);
+        all.any(|(host, is_probed)| *is_probed || host.is_running && host.listens.contains(&port))
+    };
+    let tried = in_parallel(&found, async |(node, found)| {
+        let (mut host, mut call) = (found.clone()?.0, vec!["unreachable".to_owned()]);
+        let peers = nodes
+            .iter()
+            .filter(|it| it != node && (it.is_voter() || node.is_voter()));
+        for peer in peers.filter(|it| listens(it, it.ports().peer)) {
+            call.extend([
+                peer.name().into(),
+                peer.host().into(),
+                peer.ports().peer.to_string(),
+            ]);
+        }
+        host.cannot_reach = ask(node, &call).await?.lines().map(str::to_owned).collect();
+        host.cannot_reach.sort();
+        if listens(node, node.ports().client) {
+            let connect = tokio::net::TcpStream::connect(node.client_endpoint());
+            host.is_hidden = !matches!(
+                tokio::time::timeout(CONNECT_WITHIN, connect).await,
+                Ok(Ok(_))
+            );
+        }
+        Ok(host)
+    });
+    let tried = Vec::from_iter(found.iter().zip(tried.await));
+    let hosts = in_parallel(
+        &tried,
+        async |((node, found), tried): &(_, Result<Host, String>)| {
+            if let Ok((_, true)) = found {
+                ask(node, &["unlisten", node.name()]).await?;
+            }
+            tried.clone()
+        },
+    );
+    nodes
+        .iter()
+        .map(|it| it.name().to_owned())
+        .zip(hosts.await)
+        .collect()
+}
+
+async fn ask(node: &Node, call: &[impl AsRef<str>]) -> Result<String, String> {
+    ask_host(node.host(), call, None, LIMIT)
+        .await
+        .map_err(|error| error.to_string())
+}
+
+/// The results are in the order of the items.
+pub(crate) async fn in_parallel<T, R>(items: &[T], work: impl AsyncFn(&T) -> R) -> Vec<R> {
+    let work = &work;
+    let started = items
+        .iter()
+        .enumerate()
+        .map(|(index, it)| async move { (index, work(it).await) });
+    let done: BTreeMap<_, _> = stream::iter(started)
+        .buffer_unordered(PARALLEL)
+        .collect()
+        .await;
+    done.into_values().collect()
+}

@@ -1,0 +1,269 @@
+use std::collections::BTreeMap;
+
+use banyan_wire::v1::{Evidence, StatusResponse};
+use rand::rngs::StdRng;
+use rand::{Rng as _, SeedableRng as _};
+
+use super::super::Place;
+use super::super::hosts::{Data, Installed};
+use super::super::settings::tests::settings;
+use super::*;
+
+const IMAGES: &str = "[deploy.settings]\nimages.key_file = 'secrets/images.key'\n";
+
+/// Hosts and members that match the settings.
+struct World {
+    settings: Settings,
+    hosts: Hosts,
+    members: Members,
+    files: Files,
+    record: Option<Record>,
+    remove: Vec<String>,
+}
+
+fn files_of(settings: &Settings) -> Files {
+    let of = |node: &Node| {
+        let config = settings.config(node);
+        let wanted = |kind, text: String| Wanted {
+            kind,
+            bytes: text.into(),
+        };
+        let mut files = BTreeMap::from_iter(config.files().map(|(key, path)| {
+            let kind = if key == MASTER_KEY {
+                Kind::New
+            } else {
+                Kind::Replace
+            };
+            (path.to_owned(), wanted(kind, digest(path.as_bytes())))
+        }));
+        files.insert(
+            format!("{}.toml", node.name()),
+            wanted(Kind::Replace, config.0.to_string()),
+        );
+        files.insert(
+            TOPOLOGY.into(),
+            wanted(Kind::Replace, settings.topology.to_toml()),
+        );
+        (node.name().to_owned(), files)
+    };
+    settings.topology.nodes().iter().map(of).collect()
+}
+
+impl World {
+    fn new() -> Self {
+        let settings = settings(IMAGES).unwrap();
+        let (files, topology) = (files_of(&settings), &settings.topology);
+        let (mut hosts, mut members) = (Hosts::new(), Members::default());
+        let list = topology.nodes().iter().map(|node| {
+            let new = new_member(topology, node);
+            MemberStatus {
+                node_id: new.node_id,
+                membership: node.role().to_string(),
+                client_endpoint: format!("https://{}", new.client_endpoint),
+                node: new.node,
+                site: new.site,
+                peer_endpoint: new.peer_endpoint,
+                site_role: new.site_role,
+                province: new.province,
+                ..Default::default()
+            }
+        });
+        for node in topology.nodes() {
+            let mut host = Host {
+                program: Some(Default::default()),
+                is_running: true,
+                is_enabled: true,
+                data: Some(Data {
+                    cluster: topology.cluster().into(),
+                    node: node.id().get(),
+                }),
+                free_bytes: FREE_MIN,
+                ..Host::default()
+            };
+            for (path, file) in &files[node.name()] {
+                let digest = digest(&file.bytes);
+                host.files.insert(
+                    path.clone(),
+                    Installed {
+                        keys: vec![digest.clone()],
+                        digest,
+                    },
+                );
+                host.texts
+                    .insert(path.clone(), String::from_utf8(file.bytes.clone()).unwrap());
+            }
+            hosts.insert(node.name().into(), Ok(host));
+            let status = StatusResponse {
+                node_id: node.id().get(),
+                members: list.clone().collect(),
+                evidence: Some(Evidence::default()),
+                ..Default::default()
+            };
+            members.leader.get_or_insert(status.clone());
+            members.statuses.insert(node.name().into(), status);
+        }
+        Self {
+            settings,
+            hosts,
+            members,
+            files,
+            record: None,
+            remove: Vec::new(),
+        }
+    }
+
+    fn ask_for(&mut self, more: &str) {
+        self.settings = settings(more).unwrap();
+        self.files = files_of(&self.settings);
+    }
+
+    fn host(&mut self, node: &str) -> &mut Host {
+        self.hosts.get_mut(node).unwrap().as_mut().unwrap()
+    }
+
+    fn plan(&self) -> Plan {
+        let survey = Survey {
+            settings: &self.settings,
+            package: None,
+            record: self.record.as_ref(),
+            hosts: &self.hosts,
+            members: &self.members,
+        };
+        let scope = Scope {
+            place: Place { dir: ".".into() },
+            remove: self.remove.clone(),
+            no_start: false,
+        };
+        Plan::new(&survey, &self.files, &scope).unwrap()
+    }
+
+    /// Each node's changes and problems.
+    fn lines(&self) -> Vec<String> {
+        let nodes = self.plan().nodes.into_iter();
+        nodes
+            .map(|it| it.changes() + &it.problems.concat())
+            .collect()
+    }
+}
+
+fn bare() -> Host {
+    Host {
+        program: Some(Default::default()),
+        free_bytes: FREE_MIN,
+        ..Host::default()
+    }
+}
+
+#[test]
+fn only_a_node_that_is_affected_restarts() {
+    let mut world = World::new();
+    assert_eq!(world.lines(), ["", "", "", ""]);
+    world.ask_for(&format!("{IMAGES}[deploy.nodes.n2]\nlog.level = 'warn'"));
+    assert_eq!(world.lines(), ["", "change log.level; restart", "", ""]);
+    world.host("n3").is_unconfirmed = true;
+    world.host("n4").is_old_program = true;
+    assert_eq!(world.lines()[2..], ["restart", "restart"]);
+}
+
+#[test]
+fn a_new_member_restarts_only_voters_of_the_previous_release() {
+    let mut world = World::new();
+    world.ask_for(&format!(
+        "{IMAGES}[[nodes]]\nid = 5\nname = 'n5'\nsite = 'nghe-an'\nrole = 'learner'"
+    ));
+    world.hosts.insert("n5".into(), Ok(bare()));
+    world.members.statuses.get_mut("n2").unwrap().evidence = None;
+    let lines = world.lines();
+    assert_eq!(
+        lines[..2],
+        ["copy topology.toml", "copy topology.toml; restart"]
+    );
+    assert!(lines[4].ends_with("start for the first time; enable at boot; add as a member"));
+}
+
+#[test]
+fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
+    let mut world = World::new();
+    let images = world.host("n1").files["secrets/images.key"].clone();
+    world
+        .host("n4")
+        .files
+        .insert("secrets/images.key".into(), images);
+    let mut write = |node: &str, path: &str, text: String| {
+        world
+            .files
+            .get_mut(node)
+            .unwrap()
+            .get_mut(path)
+            .unwrap()
+            .bytes = text.into();
+    };
+    let (old, new) = (digest(b"secrets/images.key"), "0".repeat(64));
+    write("n1", "keys/n1.key", new.clone());
+    write(
+        "n2",
+        "secrets/images.key",
+        format!("{new}\r\n{}\r\n", old.to_uppercase()),
+    );
+    write("n3", "secrets/images.key", new);
+    let lines = world.lines();
+    assert_eq!(lines[..2], ["", "copy secrets/images.key; restart"]);
+    assert!(lines[2].starts_with("images.key_file has none of the keys"));
+    assert_eq!(lines[3], "delete secrets/images.key");
+}
+
+/// Whatever is lost, silent or out of date, an ID that has run never starts on an empty disk.
+#[test]
+fn a_member_that_has_run_is_never_started_for_the_first_time() {
+    for seed in 0..500 {
+        let (mut world, mut random) = (World::new(), StdRng::seed_from_u64(seed));
+        for node in ["n1", "n2", "n3", "n4"] {
+            let fate = random.random_range(0..5);
+            match fate {
+                0 => *world.host(node) = bare(),
+                1 => (world.host(node).data, world.host(node).is_running) = (None, false),
+                2 => world.host(node).is_running = false,
+                3 => drop(world.hosts.insert(node.into(), Err("unreachable".into()))),
+                _ => continue,
+            }
+            world.members.statuses.remove(node);
+        }
+        if world.members.statuses.len() < 2 || random.random() {
+            world.members.leader = None;
+        }
+        // Without the record, hosts that are all bare are a new cluster.
+        let is_bare = world.hosts.values().flatten().all(|it| !it.is_enabled);
+        world.record = (is_bare || random.random()).then(Record::default);
+        let plan = world.plan();
+        let starts = plan
+            .nodes
+            .iter()
+            .any(|it| it.actions.contains(&Action::FirstStart));
+        assert!(!starts && !plan.forms_cluster, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_new_cluster_needs_every_voter_but_no_province() {
+    let mut world = World::new();
+    world.members = Members::default();
+    world.hosts.values_mut().for_each(|it| *it = Ok(bare()));
+    world.hosts.insert("n4".into(), Err("unreachable".into()));
+    let plan = world.plan();
+    assert!(plan.forms_cluster && plan.blocked.is_none());
+    assert_eq!(plan.never_started, [1, 2, 3, 4].into());
+    world.host("n2").skew = 2 * SKEW_MAX;
+    assert!(world.plan().blocked.is_some());
+}
+
+#[test]
+fn a_member_is_removed_only_when_named() {
+    let mut world = World::new();
+    world.members.leader.as_mut().unwrap().members[3].node_id = 9;
+    world.hosts.insert("n4".into(), Ok(bare()));
+    assert_eq!(world.plan().unlisted[0].outcome, Outcome::Unchanged);
+    assert!(world.lines()[3].contains("pass --remove n4"));
+    world.remove = vec!["n4".into()];
+    assert_eq!(world.plan().unlisted[0].outcome, Outcome::Pending);
+    assert!(world.lines()[3].ends_with("add as a member"));
+}

@@ -1,0 +1,716 @@
+//! Carries out a plan, in an order that keeps the cluster in service.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use banyan_client::Client;
+use banyan_operator::cluster::{access, wait_for};
+use banyan_operator::internal::{HostError, ask_host};
+use banyan_topology::survival::majority;
+use banyan_topology::{Node, Topology};
+use banyan_wire::internal::forecast::effect;
+use banyan_wire::v1::change_members_request::Change;
+use banyan_wire::v1::{self, Certainty, ClusterService, MemberStatus, StatusResponse};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use tokio::sync::Mutex;
+
+use super::directory::{Files, Kind, Record};
+use super::hosts::{LIMIT, in_parallel};
+use super::plan::{Action, Outcome, Plan, Step, Unlisted};
+use super::settings::{Package, Settings};
+use crate::commands::member::{ask_at, new_member};
+
+/// A package may have to cross a slow line.
+const UPLOAD_LIMIT: Duration = Duration::from_secs(7_200);
+/// For an election, or for the probes to see that a restarted voter is back.
+const SETTLE: Duration = Duration::from_secs(30);
+const STATUS_WITHIN: Duration = Duration::from_secs(3);
+/// The leader has heard a member that serves within this time.
+const HEARD_WITHIN_MS: u64 = 3_000;
+/// A node that fails soon after its start is not healthy.
+const UPTIME_MIN_MS: u64 = 3_000;
+const POLL: Duration = Duration::from_millis(250);
+const HOST_POLL: Duration = Duration::from_secs(3);
+
+/// What the nodes said before the rollout.
+#[derive(Debug, Default)]
+pub(super) struct Members {
+    pub(super) leader: Option<StatusResponse>,
+    pub(super) statuses: BTreeMap<String, StatusResponse>,
+}
+
+impl Members {
+    pub(super) async fn ask(client: &Client, topology: &Topology) -> Self {
+        let names = Vec::from_iter(topology.nodes().iter().map(|it| it.name().to_owned()));
+        let answers = access::status_of_all(client, &names).await.into_iter();
+        let statuses = answers.filter_map(|(name, status)| Some((name, status.ok()?)));
+        let mut members = Self {
+            leader: None,
+            statuses: statuses.collect(),
+        };
+        if !members.list().is_empty() {
+            let find = async || leader(client, topology).await;
+            members.leader = wait_for::condition("a leader", 3 * STATUS_WITHIN, find)
+                .await
+                .ok();
+        }
+        members
+    }
+
+    pub(super) fn of(&self, node: &Node) -> Option<&StatusResponse> {
+        self.statuses
+            .get(node.name())
+            .filter(|it| it.node_id == node.id().get())
+    }
+
+    /// The newest membership that any node knows.
+    pub(super) fn list(&self) -> &[MemberStatus] {
+        let newest = self.statuses.values().max_by_key(|it| it.applied_index);
+        self.leader
+            .as_ref()
+            .or(newest)
+            .map_or(&[], |it| &it.members)
+    }
+}
+
+/// The status of the leader, which need not be in the topology, if a majority follows it.
+async fn leader(client: &Client, topology: &Topology) -> Result<StatusResponse, String> {
+    let asked = topology.voters().map(|node| {
+        Box::pin(async {
+            let mut found = status(client, node.name()).await?;
+            if found.role != "leader" && !found.leader_endpoint.is_empty() {
+                found = status(client, &found.leader_endpoint).await?;
+            }
+            let voters = found.members.iter().filter(|it| it.membership == "voter");
+            let following = voters
+                .clone()
+                .filter(|it| is_heard(&found, it.node_id))
+                .count();
+            match found.role == "leader" && following >= majority(voters.count()) {
+                true => Ok(found),
+                false => Err("the cluster has no leader".to_owned()),
+            }
+        })
+    });
+    let found = futures::future::select_ok(asked).await;
+    found
+        .map(|it| it.0)
+        .map_err(|_: String| "the cluster has no leader".into())
+}
+
+async fn status(client: &Client, node: &str) -> Result<StatusResponse, String> {
+    match tokio::time::timeout(STATUS_WITHIN, client.status(node)).await {
+        Ok(read) => read
+            .map(|it| it.answer)
+            .map_err(|error| access::reason(&error)),
+        Err(_) => Err("it does not respond".into()),
+    }
+}
+
+fn is_heard(leader: &StatusResponse, id: u64) -> bool {
+    let mut members = leader.members.iter().filter(|it| it.node_id == id);
+    id == leader.node_id
+        || members.any(|it| it.acknowledged_known && it.acknowledged_ms_ago < HEARD_WITHIN_MS)
+}
+
+/// Why a node's change did not finish.
+enum Stop {
+    /// Its host failed or refused before the node was restarted.
+    Host(HostError),
+    /// It must not be restarted now.
+    Unsafe(String),
+    Unhealthy(String),
+    Membership(String),
+}
+
+impl From<HostError> for Stop {
+    fn from(error: HostError) -> Self {
+        Self::Host(error)
+    }
+}
+
+pub(super) struct Rollout<'a> {
+    pub(super) settings: &'a Settings,
+    pub(super) package: Option<&'a Package>,
+    pub(super) files: Files,
+    pub(super) client: Client,
+    pub(super) before: &'a Members,
+    pub(super) record: RefCell<Record>,
+    pub(super) path: &'a Path,
+    pub(super) wait: Duration,
+    pub(super) needs_majority: bool,
+    pub(super) ignore_outbox: bool,
+    pub(super) progress: &'a dyn Fn(&str),
+}
+
+/// A rollout in progress.
+struct Run<'a> {
+    rollout: &'a Rollout<'a>,
+    planned: Vec<(&'a Node, Step)>,
+    plan: RefCell<&'a mut Plan>,
+    /// Nodes that share a host take turns. The value says whether it has the package.
+    hosts: BTreeMap<&'a str, Mutex<bool>>,
+}
+
+impl Rollout<'_> {
+    pub(super) async fn run(&self, plan: &mut Plan) {
+        let nodes = self.settings.topology.nodes();
+        let run = Run {
+            rollout: self,
+            planned: nodes.iter().zip(plan.nodes.clone()).collect(),
+            plan: RefCell::new(plan),
+            hosts: nodes
+                .iter()
+                .map(|it| (it.host(), Mutex::new(false)))
+                .collect(),
+        };
+        let has = |step: &Step, action| step.actions.contains(&action);
+        let joins = |step: &Step| has(step, Action::AddMember);
+        let starts = |step: &Step| {
+            (has(step, Action::FirstStart) || has(step, Action::Start)) && !joins(step)
+        };
+        let restarts = |step: &Step| has(step, Action::Restart) && !joins(step);
+        run.each(|_, step| !starts(step) && !restarts(step)).await;
+        run.each(|node, step| node.is_voter() && starts(step)).await;
+        if run
+            .planned
+            .iter()
+            .any(|it| it.0.is_voter() && starts(&it.1))
+            || self.record.borrow().forming
+        {
+            run.form().await;
+        }
+        // One province goes first, so that a bad change does not reach them all.
+        let mut provinces = run.pending(|node, step| {
+            !node.is_voter() && (restarts(step) || starts(step) && step.is_indicative)
+        });
+        provinces.sort_by_key(|it| restarts(&run.planned[*it].1));
+        for index in provinces {
+            run.change(index).await;
+            if run.plan.borrow().nodes[index].outcome == Outcome::Done {
+                break;
+            }
+        }
+        run.each(|node, step| !node.is_voter() && !joins(step))
+            .await;
+        let mut voters = run.pending(|node, step| node.is_voter() && restarts(step));
+        let leads = |node: &Node| {
+            self.before
+                .leader
+                .as_ref()
+                .is_some_and(|it| it.node_id == node.id().get())
+        };
+        voters.sort_by_key(|it| (self.before.of(&nodes[*it]).is_some(), leads(&nodes[*it])));
+        for index in voters {
+            run.change(index).await;
+        }
+        // A replacement may have the name of the member that it replaces.
+        run.remove(|it| !it.is_voter).await;
+        run.each(|_, step| joins(step)).await;
+        run.promote().await;
+        run.remove(|it| it.is_voter).await;
+    }
+
+    async fn leader(&self) -> Result<StatusResponse, String> {
+        leader(&self.client, &self.settings.topology).await
+    }
+
+    async fn wait_for_leader(&self) -> Result<StatusResponse, String> {
+        let found = wait_for::condition("a leader", SETTLE, async || self.leader().await);
+        found.await.map_err(|it| it.last)
+    }
+
+    async fn change_members(&self, change: Change, dry_run: bool) -> Result<(), String> {
+        let request = v1::ChangeMembersRequest {
+            change: Some(change),
+            dry_run,
+            ignore_outbox: self.ignore_outbox,
+            ..Default::default()
+        };
+        let leader = self.wait_for_leader().await?.leader_endpoint;
+        let asked = ask_at(&self.client, &leader, request, Instant::now() + self.wait).await;
+        let warning = asked.map_err(|it| it.message)?.outbox_warning;
+        if !warning.is_empty() {
+            (self.progress)(&format!("warning: {warning}"));
+        }
+        Ok(())
+    }
+
+    /// Waits until the other voters can do without this one.
+    async fn wait_until_spare(&self, node: &Node) -> Result<(), Stop> {
+        let id = node.id().get();
+        if !node.is_voter() || !self.needs_majority {
+            return Ok(());
+        }
+        let spare = wait_for::condition("a majority", SETTLE, async || {
+            let leader = self.leader().await?;
+            let voters =
+                Vec::from_iter(leader.members.iter().filter(|it| it.membership == "voter"));
+            let others = voters
+                .iter()
+                .filter(|it| it.node_id != id && is_heard(&leader, it.node_id));
+            let (others, needed) = (others.count(), majority(voters.len()));
+            if others < needed {
+                return Err(format!(
+                    "{others} of {} voters would remain, and {needed} are needed",
+                    voters.len()
+                ));
+            }
+            let request = v1::GetOverviewRequest {
+                at_leader: true,
+                lost_node_ids: vec![id],
+                ..Default::default()
+            };
+            // A leader of an earlier release has no forecast.
+            if leader.forecast.is_none() || !is_heard(&leader, id) {
+                return Ok(());
+            }
+            let overview = self.client.get_overview(None, request).await;
+            let loss = overview
+                .map_err(|error| access::reason(&error))?
+                .answer
+                .loss;
+            let mut stops = loss.iter().flat_map(|it| &it.stops);
+            let stop = stops.find(|it| {
+                it.service() == ClusterService::Writes && it.certainty() != Certainty::Unknown
+            });
+            stop.map_or(Ok(()), |it| Err(format!("losing it {}", effect(it))))
+        });
+        let cluster = self.settings.topology.cluster();
+        let refusal = |cause| {
+            format!("it is not restarted: {cause}. Repair that, or pass --override {cluster}")
+        };
+        spare.await.map_err(|it| Stop::Unsafe(refusal(it.last)))
+    }
+
+    /// A node also hands over when it stops, so a failure here is not fatal.
+    async fn hand_over(&self, node: &Node) {
+        if node.is_voter()
+            && self
+                .leader()
+                .await
+                .is_ok_and(|it| it.node_id == node.id().get())
+        {
+            (self.progress)(&format!("{}: handing over leadership", node.name()));
+            let _ = tokio::time::timeout(SETTLE, self.client.transfer_leader(node.name(), 0)).await;
+        }
+    }
+
+    /// Polls the node until `holds` accepts its status. Fails early if its process ends.
+    async fn wait_for(
+        &self,
+        node: &Node,
+        holds: impl AsyncFn(StatusResponse) -> Result<(), String>,
+    ) -> Result<(), Stop> {
+        let (began, mut asked_host) = (Instant::now(), Instant::now());
+        loop {
+            let cause = match status(&self.client, node.name()).await {
+                Ok(status) => match holds(status).await {
+                    Ok(()) => return Ok(()),
+                    Err(cause) => cause,
+                },
+                Err(cause) if asked_host.elapsed() >= HOST_POLL => {
+                    if let Err(HostError::Failed(_)) = on(node, "runs", []).await {
+                        let log = on(node, "logs", ["6".into()]).await.unwrap_or_default();
+                        return Err(Stop::Unhealthy(format!(
+                            "it exited. The end of its log:\n{}",
+                            log.trim_end()
+                        )));
+                    }
+                    asked_host = Instant::now();
+                    cause
+                }
+                Err(cause) => cause,
+            };
+            if began.elapsed() >= self.wait {
+                return Err(Stop::Unhealthy(format!(
+                    "it is not healthy after {} s: {cause}",
+                    self.wait.as_secs()
+                )));
+            }
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    /// Waits until a node is as healthy as before. A voter must also have caught up.
+    async fn wait_until_healthy(&self, node: &Node, step: &Step) -> Result<(), Stop> {
+        let (id, before) = (node.id().get(), self.before.of(node));
+        let was_heard = self.before.leader.as_ref().map(|it| is_heard(it, id));
+        let is_new =
+            step.actions.contains(&Action::FirstStart) || step.actions.contains(&Action::AddMember);
+        let must_follow = match node.is_voter() {
+            true => was_heard.is_some(),
+            false => was_heard == Some(true) || is_new,
+        };
+        let target = self.leader().await.map_or(0, |it| it.committed_index);
+        self.wait_for(node, async |status| {
+            if status.uptime_ms < UPTIME_MIN_MS {
+                return Err("it has only just started".into());
+            }
+            if !must_follow {
+                return Ok(());
+            }
+            if !is_heard(&self.leader().await?, id) {
+                return Err("the leader does not hear it".into());
+            }
+            if is_new {
+                return Ok(());
+            }
+            if node.is_voter() && status.applied_index < target {
+                return Err(format!(
+                    "it has applied {} of {target} entries",
+                    status.applied_index
+                ));
+            }
+            let had = |name: &String| {
+                before.is_none_or(|it| it.conditions.iter().any(|it| it.name == *name))
+            };
+            let mut conditions = status.conditions.iter();
+            conditions
+                .find(|it| it.blocks != "nothing" && !had(&it.name))
+                .map_or(Ok(()), |it| Err(it.message.clone()))
+        })
+        .await
+    }
+}
+
+async fn on<const N: usize>(
+    node: &Node,
+    function: &str,
+    more: [String; N],
+) -> Result<String, HostError> {
+    let call = [function.to_owned(), node.name().to_owned()]
+        .into_iter()
+        .chain(more);
+    ask_host(node.host(), &Vec::from_iter(call), None, LIMIT).await
+}
+
+impl Run<'_> {
+    fn pending(&self, select: impl Fn(&Node, &Step) -> bool) -> Vec<usize> {
+        let plan = self.plan.borrow();
+        let is_pending = |it: &usize| plan.nodes[*it].outcome == Outcome::Pending;
+        (0..self.planned.len())
+            .filter(is_pending)
+            .filter(|it| select(self.planned[*it].0, &self.planned[*it].1))
+            .collect()
+    }
+
+    async fn each(&self, select: impl Fn(&Node, &Step) -> bool) {
+        in_parallel(&self.pending(select), async |index| {
+            self.change(*index).await
+        })
+        .await;
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.plan.borrow().blocked.is_some()
+    }
+
+    fn stop(&self, reason: String) {
+        self.plan.borrow_mut().blocked.get_or_insert(reason);
+    }
+
+    fn remember(&self, change: impl FnOnce(&mut Record)) -> Result<(), String> {
+        let mut record = self.rollout.record.borrow_mut();
+        change(&mut record);
+        record.write(self.rollout.path).map_err(|it| it.message)
+    }
+
+    /// Changes one node, and notes the outcome.
+    async fn change(&self, index: usize) {
+        let (node, step) = &self.planned[index];
+        let mut has_package = self.hosts[node.host()].lock().await;
+        if self.is_stopped() {
+            return;
+        }
+        let name = node.name();
+        (self.rollout.progress)(&format!("{name}: {}", step.changes()));
+        let (outcome, problem, stops) =
+            match Box::pin(self.carry_out(node, step, &mut has_package)).await {
+                Ok(()) => (Outcome::Done, None, false),
+                Err(Stop::Host(error)) => {
+                    let is_refusal = matches!(error, HostError::Failed(_)) && step.is_indicative;
+                    (
+                        Outcome::Skipped,
+                        Some(error.to_string()),
+                        is_refusal || node.is_voter(),
+                    )
+                }
+                Err(Stop::Unsafe(cause)) => (Outcome::Skipped, Some(cause), true),
+                Err(Stop::Membership(cause)) => (Outcome::Skipped, Some(cause), false),
+                Err(Stop::Unhealthy(cause)) => match on(node, "runs", []).await {
+                    // A province whose line has failed says nothing about the change.
+                    Err(error @ HostError::Unreachable(_)) => {
+                        (Outcome::Skipped, Some(error.to_string()), node.is_voter())
+                    }
+                    _ => {
+                        if step.is_indicative {
+                            self.stop(format!("{name} was unhealthy after its change"));
+                        }
+                        (
+                            Outcome::Failed,
+                            Some(format!("{cause}\n{}", self.roll_back(node, step).await)),
+                            false,
+                        )
+                    }
+                },
+            };
+        if stops {
+            self.stop(format!("{name} could not be changed"));
+        }
+        let mut plan = self.plan.borrow_mut();
+        plan.nodes[index].outcome = outcome;
+        plan.nodes[index].problems.extend(problem);
+        let left = plan
+            .nodes
+            .iter()
+            .filter(|it| it.outcome == Outcome::Pending)
+            .count();
+        let result = if outcome == Outcome::Done {
+            "done"
+        } else {
+            "NOT done"
+        };
+        (self.rollout.progress)(&format!("{name}: {result}, {left} to go"));
+    }
+
+    async fn carry_out(
+        &self,
+        node: &Node,
+        step: &Step,
+        has_package: &mut bool,
+    ) -> Result<(), Stop> {
+        let rollout = self.rollout;
+        let has = |action| step.actions.contains(&action);
+        let member = || new_member(&rollout.settings.topology, node);
+        if has(Action::AddMember) {
+            rollout
+                .change_members(Change::Add(member()), true)
+                .await
+                .map_err(Stop::Membership)?;
+        }
+        if has(Action::Restart) {
+            rollout.wait_until_spare(node).await?;
+        }
+        if let Some(package) = rollout
+            .package
+            .filter(|_| step.package.is_some() && !*has_package)
+        {
+            let (call, file) = (
+                ["install_package", &package.digest],
+                Some(package.path.clone()),
+            );
+            ask_host(node.host(), &call, file, UPLOAD_LIMIT).await?;
+            *has_package = true;
+        }
+        if !step.files.is_empty() || step.is_stale {
+            self.configure(node, step).await?;
+        }
+        let starts = has(Action::FirstStart) || has(Action::Start) || has(Action::Restart);
+        let responds = async || rollout.wait_for(node, async |_| Ok(())).await;
+        if has(Action::FirstStart) {
+            on(node, "first_start", []).await?;
+            responds().await?;
+            let id = node.id().get();
+            self.remember(|it| _ = it.never_started.remove(&id))
+                .map_err(Stop::Unsafe)?;
+        } else if has(Action::Restart) {
+            rollout.wait_until_spare(node).await?;
+            rollout.hand_over(node).await;
+        }
+        if starts {
+            on(node, "restart", [])
+                .await
+                .map_err(|error| Stop::Unhealthy(error.to_string()))?;
+            responds().await?;
+        }
+        if has(Action::Enable) {
+            on(node, "enable_unit", []).await?;
+        }
+        if has(Action::AddMember) {
+            rollout
+                .change_members(Change::Add(member()), false)
+                .await
+                .map_err(Stop::Membership)?;
+        } else if has(Action::UpdateMember) {
+            rollout
+                .change_members(Change::Update(member()), false)
+                .await
+                .map_err(Stop::Membership)?;
+        }
+        if starts {
+            rollout.wait_until_healthy(node, step).await?;
+        }
+        // A node that was left running on its old files keeps the mark that says so.
+        if starts || !step.is_stale {
+            let call = [&["confirm".into(), node.name().into()], &step.deleted[..]].concat();
+            ask_host(node.host(), &call, None, LIMIT).await?;
+        }
+        Ok(())
+    }
+
+    async fn configure(&self, node: &Node, step: &Step) -> Result<(), HostError> {
+        // The nodes of a host share files, so an interruption must leave all of them marked.
+        let plan = self.pending(|it, step| it.host() == node.host() && step.is_stale);
+        let stale = Vec::from_iter(plan.into_iter().map(|it| self.planned[it].0.name()));
+        let mut call = vec![
+            "configure".to_owned(),
+            node.name().to_owned(),
+            stale.join(" "),
+        ];
+        let files = self.rollout.files[node.name()].iter();
+        for (path, file) in files.filter(|it| step.files.contains(it.0)) {
+            let kind = match file.kind {
+                Kind::Replace => "replace",
+                Kind::Keep => "keep",
+                Kind::New => "new",
+            };
+            call.extend([
+                kind.into(),
+                path.clone(),
+                BASE64_STANDARD.encode(&file.bytes),
+            ]);
+        }
+        ask_host(node.host(), &call, None, UPLOAD_LIMIT)
+            .await
+            .map(drop)
+    }
+
+    /// Puts the previous files back, and returns a sentence about the result.
+    async fn roll_back(&self, node: &Node, step: &Step) -> String {
+        if step.actions.contains(&Action::FirstStart) {
+            return "Correct that, and run the command again.".into();
+        }
+        (self.rollout.progress)(&format!(
+            "{}: unhealthy; restoring its previous configuration",
+            node.name()
+        ));
+        if let Err(error) = on(node, "roll_back", []).await {
+            return format!("Its previous configuration could not be restored: {error}");
+        }
+        let has_settled = async |it: StatusResponse| {
+            (it.uptime_ms >= UPTIME_MIN_MS)
+                .then_some(())
+                .ok_or(String::new())
+        };
+        let is_back = self.rollout.wait_for(node, has_settled).await.is_ok();
+        match (is_back, &step.package) {
+            (true, None) => "It runs again with its previous configuration.".into(),
+            (true, Some(version)) => {
+                format!("It runs again with its previous configuration, on {version}.")
+            }
+            (false, None) => "Its previous configuration is back, but it does not respond.".into(),
+            (false, Some(version)) => format!(
+                "Its previous configuration is back, but it does not respond on {version}. To go back, deploy the previous package."
+            ),
+        }
+    }
+
+    /// Forms a new cluster, or gives voters that were stopped time to elect a leader.
+    async fn form(&self) {
+        let rollout = self.rollout;
+        let topology = &rollout.settings.topology;
+        let is_started = self.planned.iter().any(|it| !it.1.actions.is_empty())
+            || !rollout.before.statuses.is_empty();
+        if self.is_stopped() || !is_started {
+            return;
+        }
+        if !rollout.record.borrow().forming {
+            let _ = rollout.wait_for_leader().await;
+            return;
+        }
+        (rollout.progress)("forming the cluster");
+        let formed = wait_for::condition(
+            "forming the cluster",
+            rollout.wait.min(4 * SETTLE),
+            async || {
+                // Only the leader can finish an interrupted attempt.
+                let at = match rollout.leader().await {
+                    Ok(leader) => leader.leader_endpoint,
+                    Err(cause) => {
+                        for voter in topology.voters() {
+                            let found = status(&rollout.client, voter.name()).await;
+                            let found =
+                                found.map_err(|cause| format!("{}: {cause}", voter.name()))?;
+                            if !found.members.is_empty() {
+                                return Err(cause);
+                            }
+                        }
+                        topology.first_voter().map_or("", Node::name).to_owned()
+                    }
+                };
+                rollout
+                    .client
+                    .init_cluster(&at)
+                    .await
+                    .map_err(|error| access::reason(&error))
+            },
+        );
+        let formed = formed.await.map_err(|it| it.to_string());
+        if let Err(reason) = formed.and_then(|_| self.remember(|it| it.forming = false)) {
+            self.stop(reason);
+        }
+    }
+
+    /// One change promotes the new voters and demotes those that they replace.
+    async fn promote(&self) {
+        let (promoted, demoted) = {
+            let plan = self.plan.borrow();
+            let is_ready = |it: &usize| {
+                plan.nodes[*it].outcome == Outcome::Done
+                    && plan.nodes[*it].actions.contains(&Action::Promote)
+            };
+            let demoted = plan
+                .unlisted
+                .iter()
+                .filter(|it| it.is_voter && it.outcome == Outcome::Pending);
+            (
+                Vec::from_iter((0..plan.nodes.len()).filter(is_ready)),
+                Vec::from_iter(demoted.map(|it| it.id)),
+            )
+        };
+        if self.is_stopped() || promoted.is_empty() && demoted.is_empty() {
+            return;
+        }
+        (self.rollout.progress)("changing the voters");
+        let change = Change::Voters(v1::ChangeVoters {
+            promote_node_ids: promoted
+                .iter()
+                .map(|it| self.planned[*it].0.id().get())
+                .collect(),
+            demote_node_ids: demoted,
+        });
+        if let Err(cause) = self.rollout.change_members(change, false).await {
+            promoted
+                .into_iter()
+                .for_each(|it| self.plan.borrow_mut().nodes[it].outcome = Outcome::Skipped);
+            self.stop(format!("the voters were not changed: {cause}"));
+        }
+    }
+
+    async fn remove(&self, select: impl Fn(&Unlisted) -> bool) {
+        let unlisted = self.plan.borrow().unlisted.len();
+        for index in 0..unlisted {
+            let id = {
+                let old = &self.plan.borrow().unlisted[index];
+                (old.outcome == Outcome::Pending && select(old)).then_some(old.id)
+            };
+            let Some(id) = id.filter(|_| !self.is_stopped()) else {
+                continue;
+            };
+            let removed = self
+                .rollout
+                .change_members(Change::RemoveNodeId(id), false)
+                .await;
+            let old = &mut self.plan.borrow_mut().unlisted[index];
+            old.outcome = if removed.is_ok() {
+                Outcome::Done
+            } else {
+                Outcome::Skipped
+            };
+            old.problems.extend(removed.err());
+        }
+    }
+}

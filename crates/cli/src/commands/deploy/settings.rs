@@ -1,0 +1,384 @@
+//! The topology's `[deploy]` section, and each node's configuration that follows from it.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::{Component, Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use banyan_topology::{Node, SiteRole, Topology};
+use serde::Deserialize;
+use sha2::{Digest as _, Sha256};
+use toml::{Table, Value};
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+
+pub(super) const TOPOLOGY: &str = "topology.toml";
+const TEMPLATE: &str = include_str!("../../../../../cluster/package/node.toml");
+const BACKUP_KEY: &str = "secrets/backup.key";
+/// Provinces archive their access records under this key, so they cannot read backups.
+pub(super) const PROVINCES_KEY: &str = "secrets/backup-provinces.key";
+/// Provinces get neither these sections nor their keys.
+const CENTRAL_SECTIONS: [&str; 3] = ["images", "webhooks", "abis"];
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Document {
+    deploy: Section,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Section {
+    package: Option<PathBuf>,
+    settings: Table,
+    sites: BTreeMap<String, Table>,
+    nodes: BTreeMap<String, Table>,
+}
+
+/// What the operator asks for.
+pub(super) struct Settings {
+    pub(super) topology: Topology,
+    package: Option<PathBuf>,
+    configs: BTreeMap<String, Config>,
+}
+
+/// A node's configuration file.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Config(pub(super) Table);
+
+/// The Debian package to install.
+pub(super) struct Package {
+    pub(super) path: PathBuf,
+    pub(super) version: String,
+    pub(super) digest: String,
+    /// The digest of its `banyand`, which tells two builds of one version apart.
+    pub(super) program: String,
+}
+
+impl Settings {
+    pub(super) fn load(directory: &Path) -> Result<Self, Failure> {
+        let path = directory.join(TOPOLOGY);
+        let text = fs::read_to_string(&path).map_err(|error| unreadable(&path, &error))?;
+        Self::parse(&text, |node| {
+            let path = directory.join(format!("{node}.toml"));
+            match fs::read_to_string(&path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+                read => read.map(Some).map_err(|error| unreadable(&path, &error)),
+            }
+        })
+    }
+
+    /// `own_file` returns a node's `NODE.toml`, which takes the place of the template.
+    pub(super) fn parse(
+        text: &str,
+        own_file: impl Fn(&str) -> Result<Option<String>, Failure>,
+    ) -> Result<Self, Failure> {
+        let invalid = |cause: String| Failure::usage(format!("{TOPOLOGY}: {cause}"));
+        let parsed = Topology::parse(text).map_err(|error| invalid(error.to_string()))?;
+        if !parsed.unknown_keys.is_empty() {
+            return Err(invalid(format!(
+                "unknown keys: {}",
+                parsed.unknown_keys.join(", ")
+            )));
+        }
+        let topology = parsed.topology;
+        let document = toml::from_str::<Document>(text);
+        let section = document.map_err(|error| invalid(error.to_string()))?.deploy;
+        if let Some(site) = section.sites.keys().find(|it| topology.site(it).is_none()) {
+            return Err(invalid(format!(
+                "deploy.sites.{site} names no site of this file"
+            )));
+        }
+        if let Some(node) = section.nodes.keys().find(|it| topology.node(it).is_none()) {
+            return Err(invalid(format!(
+                "deploy.nodes.{node} names no node of this file"
+            )));
+        }
+        let mut configs = BTreeMap::new();
+        for node in topology.nodes() {
+            let name = node.name();
+            let invalid =
+                |cause: String| Failure::usage(format!("the configuration of {name}: {cause}"));
+            let is_province = is_province(&topology, node);
+            let key = if is_province {
+                PROVINCES_KEY
+            } else {
+                BACKUP_KEY
+            };
+            let template = || TEMPLATE.replace("n1", name).replace(BACKUP_KEY, key);
+            let base = own_file(name)?.unwrap_or_else(template);
+            let mut table: Table = base
+                .parse()
+                .map_err(|error| invalid(format!("{name}.toml: {error}")))?;
+            let layers = [
+                Some(&section.settings),
+                section.sites.get(node.site()),
+                section.nodes.get(name),
+            ];
+            layers
+                .into_iter()
+                .flatten()
+                .for_each(|it| overlay(&mut table, it));
+            if is_province {
+                table.retain(|key, _| !CENTRAL_SECTIONS.contains(&key));
+            }
+            let config = Config(table);
+            config.check_layout(name).map_err(invalid)?;
+            configs.insert(name.to_owned(), config);
+        }
+        let package = section.package;
+        Ok(Self {
+            topology,
+            package,
+            configs,
+        })
+    }
+
+    pub(super) fn config(&self, node: &Node) -> &Config {
+        &self.configs[node.name()]
+    }
+
+    /// The package that the topology names, or else the only one in the directory.
+    pub(super) fn package(&self, directory: &Path) -> Result<Option<Package>, Failure> {
+        let entries = fs::read_dir(directory).map_err(|error| unreadable(directory, &error))?;
+        let names = entries
+            .flatten()
+            .filter_map(|it| it.file_name().into_string().ok());
+        let found =
+            Vec::from_iter(names.filter(|it| it.starts_with("banyan_") && it.ends_with(".deb")));
+        let path = match (&self.package, found.as_slice()) {
+            (Some(named), _) => directory.join(named),
+            (None, []) => return Ok(None),
+            (None, [only]) => directory.join(only),
+            (None, _) => {
+                let message = format!("{} has several packages", directory.display());
+                return Err(Failure::usage(message).with_advice("Keep one, or set deploy.package."));
+            }
+        };
+        let package = Package::read(&path);
+        package.map(Some).map_err(|error| unreadable(&path, &error))
+    }
+}
+
+pub(super) fn is_province(topology: &Topology, node: &Node) -> bool {
+    topology
+        .site(node.site())
+        .is_some_and(|it| it.role() == SiteRole::Province)
+}
+
+/// Merges tables key by key. Another source of the master key replaces the previous one.
+fn overlay(table: &mut Table, over: &Table) {
+    const KEY_SOURCES: [&str; 3] = ["key_file", "credential", "pkcs11"];
+    for (key, value) in over {
+        match (table.get_mut(key), value) {
+            (Some(Value::Table(inner)), Value::Table(value)) => {
+                if key == "encryption" && KEY_SOURCES.iter().any(|it| value.contains_key(*it)) {
+                    inner.retain(|key, _| value.contains_key(key) || !KEY_SOURCES.contains(&key));
+                }
+                overlay(inner, value);
+            }
+            _ => drop(table.insert(key.clone(), value.clone())),
+        }
+    }
+}
+
+impl Config {
+    /// Every value under its dotted key.
+    pub(super) fn values(&self) -> BTreeMap<String, &Value> {
+        let (mut values, mut tables) = (BTreeMap::new(), vec![(String::new(), &self.0)]);
+        while let Some((prefix, table)) = tables.pop() {
+            for (key, value) in table {
+                match value {
+                    Value::Table(inner) => tables.push((format!("{prefix}{key}."), inner)),
+                    _ => drop(values.insert(format!("{prefix}{key}"), value)),
+                }
+            }
+        }
+        values
+    }
+
+    pub(super) fn text(&self, key: &str) -> Option<&str> {
+        self.values().get(key)?.as_str()
+    }
+
+    pub(super) fn data_dir(&self) -> &str {
+        self.text("node.data_dir").unwrap_or_default()
+    }
+
+    /// The settings that name a file, with its path.
+    pub(super) fn paths(&self) -> impl Iterator<Item = (String, &str)> {
+        let values = self.values().into_iter();
+        let files = values.filter(|(key, _)| key.ends_with("_file") || key == "console.boundaries");
+        files.filter_map(|(key, value)| Some((key, value.as_str()?)))
+    }
+
+    /// Those that are copied from the workstation. An absolute path is the host's own file.
+    pub(super) fn files(&self) -> impl Iterator<Item = (String, &str)> {
+        self.paths().filter(|(_, path)| !path.starts_with('/'))
+    }
+
+    fn check_layout(&self, node: &str) -> Result<(), String> {
+        let tls = format!("pki/nodes/{node}");
+        for (key, fixed) in [
+            ("node.name", node),
+            ("node.topology", TOPOLOGY),
+            ("tls.dir", &tls),
+        ] {
+            if self.text(key) != Some(fixed) {
+                return Err(format!("{key} must be {fixed:?}"));
+            }
+        }
+        if !self.data_dir().starts_with('/') {
+            return Err("node.data_dir must be an absolute path".into());
+        }
+        let is_plain = |path: &str| {
+            let parts = PathBuf::from_iter(
+                Path::new(path)
+                    .components()
+                    .filter(|it| matches!(it, Component::Normal(_))),
+            );
+            !path.is_empty()
+                && parts.as_os_str() == path
+                && !path.starts_with('.')
+                && !path.contains(char::is_control)
+        };
+        match self.files().find(|(_, path)| !is_plain(path)) {
+            Some((key, path)) => Err(format!(
+                "{key} = {path:?} must be absolute, or a plain path inside the directory, such as \"secrets/NAME\""
+            )),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Package {
+    fn read(path: &Path) -> io::Result<Self> {
+        let digest = digest_of(File::open(path)?)?;
+        let path = std::path::absolute(path)?;
+        let fields = Command::new("dpkg-deb")
+            .args(["--show", "--showformat=${Package} ${Version}"])
+            .arg(&path)
+            .output();
+        let fields =
+            fields.map_err(|error| io::Error::other(format!("cannot run dpkg-deb: {error}")))?;
+        let fields = String::from_utf8_lossy(&fields.stdout);
+        let not_banyan = || io::Error::other("it is not an intact Debian package of Banyan");
+        let version = fields
+            .strip_prefix("banyan ")
+            .ok_or_else(not_banyan)?
+            .to_owned();
+        let unpack = r#"set -o pipefail; dpkg-deb --fsys-tarfile "$0" | tar -xO ./usr/bin/banyand"#;
+        let mut bash = Command::new("bash");
+        let mut child = bash
+            .args(["-c", unpack])
+            .arg(&path)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()?;
+        let program = digest_of(child.stdout.take().ok_or_else(not_banyan)?)?;
+        if !child.wait()?.success() {
+            return Err(not_banyan());
+        }
+        Ok(Self {
+            path,
+            version,
+            digest,
+            program,
+        })
+    }
+}
+
+/// SHA-256 in hexadecimal, as the hosts' `sha256sum` prints it.
+pub(super) fn digest(bytes: &[u8]) -> String {
+    hex::encode(Sha256::digest(bytes))
+}
+
+fn digest_of(input: impl Read) -> io::Result<String> {
+    // The system's program is many times faster than an unoptimised build of the library.
+    let mut sum = Command::new("sha256sum")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()?;
+    io::copy(
+        &mut { input },
+        &mut sum.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?,
+    )?;
+    let output = sum.wait_with_output()?.stdout;
+    Ok(String::from_utf8_lossy(&output).chars().take(64).collect())
+}
+
+pub(super) fn unreadable(path: &Path, error: &io::Error) -> Failure {
+    let exit = match error.kind() {
+        io::ErrorKind::NotFound => Exit::NotFound,
+        _ => Exit::Usage,
+    };
+    Failure::new(exit, format!("cannot read {}: {error}", path.display()))
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+
+    /// Three voters and the province `n4`.
+    pub(crate) fn settings(more: &str) -> Result<Settings, Failure> {
+        let example = include_str!("../../../../../cluster/three-sites.toml");
+        let (example, _) = example.split_once("\n[deploy").unwrap();
+        let province = "[[sites]]\nname = 'nghe-an'\ntitle = 'Nghệ An'\nrole = 'province'\n\
+                        province = '40'\naddress = '127.0.4.1'\n\
+                        [[nodes]]\nid = 4\nname = 'n4'\nsite = 'nghe-an'\nrole = 'learner'";
+        Settings::parse(&format!("{example}\n{province}\n{more}"), |_| Ok(None))
+    }
+
+    #[test]
+    fn a_node_gets_the_closest_setting_and_a_province_no_central_key() {
+        let settings = settings(
+            "[deploy.settings]\nlog.level = 'warn'\nimages.key_file = 'secrets/images.key'\n\
+             [deploy.sites.recovery]\nlog.level = 'debug'\nencryption.credential = 'master'\n\
+             [deploy.nodes.n2]\nlog.format = 'json'",
+        );
+        let settings = settings.unwrap();
+        let config = |name| settings.config(settings.topology.node(name).unwrap());
+        let files = |name| Vec::from_iter(config(name).files().map(|it| it.1));
+        assert_eq!(
+            files("n1"),
+            ["secrets/backup.key", "keys/n1.key", "secrets/images.key"]
+        );
+        assert_eq!(files("n2"), ["secrets/backup.key", "secrets/images.key"]);
+        assert_eq!(files("n4"), [PROVINCES_KEY, "keys/n4.key"]);
+        assert_eq!(config("n1").text("log.level"), Some("warn"));
+        assert_eq!(config("n2").text("log.level"), Some("debug"));
+        assert_eq!(config("n2").text("log.format"), Some("json"));
+    }
+
+    #[test]
+    fn a_mistake_is_refused_with_its_place() {
+        for (text, cause) in [
+            ("[deploy]\npackages = 'a'", "unknown field `packages`"),
+            ("[settings]\na = 1", "unknown keys: settings"),
+            ("[deploy.sites.hue]", "deploy.sites.hue names no site"),
+            ("[deploy.nodes.n9]", "deploy.nodes.n9 names no node"),
+            (
+                "[deploy.settings]\nnode.name = 'n1'",
+                "n2: node.name must be",
+            ),
+            ("[deploy.settings]\nnode.data_dir = 'data'", "absolute path"),
+            (
+                "[deploy.settings]\nbackup.key_file = '../a'",
+                "backup.key_file",
+            ),
+            (
+                "[deploy.settings]\nbackup.key_file = 'a//b'",
+                "backup.key_file",
+            ),
+            (
+                "[deploy.settings]\nbackup.ca_file = \"a\\nb\"",
+                "backup.ca_file",
+            ),
+        ] {
+            let message = settings(text).err().unwrap().message;
+            assert!(message.contains(cause), "{message}");
+        }
+    }
+}
