@@ -29,12 +29,13 @@ tests:
     promql_expr_test:
       - { expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: [] }
 
-  - name: a site goes dark, one node after the other, and a province that has one node
+  - name: a site goes dark, one node after the other, and so do sites that have one node
     interval: 15s
     input_series:
       - { series: 'up{job="banyan",node="c-1",site="c"}', values: "1x3 0x20" }
       - { series: 'up{job="banyan",node="c-2",site="c"}', values: "1x11 0x12" }
-      - { series: 'up{job="banyan",node="p-1",site="p"}', values: "1x11 0x12" }
+      - { series: 'up{job="banyan",node="q-1",site="q"}', values: "1x11 0x12" }
+      - { series: 'up{job="banyan",node="p-1",site="p",site_role="province"}', values: "1x11 0x12" }
     promql_expr_test:
       - expr: 'ALERTS{alertstate="firing"}'
         eval_time: 2m
@@ -44,6 +45,8 @@ tests:
         eval_time: 4m
         exp_samples:
           - { labels: 'ALERTS{alertname="BanyanSiteDown",alertstate="firing",severity="critical",site="c"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanSiteDown",alertstate="firing",severity="critical",site="q"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanSiteDown",alertstate="firing",severity="warning",site="p"}', value: 1 }
 
   - name: a province that is cut off, one that restarted while cut off, a leader alone, and one that follows
     interval: 15s

@@ -20,9 +20,18 @@ groups:
           runbook: docs/runbooks/node-down.md
 
       - alert: BanyanSiteDown
-        expr: sum by (site) (up{job="banyan"}) == 0 and count by (site) (up{job="banyan"}) > 1
+        expr: sum by (site) (up{job="banyan",site_role!="province"}) == 0
         for: 5s
         labels: { severity: critical }
+        annotations:
+          summary: "no node of {{ $labels.site }} answers"
+          runbook: docs/runbooks/site-down.md
+
+      # Some province is usually offline, and the others do not depend on it.
+      - alert: BanyanSiteDown
+        expr: sum by (site) (up{job="banyan",site_role="province"}) == 0
+        for: 5s
+        labels: { severity: warning }
         annotations:
           summary: "no node of {{ $labels.site }} answers"
           runbook: docs/runbooks/site-down.md

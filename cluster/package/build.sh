@@ -33,7 +33,7 @@ gzip -9n "$share"/man/man1/*
 install -Dm644 -t "$usr/lib/systemd/system" "$package"/*.service
 install -Dm644 "$package/sysusers.conf" "$usr/lib/sysusers.d/banyan.conf"
 install -Dm644 "$package/tmpfiles.conf" "$usr/lib/tmpfiles.d/banyan.conf"
-cp -r --parents README.md docs proto cluster/{README.md,*.toml,control,monitoring,reforms,package/node.toml} "$share/doc/banyan"
+cp -r --parents README.md docs proto cluster/{README.md,*.toml,haproxy.cfg,control,monitoring,reforms,package/node.toml} "$share/doc/banyan"
 cp crates/biometrics/face-manifest.toml "$share/doc/banyan"
 chmod -R u=rwX,go=rX "$root"
 
