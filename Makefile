@@ -286,6 +286,11 @@ test-upgrade: rocksdb ## Upgrade a cluster of the previous release under load; b
 	@$(build_env)
 	$(SCRIPTS)/upgrade.sh "$(TARGET)"
 
+.PHONY: test-deploy
+test-deploy: abis ## Deploy, upgrade and drill on hosts with systemd and SSH, and run the container image; needs root
+	@$(build_env)
+	crates/cli/tests/deploy/run.sh "$(TARGET)" "$(TOOLS)" $(SCENARIOS)
+
 sim: build ## Simulate a cluster under random faults for 300 seeds; writes target/proof/sim.json
 	@"$(BIN)/banyan-sim" gate --seeds 300 --out target/proof/sim.json
 
@@ -341,7 +346,7 @@ check-scale: build
 verify: STEPS := lint test
 verify: deps ## The gate for every change: make lint and make test
 verify-full: STEPS := lint test test-interop $(if $(OSIA_DIR),test-osia) check-topologies check-package alerts audit check-docs \
-  test-browser test-api test-upgrade drills test-full check-scale lives sim mutations chaos
+  test-browser test-api test-upgrade test-deploy drills test-full check-scale lives sim mutations chaos
 verify-full: RESUME ?= 1
 verify-full: deps ## Every suite. Skips the steps that have passed on the same tree, unless RESUME=0
 verify verify-full:
