@@ -23,7 +23,8 @@ push)
     pack --no-recursion keys "keys/$node.key" | remote "tar -xf - -C /etc/banyan --skip-old-files"
   fi
   # The files are checked in a copy, and installed only if they pass.
-  pack "${files[@]}" | remote "umask 022; new=\$(mktemp -d /etc/banyan.XXXXXX); trap \"rm -rf \$new\" EXIT
+  archive=$(pack "${files[@]}" | base64)
+  base64 -d <<<"$archive" | remote "umask 022; new=\$(mktemp -d /etc/banyan.XXXXXX); trap \"rm -rf \$new\" EXIT
     cp -a /etc/banyan/. \$new; cat >\$new/.push; tar -xf \$new/.push -C \$new
     runuser -u banyan -- banyand config check \$new/$node.toml; tar -xf \$new/.push -C /etc/banyan"
   ;;

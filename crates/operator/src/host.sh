@@ -36,7 +36,8 @@ inspect() {
   if [ -f "$dir/identity.json" ]; then echo "identity $(base64 -w0 "$dir/identity.json")"; fi
   until [ -d "$dir" ]; do dir=$(dirname -- "$dir"); done
   echo "free $(($(stat -f -c '%a * %S' "$dir")))"
-  awk '$4 == "0A" { sub(/.*:/, "", $2); print "listens", $2 }' /proc/net/tcp*
+  awk -v own="$(find "/proc/$pid/fd" -printf '%l ' 2>/dev/null)" \
+    '$4 == "0A" { sub(/.*:/, "", $2); print index(own, "[" $10 "]") ? "serves" : "listens", $2 }' /proc/net/tcp*
   [ -d $etc ] || return 0
   cd $etc
   for file in "$1.toml" topology.toml "pki/nodes/$1/peer-ca.pem"; do
@@ -88,7 +89,7 @@ install_package() {
 # NODE 'NODES TO RESTART' then KIND PATH BASE64 for each file. Checks the result in a copy first.
 # A file of the kind "new" never replaces one, and one of the kind "keep" is never rolled back.
 configure() {
-  local node=$1 restarts=$2 stage=$state/$1.stage previous=$state/$1.previous kind path index
+  local node=$1 restarts=$2 stage=$state/$1.stage kind path index other
   local files=("${@:3}")
   rm -rf "$stage"
   install -d -m 750 -g banyan $state "$stage"
@@ -110,15 +111,22 @@ configure() {
   for ((index = 0; index < ${#files[@]}; index += 3)); do
     kind=${files[index]} path=${files[index + 1]}
     if [ "$kind" = new ] && [ -e "$etc/$path" ]; then continue; fi
-    if [ "$kind" = replace ] && [ -e "$etc/$path" ] && [ ! -e "$previous/$path" ]; then
-      mkdir -p "$(dirname "$previous/$path")"
-      ln -f "$etc/$path" "$previous/$path"
+    if [ "$kind" = replace ]; then
+      save "$node" "$path"
+      # The other nodes of this host read the shared files when they restart.
+      if [[ $path != "$node.toml" && $path != pki/* ]]; then
+        for other in $restarts; do save "$other" "$path"; done
+      fi
     fi
     (cd $etc && as_group mkdir -p "./$(dirname -- "$path")")
     mv -f "$stage/$path" "$etc/$path"
   done
   sync -f $etc
   rm -rf "$stage"
+}
+save() {
+  local copy=$state/$1.previous/$2
+  if [ -e "$etc/$2" ] && [ ! -e "$copy" ]; then mkdir -p "${copy%/*}" && ln "$etc/$2" "$copy"; fi
 }
 as_group() { setpriv --regid banyan --clear-groups "$@"; }
 

@@ -1,5 +1,6 @@
 //! `banyan deploy`: makes Debian hosts match a topology file, over SSH.
 
+mod cluster;
 mod directory;
 mod hosts;
 mod plan;
@@ -14,10 +15,11 @@ use banyan_operator::cluster::Layout;
 use clap::{Args, Subcommand};
 use serde_json::json;
 
+use self::cluster::Cluster;
 use self::directory::{Directory, Record};
 pub(crate) use self::hosts::in_parallel;
 use self::plan::{Outcome, Plan, Survey};
-use self::rollout::{Members, Rollout};
+use self::rollout::Rollout;
 use self::settings::Settings;
 use super::pki::read_topology;
 use crate::exit::Exit;
@@ -117,30 +119,33 @@ async fn deploy(global: &Global, scope: &Scope, apply: Option<&Apply>) -> Result
     let trial = Directory::copy_of(path, &settings)?;
     let created = trial.prepare(&hosts)?;
     let warnings = trial.check()?;
-    let client = trial.operator()?;
-    let members = Members::ask(&client, &settings.topology).await;
+    let cluster = Cluster::new(trial.operator()?, &settings.topology, &hosts);
+    let members = Box::pin(cluster.members()).await;
+    let directory = Directory::at(path, &settings);
     let survey = Survey {
         settings: &settings,
         package: package.as_ref(),
         record: record.as_ref(),
+        has_master_keys: directory.has_master_keys(),
         hosts: &hosts,
         members: &members,
     };
     let mut plan = Plan::new(&survey, &trial.files()?, scope)?;
-    (plan.created, plan.warnings) = (created, warnings);
+    plan.created = created;
+    plan.warnings.extend(warnings);
     drop(trial);
 
     if let Some(apply) = apply.filter(|_| plan.blocked.is_none()) {
-        let directory = Directory::at(path, &settings);
-        directory.prepare(&hosts)?;
         let record = record.get_or_insert_default();
         record.learn(&plan, &hosts, &settings.topology);
         record.write(path)?;
+        directory.prepare(&hosts)?;
+        let cluster = Cluster::new(directory.operator()?, &settings.topology, &hosts);
         let rollout = Rollout {
             settings: &settings,
             package: package.as_ref(),
             files: directory.files()?,
-            client: directory.operator()?,
+            cluster: &cluster,
             before: &members,
             record: std::mem::take(record).into(),
             path,
@@ -150,6 +155,7 @@ async fn deploy(global: &Global, scope: &Scope, apply: Option<&Apply>) -> Result
             progress: &progress,
         };
         Box::pin(rollout.run(&mut plan)).await;
+        directory.refresh_contexts(&Box::pin(cluster.members()).await)?;
     }
     plan.dry_run = apply.is_none();
     global.output().answer(&plan, || plan.words());

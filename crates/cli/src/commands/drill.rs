@@ -299,7 +299,14 @@ fn attach(directory: &Path) -> Result<LocalCluster, Failure> {
         let message = format!("{} is not a directory", directory.display());
         return Err(Failure::new(Exit::NotFound, message).with_next("banyan cluster up"));
     }
-    LocalCluster::for_drills(directory).map_err(|error| cluster_failure(&error))
+    LocalCluster::for_drills(directory).map_err(|error| match error {
+        ClusterError::NoCluster { .. } if directory.join("topology.toml").exists() => {
+            let message = "this directory has a topology, but no way to start and stop its nodes";
+            let advice = "Run `banyan deploy apply` there, or give every site commands.";
+            Failure::new(Exit::NotFound, message).with_advice(advice)
+        }
+        error => cluster_failure(&error),
+    })
 }
 
 /// A drill's error with its exit code.

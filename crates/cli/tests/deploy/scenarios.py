@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[4]
 LAB, PACKAGES = (pathlib.Path(os.environ[name]) for name in ("LAB", "LAB_PACKAGES"))
 RELEASE = "187f93ab"
 VOTERS = (1, 2, 3)
-PROVINCES = {4: ("nghe-an", "40"), 5: ("ha-tinh", "42")}
+PROVINCES = {4: ("nghe-an", "40"), 5: ("ha-tinh", "42"), 6: ("thanh-hoa", "38")}
 STORES = """
 backup.url = "s3://backups/banyan"
 backup.endpoint = "https://192.0.2.100:9000"
@@ -118,12 +118,12 @@ def request(address, path, body=None, key=None, who="centre@central"):
         link.close()
 
 
-def birth():
+def birth(code="40", ward="16681"):
     number = uuid.uuid4().hex[:12]
     given = "".join("abcdeghiklmnopqt"[int(it, 16)] for it in number).title()
-    place = {"province": "40", "ward": "16681"}
+    place = {"province": code, "ward": ward}
     return {"command": {
-        "office": "HT.40", "legal_basis": "birth_registration", "document": {"kind": "birth_certificate", "number": number},
+        "office": f"HT.{code}", "legal_basis": "birth_registration", "document": {"kind": "birth_certificate", "number": number},
         "register_birth": {"name": {"family": "Lô", "middle": "Văn", "given": given}, "birth_date": "2004-05-06", "sex": "male",
                            "ethnicity": "01", "nationalities": ["VN"], "native_place": place, "birth_registration_place": place}}}
 
@@ -184,7 +184,7 @@ def follow_the_old_guide(authority):
         return sh(f"git -C {ROOT} show {RELEASE}:cluster/{path}")
 
     nodes = (*VOTERS, 4)
-    begin("adopted", released("three-sites.toml") + province(4), *nodes, 5)
+    begin("adopted", released("three-sites.toml") + province(4), *nodes, 5, 6)
     pathlib.Path("control").write_text(released("control/systemd.sh"))
     sh("chmod +x control; mkdir secrets; openssl rand -hex 32 >secrets/backup.key; openssl rand -hex 32 >secrets/images.key")
     append("secrets/s3.credentials", "aws_access_key_id = test-id\naws_secret_access_key = test-secret\n")
@@ -215,6 +215,16 @@ def adopted():
     assert on(4, "ls /etc/banyan/secrets").split() == ["backup.key", "s3.credentials"]
     nothing_changes(*VOTERS, 4)
 
+    step("a province that is added to release 0.3.0 can write")
+    shutil.copy(next(PACKAGES.glob("old/*.deb")), ".")
+    append("topology.toml", province(6))
+    sh("banyan deploy apply")
+    status, text = request("192.0.2.6:7606", "/api/v1/commands", body := birth("38", "14758"), who="registrar@thanh-hoa")
+    assert status == 200, text
+    office.born[json.loads(text)["pin"]] = body["command"]["register_birth"]["name"]["given"]
+    edit(province(6), "")
+    sh("banyan deploy apply --remove n6; rm *.deb; lab destroy 6")
+
     step("an upgrade that is interrupted at a voter resumes, and finalizes nothing")
     shutil.copy(next(PACKAGES.glob("new/*.deb")), ".")
     run = subprocess.Popen(["banyan", "deploy", "apply"], stderr=subprocess.DEVNULL, start_new_session=True)
@@ -227,6 +237,9 @@ def adopted():
     assert "Ready to finalize" in sh("banyan upgrade status")
     nothing_changes(*VOTERS, 4)
     sh("banyan upgrade finalize")
+    append("topology.toml", f'[deploy]\npackage = "{next(PACKAGES.glob("old/*.deb"))}"\n')
+    assert "cannot read this cluster's data" in sh("banyan deploy apply", 2)
+    edit("\npackage =", "\n# package =")
 
     step("a new province that is offline is reported, and done by the next run")
     shutil.copy(authority, "secrets/s3-ca.pem")
@@ -318,12 +331,26 @@ def new():
     balancer.terminate()
     assert [it["targets"] for it in banyan("deploy targets")] == [[f"192.0.2.{it}:760{it}"] for it in (*VOTERS, 4)]
 
+    step("the client ports change, and a taken one is refused")
+    edit('name = "n2"', 'name = "n2"\nhttp_port = 22')
+    assert "port 22" in problems(banyan("deploy plan", 8), "n2")
+    edit("\nhttp_port = 22", "")
+    edit("client = 7500", "client = 8500")
+    sh("banyan deploy apply; banyan cluster check")
+    assert ":750" not in pathlib.Path("pki/contexts.toml").read_text()
+
     step("a host starts its node when the workstation dies in a drill")
     drill = subprocess.Popen("unshare --pid --fork --kill-child banyan drill run node-down n2 --down 5".split(), stderr=subprocess.DEVNULL)
     until("kill", lambda: pid(2) == 0)
     drill.kill()
     drill.wait()
     until("restart", lambda: pid(2) != 0, 120)
+    until("healthy cluster", lambda: sh("banyan cluster check >/dev/null && echo healthy || true"))
+    before = pid(2)
+    drill = subprocess.Popen("banyan drill run node-down n3 --down 60".split(), stderr=subprocess.DEVNULL)
+    until("kill", lambda: pid(3) == 0)
+    drill.terminate()
+    assert drill.wait() == 5 and pid(2) == before and pid(3) != 0
 
     step("a voter without its disk is not started, and the others then are not restarted")
     on(3, "systemctl stop banyand@n3; mv /var/lib/banyan/n3 /var/lib/banyan/unmounted")

@@ -55,6 +55,7 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
     }
     a_stopped_node_is_verified_off_line(&desk).await;
     a_node_that_died_is_started_again(&desk).await;
+    an_offline_province_is_listed_as_absent(&desk).await;
     nodes_on_other_machines_are_reached_by_commands(&desk);
     drop(up);
     drop(cluster);
@@ -168,6 +169,31 @@ async fn a_node_that_died_is_started_again(desk: &Desk) {
         assert_eq!(started["nodes"], serde_json::json!([LOST]));
     }
     desk.types("banyan digest").ends_with(0);
+}
+
+async fn an_offline_province_is_listed_as_absent(desk: &Desk) {
+    let mut cluster = LocalCluster::attach(&desk.folder.join("cluster")).unwrap();
+    cluster.kill_node("nghe-an-1").await.unwrap();
+    let run = "banyan drill run leader-transfer --clients 1 --dir cluster --json";
+    let ran = desk.types(run).ends_with(0).answer("drill run …");
+    assert_eq!(ran["absent"], serde_json::json!(["nghe-an-1"]));
+    let page = std::fs::read_to_string(ran["report"].as_str().unwrap()).unwrap();
+    assert!(page.contains("absent, and not checked"));
+    let at_it = desk.types("banyan drill plan node-down nghe-an-1 --dir cluster --json");
+    let refused = at_it.ends_with(5).failure();
+    assert!(
+        refused["message"]
+            .as_str()
+            .unwrap()
+            .ends_with("is offline: nghe-an-1")
+    );
+
+    let report = desk.types("banyan cluster report --dir cluster --out report.zip --json");
+    let report = report.ends_with(8).answer("cluster report");
+    assert_eq!(report["missing"].as_array().unwrap().len(), 1, "{report}");
+    let archive = std::fs::File::open(desk.folder.join("report.zip")).unwrap();
+    assert_eq!(zip::ZipArchive::new(archive).unwrap().len(), 3 + 4 * 4 - 1);
+    desk.types("banyan cluster up --dir cluster").ends_with(0);
 }
 
 /// Stands for `ssh` to the machines of all sites.

@@ -38,6 +38,13 @@ impl LocalCluster {
         self.write_state()
     }
 
+    /// Forgets what a drill that died with its guard was ending. Needs the drill lock.
+    #[doc(hidden)]
+    pub fn forget_ending(&mut self) -> Result<(), ClusterError> {
+        self.leaving.clear();
+        self.write_state()
+    }
+
     /// Starts these nodes, and tries those on other machines again until `patience` has passed.
     #[doc(hidden)]
     pub async fn start_again(

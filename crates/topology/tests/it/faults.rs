@@ -288,3 +288,18 @@ fn nodes_of_one_machine_need_health_ports_of_their_own() {
         ]
     );
 }
+
+#[test]
+fn server_names_are_hosts_and_stay_with_the_workstation() {
+    let with = |name: &str| {
+        let site = format!("title = \"A\"\nserver_names = [{name:?}]");
+        Topology::parse(&(GOOD.replace("title = \"A\"", &site) + "[deploy]\npackage = 'a'"))
+    };
+    let parsed = with("registry.example").unwrap();
+    assert!(parsed.unknown_keys.is_empty());
+    let named = parsed.topology;
+    assert_eq!(Topology::parse(&named.to_toml()).unwrap().topology, named);
+    assert_eq!(named.for_nodes(), Topology::parse(GOOD).unwrap().topology);
+    let error = with("https://a").unwrap_err().to_string();
+    assert!(error.contains("sites[0].server_names"), "{error}");
+}

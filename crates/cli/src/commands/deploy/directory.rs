@@ -14,15 +14,17 @@ use banyan_pki::{self as pki, VALID_DAYS, identities};
 use banyan_topology::{Node, Topology};
 use serde::{Deserialize, Serialize};
 
+use super::cluster::Members;
 use super::hosts::Hosts;
 use super::plan::Plan;
-use super::settings::{PROVINCES_KEY, Settings, TOPOLOGY, is_province, unreadable};
+use super::settings::{Config, PROVINCES_KEY, Settings, TOPOLOGY, is_province, unreadable};
 use crate::exit::Exit;
 use crate::failure::Failure;
 
 /// The keys that several nodes share, and without which stored data cannot be read.
-pub(super) const SHARED_KEYS: [&str; 3] = [BACKUP_KEY, "images.key_file", "webhooks.key_file"];
+pub(super) const SHARED_KEYS: [&str; 3] = [BACKUP_KEY, IMAGE_KEY, "webhooks.key_file"];
 pub(super) const BACKUP_KEY: &str = "backup.key_file";
+pub(super) const IMAGE_KEY: &str = "images.key_file";
 pub(super) const MASTER_KEY: &str = "encryption.key_file";
 const TRIAL: &str = ".deploy-trial";
 
@@ -211,7 +213,7 @@ impl<'a> Directory<'a> {
                     let was_in_use = host
                         .config(node.name())
                         .is_some_and(|it| it.text(key) == Some(file));
-                    !host.files.contains_key(file) && !(was_in_use && host.data.is_some())
+                    !(host.files.contains_key(file) || was_in_use && host.data.is_some())
                 }));
         }
         let missing = format!("{file} is missing, which {} has as {key}", node.name());
@@ -291,11 +293,27 @@ impl<'a> Directory<'a> {
         }
         let certificates =
             (!names.is_empty()).then(|| format!("certificates for {}", names.join(", ")));
-        let contexts = directory.refresh_contexts(topology)?;
-        Ok(certificates
-            .into_iter()
-            .chain(contexts.then(|| "endpoints in pki/contexts.toml".into()))
-            .collect())
+        Ok(Vec::from_iter(certificates))
+    }
+
+    /// Gives the contexts the endpoints that are in service, which a stopped rollout leaves mixed.
+    pub(super) fn refresh_contexts(&self, members: &Members) -> Result<(), Failure> {
+        if let Some(topology) = members.in_service(&self.settings.topology) {
+            pki::Directory::open(&self.path.join("pki"), false)?.refresh_contexts(&topology)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_master_keys(&self) -> bool {
+        let configs = self
+            .settings
+            .topology
+            .nodes()
+            .iter()
+            .map(|it| self.settings.config(it));
+        configs
+            .flat_map(Config::files)
+            .any(|(key, file)| key == MASTER_KEY && self.path.join(file).exists())
     }
 
     /// Runs `banyand config check` on every node's configuration, and returns the warnings. Each

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banyan_operator::internal::ask_host;
-use banyan_topology::Node;
+use banyan_topology::{Node, Topology};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures::{StreamExt as _, stream};
 use serde::Deserialize;
 
-use super::settings::{Config, Settings};
+use super::settings::{Config, Settings, TOPOLOGY};
 
 /// SSH sessions at a time.
 pub(super) const PARALLEL: usize = 16;
@@ -38,6 +38,8 @@ pub(super) struct Host {
     pub(super) is_unconfirmed: bool,
     pub(super) data: Option<Data>,
     pub(super) free_bytes: u64,
+    /// The ports on which the node listens, and those on which other programs do.
+    pub(super) serves: BTreeSet<u16>,
     pub(super) listens: BTreeSet<u16>,
     /// Files by their path in the configuration directory.
     pub(super) files: BTreeMap<String, Installed>,
@@ -60,7 +62,7 @@ pub(super) struct Data {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Installed {
     pub(super) digest: String,
-    /// The digest of each hexadecimal key in it.
+    /// The digest of each hexadecimal key in it, in order.
     pub(super) keys: Vec<String>,
 }
 
@@ -89,6 +91,7 @@ impl Host {
                     host.data = Some(serde_json::from_slice(&decode(value)).unwrap_or_default())
                 }
                 "free" => host.free_bytes = value.parse().unwrap_or_default(),
+                "serves" => host.serves.extend(u16::from_str_radix(value, 16)),
                 "listens" => host.listens.extend(u16::from_str_radix(value, 16)),
                 "text" => drop(
                     host.texts
@@ -119,12 +122,16 @@ impl Host {
             .map(Config)
     }
 
+    pub(super) fn topology(&self) -> Option<Topology> {
+        Some(Topology::parse(self.texts.get(TOPOLOGY)?).ok()?.topology)
+    }
+
     /// The node's ports that another program uses.
     pub(super) fn taken_ports(&self, node: &Node) -> Vec<u16> {
         let ports = node.ports();
         let ports = [ports.peer, ports.client, ports.http, ports.health].into_iter();
         ports
-            .filter(|it| !self.is_running && self.listens.contains(it))
+            .filter(|it| self.listens.contains(it) && !self.serves.contains(it))
             .collect()
     }
 }
@@ -151,7 +158,7 @@ pub(super) async fn inspect(settings: &Settings) -> Hosts {
     let found = Vec::from_iter(nodes.iter().zip(found.await));
     let listens = |to: &Node, port| {
         let mut all = found.iter().filter(|it| it.0 == to).flat_map(|it| &it.1);
-        all.any(|(host, is_probed)| *is_probed || host.is_running && host.listens.contains(&port))
+        all.any(|(host, is_probed)| *is_probed || host.serves.contains(&port))
     };
     let tried = in_parallel(&found, async |(node, found)| {
         let (mut host, mut call) = (found.clone()?.0, vec!["unreachable".to_owned()]);

@@ -12,11 +12,11 @@ use banyan_wire::v1::MemberStatus;
 use serde::Serialize;
 
 use super::Scope;
+use super::cluster::Members;
 use super::directory::{
-    BACKUP_KEY, Files, Kind, MASTER_KEY, Record, SHARED_KEYS, Wanted, hex_keys,
+    BACKUP_KEY, Files, IMAGE_KEY, Kind, MASTER_KEY, Record, SHARED_KEYS, Wanted, hex_keys,
 };
 use super::hosts::{Host, Hosts};
-use super::rollout::Members;
 use super::settings::{Package, Settings, TOPOLOGY, digest, is_province};
 use crate::commands::member::{differs, new_member};
 use crate::failure::Failure;
@@ -30,6 +30,8 @@ pub(super) struct Survey<'a> {
     pub(super) settings: &'a Settings,
     pub(super) package: Option<&'a Package>,
     pub(super) record: Option<&'a Record>,
+    /// The directory had master keys before this run, so it has set up nodes.
+    pub(super) has_master_keys: bool,
     pub(super) hosts: &'a Hosts,
     pub(super) members: &'a Members,
 }
@@ -123,7 +125,30 @@ impl Plan {
         let is_bare =
             !survey.hosts.values().flatten().any(has_run) && survey.members.list().is_empty();
         // Until a first start, the topology may still gain nodes.
-        let is_new = is_bare && survey.record.is_none_or(|it| it.forming);
+        let is_new = is_bare
+            && survey
+                .record
+                .map_or(!survey.has_master_keys, |it| it.forming);
+        if is_bare && !is_new && survey.record.is_none() && !scope.no_start {
+            let reason = "the hosts are empty, but this directory has set up nodes before. To restore a backup, begin with --no-start; for a new cluster, use a new directory";
+            plan.blocked = Some(reason.into());
+        }
+        if let Some((package, level)) = survey.package.zip(survey.members.level)
+            && package.level_max() < level
+        {
+            let message = format!(
+                "release {} cannot read this cluster's data, which has feature level {level}",
+                package.version
+            );
+            return Err(Failure::usage(message));
+        }
+        let members = survey.members.list();
+        let strangers = scope
+            .remove
+            .iter()
+            .filter(|name| members.iter().all(|it| it.node != **name));
+        plan.warnings
+            .extend(strangers.map(|it| format!("--remove {it}: no member has this name")));
         let recorded = survey
             .record
             .map(|it| it.never_started.clone())
@@ -444,14 +469,15 @@ impl Site<'_> {
             let (Some(old), Some(new)) = (old, config.text(key).and_then(text)) else {
                 continue;
             };
-            // A province only writes to the repository.
-            let is_needed = key != BACKUP_KEY || !is_province(self.topology(), self.node);
-            if is_needed
-                && !old.keys.is_empty()
-                && !hex_keys(&new).any(|it| old.keys.contains(&digest(it.as_bytes())))
-            {
+            // The first key encrypts. Images are never re-encrypted, and a province only writes.
+            let needed = match key {
+                IMAGE_KEY => usize::MAX,
+                _ => usize::from(key != BACKUP_KEY || !is_province(self.topology(), self.node)),
+            };
+            let new = Vec::from_iter(hex_keys(&new).map(|it| digest(it.as_bytes())));
+            if old.keys.iter().take(needed).any(|it| !new.contains(it)) {
                 return Err(format!(
-                    "{key} has none of the keys that the node uses; keep the old keys in the file"
+                    "{key} lacks a key that the node uses; keep that key in the file"
                 ));
             }
         }
@@ -464,6 +490,9 @@ impl Site<'_> {
                     "its master key {path} is neither on the host nor here"
                 ));
             }
+            (Some(_), None) => step.warnings.push(format!(
+                "this directory has no copy of its master key {path}"
+            )),
             (Some(old), Some(new)) if old.digest != digest(&new.bytes) => {
                 step.warnings.push(format!(
                     "it keeps its master key, but {path} here differs from it"
@@ -491,14 +520,8 @@ impl Site<'_> {
     fn compare_files(&self, step: &mut Step) {
         let (node, host) = (self.node, self.host);
         let (config, installed) = (self.survey.settings.config(node), host.config(node.name()));
-        let old_topology = host
-            .texts
-            .get(TOPOLOGY)
-            .and_then(|it| Topology::parse(it).ok());
-        let (old_topology, topology) = (
-            old_topology.map(|it| it.topology.for_nodes()),
-            self.topology().for_nodes(),
-        );
+        let old_topology = host.topology().map(|it| it.for_nodes());
+        let topology = self.topology().for_nodes();
         let is_current = |path: &String, wanted: &Wanted| match path.strip_suffix(".toml") {
             _ if path == TOPOLOGY => old_topology.as_ref() == Some(&topology),
             Some(name) if name == node.name() => installed.as_ref() == Some(config),

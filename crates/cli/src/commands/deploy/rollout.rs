@@ -5,17 +5,15 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use banyan_client::Client;
 use banyan_operator::cluster::{access, wait_for};
 use banyan_operator::internal::{HostError, ask_host};
-use banyan_topology::survival::majority;
-use banyan_topology::{Node, Topology};
-use banyan_wire::internal::forecast::effect;
+use banyan_topology::Node;
 use banyan_wire::v1::change_members_request::Change;
-use banyan_wire::v1::{self, Certainty, ClusterService, MemberStatus, StatusResponse};
+use banyan_wire::v1::{self, StatusResponse};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::sync::Mutex;
 
+use super::cluster::{Cluster, Members, SETTLE, is_heard};
 use super::directory::{Files, Kind, Record};
 use super::hosts::{LIMIT, in_parallel};
 use super::plan::{Action, Outcome, Plan, Step, Unlisted};
@@ -24,96 +22,10 @@ use crate::commands::member::{ask_at, new_member};
 
 /// A package may have to cross a slow line.
 const UPLOAD_LIMIT: Duration = Duration::from_secs(7_200);
-/// For an election, or for the probes to see that a restarted voter is back.
-const SETTLE: Duration = Duration::from_secs(30);
-const STATUS_WITHIN: Duration = Duration::from_secs(3);
-/// The leader has heard a member that serves within this time.
-const HEARD_WITHIN_MS: u64 = 3_000;
 /// A node that fails soon after its start is not healthy.
 const UPTIME_MIN_MS: u64 = 3_000;
 const POLL: Duration = Duration::from_millis(250);
 const HOST_POLL: Duration = Duration::from_secs(3);
-
-/// What the nodes said before the rollout.
-#[derive(Debug, Default)]
-pub(super) struct Members {
-    pub(super) leader: Option<StatusResponse>,
-    pub(super) statuses: BTreeMap<String, StatusResponse>,
-}
-
-impl Members {
-    pub(super) async fn ask(client: &Client, topology: &Topology) -> Self {
-        let names = Vec::from_iter(topology.nodes().iter().map(|it| it.name().to_owned()));
-        let answers = access::status_of_all(client, &names).await.into_iter();
-        let statuses = answers.filter_map(|(name, status)| Some((name, status.ok()?)));
-        let mut members = Self {
-            leader: None,
-            statuses: statuses.collect(),
-        };
-        if !members.list().is_empty() {
-            let find = async || leader(client, topology).await;
-            members.leader = wait_for::condition("a leader", 3 * STATUS_WITHIN, find)
-                .await
-                .ok();
-        }
-        members
-    }
-
-    pub(super) fn of(&self, node: &Node) -> Option<&StatusResponse> {
-        self.statuses
-            .get(node.name())
-            .filter(|it| it.node_id == node.id().get())
-    }
-
-    /// The newest membership that any node knows.
-    pub(super) fn list(&self) -> &[MemberStatus] {
-        let newest = self.statuses.values().max_by_key(|it| it.applied_index);
-        self.leader
-            .as_ref()
-            .or(newest)
-            .map_or(&[], |it| &it.members)
-    }
-}
-
-/// The status of the leader, which need not be in the topology, if a majority follows it.
-async fn leader(client: &Client, topology: &Topology) -> Result<StatusResponse, String> {
-    let asked = topology.voters().map(|node| {
-        Box::pin(async {
-            let mut found = status(client, node.name()).await?;
-            if found.role != "leader" && !found.leader_endpoint.is_empty() {
-                found = status(client, &found.leader_endpoint).await?;
-            }
-            let voters = found.members.iter().filter(|it| it.membership == "voter");
-            let following = voters
-                .clone()
-                .filter(|it| is_heard(&found, it.node_id))
-                .count();
-            match found.role == "leader" && following >= majority(voters.count()) {
-                true => Ok(found),
-                false => Err("the cluster has no leader".to_owned()),
-            }
-        })
-    });
-    let found = futures::future::select_ok(asked).await;
-    found
-        .map(|it| it.0)
-        .map_err(|_: String| "the cluster has no leader".into())
-}
-
-async fn status(client: &Client, node: &str) -> Result<StatusResponse, String> {
-    match tokio::time::timeout(STATUS_WITHIN, client.status(node)).await {
-        Ok(read) => read
-            .map(|it| it.answer)
-            .map_err(|error| access::reason(&error)),
-        Err(_) => Err("it does not respond".into()),
-    }
-}
-
-fn is_heard(leader: &StatusResponse, id: u64) -> bool {
-    let mut members = leader.members.iter().filter(|it| it.node_id == id);
-    id == leader.node_id
-        || members.any(|it| it.acknowledged_known && it.acknowledged_ms_ago < HEARD_WITHIN_MS)
-}
 
 /// Why a node's change did not finish.
 enum Stop {
@@ -135,7 +47,7 @@ pub(super) struct Rollout<'a> {
     pub(super) settings: &'a Settings,
     pub(super) package: Option<&'a Package>,
     pub(super) files: Files,
-    pub(super) client: Client,
+    pub(super) cluster: &'a Cluster<'a>,
     pub(super) before: &'a Members,
     pub(super) record: RefCell<Record>,
     pub(super) path: &'a Path,
@@ -172,7 +84,8 @@ impl Rollout<'_> {
             (has(step, Action::FirstStart) || has(step, Action::Start)) && !joins(step)
         };
         let restarts = |step: &Step| has(step, Action::Restart) && !joins(step);
-        run.each(|_, step| !starts(step) && !restarts(step)).await;
+        run.each(|_, step| !starts(step) && !restarts(step) && !joins(step))
+            .await;
         run.each(|node, step| node.is_voter() && starts(step)).await;
         if run
             .planned
@@ -211,15 +124,10 @@ impl Rollout<'_> {
         run.each(|_, step| joins(step)).await;
         run.promote().await;
         run.remove(|it| it.is_voter).await;
-    }
-
-    async fn leader(&self) -> Result<StatusResponse, String> {
-        leader(&self.client, &self.settings.topology).await
-    }
-
-    async fn wait_for_leader(&self) -> Result<StatusResponse, String> {
-        let found = wait_for::condition("a leader", SETTLE, async || self.leader().await);
-        found.await.map_err(|it| it.last)
+        if !run.plan.borrow().unlisted.is_empty() {
+            // The leader may have been among them.
+            let _ = self.cluster.wait_for_leader(SETTLE).await;
+        }
     }
 
     async fn change_members(&self, change: Change, dry_run: bool) -> Result<(), String> {
@@ -229,8 +137,14 @@ impl Rollout<'_> {
             ignore_outbox: self.ignore_outbox,
             ..Default::default()
         };
-        let leader = self.wait_for_leader().await?.leader_endpoint;
-        let asked = ask_at(&self.client, &leader, request, Instant::now() + self.wait).await;
+        let leader = self.cluster.wait_for_leader(SETTLE).await?.leader_endpoint;
+        let asked = ask_at(
+            &self.cluster.client,
+            &leader,
+            request,
+            Instant::now() + self.wait,
+        )
+        .await;
         let warning = asked.map_err(|it| it.message)?.outbox_warning;
         if !warning.is_empty() {
             (self.progress)(&format!("warning: {warning}"));
@@ -245,38 +159,7 @@ impl Rollout<'_> {
             return Ok(());
         }
         let spare = wait_for::condition("a majority", SETTLE, async || {
-            let leader = self.leader().await?;
-            let voters =
-                Vec::from_iter(leader.members.iter().filter(|it| it.membership == "voter"));
-            let others = voters
-                .iter()
-                .filter(|it| it.node_id != id && is_heard(&leader, it.node_id));
-            let (others, needed) = (others.count(), majority(voters.len()));
-            if others < needed {
-                return Err(format!(
-                    "{others} of {} voters would remain, and {needed} are needed",
-                    voters.len()
-                ));
-            }
-            let request = v1::GetOverviewRequest {
-                at_leader: true,
-                lost_node_ids: vec![id],
-                ..Default::default()
-            };
-            // A leader of an earlier release has no forecast.
-            if leader.forecast.is_none() || !is_heard(&leader, id) {
-                return Ok(());
-            }
-            let overview = self.client.get_overview(None, request).await;
-            let loss = overview
-                .map_err(|error| access::reason(&error))?
-                .answer
-                .loss;
-            let mut stops = loss.iter().flat_map(|it| &it.stops);
-            let stop = stops.find(|it| {
-                it.service() == ClusterService::Writes && it.certainty() != Certainty::Unknown
-            });
-            stop.map_or(Ok(()), |it| Err(format!("losing it {}", effect(it))))
+            self.cluster.can_spare(id).await
         });
         let cluster = self.settings.topology.cluster();
         let refusal = |cause| {
@@ -287,14 +170,14 @@ impl Rollout<'_> {
 
     /// A node also hands over when it stops, so a failure here is not fatal.
     async fn hand_over(&self, node: &Node) {
-        if node.is_voter()
-            && self
-                .leader()
-                .await
-                .is_ok_and(|it| it.node_id == node.id().get())
-        {
+        let leader = self.cluster.leader().await.ok();
+        if let Some(leader) = leader.filter(|it| it.node_id == node.id().get()) {
             (self.progress)(&format!("{}: handing over leadership", node.name()));
-            let _ = tokio::time::timeout(SETTLE, self.client.transfer_leader(node.name(), 0)).await;
+            let transfer = self
+                .cluster
+                .client
+                .transfer_leader(&leader.leader_endpoint, 0);
+            let _ = tokio::time::timeout(SETTLE, transfer).await;
         }
     }
 
@@ -306,7 +189,7 @@ impl Rollout<'_> {
     ) -> Result<(), Stop> {
         let (began, mut asked_host) = (Instant::now(), Instant::now());
         loop {
-            let cause = match status(&self.client, node.name()).await {
+            let cause = match self.cluster.status(node.id().get()).await {
                 Ok(status) => match holds(status).await {
                     Ok(()) => return Ok(()),
                     Err(cause) => cause,
@@ -344,7 +227,11 @@ impl Rollout<'_> {
             true => was_heard.is_some(),
             false => was_heard == Some(true) || is_new,
         };
-        let target = self.leader().await.map_or(0, |it| it.committed_index);
+        let target = self
+            .cluster
+            .leader()
+            .await
+            .map_or(0, |it| it.committed_index);
         self.wait_for(node, async |status| {
             if status.uptime_ms < UPTIME_MIN_MS {
                 return Err("it has only just started".into());
@@ -352,7 +239,7 @@ impl Rollout<'_> {
             if !must_follow {
                 return Ok(());
             }
-            if !is_heard(&self.leader().await?, id) {
+            if !is_heard(&self.cluster.leader().await?, id) {
                 return Err("the leader does not hear it".into());
             }
             if is_new {
@@ -509,22 +396,8 @@ impl Run<'_> {
             self.configure(node, step).await?;
         }
         let starts = has(Action::FirstStart) || has(Action::Start) || has(Action::Restart);
-        let responds = async || rollout.wait_for(node, async |_| Ok(())).await;
-        if has(Action::FirstStart) {
-            on(node, "first_start", []).await?;
-            responds().await?;
-            let id = node.id().get();
-            self.remember(|it| _ = it.never_started.remove(&id))
-                .map_err(Stop::Unsafe)?;
-        } else if has(Action::Restart) {
-            rollout.wait_until_spare(node).await?;
-            rollout.hand_over(node).await;
-        }
         if starts {
-            on(node, "restart", [])
-                .await
-                .map_err(|error| Stop::Unhealthy(error.to_string()))?;
-            responds().await?;
+            self.start(node, step).await?;
         }
         if has(Action::Enable) {
             on(node, "enable_unit", []).await?;
@@ -549,6 +422,25 @@ impl Run<'_> {
             ask_host(node.host(), &call, None, LIMIT).await?;
         }
         Ok(())
+    }
+
+    /// Starts or restarts a node, and waits until it responds.
+    async fn start(&self, node: &Node, step: &Step) -> Result<(), Stop> {
+        let rollout = self.rollout;
+        let responds = async || rollout.wait_for(node, async |_| Ok(())).await;
+        if step.actions.contains(&Action::FirstStart) {
+            on(node, "first_start", []).await?;
+            responds().await?;
+            let id = node.id().get();
+            self.remember(|it| _ = it.never_started.remove(&id))
+                .map_err(Stop::Unsafe)?;
+        } else if step.actions.contains(&Action::Restart) && node.is_voter() {
+            rollout.wait_until_spare(node).await?;
+            rollout.hand_over(node).await;
+        }
+        let restarted = on(node, "restart", []).await;
+        restarted.map_err(|error| Stop::Unhealthy(error.to_string()))?;
+        responds().await
     }
 
     async fn configure(&self, node: &Node, step: &Step) -> Result<(), HostError> {
@@ -590,6 +482,24 @@ impl Run<'_> {
         if let Err(error) = on(node, "roll_back", []).await {
             return format!("Its previous configuration could not be restored: {error}");
         }
+        let mut members = self.rollout.before.list().iter();
+        let old = members.find(|it| it.node_id == node.id().get());
+        if let Some(old) = old.filter(|_| step.actions.contains(&Action::UpdateMember)) {
+            let member = v1::NewMember {
+                peer_endpoint: old.peer_endpoint.clone(),
+                client_endpoint: old.client_endpoint.trim_start_matches("https://").into(),
+                ..new_member(&self.rollout.settings.topology, node)
+            };
+            if let Err(cause) = self
+                .rollout
+                .change_members(Change::Update(member), false)
+                .await
+            {
+                return format!(
+                    "Its previous configuration is back, but not its membership: {cause}"
+                );
+            }
+        }
         let has_settled = async |it: StatusResponse| {
             (it.uptime_ms >= UPTIME_MIN_MS)
                 .then_some(())
@@ -603,7 +513,7 @@ impl Run<'_> {
             }
             (false, None) => "Its previous configuration is back, but it does not respond.".into(),
             (false, Some(version)) => format!(
-                "Its previous configuration is back, but it does not respond on {version}. To go back, deploy the previous package."
+                "Its previous configuration is back, but it does not respond on {version}. To go back, deploy the package that it had."
             ),
         }
     }
@@ -618,7 +528,7 @@ impl Run<'_> {
             return;
         }
         if !rollout.record.borrow().forming {
-            let _ = rollout.wait_for_leader().await;
+            let _ = rollout.cluster.wait_for_leader(SETTLE).await;
             return;
         }
         (rollout.progress)("forming the cluster");
@@ -627,11 +537,11 @@ impl Run<'_> {
             rollout.wait.min(4 * SETTLE),
             async || {
                 // Only the leader can finish an interrupted attempt.
-                let at = match rollout.leader().await {
+                let at = match rollout.cluster.leader().await {
                     Ok(leader) => leader.leader_endpoint,
                     Err(cause) => {
                         for voter in topology.voters() {
-                            let found = status(&rollout.client, voter.name()).await;
+                            let found = rollout.cluster.status(voter.id().get()).await;
                             let found =
                                 found.map_err(|cause| format!("{}: {cause}", voter.name()))?;
                             if !found.members.is_empty() {
@@ -642,6 +552,7 @@ impl Run<'_> {
                     }
                 };
                 rollout
+                    .cluster
                     .client
                     .init_cluster(&at)
                     .await

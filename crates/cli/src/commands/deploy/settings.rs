@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use banyan_domain::FeatureLevel;
 use banyan_topology::{Node, SiteRole, Topology};
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
@@ -254,6 +255,16 @@ impl Config {
 }
 
 impl Package {
+    /// The highest feature level whose data it reads.
+    pub(super) fn level_max(&self) -> u32 {
+        let level = match self.version.get(..4) {
+            Some("0.2.") => FeatureLevel::RELEASE_0_2,
+            Some("0.3.") => FeatureLevel::RELEASE_0_3,
+            _ => return u32::MAX,
+        };
+        level.0
+    }
+
     fn read(path: &Path) -> io::Result<Self> {
         let digest = digest_of(File::open(path)?)?;
         let path = std::path::absolute(path)?;

@@ -69,6 +69,7 @@ async fn ask(cluster: &LocalCluster, plan: &Plan) -> Result<Vec<Loss>, Failure> 
             let is_cut = matches!(plan.strike, Strike::Cut(_));
             loss.stops
                 .retain(|it| !(is_cut && it.service() == ClusterService::Restart));
+            loss.stops.retain(|it| !cluster.absent().contains(&it.node));
             (loss.lost, loss.covered) = (nodes.join(", "), plan.covered);
             losses.push(loss);
         }

@@ -77,6 +77,9 @@ pub(super) async fn rehearse(global: &Global, arguments: &Recover) -> Result<Exi
     };
     if !arguments.dry_run {
         let day = days_ago(1).map_err(|error| Failure::because(Exit::Fault, &error))?;
+        cluster
+            .forget_ending()
+            .map_err(|error| cluster_failure(&error))?;
         let guard = Guard::start(&cluster.layout().directory)?;
         let mut narrator = Narrator::new(global.json);
         let drill = recovery::rehearse(&mut cluster, &shape.node, day, &mut narrator);

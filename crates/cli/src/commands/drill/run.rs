@@ -6,7 +6,7 @@ use banyan_drill::demo::days_ago;
 use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal;
 use banyan_drill::rehearsal::lock::{Custody, CustodyError};
-use banyan_drill::rehearsal::plan::{Plan, Strike};
+use banyan_drill::rehearsal::plan::{Plan, PlanError, Strike};
 use banyan_drill::reports::drill_report::DrillReport;
 use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_operator::cluster::LocalCluster;
@@ -122,9 +122,21 @@ async fn predict(
         .await
         .map_err(|error| cluster_failure(&error))?;
     let plan = match fault {
-        Fault::Scenario(scenario) => Plan::make(cluster, scenario)
-            .await
-            .map_err(|error| plan_failure(&error))?,
+        Fault::Scenario(scenario) => {
+            Plan::make(cluster, scenario)
+                .await
+                .map_err(|error| match &error {
+                    PlanError::NotWhole { nodes }
+                        if nodes.iter().all(|it| cluster.absent().contains(it)) =>
+                    {
+                        Failure::new(
+                            Exit::Unavailable,
+                            format!("the drill's target is offline: {}", nodes.join(", ")),
+                        )
+                    }
+                    _ => plan_failure(&error),
+                })?
+        }
         Fault::Damage(damage, node) => damage
             .plan(cluster, node.as_deref())
             .await
@@ -159,6 +171,9 @@ pub(super) async fn carry_out(
     let mut options = rehearsal::Options::new(load.seed, day);
     options.clients = usize::from(load.clients);
     options.down = Duration::from_secs(down.unwrap_or(0));
+    cluster
+        .forget_ending()
+        .map_err(|error| cluster_failure(&error))?;
     let guard = Guard::start(&cluster.layout().directory)?;
     let mut narrator = Narrator::new(quiet);
     let drill = Box::pin(rehearsal::run_with_outbox(

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use banyan_wire::v1::{Evidence, StatusResponse};
+use banyan_wire::v1::StatusResponse;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
@@ -18,6 +18,7 @@ struct World {
     members: Members,
     files: Files,
     record: Option<Record>,
+    has_master_keys: bool,
     remove: Vec<String>,
 }
 
@@ -96,7 +97,7 @@ impl World {
             let status = StatusResponse {
                 node_id: node.id().get(),
                 members: list.clone().collect(),
-                evidence: Some(Evidence::default()),
+                evidence: Some(Box::default()),
                 ..Default::default()
             };
             members.leader.get_or_insert(status.clone());
@@ -108,6 +109,7 @@ impl World {
             members,
             files,
             record: None,
+            has_master_keys: true,
             remove: Vec::new(),
         }
     }
@@ -126,6 +128,7 @@ impl World {
             settings: &self.settings,
             package: None,
             record: self.record.as_ref(),
+            has_master_keys: self.has_master_keys,
             hosts: &self.hosts,
             members: &self.members,
         };
@@ -208,7 +211,7 @@ fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
     write("n3", "secrets/images.key", new);
     let lines = world.lines();
     assert_eq!(lines[..2], ["", "copy secrets/images.key; restart"]);
-    assert!(lines[2].starts_with("images.key_file has none of the keys"));
+    assert!(lines[2].starts_with("images.key_file lacks a key"));
     assert_eq!(lines[3], "delete secrets/images.key");
 }
 
@@ -231,9 +234,7 @@ fn a_member_that_has_run_is_never_started_for_the_first_time() {
         if world.members.statuses.len() < 2 || random.random() {
             world.members.leader = None;
         }
-        // Without the record, hosts that are all bare are a new cluster.
-        let is_bare = world.hosts.values().flatten().all(|it| !it.is_enabled);
-        world.record = (is_bare || random.random()).then(Record::default);
+        world.record = random.random::<bool>().then(Record::default);
         let plan = world.plan();
         let starts = plan
             .nodes
@@ -246,7 +247,7 @@ fn a_member_that_has_run_is_never_started_for_the_first_time() {
 #[test]
 fn a_new_cluster_needs_every_voter_but_no_province() {
     let mut world = World::new();
-    world.members = Members::default();
+    (world.members, world.has_master_keys) = (Members::default(), false);
     world.hosts.values_mut().for_each(|it| *it = Ok(bare()));
     world.hosts.insert("n4".into(), Err("unreachable".into()));
     let plan = world.plan();
@@ -254,6 +255,24 @@ fn a_new_cluster_needs_every_voter_but_no_province() {
     assert_eq!(plan.never_started, [1, 2, 3, 4].into());
     world.host("n2").skew = 2 * SKEW_MAX;
     assert!(world.plan().blocked.is_some());
+}
+
+#[test]
+fn a_backup_key_may_be_dropped_only_once_it_no_longer_encrypts() {
+    let mut world = World::new();
+    let [kept, other] =
+        [digest(b"secrets/backup.key"), "0".repeat(64)].map(|it| digest(it.as_bytes()));
+    for (node, keys) in [("n1", [&kept, &other]), ("n2", [&other, &kept])] {
+        let file = world
+            .host(node)
+            .files
+            .get_mut("secrets/backup.key")
+            .unwrap();
+        (file.digest, file.keys) = (String::new(), keys.map(String::clone).into());
+    }
+    let lines = world.lines();
+    assert_eq!(lines[0], "copy secrets/backup.key");
+    assert!(lines[1].starts_with("backup.key_file lacks a key"));
 }
 
 #[test]

@@ -77,7 +77,8 @@ impl Plan {
     }
 
     fn summary(&self) -> String {
-        let count = |outcome| self.nodes.iter().filter(|it| it.outcome == outcome).count();
+        let sound = || self.nodes.iter().filter(|it| it.problems.is_empty());
+        let count = |outcome| sound().filter(|it| it.outcome == outcome).count();
         let (changed, verb) = match self.dry_run {
             true => (count(Outcome::Pending), "to change"),
             false => (count(Outcome::Done), "changed"),
