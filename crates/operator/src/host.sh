@@ -35,6 +35,7 @@ inspect() {
   if [ -e "$state/$1.restart" ]; then echo unconfirmed; fi
   if [ -f "$dir/identity.json" ]; then echo "identity $(base64 -w0 "$dir/identity.json")"; fi
   until [ -d "$dir" ]; do dir=$(dirname -- "$dir"); done
+  if [ "$(stat -Lc %d "$dir")" = "$(stat -c %d /etc)" ]; then echo one_disk; fi
   echo "free $(($(stat -f -c '%a * %S' "$dir")))"
   awk -v own="$(find "/proc/$pid/fd" -printf '%l ' 2>/dev/null)" \
     '$4 == "0A" { sub(/.*:/, "", $2); print index(own, "[" $10 "]") ? "serves" : "listens", $2 }' /proc/net/tcp*

@@ -32,7 +32,7 @@ images.key_file = "secrets/images.key"
 
 
 def sh(line, code=0):
-    done = subprocess.run(["bash", "-ec", line], text=True, capture_output=True, stdin=subprocess.DEVNULL, timeout=900)
+    done = subprocess.run(["bash", "-ec", line], text=True, capture_output=True, stdin=subprocess.DEVNULL, timeout=900, check=False)
     assert done.returncode == code, f"{line}: exit code {done.returncode}\n{done.stdout}{done.stderr}"
     return done.stdout + done.stderr * bool(code)
 
@@ -172,8 +172,8 @@ def start_s3():
 
     def has_buckets():
         commands = "".join(f"s3.bucket.create -name {it}\n" for it in ("backups", "central", "recovery")) + "s3.bucket.list\n"
-        shell = "timeout 10 weed shell -master=127.0.0.1:9333".split()
-        return "recovery\t" in subprocess.run(shell, input=commands, text=True, capture_output=True).stdout
+        shell = ["timeout", "10", "weed", "shell", "-master=127.0.0.1:9333"]
+        return "recovery\t" in subprocess.run(shell, input=commands, text=True, capture_output=True, check=False).stdout
 
     until("S3 buckets", has_buckets)
     return folder / "ca.crt"
@@ -340,14 +340,14 @@ def new():
     assert ":750" not in pathlib.Path("pki/contexts.toml").read_text()
 
     step("a host starts its node when the workstation dies in a drill")
-    drill = subprocess.Popen("unshare --pid --fork --kill-child banyan drill run node-down n2 --down 5".split(), stderr=subprocess.DEVNULL)
+    drill = subprocess.Popen(["unshare", "--pid", "--fork", "--kill-child", "banyan", "drill", "run", "node-down", "n2", "--down", "5"], stderr=subprocess.DEVNULL)
     until("kill", lambda: pid(2) == 0)
     drill.kill()
     drill.wait()
     until("restart", lambda: pid(2) != 0, 120)
     until("healthy cluster", lambda: sh("banyan cluster check >/dev/null && echo healthy || true"))
     before = pid(2)
-    drill = subprocess.Popen("banyan drill run node-down n3 --down 60".split(), stderr=subprocess.DEVNULL)
+    drill = subprocess.Popen(["banyan", "drill", "run", "node-down", "n3", "--down", "60"], stderr=subprocess.DEVNULL)
     until("kill", lambda: pid(3) == 0)
     drill.terminate()
     assert drill.wait() == 5 and pid(2) == before and pid(3) != 0

@@ -14,7 +14,7 @@ const BEHIND_MAX: u64 = 10_000;
 /// How often a wait looks for learners that have gone.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
-/// The learners that the topology leaves out for now.
+/// The learners that the topology leaves out during a drill.
 #[derive(Debug)]
 pub(super) struct Absence {
     nodes: Vec<String>,

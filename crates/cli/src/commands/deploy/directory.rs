@@ -347,7 +347,8 @@ impl<'a> Directory<'a> {
                 "encryption".into(),
                 toml::toml! { key_file = "trial.key" }.into(),
             );
-            config.0["node"]["data_dir"] = "/nonexistent/data".into();
+            // It must hold nothing, and be on another file system than the key.
+            config.0["node"]["data_dir"] = "/proc/banyan".into();
             let file = format!("{}.toml", node.name());
             write(&file, config.0.to_string())?;
             command.arg(file);

@@ -38,6 +38,8 @@ pub(super) struct Host {
     pub(super) is_unconfirmed: bool,
     pub(super) data: Option<Data>,
     pub(super) free_bytes: u64,
+    /// The data directory is on the file system of `/etc`.
+    pub(super) has_one_disk: bool,
     /// The ports on which the node listens, and those on which other programs do.
     pub(super) serves: BTreeSet<u16>,
     pub(super) listens: BTreeSet<u16>,
@@ -90,6 +92,7 @@ impl Host {
                 "identity" => {
                     host.data = Some(serde_json::from_slice(&decode(value)).unwrap_or_default())
                 }
+                "one_disk" => host.has_one_disk = true,
                 "free" => host.free_bytes = value.parse().unwrap_or_default(),
                 "serves" => host.serves.extend(u16::from_str_radix(value, 16)),
                 "listens" => host.listens.extend(u16::from_str_radix(value, 16)),

@@ -484,6 +484,10 @@ impl Site<'_> {
         let Some((_, path)) = config.files().find(|it| it.0 == MASTER_KEY) else {
             return Ok(());
         };
+        if host.has_one_disk && host.data.is_none() {
+            step.warnings
+                .push("its master key would be on its data disk; mount a separate one".into());
+        }
         match (host.files.get(path), files.get(path)) {
             (None, None) => {
                 return Err(format!(

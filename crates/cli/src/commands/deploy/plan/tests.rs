@@ -1,3 +1,5 @@
+//! Tests of planning, on invented hosts and members.
+
 use std::collections::BTreeMap;
 
 use banyan_wire::v1::StatusResponse;
