@@ -17,6 +17,9 @@ use crate::global::Global;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
 
+/// How often a job is started when it keeps moving between nodes.
+const TRIES_MAX: u32 = 5;
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Show each job's period, last success and last error; --node shows one node
@@ -77,13 +80,28 @@ impl Job {
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
-    let mut shape = list(&session).await?;
+    let mut tries = 1;
+    loop {
+        let (shape, exit) = Box::pin(carry_out(&session, &command)).await?;
+        // The job went to another node before its run ended, as after an election.
+        let has_moved = exit == Exit::Fault && shape.jobs.iter().all(|it| !it.active);
+        if !has_moved || session.node.is_some() || tries == TRIES_MAX {
+            global.output().answer(&shape, || describe(&shape));
+            return Ok(exit);
+        }
+        tries += 1;
+    }
+}
+
+async fn carry_out(session: &Session, command: &Command) -> Result<(Shape, Exit), Failure> {
+    let mut shape = list(session).await?;
     let mut exit = if shape.unreachable.is_empty() {
         Exit::Done
     } else {
         Exit::Partial
     };
     if let Command::Run { name, dry_run } = command {
+        let name = name.as_str();
         if shape.jobs.iter().all(|it| it.name != name) {
             return Err(
                 Failure::new(Exit::NotFound, "no node has this job").with_next("banyan job list")
@@ -96,7 +114,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
                 break;
             }
             tokio::time::sleep(Duration::from_millis(250)).await;
-            shape = list(&session).await?;
+            shape = list(session).await?;
         }
         shape.jobs.retain(is_active);
         if shape.jobs.is_empty() {
@@ -107,7 +125,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             let runs = shape
                 .jobs
                 .iter()
-                .map(|it| jobs::run(&session.client, &it.node, &name));
+                .map(|it| jobs::run(&session.client, &it.node, name));
             let results = join_all(runs).await;
             for (job, result) in std::mem::take(&mut shape.jobs).into_iter().zip(results) {
                 match result {
@@ -122,8 +140,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             }
         }
     }
-    global.output().answer(&shape, || describe(&shape));
-    Ok(exit)
+    Ok((shape, exit))
 }
 
 async fn list(session: &Session) -> Result<Shape, Failure> {
