@@ -150,6 +150,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".banyan.v1.PersonVersion.entered").boxed(".banyan.internal.v1.StoredEntered.words").boxed(".banyan.v1.Command.kind")
         .boxed(".banyan.internal.v1.CommandEnvelope.queued")
         .boxed(".banyan.v1.SubmitResponse.queued")
+        .boxed(".banyan.v1.RegisterPerson.row")
+        .boxed(".banyan.v1.Outcome.row")
         .boxed(".banyan.v1.PersonVersion.revision")
         .boxed(".banyan.internal.v1.StoredPerson.revision")
         .boxed(".banyan.v1.QueryPersonRequest.claimed")

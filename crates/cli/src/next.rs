@@ -73,6 +73,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::OutboxItemNotFound | Code::OutboxNotEmpty => "banyan outbox list --node NODE",
         Code::VoidRefused => "banyan person void --help",
         Code::RevertRefused => "banyan explain BNY-0375",
+        Code::RowNeedsDecision => "banyan explain BNY-0380",
         Code::DraftRefused => "banyan explain BNY-0350",
         Code::CountryNumberTaken => "banyan unit reforms",
         Code::IdempotencyKeyInvalid | Code::IdempotencyKeyReused => {

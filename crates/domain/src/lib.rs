@@ -19,6 +19,7 @@ pub mod drafts;
 pub mod indexes;
 pub mod law;
 pub mod limits;
+mod lists;
 pub mod moves;
 pub mod outbox;
 mod persons;
@@ -122,6 +123,10 @@ pub mod internal {
         kept_captures,
     };
     pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
+    pub use crate::lists::{
+        Classifier, GENERATED_HOUSEHOLD, RowClass, RowContext, RowDoubt, RowKey, RowTerms,
+        RowVerdict, correction_key,
+    };
     pub use crate::persons::entered::{
         Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
     };

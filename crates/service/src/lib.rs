@@ -20,6 +20,7 @@ pub mod feed;
 pub mod health;
 mod identification;
 pub mod jobs;
+mod lists;
 pub mod metrics;
 pub mod operation;
 mod outbox;
@@ -51,6 +52,7 @@ pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
 /// For this workspace only, and outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::lists::plan::{Planner, Step};
     pub use banyan_card::internal::isolate_images;
 
     pub use crate::access::citizen::NAMED_AS_RELATIVE;

@@ -99,6 +99,7 @@ pub struct Service {
     pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
     pub(crate) jobs: Arc<crate::jobs::board::Board>,
     pub(crate) doubts: Arc<crate::outbox::doubts::Doubts>,
+    pub(crate) claims: Arc<crate::lists::claims::Claims>,
     pub(crate) outbox: Arc<crate::outbox::queue::Queue>,
     pub(crate) certificate_check: Option<Arc<crate::outbox::vouch::CertificateCheck>>,
     /// Whether the data comes from `backup restore --test`.
@@ -132,6 +133,7 @@ impl Service {
             outbox: Arc::new(crate::outbox::queue::Queue::open(&parts.stores)),
             certificate_check: None,
             doubts: Arc::default(),
+            claims: Arc::default(),
             check_period: banyan_backup::Schedule::default().check_period,
             test_copy: parts.stores.is_test_copy(),
             usage: Arc::new(Usage::new(parts.stores.journal.sequences().end)),

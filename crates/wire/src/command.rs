@@ -370,6 +370,7 @@ fn kind_to_wire(command: &Command) -> Kind {
                 pin: pin_to_wire(register.number.issued()),
                 death: register.death.as_ref().map(death_to_wire),
                 pin_later: register.number == Numbering::Later,
+                row: None,
             }))
         }
         Command::RegisterBirth(register) => Kind::RegisterBirth(Box::new(v1::RegisterBirth {

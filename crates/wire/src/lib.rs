@@ -31,6 +31,7 @@ mod gather;
 mod generated;
 pub mod identity;
 pub mod json;
+mod lists;
 pub mod moves;
 pub mod operations;
 pub mod outbox;
@@ -51,6 +52,9 @@ pub use generated::banyan::v1;
 /// For this workspace only, and outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::lists::{
+        change_refused, doubt_to_wire, report_to_wire, row_of, terms_from_wire, update_refused,
+    };
     pub mod conditions;
     pub mod forecast;
     pub mod succession;

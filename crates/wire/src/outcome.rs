@@ -23,6 +23,7 @@ pub fn outcome_to_wire(outcome: &Outcome) -> v1::Outcome {
         replayed: outcome.replayed,
         // The serving node knows its cluster.
         token: Bytes::new(),
+        row: None,
     }
 }
 

@@ -58,6 +58,12 @@ impl Term {
             .collect()
     }
 
+    /// The term that [`Self::of_identity`] would give if the person lived in `ward`.
+    pub(crate) fn of_resident(data: &PersonData, ward: crate::WardCode) -> Self {
+        let (name, born) = (data.name.folded(), data.birth_date.to_string());
+        Self(hash(&[&name, &born, &ward.to_string()]))
+    }
+
     /// The terms that feature level 3 adds for a version: the relatives and the head whom it names
     /// but is not linked to, the household that it heads, and the import that made the record.
     #[must_use]

@@ -78,6 +78,14 @@ impl<'a> Area<'a> {
             .filter(move |unit| list.above(*unit) == code)
     }
 
+    /// The present and former wards whose land may be in the area.
+    pub(crate) fn source_wards(&self) -> impl Iterator<Item = WardCode> {
+        self.codes().sources.keys().filter_map(|unit| match unit {
+            AreaCode::Ward(ward) => Some(*ward),
+            AreaCode::Province(_) | AreaCode::District(_) => None,
+        })
+    }
+
     /// Returns the next locality to seek. None between the two lies in the area or
     /// [may settle](Self::may_settle) there.
     #[must_use]

@@ -82,6 +82,7 @@ fn assemble(form: &mut Form, faults: &mut Vec<FormFault>) -> v1::Command {
         death,
         data: Some(data(form, faults)),
         pin_later: false,
+        row: None,
     };
     v1::Command {
         office,

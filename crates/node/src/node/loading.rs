@@ -10,22 +10,27 @@ use banyan_consensus::Member;
 use banyan_consensus::loading::{self, LoadError};
 use banyan_domain::policy::Authorised;
 use banyan_domain::{Actor, Envelope, NodeId, Position, Principal, Role, Timestamp, Units};
+use banyan_domain::{CalendarDate, View as _};
 use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::cluster::plan::planned_members;
 use banyan_service::commands::batch::{Batch, prepare_import};
+use banyan_service::internal::{Planner, Step};
 use banyan_service::pipeline::errors;
+use banyan_storage::ReadView;
 use banyan_storage::{
     EntryKind, EntryResult, Fault, FirstStart, Pending, StateEntry, StateStore, StoreOptions,
     Stores, UpgradeStep,
 };
 use banyan_topology::Node;
 use banyan_wire::errors::Code;
+use banyan_wire::internal::{row_of, terms_from_wire};
 use banyan_wire::outcome::outcome_to_wire;
 use banyan_wire::record::{EncodedData, encode_data};
 use banyan_wire::v1::batch_answer::Answer;
-use banyan_wire::v1::{ErrorDetail, SubmitBatchRequest, SubmitBatchResponse};
+use banyan_wire::v1::{ErrorDetail, ListRow, SubmitBatchRequest, SubmitBatchResponse};
 use rand::rngs::StdRng;
 use rand::{RngCore as _, SeedableRng as _};
+use std::sync::Arc;
 
 use super::error::StartError;
 use super::opening::{open_stores_with, runtime, store_options};
@@ -54,6 +59,8 @@ pub struct Loading {
     /// What this load is known by, from its first try to its end.
     id: String,
     marked: bool,
+    /// What earlier files have loaded. Rows of one file do not affect each other's verdicts.
+    earlier: Option<Arc<ReadView>>,
 }
 
 /// Why a population cannot be loaded.
@@ -137,7 +144,10 @@ impl Loading {
                 .and_then(of_this)
                 .unwrap_or_else(|| format!("{:016x}", randomness.next_u64())),
         };
+        let view = stores.state.shared_view().map_err(io::Error::other)?;
+        let records = view.counters().map_err(io::Error::other)?.records();
         Ok(Self {
+            earlier: (records > 0).then_some(view),
             node: id,
             members: planned_members(topology),
             actor,
@@ -194,20 +204,32 @@ impl Loading {
             .iter()
             .map(|_| self.randomness.next_u64())
             .collect();
-        for prepared in prepare_import(
+        let today = CalendarDate::in_viet_nam(Timestamp(SystemClock.now_ms()));
+        let planner = (self.earlier.as_deref()).map(|it| Planner::new(it, &self.actor, today));
+        let mut planner = planner.transpose().map_err(io::Error::other)?;
+        let prepared = prepare_import(
             Units::first_list(),
             &self.actor,
             &request.submissions,
             salts,
             &request.import_id,
-        ) {
+        );
+        for (prepared, submission) in prepared.zip(&request.submissions) {
+            // Apply refuses a form whose own number it knows, so only the other rows are planned.
+            let row = submission.command.as_ref().and_then(row_of);
+            let row = row.filter(|it| it.numbered_by_position);
             match prepared {
                 Ok(prepared) if prepared.dry_run => {
                     let text = "an offline import cannot be validated without being applied";
                     let detail = ErrorDetail::new(Code::ConsistencyNotServed, text);
                     batch.answer(Answer::Error(detail));
                 }
-                Ok(prepared) => batch.propose(prepared.envelope),
+                Ok(prepared) => match planner.as_mut().zip(row) {
+                    None => batch.propose(prepared.envelope),
+                    Some((planner, row)) => {
+                        plan(planner, prepared.envelope.get(), row, &mut batch)?
+                    }
+                },
                 Err(detail) => batch.answer(Answer::Error(detail)),
             }
         }
@@ -237,6 +259,7 @@ impl Loading {
     /// [`LoadingError`]; the directory stays as it was, to be loaded further.
     pub fn finish(&mut self) -> Result<Position, LoadingError> {
         self.mark()?;
+        self.earlier = None;
         let (log, state) = (&self.stores, &self.stores.state);
         // The membership takes its position from the stored state, so queued entries must be in it.
         state.apply(Vec::new()).wait().map_err(io::Error::other)?;
@@ -253,10 +276,26 @@ impl Loading {
     /// Lets go of the data directory.
     pub fn close(self) {
         let closed = self.stores.closed();
-        drop(self.stores);
+        drop((self.earlier, self.stores));
         // A process that ends before would tear RocksDB down under databases that are still closing.
         let _ = closed.wait(super::assembly::STORES_CLOSE_MAX);
     }
+}
+
+fn plan(
+    planner: &mut Planner<'_>,
+    sent: &Envelope,
+    row: &ListRow,
+    batch: &mut Batch,
+) -> io::Result<()> {
+    match terms_from_wire(row).map(|terms| planner.plan(sent, &terms)) {
+        Ok(step) => match step.map_err(io::Error::other)? {
+            Step::Answer(answer) => batch.answer(answer),
+            Step::Submit(envelope, _) => batch.propose(*envelope),
+        },
+        Err(faults) => batch.answer(Answer::Error(ErrorDetail::invalid_fields(&faults))),
+    }
+    Ok(())
 }
 
 impl Added {

@@ -110,6 +110,11 @@ pub fn prepare_all<'a>(
     prepare_import(units, actor, submissions, salts, "")
 }
 
+pub(crate) fn parse_import(id: &str) -> Result<Option<ImportId>, ErrorDetail> {
+    let import = (!id.is_empty()).then(|| ImportId::parse(id)).transpose();
+    import.map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("import_id")]))
+}
+
 /// [`prepare_all`] for a batch that may be part of an import.
 pub fn prepare_import<'a>(
     units: UnitsOn<'a>,
@@ -118,10 +123,7 @@ pub fn prepare_import<'a>(
     salts: impl IntoIterator<Item = u64, IntoIter: 'a>,
     import_id: &str,
 ) -> impl Iterator<Item = Result<Prepared, ErrorDetail>> {
-    let import = (!import_id.is_empty())
-        .then(|| ImportId::parse(import_id))
-        .transpose();
-    let import = import.map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("import_id")]));
+    let import = parse_import(import_id);
     let mut keys = BTreeSet::new();
     submissions
         .iter()

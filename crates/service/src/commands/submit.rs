@@ -31,7 +31,7 @@ use crate::cluster::upgrade::{check_enabled, require_level};
 use crate::pipeline::access_log::Access;
 use crate::pipeline::errors;
 use crate::pipeline::routing::is_transient;
-use crate::{CallContext, Service};
+use crate::{CallContext, Service, lists};
 
 pub(crate) async fn submit(
     service: &Service,
@@ -97,6 +97,9 @@ pub(crate) async fn submit_batch(
 ) -> Result<SubmitBatchResponse, ErrorDetail> {
     let submissions = &request.submissions;
     check_size(request)?;
+    if submissions.iter().any(|it| lists::row_in(it).is_some()) {
+        return Box::pin(lists::submit(service, context, request)).await;
+    }
     let mut batch = Batch::default();
     let (mut dry, mut subjects) = (None, Vec::new());
     // Persons whose records dry runs have looked at.
@@ -254,7 +257,7 @@ pub(crate) async fn record_dry_run(
 }
 
 /// An outcome with the token by which later reads see it. The same on every retry: it follows from the position of the decision.
-fn outcome_with_token(
+pub(crate) fn outcome_with_token(
     service: &Service,
     outcome: &Outcome,
     request: &SubmitRequest,
@@ -313,7 +316,7 @@ fn require_printable(service: &Service, envelope: &Envelope) -> Result<(), Error
 }
 
 /// Proposes what policy has allowed, and waits for the outcomes.
-async fn propose(
+pub(crate) async fn propose(
     service: &Service,
     context: &CallContext,
     envelopes: Vec<Authorised<Envelope>>,

@@ -32,6 +32,11 @@ const RELAYING_WAIT: Duration = Duration::from_millis(50);
 /// Serves an admitted call. The slower paths are boxed to keep the future small.
 pub(crate) async fn serve(service: &Service, context: &CallContext, method: Method) -> Answer {
     if let Method::Submit(request) = &method
+        && crate::lists::row_in(request).is_some()
+    {
+        return Answer::Error(crate::lists::misplaced());
+    }
+    if let Method::Submit(request) = &method
         && request.queue
         && !context.forwarded
     {

@@ -360,6 +360,9 @@ codes! {
     RevertRefused 375 "BNY-0375" "REVERT_REFUSED" Rejection FailedPrecondition 409
         "the entry cannot be taken back or given that date"
         => "Check the history; if the error names a later entry, take that one back first.";
+    RowNeedsDecision 380 "BNY-0380" "ROW_NEEDS_DECISION" Rejection FailedPrecondition 409
+        "a row of a list differs from a record, or may be a registered person"
+        => "Give the person's PIN, correct the record with --update, or confirm with --distinct.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry with the same key at the endpoint given in the error.";

@@ -196,6 +196,7 @@ fn full_form() -> v1::SubmitRequest {
             place: place(),
         }),
         pin_later: false,
+        row: None,
     };
     v1::SubmitRequest {
         idempotency_key: vec![7; 16].into(),

@@ -87,6 +87,7 @@ fn every_fault_is_named_by_its_path() {
             place: None,
         }),
         pin_later: true,
+        row: None,
     })));
     command.office = String::new();
     command.document = None;

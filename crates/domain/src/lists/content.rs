@@ -1,0 +1,396 @@
+//! Finds the person of a row whose PIN is missing or not registered.
+
+use std::sync::Arc;
+
+use super::age::is_from_list;
+use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
+use super::overlay::{Overlay, is_stated, real_number};
+use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
+use crate::indexes::Term;
+use crate::internal::{Area, as_entered, household_number};
+use crate::persons::timeline::Item;
+use crate::{
+    AreaCode, CommandHead, DocumentKind, FormKey, Household, Locality, PersonData, PersonField,
+    PersonId, PersonName, PersonVersion, Place, RegisterPerson, RelatedPerson, Sex, Text, View,
+    ViewFault,
+};
+
+/// Records read for one term.
+const TERM_PERSONS_MAX: usize = 128;
+
+/// What tells namesakes apart.
+const DISTINGUISHING: [PersonField; 5] = [
+    PersonField::PermanentResidence,
+    PersonField::Father,
+    PersonField::Mother,
+    PersonField::Household,
+    PersonField::Cmnd,
+];
+
+/// How a row agrees with a version in the distinguishing fields. Better agreement sorts first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Agreement {
+    /// A street, a parent or a head is the same, and nothing differs.
+    Confirmed,
+    /// Nothing differs.
+    Silent,
+    /// The row states more.
+    Adds,
+    Differs,
+    OtherParents,
+}
+
+fn home(data: &PersonData) -> Place {
+    Locality::of(&data.permanent_residence, &data.birth_registration_place).place()
+}
+
+fn has_other_parents(stored: &PersonData, row: &PersonData) -> bool {
+    let differs = |(one, other): (&RelatedPerson, &RelatedPerson)| {
+        (one.pin.is_none() || one.pin != other.pin) && one.name.folded() != other.name.folded()
+    };
+    let fathers = stored.father.iter().zip(&row.father);
+    fathers
+        .chain(stored.mother.iter().zip(&row.mother))
+        .any(differs)
+}
+
+impl<V: View, C: RowContext> Classifier<'_, V, C> {
+    pub(super) fn by_content(&self, row: &Row<'_>) -> Result<RowVerdict, ViewFault> {
+        let data = &*row.form.data;
+        let has_pin = row.form.number.issued().is_some();
+        // A form with its own number and PIN is registered, and flagged if it may be a duplicate.
+        if has_pin && !row.is_numbered_by_position {
+            return self.new_person(row, false);
+        }
+        let holders = self.records(self.form_holders(row, &row.sent.head)?)?;
+        let is_taken = holders.iter().any(|it| !it.newest.is_voided());
+        let mut hints = Vec::new();
+        // Twins may have swapped their numbers, so the given name must agree.
+        let fits = |it: &PersonVersion| {
+            let [old, new] = [&it.data.name, &data.name].map(PersonName::given);
+            is_similar(&it.data, data) && (is_same_text(old, new) || is_same_text(new, old))
+        };
+        for holder in holders {
+            if !row.is_numbered_by_position
+                && !holder.is_undone()
+                && holder.versions.iter().any(fits)
+            {
+                return self.compare(row, holder, RowKey::FormNumber);
+            }
+            hints.push(holder.newest.person);
+        }
+        let is_thorough = row.is_numbered_by_position && !has_pin;
+        hints.extend(self.namesakes(data, is_thorough)?);
+        let mut records = Vec::new();
+        for record in self.records(hints)? {
+            if record.is_from_run(row) {
+                // After a restart, the reader no longer knows the rows that it has sent.
+                let is_repeat = is_thorough && as_entered(&record.first) == row.form.data;
+                if is_repeat || Self::made_by(row, &record).is_some() {
+                    return self.compare(row, record, RowKey::Content);
+                }
+            } else if !record.is_undone() {
+                records.push(record);
+            }
+        }
+        match self.choose(row, records)? {
+            Some(verdict) => Ok(verdict),
+            None => self.new_person(row, is_taken),
+        }
+    }
+
+    /// Decides between the records that have the row's name and birth date, or nearly.
+    fn choose(&self, row: &Row<'_>, records: Vec<Record>) -> Result<Option<RowVerdict>, ViewFault> {
+        let (data, terms) = (&*row.form.data, row.terms);
+        let (is_listed, is_precise) = (row.is_numbered_by_position, has_day(data.birth_date));
+        let has_pin = row.form.number.issued().is_some();
+        let (mut certain, mut possible, mut similar) = (Vec::new(), Vec::new(), None);
+        for record in records {
+            let is_same_list = is_from_list(&record.first.provenance, row);
+            let near = || {
+                let versions = record.versions.iter();
+                versions.filter(|it| is_same_list || self.is_same_home(&it.data, data))
+            };
+            let identical = near().filter(|it| is_identical(&it.data, data));
+            let agreement = identical.map(|it| self.agreement(it, data)).min();
+            let resembles = || {
+                near().any(|it| is_similar(&it.data, data) && !has_other_parents(&it.data, data))
+            };
+            // A name and a year are common in one ward.
+            let is_backed = is_precise || is_same_list;
+            match agreement {
+                // The row has a PIN that this record lacks.
+                Some(_) if has_pin => similar = Some(record),
+                Some(Agreement::Confirmed) => certain.push(record),
+                Some(Agreement::Silent) if is_backed => certain.push(record),
+                Some(Agreement::Adds) if is_precise || is_same_list && !terms.is_distinct => {
+                    possible.push(record);
+                }
+                Some(Agreement::Differs) if is_precise => possible.push(record),
+                Some(Agreement::Differs | Agreement::OtherParents) if !is_listed => {}
+                Some(_) => similar = Some(record),
+                None if is_listed && !has_pin && resembles() => similar = Some(record),
+                None => {}
+            }
+        }
+        let is_certain = !certain.is_empty();
+        let mut found = if is_certain { certain } else { possible };
+        if found.iter().any(|it| !it.newest.is_closed()) {
+            found.retain(|it| !it.newest.is_closed());
+        }
+        let doubt = |record: Record| {
+            (!terms.is_distinct).then(|| record.doubt(RowDoubt::Similar, RowKey::Content))
+        };
+        let is_alone = found.len() == 1;
+        let mut verdicts = Vec::new();
+        for record in found {
+            verdicts.push(self.compare(row, record, RowKey::Content)?);
+        }
+        let is_known = |it: &RowVerdict| matches!(it.class, RowClass::Same | RowClass::Stale);
+        let is_decided = is_alone || verdicts.iter().all(is_known);
+        Ok(match verdicts.into_iter().next() {
+            Some(RowVerdict {
+                class: RowClass::Ambiguous(RowDoubt::Voided, _),
+                ..
+            }) if terms.is_distinct => None,
+            Some(verdict) if is_decided => Some(verdict),
+            Some(_) if terms.is_distinct && !is_certain => None,
+            Some(verdict) => Some(RowVerdict {
+                class: RowClass::Ambiguous(RowDoubt::Similar, None),
+                ..verdict
+            }),
+            None => similar.and_then(doubt),
+        })
+    }
+
+    fn is_same_home(&self, stored: &PersonData, row: &PersonData) -> bool {
+        let has_no_ward = |it: &PersonData| it.permanent_residence.ward.is_none();
+        let (one, other) = (home(stored), home(row));
+        let has_parents = stored.father.is_some() && row.father.is_some()
+            || stored.mother.is_some() && row.mother.is_some();
+        self.units.is_same_commune(&one, &other)
+            || self
+                .units
+                .or_in(&one, crate::Units::FIRST_DAY)
+                .iter()
+                .any(|it| self.units.lies_in(&other, *it))
+            || (has_no_ward(stored) || has_no_ward(row))
+                && self.units.province_of(&one) == self.units.province_of(&other)
+            || has_parents && !has_other_parents(stored, row)
+    }
+
+    fn agreement(&self, version: &PersonVersion, row: &PersonData) -> Agreement {
+        let (overlay, entered) = (Overlay::new(self.units, row), as_entered(version));
+        if has_other_parents(&version.data, row) && has_other_parents(&entered, row) {
+            return Agreement::OtherParents;
+        }
+        let mut is_confirmed = false;
+        let mut worst = Agreement::Silent;
+        for field in DISTINGUISHING {
+            let item = Item::Field(field);
+            let is_telling = |data: &PersonData| match field {
+                PersonField::PermanentResidence => data.permanent_residence.detail.is_some(),
+                PersonField::Household => (data.household.iter())
+                    .any(|it| it.head().is_some() || real_number(it).is_some()),
+                _ => is_stated(item, data),
+            };
+            let agrees = |it: &PersonData| overlay.apply(item, it).is_none();
+            let has_value = match field {
+                PersonField::PermanentResidence => {
+                    is_telling(&entered) || !self.units.is_same_commune(&home(&entered), &home(row))
+                }
+                _ => is_stated(item, &entered),
+            };
+            if agrees(&version.data) || agrees(&entered) {
+                is_confirmed |= is_telling(row);
+            } else {
+                worst = worst.max(if has_value {
+                    Agreement::Differs
+                } else {
+                    Agreement::Adds
+                });
+            }
+        }
+        match worst {
+            Agreement::Silent if is_confirmed => Agreement::Confirmed,
+            worst => worst,
+        }
+    }
+
+    fn records(&self, mut persons: Vec<PersonId>) -> Result<Vec<Record>, ViewFault> {
+        persons.sort_unstable();
+        persons.dedup();
+        persons.into_iter().map(|it| self.record(it)).collect()
+    }
+
+    fn by_term(&self, term: &Term, persons: &mut Vec<PersonId>) -> Result<(), ViewFault> {
+        if self.has_indexes
+            && let Some(first) = self.view.first_by_term(term)?
+        {
+            persons.push(first);
+            persons.extend(self.view.others_by_term(term, TERM_PERSONS_MAX)?);
+        }
+        Ok(())
+    }
+
+    /// The records that were registered from a form with this office and number.
+    fn form_holders(&self, row: &Row<'_>, head: &CommandHead) -> Result<Vec<PersonId>, ViewFault> {
+        let (mut document, mut persons) = (head.document.clone(), Vec::new());
+        if row.terms.update.is_some() {
+            document.kind = DocumentKind::CollectionForm;
+        }
+        self.by_term(&Term::of_document(&head.office, &document), &mut persons)?;
+        if !self.has_indexes {
+            let key = FormKey::of(
+                self.view.units()?,
+                &row.sent.actor.role,
+                &head.office,
+                &document,
+            );
+            persons.extend(self.view.person_by_form(&key)?);
+        }
+        Ok(persons)
+    }
+
+    /// The records that have had this name and birth date in this ward or with these parents. If
+    /// `is_thorough`, also those under the ward's former codes, and those with a typing error.
+    fn namesakes(&self, data: &PersonData, is_thorough: bool) -> Result<Vec<PersonId>, ViewFault> {
+        let mut persons = Vec::new();
+        for term in Term::of_identity(data) {
+            self.by_term(&term, &mut persons)?;
+        }
+        if !is_thorough {
+            return Ok(persons);
+        }
+        let home = home(data);
+        let (name, born) = (&data.name, Some(data.birth_date));
+        if let Some(province) = self.units.province_of(&home) {
+            persons.extend(
+                self.context
+                    .search(name, born, AreaCode::Province(province))?,
+            );
+        }
+        let Some(ward @ AreaCode::Ward(_)) = self.units.of(&home).next() else {
+            return Ok(persons);
+        };
+        let mut former = self.former_wards.borrow_mut();
+        let codes = former
+            .entry(ward)
+            .or_insert_with(|| Area::new(self.units, Some(ward)).source_wards().collect());
+        for code in codes.iter().filter(|it| Some(**it) != home.ward) {
+            self.by_term(&Term::of_resident(data, *code), &mut persons)?;
+        }
+        persons.extend(self.context.search(name, None, ward)?);
+        if let Ok(given) = PersonName::new("", "", name.given()) {
+            persons.extend(self.context.search(&given, born, ward)?);
+        }
+        Ok(persons)
+    }
+
+    /// Whether somebody else in the record's province has this name and the record's birth date.
+    /// Twins differ in little else, and often have consecutive PINs.
+    pub(super) fn has_twin(
+        &self,
+        of: &PersonVersion,
+        name: &PersonName,
+    ) -> Result<bool, ViewFault> {
+        let data = &of.data;
+        let places = [&data.permanent_residence, &data.birth_registration_place];
+        let provinces = places
+            .into_iter()
+            .filter_map(|it| self.units.province_of(it));
+        for province in provinces.filter(|_| self.has_indexes) {
+            let area = AreaCode::Province(province);
+            for person in self.context.search(name, Some(data.birth_date), area)? {
+                let is_twin = |it: &PersonVersion| {
+                    it.person != of.person
+                        && it.data.birth_date == data.birth_date
+                        && is_same_name(&it.data.name, name)
+                };
+                if self.view.version(person)?.iter().any(is_twin) {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Registers the row. A position that another person had in an earlier state of the list gets
+    /// a suffix, as in `DS-7/12.2`.
+    fn new_person(&self, row: &Row<'_>, mut is_taken: bool) -> Result<RowVerdict, ViewFault> {
+        let mut head = row.sent.head.clone();
+        for suffix in 2.. {
+            let number = Text::new(&format!(
+                "{}.{suffix}",
+                row.sent.head.document.number.as_str()
+            ));
+            let (true, Ok(number)) = (is_taken && row.is_numbered_by_position, number) else {
+                break;
+            };
+            head.document.number = number;
+            let holders = self.records(self.form_holders(row, &head)?)?;
+            is_taken = holders.iter().any(|it| !it.newest.is_voided());
+        }
+        let sent = row.sent.command.registration().unwrap_or(row.form);
+        let mut form = RegisterPerson::clone(sent);
+        if let Some(household) = self.registered_household(row)? {
+            Arc::make_mut(&mut form.data).household = Some(household);
+        }
+        Ok(RowVerdict::of(RowClass::New(head, form), RowKey::Content))
+    }
+
+    /// The row's household with the PIN and number of its head's record, if the list has neither
+    /// and an earlier import registered the head.
+    fn registered_household(&self, row: &Row<'_>) -> Result<Option<Household>, ViewFault> {
+        let (data, born) = (&*row.form.data, row.terms.head_birth_date);
+        let household = data
+            .household
+            .as_ref()
+            .filter(|it| real_number(it).is_none());
+        let named = household
+            .and_then(Household::head)
+            .filter(|it| it.pin.is_none());
+        let (Some(household), Some(named), Some(born)) = (household, named, born) else {
+            return Ok(None);
+        };
+        let head = PersonData {
+            permanent_residence: data.permanent_residence.clone(),
+            birth_registration_place: data.birth_registration_place.clone(),
+            ..PersonData::new(
+                named.name.clone(),
+                born,
+                Sex::Unknown,
+                data.nationalities.clone(),
+            )
+        };
+        let mut records = self.records(self.namesakes(&head, true)?)?;
+        records.retain(|record| {
+            let fits = |it: &PersonVersion| {
+                is_identical(&it.data, &head)
+                    && self.is_same_home(&it.data, &head)
+                    && self.agreement(it, &head) < Agreement::Differs
+            };
+            record.is_readable
+                && !record.newest.is_closed()
+                && !record.is_from_run(row)
+                && record.versions.iter().any(fits)
+        });
+        let [Record { newest, .. }] = &records[..] else {
+            return Ok(None);
+        };
+        let named = RelatedPerson {
+            pin: newest.pin,
+            ..named.clone()
+        };
+        let number = household_number(newest).and_then(|it| Text::new(it).ok());
+        let (relation, text) = (household.relation(), household.relation_text().cloned());
+        Ok(Household::new(
+            number,
+            relation,
+            text,
+            Some(named),
+            household.members().to_vec(),
+        )
+        .ok())
+    }
+}

@@ -1,0 +1,118 @@
+//! Rows of a list and the registry's verdicts on them, between the wire and the domain.
+
+use banyan_domain::internal::{RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
+use banyan_domain::{BirthDate, FieldFault, PersonField, Text, ValueFault, VersionNumber};
+
+use crate::errors::Code;
+use crate::gather::Gather;
+use crate::v1::{self, Cause, command::Kind};
+
+/// The row that a command is, if it is one.
+#[must_use]
+pub fn row_of(command: &v1::Command) -> Option<&v1::ListRow> {
+    match &command.kind {
+        Some(Kind::RegisterPerson(form)) => form.row.as_deref(),
+        _ => None,
+    }
+}
+
+/// Reads what is known of a row.
+///
+/// # Errors
+/// Every fault, each with its path.
+pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<FieldFault>> {
+    let mut gather = Gather::default();
+    let assumed = row.assumed.iter().map(|it| PersonField::parse(it));
+    let assumed = gather.value(
+        "row.assumed",
+        assumed.collect::<Result<Vec<_>, ValueFault>>(),
+    );
+    let born = row.head_birth_date.and_then(|it| {
+        let born = BirthDate::from_parts(it.year, it.month, it.day);
+        gather.value("row.head_birth_date", born)
+    });
+    let repeats = gather.maybe_code("row.repeats", row.repeats, RowKey::from_code);
+    let update = row
+        .update
+        .then(|| gather.value("row.reason", Text::new(&row.reason)));
+    gather.finish(assumed.map(|assumed| RowTerms {
+        is_numbered_by_position: row.numbered_by_position,
+        exported_version: (row.exported_version > 0).then_some(VersionNumber(row.exported_version)),
+        assumed,
+        head_birth_date: born,
+        repeats,
+        is_distinct: row.distinct,
+        update: update.flatten(),
+    }))
+}
+
+/// The report on a row, without its change.
+#[must_use]
+pub fn report_to_wire(verdict: &RowVerdict) -> v1::RowReport {
+    let class = match verdict.class {
+        RowClass::New(..) => v1::RowClass::New,
+        RowClass::Same => v1::RowClass::Same,
+        RowClass::Changed(_) => v1::RowClass::Changed,
+        RowClass::Stale => v1::RowClass::Stale,
+        RowClass::Ambiguous(..) => v1::RowClass::Ambiguous,
+    };
+    v1::RowReport {
+        class: class.into(),
+        person_id: verdict.record.as_ref().map_or(0, |it| it.person.get()),
+        outdated: verdict.outdated.iter().map(|it| (*it).to_owned()).collect(),
+        change: None,
+    }
+}
+
+/// The code under which a registration with this key is refused, and the key's field.
+const fn of_key(key: RowKey) -> (Code, &'static str) {
+    match key {
+        RowKey::Pin => (Code::PinAlreadyRegistered, "pin"),
+        RowKey::Cmnd => (Code::CmndAlreadyRegistered, "data.cmnd"),
+        RowKey::FormNumber => (Code::FormAlreadyRegistered, "document.number"),
+        RowKey::Content => (Code::RowNeedsDecision, ""),
+    }
+}
+
+fn rejected((code, field): (Code, &str), cause: Cause, message: String) -> v1::Rejected {
+    let fault = v1::FieldFault {
+        field: field.to_owned(),
+        message: message.clone(),
+        cause: Some(cause.clone()),
+    };
+    v1::Rejected {
+        code: code.label().to_owned(),
+        name: code.name().to_owned(),
+        message,
+        faults: vec![fault],
+        causes: vec![cause],
+    }
+}
+
+/// Refuses a row that an officer must decide on.
+#[must_use]
+pub fn doubt_to_wire(doubt: RowDoubt, key: RowKey, field: Option<&str>) -> v1::Rejected {
+    let about = field.map_or(of_key(key), |it| (Code::RowNeedsDecision, it));
+    rejected(about, Cause::of("row", &doubt), doubt.to_string())
+}
+
+/// Refuses to import a row that would change a record.
+#[must_use]
+pub fn change_refused(verdict: &RowVerdict) -> v1::Rejected {
+    let fields = verdict.changed.join(", ");
+    let message =
+        format!("is of a registered person, but differs in {fields}: enter that with --update");
+    let cause = Cause {
+        arguments: verdict.changed.iter().map(|it| (*it).to_owned()).collect(),
+        ..Cause::new("row.changed", &[])
+    };
+    rejected(of_key(verdict.key), cause, message)
+}
+
+/// Refuses to update from a row of somebody who has no record.
+#[must_use]
+pub fn update_refused() -> v1::Rejected {
+    let message = "is not registered: import the row without --update";
+    let cause = Cause::new("row.unknown", &[]);
+    rejected((Code::PersonNotFound, "pin"), cause, message.to_owned())
+}
