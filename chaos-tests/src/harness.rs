@@ -168,6 +168,7 @@ const IMPORT: import::Options = import::Options {
     patience: Duration::from_secs(120),
     first: None,
     sample_every: 0,
+    dry_run: false,
 };
 
 impl Importing {

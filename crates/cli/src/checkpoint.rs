@@ -36,8 +36,43 @@ pub(crate) struct State {
     pub(crate) imported: u64,
     pub(crate) replayed: u64,
     pub(crate) rejected: u64,
+    #[serde(default)]
+    pub(crate) classes: Classes,
     /// Length of the file of rejected rows up to here.
     pub(crate) rejects_bytes: u64,
+}
+
+/// The number of rows in each class, as the registry found them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Classes {
+    pub(crate) new: u64,
+    pub(crate) same: u64,
+    pub(crate) changed: u64,
+    pub(crate) stale: u64,
+    pub(crate) ambiguous: u64,
+}
+
+impl Classes {
+    /// Adds the rows of an import that changes no record.
+    pub(crate) const fn with(self, progress: &Progress) -> Self {
+        Self {
+            new: self.new + progress.imported - progress.same - progress.stale,
+            same: self.same + progress.same,
+            changed: self.changed + progress.changed,
+            stale: self.stale + progress.stale,
+            ambiguous: self.ambiguous + progress.ambiguous,
+        }
+    }
+}
+
+impl std::fmt::Display for Classes {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(
+            f,
+            "{} new, {} the same, {} older than their record, {} changed, {} in doubt",
+            self.new, self.same, self.stale, self.changed, self.ambiguous
+        )
+    }
 }
 
 impl State {
@@ -58,6 +93,7 @@ impl State {
             imported: 0,
             replayed: 0,
             rejected: 0,
+            classes: Classes::default(),
             rejects_bytes: 0,
         }
     }
@@ -94,6 +130,7 @@ impl State {
             imported: self.imported + progress.imported,
             replayed: self.replayed + progress.replayed,
             rejected: self.rejected + progress.rejected,
+            classes: self.classes.with(progress),
             rejects_bytes,
         }
     }

@@ -7,4 +7,13 @@ pub mod pipeline;
 pub mod reasons;
 pub mod reforms;
 pub mod table;
+mod undo;
 pub mod values;
+
+/// For this project's own crates. Not part of the stable API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::forms::list::List;
+    pub use crate::pipeline::run_with_outcomes;
+    pub use crate::undo::{UndoState, UndoStep};
+}

@@ -1,6 +1,6 @@
 //! The importer: rows of a file become commands, batches of commands go through the replicated path, many at once.
 //!
-//! Every row has an idempotency key that depends on the file, its time and the row alone, so a run that was broken off, and a batch whose answer was
+//! Every row has an idempotency key that depends on the run's start and the row alone, so a run that was broken off, and a batch whose answer was
 //! lost, are sent again without a second effect. Progress is told in the order of the file: everything up to
 //! [`Progress::end_offset`] is settled, and a later run may start there.
 
@@ -108,6 +108,14 @@ pub struct Progress {
     pub replayed: u64,
     /// Rows that were refused or could not be read.
     pub rejected: u64,
+    /// Of the imported rows, those that were registered before the import and have not changed.
+    pub same: u64,
+    /// Of the imported rows, those that differ only in what has changed since they were written.
+    pub stale: u64,
+    /// Rows with new values for a registered person, whether entered or refused.
+    pub changed: u64,
+    /// Of the rejected rows, those that an officer must decide on.
+    pub ambiguous: u64,
     /// The last settled row's line.
     pub line: u64,
     /// Everything up to this byte of the file is settled.
@@ -127,6 +135,8 @@ pub struct Options {
     pub first: Option<String>,
     /// Keep the number of every so-manieth imported person, for those who read some of them afterwards; 0: of none.
     pub sample_every: u64,
+    /// Ask what would happen, and write nothing.
+    pub dry_run: bool,
 }
 
 impl Default for Options {
@@ -137,6 +147,7 @@ impl Default for Options {
             patience: Duration::from_secs(120),
             first: None,
             sample_every: 0,
+            dry_run: false,
         }
     }
 }
@@ -234,6 +245,24 @@ pub async fn run<T: Clone + Into<Taker>>(
     options: &Options,
     observe: &mut (dyn FnMut(&Progress, &[Reject]) -> io::Result<()> + Send),
 ) -> Result<Summary, ImportError> {
+    run_with_outcomes(takers, rows, options, observe, &mut |_, _| ()).await
+}
+
+/// Gets a row's line and outcome.
+type Each<'a> = &'a mut (dyn FnMut(u64, &v1::Outcome) + Send);
+
+/// [`run`] that also passes each outcome to `each`, in the order of the file.
+///
+/// # Errors
+/// As [`run`].
+#[doc(hidden)]
+pub async fn run_with_outcomes<T: Clone + Into<Taker>>(
+    takers: &[T],
+    rows: impl Iterator<Item = io::Result<Row>>,
+    options: &Options,
+    observe: &mut (dyn FnMut(&Progress, &[Reject]) -> io::Result<()> + Send),
+    each: Each<'_>,
+) -> Result<Summary, ImportError> {
     if !(1..=BATCH_ROWS_MAX).contains(&options.batch_rows)
         || !(1..=IN_FLIGHT_MAX).contains(&options.in_flight)
     {
@@ -270,7 +299,7 @@ pub async fn run<T: Clone + Into<Taker>>(
             break;
         };
         let sent_at = batch.sent_at;
-        let rejects = batch.settle(&mut progress, &mut sample).await?;
+        let rejects = batch.settle(&mut progress, &mut sample, each).await?;
         window.answered(sent_at.elapsed());
         observe(&progress, &rejects).map_err(|source| ImportError::Observe {
             line: progress.line,
@@ -358,7 +387,7 @@ impl Batch {
         let options = SubmitOptions {
             deadline: Some(options.patience),
             first: options.first.clone(),
-            ..SubmitOptions::default()
+            dry_run: options.dry_run,
         };
         #[expect(
             clippy::disallowed_methods,
@@ -394,6 +423,7 @@ impl Batch {
         mut self,
         progress: &mut Progress,
         sample: &mut Sample,
+        each: Each<'_>,
     ) -> Result<Vec<Reject>, ImportError> {
         let answers = match (&mut self.answers).await {
             Ok(Ok(answers)) => answers,
@@ -413,6 +443,7 @@ impl Batch {
                     Some(Ok(outcome)) => {
                         settle_outcome(mark, &outcome, progress, &mut rejects);
                         sample.take(&outcome, progress.imported);
+                        each(mark.line, &outcome);
                     }
                     Some(Err(CallError::Refused { detail, .. })) => {
                         rejects.extend(refused(mark, &detail));

@@ -16,6 +16,7 @@ banyan_domain::reason_table! {
         CSV";
     SEVERAL_SHEETS = "several sheets have data: choose one with --sheet, or all with --sheet \
         '*'";
+    RECORD_VERSION = "record_version must stay the number that the export wrote";
     NO_SHEET = "--sheet matches no sheet of the workbook";
     ONE_SHEET = "--sheet must name one sheet";
     UNREADABLE = "the workbook has a cell format or other content that cannot be read: {*}";

@@ -99,6 +99,7 @@ impl Row {
         let office = person.provenance.as_ref().map_or("", |it| &it.office);
         row.put("office", office);
         row.put("office_area_name", units.today(&area));
+        row.put("record_version", person.version.to_string());
         row
     }
 

@@ -2,6 +2,7 @@
 
 pub(super) mod cards;
 mod destination;
+mod dry_run;
 mod ledger;
 mod list;
 mod rows;
@@ -12,8 +13,8 @@ mod workbooks;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 
+use banyan_client::new_key;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{EthnicCodes, Mapping, Settings, Supplied};
 use banyan_import::pipeline::importable;
@@ -25,7 +26,7 @@ use serde::{Deserialize, Serialize};
 
 use super::synth::FormatArgument;
 use super::void::Step;
-use crate::checkpoint::content_mark;
+use crate::checkpoint::{Classes, content_mark};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
@@ -38,7 +39,7 @@ use rows::Rows;
 /// Seconds for which a batch is tried, unless said otherwise.
 const PATIENCE: u64 = 120;
 
-/// Faulty rows that a dry run lists.
+/// Faults that a dry run lists.
 const DRY_RUN_LISTED_MAX: usize = 20;
 
 #[derive(Debug, Args)]
@@ -60,7 +61,7 @@ pub(crate) struct Import {
     /// Progress file for resuming an import [default: FILE.progress.json]
     #[arg(long, value_name = "FILE")]
     progress: Option<PathBuf>,
-    /// Ignore saved progress and start over; rows already imported return their original outcome
+    /// Ignore saved progress and start over; persons who are already registered are recognised
     #[arg(long)]
     restart: bool,
     /// Rows per request [default: 500, or 1000 with --offline]
@@ -88,9 +89,14 @@ pub(crate) struct Import {
     /// Do not assign PINs to rows without one; run `banyan pin campaign` after importing all forms
     #[arg(long)]
     pin_later: bool,
-    /// Validate the rows locally without sending them or writing any file
+    /// Report what the import would do, without changing the registry or writing any file; without
+    /// a cluster, check only the file
     #[arg(long)]
     dry_run: bool,
+    /// Register the rows that only resemble a registered person: you have checked that they are
+    /// other persons
+    #[arg(long, conflicts_with = "update")]
+    distinct: bool,
     /// Read a column, given by name or position, as another column; TARGET `-` ignores it
     #[arg(long, value_name = "SOURCE=TARGET")]
     map: Vec<Mapping>,
@@ -115,8 +121,8 @@ pub(crate) struct Import {
     /// and NUMBER/LINE in a table
     #[arg(long, value_name = "NUMBER", conflicts_with = "template")]
     document: Option<String>,
-    /// Correct the existing records that the rows name by PIN; empty cells change nothing. With
-    /// --dry-run, only list the differences
+    /// Correct the records of the rows' persons; empty cells and outdated values change nothing.
+    /// With --dry-run, only list the differences
     #[arg(long, requires = "reason", conflicts_with_all = ["offline", "template", "pin_later", "rejected", "progress"])]
     update: bool,
     /// Instead of importing, list the imports made in your area, with their ids
@@ -208,6 +214,9 @@ struct Shape {
     imported: u64,
     replayed: u64,
     rejected: u64,
+    /// Absent if the registry was not asked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    classes: Option<Classes>,
     blank: u64,
     notes: Vec<String>,
     resumed_from_row: u64,
@@ -237,6 +246,18 @@ struct Listed {
     field: String,
     reason: String,
     code: String,
+}
+
+impl From<&import::Reject> for Listed {
+    fn from(reject: &import::Reject) -> Self {
+        Self {
+            line: reject.line,
+            form_number: reject.form.clone(),
+            field: crate::rejects::field_name(reject),
+            reason: reject.reason.clone(),
+            code: reject.code.clone(),
+        }
+    }
 }
 
 type Input = Box<dyn BufRead + Send>;
@@ -289,7 +310,7 @@ pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failur
     }
     print_notes(global, &source.reader.notes(), &[]);
     if import.dry_run {
-        check_only(global, import, source.reader)
+        dry_run::run(global, import, source.reader).await
     } else {
         send(global, import, source).await
     }
@@ -332,7 +353,11 @@ fn open(import: &Import) -> Result<Source, Failure> {
     Ok(Source {
         reader,
         file,
-        keys_made: import::keys_made(changed),
+        // A loader classifies only some rows, so a repeated load needs the keys of the first.
+        keys_made: match import.offline {
+            Some(_) => import::keys_made(changed),
+            None => new_key().made(),
+        },
     })
 }
 
@@ -347,87 +372,6 @@ fn cannot_read(path: &Path, error: &io::Error) -> Failure {
 
 fn from_pipe(path: &Path) -> bool {
     path.as_os_str() == "-"
-}
-
-/// Reads every row and tells what is wrong, without the registry.
-fn check_only(global: &Global, import: &Import, mut reader: Rows) -> Result<Exit, Failure> {
-    let (started, printed) = (Instant::now(), reader.notes());
-    let (mut rows, mut rejected) = (0, 0);
-    let mut listed = Vec::new();
-    for row in &mut reader {
-        let row = row.map_err(rows::unreadable)?;
-        rows += 1;
-        let Err(faults) = row.content else { continue };
-        rejected += 1;
-        for fault in faults {
-            if listed.len() < DRY_RUN_LISTED_MAX {
-                listed.push(Listed {
-                    line: row.line,
-                    form_number: row.form_number.clone(),
-                    field: fault.column,
-                    reason: fault.message,
-                    code: String::new(),
-                });
-            }
-        }
-    }
-    let seconds = started.elapsed().as_secs_f64();
-    let mut notes = reader.notes();
-    let numbering = import.ethnic_codes.unwrap_or_default().note().to_owned();
-    let has_ethnicity = reader.table().is_none() || reader.columns().any(|it| it.1 == "ethnicity");
-    if has_ethnicity && !notes.contains(&numbering) {
-        notes.push(numbering);
-    }
-    print_notes(global, &notes, &printed);
-    let shape = Shape {
-        dry_run: true,
-        import_id: None,
-        file: import.file.display().to_string(),
-        rows,
-        imported: 0,
-        replayed: 0,
-        rejected,
-        resumed_from_row: 0,
-        seconds,
-        per_second: rows as f64 / seconds.max(0.001),
-        rejected_file: None,
-        rejects: listed,
-        blank: reader.blank_rows(),
-        notes,
-        corrections_file: None,
-        columns: reader
-            .columns()
-            .map(|(name, read_as)| ColumnReading {
-                name: name.to_owned(),
-                read_as,
-            })
-            .collect(),
-    };
-    global.output().answer(&shape, || {
-        let mut text = format!(
-            "{rows} rows read, {rejected} of them invalid; {} blank. Nothing was sent.",
-            shape.blank
-        );
-        for (position, ColumnReading { name, read_as }) in (1..).zip(&shape.columns) {
-            if name != read_as && read_as != "-" {
-                text.push_str(&format!(
-                    "\n  column {position} ({name}) is read as {read_as}"
-                ));
-            }
-        }
-        for reject in &shape.rejects {
-            text.push_str(&format!(
-                "\n  line {}: {}: {}",
-                reject.line, reject.field, reject.reason
-            ));
-        }
-        text
-    });
-    Ok(if rejected == 0 {
-        Exit::Done
-    } else {
-        Exit::Partial
-    })
 }
 
 async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, Failure> {
@@ -550,6 +494,7 @@ fn report(
         imported: state.imported,
         replayed: state.replayed,
         rejected: state.rejected,
+        classes: Some(state.classes),
         resumed_from_row: ledger.start.rows,
         seconds: summary.elapsed.as_secs_f64(),
         per_second: summary.imported_per_second(),
@@ -572,6 +517,11 @@ fn report(
             shape.seconds,
             shape.per_second
         );
+        if state.classes.new != shape.imported
+            || state.classes.changed + state.classes.ambiguous > 0
+        {
+            text.push_str(&format!("\n{}", state.classes));
+        }
         if let Some(path) = &shape.rejected_file {
             text.push_str(&format!(
                 "\nrefused rows, with line, field and reason: {path}"
@@ -580,7 +530,7 @@ fn report(
         if let Some(path) = &shape.corrections_file {
             text.push_str(&format!("\nrefused rows to correct and import: {path}"));
         }
-        if shape.imported > 0 {
+        if state.classes.new > 0 {
             text.push_str(&format!(
                 "\nimport id, for `person scan --import` and `import --undo`: {}",
                 ledger.id

@@ -24,6 +24,7 @@ mod feed;
 mod http;
 mod http_api;
 mod images;
+mod lists;
 mod live;
 mod lives;
 mod lost_majority;

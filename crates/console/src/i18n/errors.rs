@@ -73,6 +73,7 @@ impl Language {
             (("fault", "one_of"), [words]) if let Some(choices) = self.choices(words) => {
                 Some(self.tf("failure.one_of", &[&choices]))
             }
+            (("row", "changed"), fields) => Some(self.tf(&key, &[&self.fields(fields)])),
             (_, arguments) => {
                 let texts = Vec::from_iter(arguments.iter().map(|it| self.argument(reason, it)));
                 Some(self.tf(
@@ -81,6 +82,15 @@ impl Language {
                 ))
             }
         }
+    }
+
+    /// Names fields of a record.
+    pub(crate) fn fields(self, names: &[String]) -> String {
+        let label = |name: &String| {
+            self.find(&format!("field.{name}"))
+                .map_or_else(|| name.clone(), str::to_owned)
+        };
+        ui::join(", ", names.iter().map(label))
     }
 
     fn argument(self, reason: (&str, &str), text: &str) -> String {

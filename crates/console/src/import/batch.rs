@@ -1,14 +1,14 @@
 //! File import. The browser holds the file and the position, and posts them for each batch, so an
-//! import can continue on any node. Row keys are those of `banyan import`.
+//! import can continue on any node. The registry decides who each row is.
 
 use std::time::{Duration, Instant};
 
 use axum::extract::{Multipart, State};
 use axum::response::{Html, IntoResponse as _};
 use banyan_domain::policy::Denial;
-use banyan_domain::{FindingCode, IdempotencyKey, ImportId, Timestamp};
+use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
-use banyan_import::pipeline::{import_id, still_good};
+use banyan_import::pipeline::import_id;
 use banyan_io::internal::expansion;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
@@ -31,7 +31,9 @@ const BATCH_ROWS: usize = 500;
 #[derive(Clone, Copy, PartialEq)]
 enum Status {
     Accepted,
-    /// An earlier attempt had imported the row.
+    /// The row's new values are entered.
+    Corrected,
+    /// The person is registered, and the row has nothing new.
     Replayed,
     Rejected,
 }
@@ -107,13 +109,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
         }
     }
     // The preview fixes the keys' timestamp for all batches and their retries.
-    let made = match input.get("made").parse() {
-        Ok(made) => Timestamp(made),
-        Err(_) => still_good(
-            Some(Timestamp(input.number("modified"))),
-            Timestamp(page.now_ms()),
-        ),
-    };
+    let made = Timestamp(input.get("made").parse().unwrap_or_else(|_| page.now_ms()));
     let id = import_id(&upload.hash, made);
     let verdicts = submit(
         &page,
@@ -178,41 +174,62 @@ async fn submit(
                     .collect(),
             ));
         }
-        let result = match answers.next().and_then(|it| it.answer) {
-            Some(Answer::Outcome(outcome @ v1::Outcome { replayed, .. })) => {
-                accepted(outcome).map(|it| (replayed, it.findings))
+        let (result, report) = match answers.next().and_then(|it| it.answer) {
+            Some(Answer::Outcome(mut outcome)) => {
+                let report = outcome.row.take().unwrap_or_default();
+                (accepted(outcome), report)
             }
-            Some(Answer::Error(detail)) => Err(detail),
-            None => Err(ErrorDetail::new(
-                Code::OutcomeUnknown,
-                "a row has no answer",
-            )),
+            Some(Answer::Error(detail)) => (Err(detail), Box::default()),
+            None => {
+                return Err(ErrorDetail::new(
+                    Code::OutcomeUnknown,
+                    "a row has no answer",
+                ));
+            }
         };
         match result {
             Err(detail) if is_temporary(&detail) => Err(detail),
             Err(detail) => Ok((Status::Rejected, problems(page, &detail))),
-            Ok((replayed, findings)) => {
-                let status = if findings
-                    .iter()
-                    .any(|it| it.code == FindingCode::RecordVoided.label())
-                {
-                    Status::Rejected
-                } else if replayed {
-                    Status::Replayed
-                } else {
-                    Status::Accepted
-                };
-                Ok((
-                    status,
-                    findings
-                        .iter()
-                        .map(|it| person::finding_text(page, it))
-                        .collect(),
-                ))
-            }
+            Ok(accepted) => Ok(entered(page, &accepted, &report)),
         }
     };
     rows.iter().map(verdict).collect()
+}
+
+fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verdict {
+    let status = match report.class() {
+        v1::RowClass::Same | v1::RowClass::Stale => Status::Replayed,
+        v1::RowClass::Changed => Status::Corrected,
+        _ => Status::Accepted,
+    };
+    let mut remarks = Vec::new();
+    if let Some((before, after)) = report
+        .change
+        .as_ref()
+        .and_then(|it| it.before.as_ref().zip(it.after.as_ref()))
+    {
+        let rows = person::rows(page, before)
+            .into_iter()
+            .zip(person::rows(page, after));
+        let changed = rows.filter(|(old, new)| old != new);
+        let or_dash = |text: String| if text.is_empty() { "—".into() } else { text };
+        remarks.extend(changed.map(|((label, old), (_, new))| {
+            format!("{label}: {} → {}", or_dash(old), or_dash(new))
+        }));
+    }
+    if !report.outdated.is_empty() {
+        remarks.push(page.tf(
+            "import.outdated",
+            &[&page.language.fields(&report.outdated)],
+        ));
+    }
+    remarks.extend(
+        accepted
+            .findings
+            .iter()
+            .map(|it| person::finding_text(page, it)),
+    );
+    (status, remarks)
 }
 
 fn in_column(page: &Page, column: &str, text: String) -> String {
@@ -223,9 +240,6 @@ fn in_column(page: &Page, column: &str, text: String) -> String {
 }
 
 fn problems(page: &Page, detail: &ErrorDetail) -> Vec<String> {
-    if detail.known_code() == Some(Code::IdempotencyKeyReused) {
-        return vec![page.t("import.other_options").to_owned()];
-    }
     let unconfirmed = v1::Cause::of("denial", &Denial::NumberUnconfirmed).reason;
     if detail.causes.iter().any(|it| it.reason == unconfirmed) {
         return vec![page.t("import.unconfirmed").to_owned()];
@@ -256,6 +270,7 @@ fn describe(page: &Page, (status, remarks): &Verdict) -> Markup {
         @match status {
             Status::Accepted if remarks.is_empty() => span.tag.good { (page.t("import.valid")) },
             Status::Accepted => span.tag.warn { (page.t("import.doubtful")) },
+            Status::Corrected => span.tag.warn { (page.t("import.changes")) },
             Status::Replayed => span.tag { (page.t("import.replayed")) },
             Status::Rejected => span.tag.bad { (page.t("import.rejected")) },
         }
@@ -313,16 +328,20 @@ fn progress(
     };
     let done = u64::from(input.number::<u32>("done")) + verdicts.len() as u64;
     let (is_check, finished) = (input.get("step") == "check", done >= upload.total);
+    let is_update = input.checked("update");
+    let entered = match (is_update, is_check) {
+        (true, true) => "import.changes",
+        (true, false) => "import.corrected",
+        (false, true) => "import.valid",
+        (false, false) => "import.imported",
+    };
+    let status = if is_update {
+        Status::Corrected
+    } else {
+        Status::Accepted
+    };
     let counts = [
-        (
-            "imported",
-            if is_check {
-                "import.valid"
-            } else {
-                "import.imported"
-            },
-            sum("imported", Status::Accepted),
-        ),
+        ("imported", entered, sum("imported", status)),
         (
             "replayed",
             "import.replayed",
@@ -348,11 +367,11 @@ fn progress(
             @for (name, _, count) in counts { (ui::hidden(name, &count.to_string())) }
             button.button name="step" value=(input.get("step")) data-next { (page.t("form.continue")) }
         } @else {
-            @let [imported, replayed, rejected] = counts.map(|it| it.2);
+            @let [imported, _, rejected] = counts.map(|it| it.2);
             .actions {
                 @if is_check { button.button name="step" value="import" { (page.t("import.start")) } }
                 @if rejected > 0 { button.button.secondary name="step" value="rejects" { (page.t("import.download_rejects")) } }
-                @if !is_check && imported + replayed > 0 && page.service().has_level_three() {
+                @if !is_check && !is_update && imported > 0 && page.service().has_level_three() {
                     a.button.secondary href=(super::path(id)) { (page.t("import.open")) }
                 }
             }

@@ -1,7 +1,8 @@
 //! Earlier imports, and the records that each one made.
 
 use axum::extract::Path;
-use banyan_domain::{FindingCode, ImportId, PersonId};
+use banyan_domain::{ImportId, PersonId};
+use banyan_import::internal::UndoState as State;
 use banyan_service::internal::is_requested_outside_undo;
 use banyan_wire::cards::given;
 use banyan_wire::v1;
@@ -13,40 +14,25 @@ use crate::counter::OFFICES;
 use crate::queue::{Queue, count};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum State {
-    Valid,
-    Requested,
-    Voided,
-    Merged,
+/// A request that `person void` made is not the undo's to decide.
+fn state_of(page: &Page, record: &v1::PersonVersion) -> Result<State, v1::ErrorDetail> {
+    Ok(match State::of(record) {
+        State::Requested
+            if is_requested_outside_undo(page.service(), PersonId(record.person_id))? =>
+        {
+            State::Valid
+        }
+        state => state,
+    })
 }
 
-impl State {
-    fn of(page: &Page, record: &v1::PersonVersion) -> Result<Self, v1::ErrorDetail> {
-        Ok(if record.life_status() == v1::LifeStatus::Voided {
-            Self::Voided
-        } else if person::is_closed(record) {
-            Self::Merged
-        } else if record
-            .findings
-            .iter()
-            .any(|it| it.code == FindingCode::VoidRequested.label())
-            && !is_requested_outside_undo(page.service(), PersonId(record.person_id))?
-        {
-            Self::Requested
-        } else {
-            Self::Valid
-        })
-    }
-
-    fn text(self, page: &Page) -> &'static str {
-        page.t(match self {
-            Self::Valid => "import.in_force",
-            Self::Requested => "import.requested",
-            Self::Voided => "import.voided",
-            Self::Merged => "import.merged",
-        })
-    }
+fn state_text(page: &Page, state: State) -> &'static str {
+    page.t(match state {
+        State::Valid => "import.in_force",
+        State::Requested => "import.requested",
+        State::Voided => "import.voided",
+        State::Merged => "import.merged",
+    })
 }
 
 /// What the pages need of an imported record.
@@ -75,7 +61,7 @@ pub(super) async fn read(page: &Page, id: &str) -> Result<(Vec<Record>, bool), F
         let response = page.call(request.clone()).await?;
         page.saw(response.as_of.as_ref());
         for it in &response.persons {
-            let state = State::of(page, it)?;
+            let state = state_of(page, it)?;
             records.push(Record {
                 number: person::number(it),
                 identity: person::identity(it),
@@ -151,7 +137,7 @@ pub(super) async fn records(page: Page, Path(id): Path<String>) -> Reply {
     let (records, is_large) = read(&page, &id).await?;
     let total = |state| records.iter().filter(|it| it.state == state).count() as u64;
     let row = |it: &Record| {
-        let state = it.state.text(&page);
+        let state = state_text(&page, it.state);
         let cells = html! { td { a href=(it.path) { (it.identity) } } td { (state) } };
         (format!("{} {state}", it.identity), cells)
     };
@@ -167,7 +153,7 @@ pub(super) async fn records(page: Page, Path(id): Path<String>) -> Reply {
         @if is_large { p.notice.warn { (page.tf("import.large", &[&id])) } } @else {
             .grid {
                 @for state in [State::Valid, State::Requested, State::Voided, State::Merged] {
-                    .stat { strong { (page.number(total(state))) } span { (state.text(&page)) } }
+                    .stat { strong { (page.number(total(state))) } span { (state_text(&page, state)) } }
                 }
             }
             .actions {

@@ -32,7 +32,6 @@ function setUpImport(form) {
   const send = async (step) => {
     const body = new FormData(form);
     body.set("step", step);
-    body.set("modified", picker.files[0]?.lastModified ?? "");
     if (step === "rejects") {
       const rows = [...rejectRows.rows].map(({ dataset }) => [dataset.line, dataset.reason]);
       body.set("reasons", new Blob([JSON.stringify(Object.fromEntries(rows))]));

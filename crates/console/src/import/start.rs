@@ -32,6 +32,9 @@ pub(super) async fn show(page: Page) -> Reply {
                     (text("sheet", "import.sheet", "import.sheet_hint"))
                     (text("encoding", "import.encoding", "import.encoding_hint"))
                     @if own_place(&page).is_some() { (field(Field::check("local", "import.local"))) }
+                    (field(Field::check("update", "import.update")))
+                    (text("reason", "field.reason", "import.reason_hint"))
+                    (field(Field::check("distinct", "import.distinct")))
                     (field(Field::check("hidden_rows", "import.hidden_rows")))
                     (field(Field::check("codes_1979", "import.codes_1979")))
                 }

@@ -1,21 +1,17 @@
-//! Undoes an import: one officer asks to void its untouched records, and the centre approves.
-//!
-//! Each step takes only the records that still need it, so an interrupted one can be repeated.
+//! The forms that take the steps of undoing an import.
 
 use axum::extract::Path;
-use banyan_domain::CommandName;
+use banyan_import::internal::{UndoState as State, UndoStep};
 use banyan_wire::errors::Code;
-use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
+use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer};
 use maud::{Markup, html};
 
-use super::list::{self, Record, State};
+use super::list::{self, Record};
 use crate::counter::OFFICES;
 use crate::failure::is_temporary;
 use crate::form::{Field, Form, source_fields};
 use crate::page::accepted;
 use crate::{Failure, Input, Page, Reply, ui};
-
-const BATCH_RECORDS: usize = 200;
 
 pub(super) struct Step {
     pub(super) path: &'static str,
@@ -23,8 +19,7 @@ pub(super) struct Step {
     pub(super) roles: &'static [&'static str],
     pub(super) from: State,
     lead: &'static str,
-    command: CommandName,
-    kind: fn(Box<v1::VoidRecord>) -> Kind,
+    undo: UndoStep,
 }
 
 pub(super) static STEPS: [Step; 3] = [
@@ -34,8 +29,7 @@ pub(super) static STEPS: [Step; 3] = [
         roles: OFFICES,
         from: State::Valid,
         lead: "import.undo_lead",
-        command: CommandName::RequestVoid,
-        kind: Kind::RequestVoid,
+        undo: UndoStep::Request,
     },
     Step {
         path: "approve",
@@ -43,8 +37,7 @@ pub(super) static STEPS: [Step; 3] = [
         roles: &["centre"],
         from: State::Requested,
         lead: "import.approve_lead",
-        command: CommandName::VoidRecord,
-        kind: Kind::ConfirmVoid,
+        undo: UndoStep::Approve,
     },
     Step {
         path: "withdraw",
@@ -52,8 +45,7 @@ pub(super) static STEPS: [Step; 3] = [
         roles: OFFICES,
         from: State::Requested,
         lead: "import.withdraw_lead",
-        command: CommandName::WithdrawVoid,
-        kind: Kind::WithdrawVoid,
+        undo: UndoStep::Withdraw,
     },
 ];
 
@@ -77,7 +69,7 @@ pub(super) async fn form(
     }
     input.suggest("document.kind", v1::DocumentKind::AuthorityDecision as i32);
     let mut fields = vec![Field::text("reason", "field.reason")];
-    fields.extend(source_fields(&page, step.command, &mut input));
+    fields.extend(source_fields(&page, step.undo.command(), &mut input));
     let may_return = page.service().has_reversals();
     let pins = if may_return {
         "import.pins_return"
@@ -85,11 +77,11 @@ pub(super) async fn form(
         "import.pins_stay"
     };
     let intro = html! {
-        p.lead { (page.t(step.lead)) @if step.command != CommandName::WithdrawVoid { " " (page.t(pins)) } }
+        p.lead { (page.t(step.lead)) @if step.undo != UndoStep::Withdraw { " " (page.t(pins)) } }
         (list::requests(&records))
     };
     let mut form = Form::new(step.title, fields).intro(intro);
-    if step.command == CommandName::VoidRecord && !may_return {
+    if step.undo == UndoStep::Approve && !may_return {
         form = form.danger();
     }
     let command = |record: &Record| {
@@ -100,13 +92,13 @@ pub(super) async fn form(
         };
         v1::Command {
             office: page.office(),
-            ..input.command((step.kind)(Box::new(void)))
+            ..input.command(step.undo.kind(void))
         }
     };
     if matches!(input.get("step"), "review" | "check")
         || input.get("step") == "confirm" && page.is_replay()
     {
-        match send(&page, &records, &command, true).await {
+        match send(&page, step.undo, &records, &command, true).await {
             Ok(kept) if kept.len() == records.len() => {
                 return Ok(form.refused(&page, &input, &kept[0].1).await);
             }
@@ -115,60 +107,72 @@ pub(super) async fn form(
         }
     }
     form.confirm(&page, &input).await?;
-    Ok(match send(&page, &records, &command, false).await {
-        Ok(_) => ui::redirect(&super::path(&id)),
-        Err(detail) => {
-            form.refuse_if(true, "import.interrupted")
-                .refused(&page, &input, &detail)
-                .await
-        }
-    })
+    Ok(
+        match send(&page, step.undo, &records, &command, false).await {
+            Ok(_) => ui::redirect(&super::path(&id)),
+            Err(detail) => {
+                form.refuse_if(true, "import.interrupted")
+                    .refused(&page, &input, &detail)
+                    .await
+            }
+        },
+    )
 }
 
 async fn send<'a>(
     page: &Page,
+    step: UndoStep,
     records: &'a [Record],
     command: &(dyn Fn(&Record) -> v1::Command + Sync),
     dry_run: bool,
 ) -> Result<Kept<'a>, ErrorDetail> {
-    let (mut kept, mut token) = (Vec::new(), None);
-    for batch in records.chunks(BATCH_RECORDS) {
-        let mut request = v1::SubmitBatchRequest {
-            hint_leader: dry_run,
-            ..Default::default()
+    let kept = step
+        .take(records, command, |it| submit(page, it, dry_run))
+        .await?;
+    Ok(kept
+        .into_iter()
+        .map(|(at, it)| (&records[at], it))
+        .collect())
+}
+
+/// Returns the refusal of each command, if it has one.
+async fn submit(
+    page: &Page,
+    commands: Vec<v1::Command>,
+    dry_run: bool,
+) -> Result<Vec<Option<ErrorDetail>>, ErrorDetail> {
+    let submission = |command| v1::SubmitRequest {
+        idempotency_key: hex::decode(page.new_key()).unwrap_or_default().into(),
+        command: Some(command),
+        dry_run,
+        ..Default::default()
+    };
+    let request = v1::SubmitBatchRequest {
+        submissions: commands.into_iter().map(submission).collect(),
+        hint_leader: dry_run,
+        ..Default::default()
+    };
+    let answers = match dry_run {
+        true => page.serve(request).await?.answers,
+        false => page.call(request).await?.answers,
+    };
+    let (mut refusals, mut token) = (Vec::new(), None);
+    for answer in answers {
+        let outcome = match answer.answer {
+            Some(Answer::Outcome(outcome)) => outcome,
+            Some(Answer::Error(detail)) => return Err(detail),
+            None => return Err(ErrorDetail::new(Code::OutcomeUnknown, "no answer")),
         };
-        for record in batch {
-            request.submissions.push(v1::SubmitRequest {
-                idempotency_key: hex::decode(page.new_key()).unwrap_or_default().into(),
-                command: Some(command(record)),
-                dry_run,
-                hint_leader: false,
-                queue: false,
-                sent_before: false,
-            });
-        }
-        let answers = match dry_run {
-            true => page.serve(request).await?.answers,
-            false => page.call(request).await?.answers,
-        };
-        for (record, answer) in batch.iter().zip(answers) {
-            let outcome = match answer.answer {
-                Some(Answer::Outcome(outcome)) => outcome,
-                Some(Answer::Error(detail)) => return Err(detail),
-                None => return Err(ErrorDetail::new(Code::OutcomeUnknown, "no answer")),
-            };
-            token = Some(outcome.token.clone());
-            match accepted(outcome) {
-                Err(detail) if is_temporary(&detail) => return Err(detail),
-                Err(detail) => kept.push((record, detail)),
-                Ok(_) => {}
-            }
+        token = Some(outcome.token.clone());
+        match accepted(outcome) {
+            Err(detail) if is_temporary(&detail) => return Err(detail),
+            result => refusals.push(result.err()),
         }
     }
     if let Some(token) = token.filter(|_| !dry_run) {
         page.catch_up(token).await;
     }
-    Ok(kept)
+    Ok(refusals)
 }
 
 fn effects(page: &Page, records: usize, kept: &Kept<'_>) -> Markup {

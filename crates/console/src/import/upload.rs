@@ -4,6 +4,7 @@ use std::path::Path;
 
 use axum::body::Bytes;
 use banyan_import::forms::{Column, EthnicCodes, Format, OpenError, Reader, Row, Settings};
+use banyan_import::internal::List;
 use banyan_import::table::Options;
 use banyan_wire::v1;
 
@@ -142,6 +143,16 @@ impl Source {
     /// Keeps `count` rows after those that are done.
     pub(super) fn read(&self, count: usize, stop: Stop<'_>) -> Result<Upload, String> {
         let (mut reader, skip) = (self.open(stop)?, self.input.number::<u64>("done"));
+        let settings = self.settings().map_err(|it| self.explain(it))?;
+        let update = self
+            .input
+            .checked("update")
+            .then(|| self.input.get("reason"));
+        if update.is_some_and(|it| it.trim().is_empty()) {
+            return Err(self.language.t("import.reason_needed").to_owned());
+        }
+        let mut list = List::new(&settings, update, self.input.checked("distinct"));
+        list.open(&mut reader);
         let mut upload = Upload {
             header: reader
                 .columns()
@@ -150,7 +161,7 @@ impl Source {
             hash: blake3::hash(&self.file).into(),
             ..Upload::default()
         };
-        while let Some(row) = reader.next() {
+        while let Some(row) = list.next(&mut reader) {
             self.check(stop)?;
             let row = row.map_err(|it| self.explain(it))?;
             upload.total += 1;

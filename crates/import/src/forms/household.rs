@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::io;
 
-use banyan_domain::internal::addresses_agree;
+use banyan_domain::internal::{GENERATED_HOUSEHOLD, addresses_agree};
 use banyan_wire::v1::Relation;
 
 use super::layout::Layout;
@@ -172,7 +172,10 @@ impl Households {
             ]
             .map(|it| form.get(it));
             let hash = blake3::hash(source.join("\n").as_bytes()).to_hex();
-            form.set(Column::HouseholdNumber, format!("L-{}", &hash[..10]));
+            form.set(
+                Column::HouseholdNumber,
+                format!("{GENERATED_HOUSEHOLD}{}", &hash[..10]),
+            );
             tally.count(reasons::COUNT_NUMBERED);
         }
         self.current = Head::of(form, faults);

@@ -14,6 +14,7 @@ mod heading;
 mod household;
 mod json;
 mod layout;
+pub(crate) mod list;
 mod names;
 #[cfg(test)]
 mod office_tests;

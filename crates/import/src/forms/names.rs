@@ -175,6 +175,7 @@ impl Target {
         let unit = name.strip_suffix("_name").and_then(Column::of_name);
         if name == "permanent_today"
             || name == "office_area_name"
+            || name == super::list::VERSION_COLUMN
             || unit.is_some_and(Column::has_fixed_width)
         {
             return Some(Self::Ignored);

@@ -32,6 +32,13 @@ pub(super) fn settle_outcome(
     progress: &mut Progress,
     rejects: &mut Vec<Reject>,
 ) {
+    match outcome.row.as_ref().map(|it| it.class()) {
+        Some(v1::RowClass::Same) => progress.same += 1,
+        Some(v1::RowClass::Stale) => progress.stale += 1,
+        Some(v1::RowClass::Changed) => progress.changed += 1,
+        Some(v1::RowClass::Ambiguous) => progress.ambiguous += 1,
+        Some(v1::RowClass::New | v1::RowClass::Unspecified) | None => {}
+    }
     match &outcome.result {
         Some(v1::outcome::Result::Accepted(accepted))
             if accepted

@@ -308,9 +308,7 @@ async fn try_first(session: &Session, command: v1::Command) -> Result<(), Failur
 /// What a dry run refuses. The registry judges each row alone.
 async fn check(session: &Session, batch: Vec<Row>) -> Result<Vec<Reject>, Failure> {
     let commands = Vec::from_iter(batch.iter().filter_map(|it| it.content.clone().ok()));
-    let mut answers = undo::submit(session, true, commands.into_iter())
-        .await?
-        .into_iter();
+    let mut answers = undo::submit(session, true, commands).await?.into_iter();
     let mut rejects = Vec::new();
     for Row {
         line,

@@ -32,17 +32,22 @@ impl Destination {
             return Self::offline(import, config, content).await;
         }
         let session = Session::open(global, Usual::Nobody)?;
+        Ok(Self::online(global, import, session))
+    }
+
+    pub(super) fn online(global: &Global, import: &Import, session: Session) -> Self {
         let patience = import.patience.or(global.timeout).unwrap_or(PATIENCE);
-        Ok(Self {
+        Self {
             taker: session.client.into(),
             registry: session.registry,
             options: Options {
                 patience: Duration::from_secs(patience),
                 first: session.node,
+                dry_run: import.dry_run,
                 ..options(import, Options::default())
             },
             loading: None,
-        })
+        }
     }
 
     async fn offline(import: &Import, config: &Path, content: &str) -> Result<Self, Failure> {

@@ -2,20 +2,27 @@
 
 use std::io::{self, BufRead as _};
 
-use banyan_import::forms::{self, Collection, Format, Reader, Row};
+use banyan_import::forms::{self, Collection, Format, Reader, Row, Settings};
+
+use banyan_import::internal::List;
 
 use super::{Import, Input};
 use crate::exit::Exit;
 use crate::failure::Failure;
 
-pub(super) enum Rows {
+pub(super) struct Rows {
+    source: Source,
+    list: List,
+}
+
+enum Source {
     Table(Box<Reader<Input>>),
     Xml(Box<Collection<Input>>),
 }
 
-impl Rows {
-    pub(super) fn open(import: &Import, mut input: Input) -> Result<Self, Failure> {
-        let (options, settings) = (import.table.options(), import.settings()?);
+impl Source {
+    fn open(import: &Import, settings: &Settings, mut input: Input) -> Result<Self, Failure> {
+        let options = import.table.options();
         let format = import.format.map(Format::from);
         if format.is_none() && is_xml(import, &mut input)? {
             if import
@@ -46,7 +53,7 @@ impl Rows {
         let format = format
             .or_else(|| Format::of_path(&import.file))
             .unwrap_or(Format::Csv);
-        let reader = Reader::open_as(input, format, &options, &settings, &|| false);
+        let reader = Reader::open_as(input, format, &options, settings, &|| false);
         reader.map(|it| Self::Table(Box::new(it))).map_err(|error| {
             let failure = Failure::because(Exit::Usage, &error);
             match error {
@@ -60,18 +67,40 @@ impl Rows {
             }
         })
     }
+}
+
+impl Rows {
+    pub(super) fn open(import: &Import, input: Input) -> Result<Self, Failure> {
+        let settings = import.settings()?;
+        let mut source = Source::open(import, &settings, input)?;
+        let update = import.reason.as_deref().filter(|_| import.update);
+        let mut list = List::new(&settings, update, import.distinct);
+        match &mut source {
+            Source::Table(reader) => list.open(reader),
+            Source::Xml(collection) if import.update => collection.for_update(),
+            Source::Xml(_) => {}
+        }
+        Ok(Self { source, list })
+    }
 
     pub(super) fn table(&self) -> Option<&Reader<Input>> {
-        match self {
-            Self::Table(reader) => Some(reader),
-            Self::Xml(_) => None,
+        match &self.source {
+            Source::Table(reader) => Some(reader),
+            Source::Xml(_) => None,
+        }
+    }
+
+    pub(super) fn into_table(self) -> Option<Box<Reader<Input>>> {
+        match self.source {
+            Source::Table(reader) => Some(reader),
+            Source::Xml(_) => None,
         }
     }
 
     pub(super) fn notes(&self) -> Vec<String> {
-        match self {
-            Self::Table(reader) => reader.notes(),
-            Self::Xml(collection) => collection.notes(),
+        match &self.source {
+            Source::Table(reader) => reader.notes(),
+            Source::Xml(collection) => collection.notes(),
         }
     }
 
@@ -84,9 +113,9 @@ impl Rows {
     }
 
     pub(super) fn skip_rows(&mut self, count: u64) -> Result<(), Failure> {
-        let skipped = match self {
-            Self::Table(reader) => reader.skip_rows(count),
-            Self::Xml(collection) => collection.skip_rows(count),
+        let skipped = match &mut self.source {
+            Source::Table(reader) => reader.skip_rows(count),
+            Source::Xml(collection) => collection.skip_rows(count),
         };
         skipped.map_err(unreadable)
     }
@@ -96,9 +125,12 @@ impl Iterator for Rows {
     type Item = io::Result<Row>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        match self {
-            Self::Table(reader) => reader.next(),
-            Self::Xml(collection) => collection.next(),
+        match &mut self.source {
+            Source::Table(reader) => self.list.next(reader),
+            Source::Xml(collection) => Some(collection.next()?.map(|mut row| {
+                self.list.describe(&mut row, 0);
+                row
+            })),
         }
     }
 }

@@ -1,7 +1,8 @@
 //! `banyan import --undo`: voids the records of an import that no office has used since.
 
 use banyan_client::{CallError, Submission, SubmitOptions, new_key};
-use banyan_domain::{ImportId, VoidRule};
+use banyan_domain::ImportId;
+use banyan_import::internal::{UndoState, UndoStep};
 use banyan_wire::v1;
 use serde::Serialize;
 
@@ -12,8 +13,6 @@ use crate::failure::Failure;
 use crate::global::Global;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
-
-const BATCH_ROWS: usize = 200;
 
 #[derive(Default, Serialize)]
 struct Shape {
@@ -35,39 +34,35 @@ struct Kept {
 pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Result<Exit, Failure> {
     check(&command(import, id, "R1"), Vec::new())?;
     let session = Session::open(global, Usual::Nobody)?;
-    let (step, repeated) = match (import.step.approve, import.step.withdraw) {
-        (true, _) => ("voided", None),
-        (_, true) => ("withdrawn", Some(VoidRule::NotRequested)),
-        _ => ("requested", Some(VoidRule::AlreadyRequested)),
+    let (step, done) = match (import.step.approve, import.step.withdraw) {
+        (true, _) => (UndoStep::Approve, "voided"),
+        (_, true) => (UndoStep::Withdraw, "withdrawn"),
+        _ => (UndoStep::Request, "requested"),
     };
     let mut shape = Shape {
         dry_run: import.dry_run,
         import_id: id.to_string(),
-        step,
+        step: done,
         ..Shape::default()
     };
-    let open = list(&session, &mut shape).await?;
+    let open = list(&session, step, &mut shape).await?;
     if shape.records == 0 {
         return Err(Failure::new(
             Exit::NotFound,
             "no record that you may list was made by this import",
         ));
     }
-    for pins in open.chunks(BATCH_ROWS) {
-        let commands = pins.iter().map(|pin| command(import, id, pin));
-        for (pin, refusal) in pins
-            .iter()
-            .zip(submit(&session, import.dry_run, commands).await?)
-        {
-            match refusal.filter(|it| repeated.is_none_or(|rule| rule.label() != it.message)) {
-                Some(refusal) => shape.kept.push(Kept {
-                    pin: pin.clone(),
-                    reason: refusal.message,
-                }),
-                None => shape.done += 1,
-            }
-        }
-    }
+    let send = |commands| submit(&session, import.dry_run, commands);
+    let kept = step
+        .take(&open, |pin| command(import, id, pin), send)
+        .await?;
+    shape.done += open.len() - kept.len();
+    shape
+        .kept
+        .extend(kept.into_iter().map(|(at, refusal)| Kept {
+            pin: open[at].clone(),
+            reason: refusal.message,
+        }));
     global.output().answer(&shape, || text(import, &shape));
     Ok(if shape.kept.is_empty() {
         Exit::Done
@@ -77,11 +72,18 @@ pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Resul
 }
 
 /// Returns the import's open records, and accounts for the closed ones.
-async fn list(session: &Session, shape: &mut Shape) -> Result<Vec<String>, Failure> {
+async fn list(
+    session: &Session,
+    step: UndoStep,
+    shape: &mut Shape,
+) -> Result<Vec<String>, Failure> {
     let mut scan = session.client.scan_persons(v1::ScanPersonsRequest {
         import_id: shape.import_id.clone(),
         page_size: 1_000,
-        consistency: Some(latest(false)),
+        consistency: Some(v1::Consistency {
+            level: Some(v1::consistency::Level::Linearizable(v1::Linearizable {})),
+            forward: false,
+        }),
         purpose: "undo of an import".to_owned(),
         ..Default::default()
     });
@@ -89,42 +91,29 @@ async fn list(session: &Session, shape: &mut Shape) -> Result<Vec<String>, Failu
     while let Some(page) = scan.next().await? {
         shape.records += page.answer.persons.len();
         for person in page.answer.persons {
-            let is_merged = person
-                .links
-                .iter()
-                .any(|it| it.tie() == v1::Tie::KeptRecord && it.ended.is_none());
-            let is_voided = person.life_status() == v1::LifeStatus::Voided;
+            let state = UndoState::of(&person);
             let pin = if person.pin.is_empty() {
                 format!("R{}", person.person_id)
             } else {
                 person.pin
             };
-            if is_voided && shape.step != "withdrawn" {
-                shape.done += 1;
-            } else if is_voided || is_merged {
-                let reason = if is_voided {
-                    "the record is void"
-                } else {
-                    "the record was merged into another"
-                };
-                shape.kept.push(Kept {
-                    pin,
-                    reason: reason.to_owned(),
-                });
-            } else {
-                open.push(pin);
-            }
+            let reason = match state {
+                UndoState::Valid | UndoState::Requested => {
+                    open.push(pin);
+                    continue;
+                }
+                UndoState::Voided if step != UndoStep::Withdraw => {
+                    shape.done += 1;
+                    continue;
+                }
+                UndoState::Voided => "the record is void",
+                UndoState::Merged => "the record was merged into another",
+            };
+            let reason = reason.to_owned();
+            shape.kept.push(Kept { pin, reason });
         }
     }
     Ok(open)
-}
-
-pub(super) fn latest(forward: bool) -> v1::Consistency {
-    let level = v1::consistency::Level::Linearizable(v1::Linearizable {});
-    v1::Consistency {
-        level: Some(level),
-        forward,
-    }
 }
 
 fn command(import: &Import, id: ImportId, pin: &str) -> v1::Command {
@@ -151,9 +140,10 @@ fn command(import: &Import, id: ImportId, pin: &str) -> v1::Command {
 pub(super) async fn submit(
     session: &Session,
     dry_run: bool,
-    commands: impl Iterator<Item = v1::Command>,
-) -> Result<Vec<Option<v1::Rejected>>, Failure> {
+    commands: Vec<v1::Command>,
+) -> Result<Vec<Option<v1::ErrorDetail>>, Failure> {
     let submissions: Vec<_> = commands
+        .into_iter()
         .map(|command| Submission {
             key: new_key(),
             command,
@@ -178,25 +168,9 @@ pub(super) async fn submit(
         .map_err(stopped)?;
     let refusal =
         |answer: Result<v1::Outcome, CallError>| match answer.map(|outcome| outcome.result) {
-            Ok(Some(v1::outcome::Result::Rejected(rejected))) => Ok(Some(rejected)),
+            Ok(Some(v1::outcome::Result::Rejected(it))) => Ok(Some(v1::ErrorDetail::rejected(it))),
             Ok(_) => Ok(None),
-            Err(CallError::Refused { detail, .. }) => {
-                let v1::ErrorDetail {
-                    code,
-                    name,
-                    message,
-                    faults,
-                    causes,
-                    ..
-                } = *detail;
-                Ok(Some(v1::Rejected {
-                    code,
-                    name,
-                    message,
-                    faults,
-                    causes,
-                }))
-            }
+            Err(CallError::Refused { detail, .. }) => Ok(Some(*detail)),
             Err(error) => Err(stopped(error)),
         };
     batch.answers.into_iter().map(refusal).collect()

@@ -10,7 +10,7 @@ use banyan_import::forms::COLUMNS;
 use banyan_import::table::write_workbook;
 
 use super::ledger::beside;
-use super::{Import, Listed, Rows, open};
+use super::{Import, Listed, open};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
@@ -66,9 +66,10 @@ pub(super) fn reasons(rejects: &Path) -> anyhow::Result<BTreeMap<u64, Vec<String
 /// Copies the rows listed in `rejects` from the input to a workbook, each with its reasons.
 pub(super) fn write_corrections(import: &Import, rejects: &Path) -> anyhow::Result<PathBuf> {
     let reasons = reasons(rejects)?;
-    let Rows::Table(mut reader) = open(import)
+    let Some(mut reader) = open(import)
         .map_err(|failure| anyhow!(failure.message))?
         .reader
+        .into_table()
     else {
         bail!("the file is not a table");
     };

@@ -45,6 +45,7 @@ fn every_rejection_rule_denial_and_fault_is_translated() {
         family("move", moves::MoveRule::ALL),
         family("attachment", attachments::AttachmentRule::ALL),
         declared(&domain, "Denial", "denial"),
+        declared(&domain, "RowDoubt", "row"),
         declared(&domain, "Contradiction", "contradiction"),
         declared(&domain, "PlaceProblem", "no_pin"),
         declared(&source_of("fingerprint/src"), "Refusal", "print"),

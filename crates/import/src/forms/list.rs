@@ -1,0 +1,178 @@
+//! Tells the registry what only the list knows about each row: whether its number is a position,
+//! which version it was exported from, and whether it repeats an earlier row.
+
+use std::collections::{HashMap, HashSet};
+use std::hash::{DefaultHasher, Hash, Hasher as _};
+use std::io::{self, BufRead};
+
+use banyan_domain::internal::GENERATED_HOUSEHOLD;
+use banyan_domain::{PersonField, PersonName, fold};
+use banyan_wire::json::full_name;
+use banyan_wire::v1::{self, RowKey, command::Kind};
+
+use super::{Column, FormFault, Reader, Row, Settings};
+use crate::reasons;
+
+/// The column of an export that holds each record's version.
+pub(super) const VERSION_COLUMN: &str = "record_version";
+/// Bounds the memory for a long file. The registry refuses later repeats, but a dry run does not.
+const KEYS_MAX: usize = 1 << 21;
+const HEADS_MAX: usize = 100_000;
+
+/// The state of one list while its rows are read.
+#[derive(Debug, Default)]
+pub struct List {
+    /// What all rows have in common.
+    terms: v1::ListRow,
+    /// The start of the form numbers that are made from positions.
+    prefix: Option<String>,
+    version_column: Option<usize>,
+    keys: HashSet<u64>,
+    /// The birth dates of heads, by generated household number.
+    heads: HashMap<String, v1::Date>,
+}
+
+impl List {
+    /// A list that registers persons or, with a reason, corrects their records. `is_distinct`
+    /// confirms that rows which only resemble a record are other persons.
+    #[must_use]
+    pub fn new(settings: &Settings, update: Option<&str>, is_distinct: bool) -> Self {
+        let supplied = settings.supplied.iter();
+        let mut numbers = supplied.filter(|it| it.target.column() == Some(Column::FormNumber));
+        let number = numbers.find(|it| it.value.contains("{line}"));
+        Self {
+            terms: v1::ListRow {
+                distinct: is_distinct,
+                update: update.is_some(),
+                reason: update.unwrap_or_default().to_owned(),
+                ..Default::default()
+            },
+            prefix: number.and_then(|it| it.value.split('{').next().map(str::to_owned)),
+            ..Self::default()
+        }
+    }
+
+    /// Learns which columns a table has. Call this before [`Self::next`].
+    pub fn open<R: BufRead>(&mut self, reader: &mut Reader<R>) {
+        if self.terms.update {
+            reader.for_update();
+        }
+        self.version_column = reader.columns().position(|it| it.0 == VERSION_COLUMN);
+        for (field, prefix) in [
+            (PersonField::Nationalities, "nationalities"),
+            (PersonField::BirthRegistrationPlace, "birth_registration"),
+        ] {
+            if !reader.columns().any(|it| it.1.starts_with(prefix)) {
+                self.terms.assumed.push(field.info().name.to_owned());
+            }
+        }
+    }
+
+    /// Reads and [describes](Self::describe) the next row of a table.
+    pub fn next<R: BufRead>(&mut self, reader: &mut Reader<R>) -> Option<io::Result<Row>> {
+        Some(reader.next()?.and_then(|mut row| {
+            let mut version = 0;
+            if let Some(at) = self.version_column.filter(|_| row.content.is_ok()) {
+                let cells = reader.cells_at(row.line)?;
+                match cells.get(at).map_or("", |it| it.trim()) {
+                    "" => {}
+                    text if let Ok(number) = text.parse() => version = number,
+                    _ => row.content = Err(vec![FormFault::of_row(reasons::RECORD_VERSION)]),
+                }
+            }
+            self.describe(&mut row, version);
+            Ok(row)
+        }))
+    }
+
+    /// Makes a row's command one that the registry classifies.
+    pub fn describe(&mut self, row: &mut Row, exported_version: u32) {
+        let Ok(command) = &mut row.content else {
+            return;
+        };
+        if self.terms.update {
+            // A node that knows no rows then refuses the command instead of registering it.
+            command.set_legal_basis(v1::LegalBasis::Correction);
+            let document = command.document.get_or_insert_default();
+            document.set_kind(v1::DocumentKind::UpdateForm);
+        }
+        let Some(Kind::RegisterPerson(form)) = &mut command.kind else {
+            return;
+        };
+        let number = row.form_number.as_str();
+        let by_position = self.prefix.iter().any(|it| number.starts_with(it));
+        let head_birth_date = form.data.as_ref().and_then(|it| self.head_birth_date(it));
+        let cmnd = form.data.as_ref().map_or("", |it| &it.cmnd);
+        let keys = [
+            (RowKey::Pin, (!form.pin.is_empty()).then(|| hash(&form.pin))),
+            (RowKey::Cmnd, (!cmnd.is_empty()).then(|| hash(cmnd))),
+            // Corrections may share one paper.
+            (
+                RowKey::FormNumber,
+                (!by_position && !self.terms.update).then(|| hash((&command.office, number))),
+            ),
+            (
+                RowKey::Content,
+                (form.data.as_ref())
+                    .filter(|_| by_position && form.pin.is_empty())
+                    .map(|it| content(it, head_birth_date)),
+            ),
+        ];
+        let keys = || keys.iter().filter_map(|(kind, key)| Some((*kind, (*key)?)));
+        let repeats = keys().find(|it| self.keys.contains(&it.1)).map(|it| it.0);
+        if repeats.is_none() && self.keys.len() < KEYS_MAX {
+            self.keys.extend(keys().map(|it| it.1));
+        }
+        form.row = Some(Box::new(v1::ListRow {
+            numbered_by_position: by_position,
+            exported_version,
+            head_birth_date,
+            repeats: repeats.unwrap_or_default().into(),
+            ..self.terms.clone()
+        }));
+    }
+
+    /// Remembers a head's birth date, or returns it for a member.
+    fn head_birth_date(&mut self, data: &v1::PersonData) -> Option<v1::Date> {
+        let household = data.household.as_ref();
+        let household = household.filter(|it| it.number.starts_with(GENERATED_HOUSEHOLD))?;
+        if household.head.is_some() {
+            return self.heads.get(&household.number).copied();
+        }
+        if self.heads.len() == HEADS_MAX {
+            self.heads.clear();
+        }
+        self.heads
+            .insert(household.number.clone(), data.birth_date?);
+        None
+    }
+}
+
+fn hash(value: impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Hashes what identifies a person without a number, regardless of letter case.
+fn content(data: &v1::PersonData, head_birth_date: Option<v1::Date>) -> u64 {
+    let name = data
+        .name
+        .as_ref()
+        .map(|it| PersonName::spelling(&full_name(it)));
+    let dates =
+        [data.birth_date, head_birth_date].map(|it| it.map(|it| (it.year, it.month, it.day)));
+    let home = data.permanent_residence.as_ref();
+    let household = data.household.as_ref();
+    let number = household.filter(|it| !it.number.starts_with(GENERATED_HOUSEHOLD));
+    let head = household.and_then(|it| it.head.as_ref());
+    let relatives = [data.father.as_ref(), data.mother.as_ref(), head].map(|it| {
+        it.and_then(|it| it.name.as_ref())
+            .map(|it| fold(&full_name(it)))
+    });
+    hash((
+        (name, dates, data.sex, &data.cmnd),
+        home.map(|it| (&it.ward, fold(&it.detail))),
+        (number.map(|it| fold(&it.number)), relatives),
+    ))
+}
