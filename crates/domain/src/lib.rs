@@ -137,10 +137,12 @@ pub mod internal {
     pub use crate::persons::timeline::all_data;
     pub use crate::persons::valid_time::past::Past;
     pub use crate::persons::void_request::{has_request_outside_undo, requesting_version};
+    pub use crate::reasons::typed as reasons;
     pub use crate::state::gates::Feature;
     pub use crate::state::tables::Tables;
     pub use crate::statistics::census::Census;
     pub use crate::units::withdrawal::replay_reform;
     pub use crate::units::{Area, NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
     pub use crate::values::address::addresses_agree;
+    pub use crate::values::fault_reason::{Argument, Fault, FaultReason, ReasonRow, Release};
 }

@@ -1,14 +1,29 @@
 //! The stable reasons of field faults, and their messages.
 //!
-//! [`FieldFault`](crate::FieldFault) and the parsers' errors are released types that hold only a
-//! string. So a message is always made from a row of a table, and [`decode`] is the exact inverse
-//! of [`fill`]. Rewording a row changes neither its reason nor any translation.
+//! The registry passes a reason as a code with arguments, and renders its message from the row.
+//! [`FieldFault`](crate::FieldFault) and the parsers' errors are released types that hold only the
+//! message. For their callers, [`decode`] is the inverse of [`fill`].
 
 use std::fmt::Display;
 
 /// Declares a constant for each message, and `ALL`. `{}` stands for a number, `{*}` for any text.
+///
+/// A table that starts with `in "family";` also gets the internal module `typed`, which has a typed
+/// reason of the same name for each row.
 #[macro_export]
 macro_rules! reason_table {
+    (in $family:literal; $($name:ident = $message:literal;)+) => {
+        $crate::reason_table! { $($name = $message;)+ }
+
+        #[doc(hidden)]
+        pub mod typed {
+            use $crate::internal::{FaultReason, ReasonRow};
+
+            $(pub const $name: FaultReason =
+                FaultReason::of(&($family, stringify!($name), super::$name));)+
+            pub const ROWS: &[ReasonRow] = &[$(($family, stringify!($name), super::$name)),+];
+        }
+    };
     ($($name:ident = $message:literal;)+) => {
         $(#[doc = concat!("``` ", $message, " ```")] pub const $name: &str = $message;)+
         /// The name and message of every reason.
@@ -42,7 +57,7 @@ pub fn decode<'a>(
     rows.find_map(|(name, template)| Some((*name, arguments(template, message)?)))
 }
 
-fn arguments<'a>(mut template: &str, mut message: &'a str) -> Option<Vec<&'a str>> {
+pub(crate) fn arguments<'a>(mut template: &str, mut message: &'a str) -> Option<Vec<&'a str>> {
     let mut found = Vec::new();
     while let Some((head, is_text, tail)) = split(template) {
         message = message.strip_prefix(head)?;
@@ -61,6 +76,7 @@ fn arguments<'a>(mut template: &str, mut message: &'a str) -> Option<Vec<&'a str
 }
 
 crate::reason_table! {
+    in "fault";
     REQUIRED = "must be given";
     EMPTY = "must not be empty";
     INCOMPLETE = "is incomplete";

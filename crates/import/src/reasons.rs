@@ -5,6 +5,7 @@
 pub(crate) use banyan_domain::reasons::fill;
 
 banyan_domain::reason_table! {
+    in "import";
     HEADER_UNREAD = "cannot read the header";
     FILE_EMPTY = "file is empty: a CSV file starts with a line that names its columns";
     DAMAGED = "the file is damaged or is not an .xlsx workbook, .xls or .ods: save it as .xlsx \

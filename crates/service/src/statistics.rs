@@ -4,12 +4,10 @@ pub(crate) mod monthly;
 
 use std::cmp::Reverse;
 
+use banyan_domain::internal::{FaultReason, reasons};
 use banyan_domain::policy::{Action, Resource, decide};
-use banyan_domain::reasons;
 use banyan_domain::statistics::{AGE_GROUP_YEARS, AGE_GROUPS, FIRST_YEAR, Figures, Report};
-use banyan_domain::{
-    Actor, AreaCode, CalendarDate, FeatureLevel, Timestamp, UnitsOn, ValueFault, View,
-};
+use banyan_domain::{Actor, AreaCode, CalendarDate, FeatureLevel, Timestamp, UnitsOn, View};
 use banyan_wire::v1::{self, ErrorDetail, GetStatisticsRequest, GetStatisticsResponse};
 
 use crate::cluster::upgrade::check_enabled;
@@ -98,32 +96,23 @@ pub(crate) async fn get_statistics(
 }
 
 /// A former unit is refused: it would overlap the units in force and allow more subtractions.
-fn unit_in_force(units: UnitsOn<'_>, code: &str) -> Result<Option<AreaCode>, ValueFault> {
+fn unit_in_force(units: UnitsOn<'_>, code: &str) -> Result<Option<AreaCode>, FaultReason> {
     if code.is_empty() {
         return Ok(None);
     }
-    let unit = AreaCode::parse(code)?;
+    let unit = AreaCode::parse_typed(code)?;
     match units.today(unit) {
         Some(today) if today == unit => Ok(Some(unit)),
-        Some(today) => Err(ValueFault::new(reasons::fill(
-            reasons::UNIT_MERGED,
-            &[&unit, &today],
-        ))),
-        None => Err(ValueFault::new(reasons::fill(
-            reasons::UNIT_UNKNOWN,
-            &[&unit],
-        ))),
+        Some(today) => Err(reasons::UNIT_MERGED.with(&[&unit, &today])),
+        None => Err(reasons::UNIT_UNKNOWN.with(&[&unit])),
     }
 }
 
-fn year(asked: u32, last: u16) -> Result<Option<u16>, ValueFault> {
+fn year(asked: u32, last: u16) -> Result<Option<u16>, FaultReason> {
     match u16::try_from(asked) {
         Ok(0) => Ok(None),
         Ok(year) if (FIRST_YEAR..=last).contains(&year) => Ok(Some(year)),
-        _ => Err(ValueFault::new(reasons::fill(
-            reasons::REPORT_YEAR,
-            &[&FIRST_YEAR, &last, &asked],
-        ))),
+        _ => Err(reasons::REPORT_YEAR.with(&[&FIRST_YEAR, &last, &asked])),
     }
 }
 

@@ -1,7 +1,8 @@
 //! Commands about scans between the wire and the domain, and the names of their objects.
 
 use banyan_domain::attachments::{AttachmentCommand, AttachmentId, AttachmentStep, Hour, Upload};
-use banyan_domain::{Command, FieldFault, PersonRef, Reason};
+use banyan_domain::internal::Fault;
+use banyan_domain::{Command, PersonRef, Reason};
 
 use crate::gather::Gather;
 use crate::v1::{self, command::Kind};
@@ -21,10 +22,10 @@ pub fn object_name(id: AttachmentId) -> String {
     format!("{}/{id}", hour_prefix(id.hour()))
 }
 
-pub(crate) fn read_attach(attach: &v1::AttachScan) -> Result<Command, Vec<FieldFault>> {
+pub(crate) fn read_attach(attach: &v1::AttachScan) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
     let upload = gather.value("upload", Upload::parse(&attach.upload));
-    let note = gather.optional("description", &attach.description, Reason::new);
+    let note = gather.optional("description", &attach.description, Reason::new_typed);
     finish(
         gather,
         &attach.pin,
@@ -33,10 +34,10 @@ pub(crate) fn read_attach(attach: &v1::AttachScan) -> Result<Command, Vec<FieldF
     )
 }
 
-pub(crate) fn read_withdraw(withdraw: &v1::WithdrawScan) -> Result<Command, Vec<FieldFault>> {
+pub(crate) fn read_withdraw(withdraw: &v1::WithdrawScan) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
     let id = gather.value("id", AttachmentId::parse(&withdraw.id));
-    let note = gather.value("reason", Reason::new(&withdraw.reason));
+    let note = gather.value("reason", Reason::new_typed(&withdraw.reason));
     finish(
         gather,
         &withdraw.pin,
@@ -50,8 +51,8 @@ fn finish(
     pin: &str,
     step: Option<AttachmentStep>,
     note: Option<Reason>,
-) -> Result<Command, Vec<FieldFault>> {
-    let whose = gather.value("pin", PersonRef::parse(pin));
+) -> Result<Command, Vec<Fault>> {
+    let whose = gather.value("pin", PersonRef::parse_typed(pin));
     let (whose, step) = gather.finish(whose.zip(step))?;
     let command = AttachmentCommand { whose, step, note };
     Ok(Command::Attachment(Box::new(command)))

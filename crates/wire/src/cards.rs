@@ -7,10 +7,9 @@ use banyan_domain::cards::{
     CardId, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard, MissingReason,
     ReviewDecision,
 };
-use banyan_domain::reasons;
+use banyan_domain::internal::{Fault, FaultReason, reasons};
 use banyan_domain::{
-    AreaCode, FieldFault, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp,
-    ValueFault, VersionNumber,
+    AreaCode, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp, VersionNumber,
 };
 use bytes::Bytes;
 
@@ -50,11 +49,11 @@ pub fn given<T: Default + PartialEq>(value: T) -> Option<T> {
     (value != T::default()).then_some(value)
 }
 
-pub(crate) fn read_hash(bytes: &[u8]) -> Result<Hash, ValueFault> {
-    bytes.try_into().map_err(|_| ValueFault::new(reasons::HASH))
+pub(crate) fn read_hash(bytes: &[u8]) -> Result<Hash, FaultReason> {
+    bytes.try_into().map_err(|_| reasons::HASH)
 }
 
-pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<FieldFault>> {
+pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<Fault>> {
     let mut gather = Gather::default();
     if message.round == 0 {
         gather.missing("round");
@@ -63,7 +62,7 @@ pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<Fie
         round: message.round,
         images: BTreeMap::new(),
         missing: BTreeMap::new(),
-        features: gather.optional("features", &message.features, Text::new),
+        features: gather.optional("features", &message.features, Text::new_typed),
     };
     let mut seen = BTreeSet::new();
     for image in &message.images {
@@ -85,8 +84,8 @@ pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<Fie
             capture.images.extend(hash.map(|hash| (position, hash)));
         }
     }
-    for fault in capture.faults_without_portrait() {
-        gather.add(&fault.field, fault.message);
+    for fault in capture.faults_typed(false) {
+        gather.add(&fault.field, fault.reason);
     }
     gather.finish(Some(capture))
 }
@@ -164,7 +163,7 @@ pub fn card_to_wire(card: &Card) -> v1::Card {
     }
 }
 
-pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<FieldFault>> {
+pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fault>> {
     let mut gather = Gather::default();
     let read = || {
         let expires = gather.maybe("expires", card.expires.as_ref(), read_date);
@@ -172,20 +171,20 @@ pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fie
         Some(Card {
             id: CardId(card.card),
             person: PersonId(card.person_id),
-            pin: gather.value("pin", Pin::parse(&card.pin))?,
+            pin: gather.value("pin", Pin::parse_typed(&card.pin))?,
             version: VersionNumber(card.version),
             state: gather.code("state", card.state, CardState::from_code)?,
             cause: gather.maybe_code("cause", card.cause, CardCause::from_code),
             ground: gather.code("ground", card.ground, CardGround::from_code)?,
-            office: gather.value("office", Office::new(&card.office))?,
-            area: gather.optional("area", &card.area, AreaCode::parse),
-            province: gather.optional("province", &card.province, ProvinceCode::new),
+            office: gather.value("office", Office::new_typed(&card.office))?,
+            area: gather.optional("area", &card.area, AreaCode::parse_typed),
+            province: gather.optional("province", &card.province, ProvinceCode::new_typed),
             applied: gather.required("applied", card.applied.as_ref(), read_date)?,
             due: gather.required("due", card.due.as_ref(), read_date)?,
             previous: given(card.previous).map(CardId),
             replaces: given(card.replaces).map(CardId),
             capture: gather.maybe("capture", card.capture.as_ref(), read_capture),
-            captured_by: gather.optional("captured_by", &card.captured_by, Principal::new),
+            captured_by: gather.optional("captured_by", &card.captured_by, Principal::new_typed),
             approval: issued.map(|issued| Approval {
                 issued,
                 expires,
@@ -246,9 +245,7 @@ pub fn finding_to_wire(finding: &BiometricFinding) -> v1::BiometricFinding {
     }
 }
 
-pub(crate) fn read_finding(
-    finding: &v1::BiometricFinding,
-) -> Result<BiometricFinding, Vec<FieldFault>> {
+pub(crate) fn read_finding(finding: &v1::BiometricFinding) -> Result<BiometricFinding, Vec<Fault>> {
     let mut gather = Gather::default();
     let kind = gather.code("kind", finding.kind, FindingKind::from_code);
     let finding = kind.map(|kind| BiometricFinding {
@@ -259,7 +256,7 @@ pub(crate) fn read_finding(
         }),
         score_milli: finding.score_milli,
         round: finding.round,
-        officer: gather.optional("officer", &finding.officer, Principal::new),
+        officer: gather.optional("officer", &finding.officer, Principal::new_typed),
         decision: gather.maybe_code("decision", finding.decision, ReviewDecision::from_code),
     });
     gather.finish(finding)

@@ -8,17 +8,15 @@ use banyan_domain::directory::{
     Entry, EntryId, EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Terms,
     Title,
 };
-use banyan_domain::reasons;
-use banyan_domain::{
-    Actor, Command, FieldFault, Office, Pin, Reason, Role, ValueFault, VersionNumber,
-};
+use banyan_domain::internal::{Fault, FaultReason, Release, reasons};
+use banyan_domain::{Actor, Command, Office, Pin, Reason, Role, ValueFault, VersionNumber};
 
 use crate::gather::Gather;
 use crate::identity::principal_of;
 use crate::person::{provenance_to_wire, role_to_wire};
 use crate::v1::{self, command::Kind};
 
-type Faults = Vec<FieldFault>;
+type Faults = Vec<Fault>;
 
 const LIST_MAX: usize = 100;
 const DELAY_DAYS_MAX: u32 = 365;
@@ -28,7 +26,12 @@ const DELAY_DAYS_MAX: u32 = 365;
 /// # Errors
 /// It could not be the principal of a certificate.
 pub fn entry_id(text: &str) -> Result<EntryId, ValueFault> {
-    principal_of(text).map_err(|_| ValueFault::new(reasons::ACCOUNT_ID))
+    entry_id_typed(text).map_err(Release::release)
+}
+
+#[doc(hidden)]
+pub fn entry_id_typed(text: &str) -> Result<EntryId, FaultReason> {
+    principal_of(text).map_err(|_| reasons::ACCOUNT_ID)
 }
 
 pub(crate) fn read_change(change: &v1::ChangeDirectory) -> Result<Command, Faults> {
@@ -56,7 +59,7 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     if entry.purpose.is_none() && terms != Terms::default() {
         gather.add("", reasons::PURPOSES_ONLY);
     }
-    terms.office = gather.optional("office", &given.office, Office::new);
+    terms.office = gather.optional("office", &given.office, Office::new_typed);
     if entry.officer.is_none() && terms.office.is_some() {
         gather.add("office", reasons::OFFICERS_ONLY);
     }
@@ -85,7 +88,7 @@ fn officer_to_wire(officer: &Officer) -> v1::Officer {
 
 pub(crate) fn read_entry(entry: &v1::DirectoryEntry) -> Result<Entry, Faults> {
     let mut gather = Gather::default();
-    let id = gather.value("id", entry_id(&entry.id));
+    let id = gather.value("id", entry_id_typed(&entry.id));
     if entry.officer.is_some() && entry.id.starts_with(Actor::CITIZEN_PREFIX) {
         gather.add("id", reasons::ID_RESERVED);
     }
@@ -110,10 +113,10 @@ pub(crate) fn read_set<T: Ord>(
     gather: &mut Gather,
     field: &str,
     items: &[String],
-    parse: fn(&str) -> Result<T, ValueFault>,
+    parse: fn(&str) -> Result<T, FaultReason>,
 ) -> BTreeSet<T> {
     if items.len() > LIST_MAX {
-        gather.add(field, reasons::fill(reasons::LIST_TOO_LONG, &[&LIST_MAX]));
+        gather.add(field, reasons::LIST_TOO_LONG.with(&[&LIST_MAX]));
         return BTreeSet::new();
     }
     let read = |(at, item): (usize, &String)| gather.value(&format!("{field}[{at}]"), parse(item));
@@ -122,20 +125,25 @@ pub(crate) fn read_set<T: Ord>(
 
 fn read_organisation(organisation: &v1::Organisation) -> Result<Details, Faults> {
     let mut gather = Gather::default();
-    let title = gather.value("title", Title::new(&organisation.title));
-    let purposes = read_set(&mut gather, "purposes", &organisation.purposes, entry_id);
+    let title = gather.value("title", Title::new_typed(&organisation.title));
+    let purposes = read_set(
+        &mut gather,
+        "purposes",
+        &organisation.purposes,
+        entry_id_typed,
+    );
     let title = gather.finish(title)?;
     Ok(Details::Organisation(Organisation { title, purposes }))
 }
 
 pub(crate) fn read_officer(officer: &v1::Officer) -> Result<Officer, Faults> {
     let mut gather = Gather::default();
-    let organisation = gather.value("organisation", entry_id(&officer.organisation));
-    let role = gather.value("role", Role::parse(&officer.role, &officer.area));
+    let organisation = gather.value("organisation", entry_id_typed(&officer.organisation));
+    let role = gather.value("role", Role::parse_typed(&officer.role, &officer.area));
     if matches!(role, Some(Role::Operator | Role::Citizen)) {
         gather.add("role", reasons::ROLE_UNLISTED);
     }
-    let subject = gather.optional("subject", &officer.subject, Subject::new);
+    let subject = gather.optional("subject", &officer.subject, Subject::new_typed);
     let (organisation, role) = gather.finish(organisation.zip(role))?;
     Ok(Officer {
         organisation,
@@ -146,19 +154,19 @@ pub(crate) fn read_officer(officer: &v1::Officer) -> Result<Officer, Faults> {
 
 fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
     let mut gather = Gather::default();
-    let title = gather.value("title", Title::new(&purpose.title));
-    let legal_basis = gather.value("legal_basis", Title::new(&purpose.legal_basis));
+    let title = gather.value("title", Title::new_typed(&purpose.title));
+    let legal_basis = gather.value("legal_basis", Title::new_typed(&purpose.legal_basis));
     let released = read_set(
         &mut gather,
         "released",
         &purpose.released,
-        SharedField::parse,
+        SharedField::parse_typed,
     );
     let verified = read_set(
         &mut gather,
         "verified",
         &purpose.verified,
-        SharedField::parse,
+        SharedField::parse_typed,
     );
     if !released.is_disjoint(&verified) {
         gather.add("verified", reasons::RELEASED_AND_VERIFIED);
@@ -174,7 +182,7 @@ fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
     if purpose.disclosure_delay_days > DELAY_DAYS_MAX {
         gather.add(
             "disclosure_delay_days",
-            reasons::fill(reasons::AT_MOST, &[&DELAY_DAYS_MAX]),
+            reasons::AT_MOST.with(&[&DELAY_DAYS_MAX]),
         );
     }
     let feed = gather.maybe("feed", purpose.feed.as_ref(), crate::feed::read_grant);
@@ -256,13 +264,13 @@ pub(crate) fn change_to_kind(change: &DirectoryChange, terms: Option<&Terms>) ->
 }
 
 pub(crate) fn read_search(bytes: &[u8]) -> Result<Hash, Faults> {
-    Hash::try_from(bytes).map_err(|_| vec![FieldFault::new("search", reasons::HASH)])
+    Hash::try_from(bytes).map_err(|_| vec![Fault::new("search", reasons::HASH)])
 }
 
 pub(crate) fn read_approval(command: &v1::SearchApproval) -> Result<Command, Faults> {
     let mut gather = Gather::default();
     let search = gather.nested("", read_search(&command.search));
-    let officer = gather.optional("officer", &command.officer, entry_id);
+    let officer = gather.optional("officer", &command.officer, entry_id_typed);
     let search = gather.finish(search)?;
     Ok(Command::Approval(Box::new(ApprovalCommand {
         search,
@@ -291,8 +299,8 @@ pub(crate) fn read_resolution(resolve: &v1::ResolveCorrection) -> Result<Command
 
 fn read_step(pin: &str, field: &str, text: &str, step: CorrectionStep) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse(pin));
-    let text = gather.value(field, Reason::new(text));
+    let pin = gather.value("pin", Pin::parse_typed(pin));
+    let text = gather.value(field, Reason::new_typed(text));
     let (pin, text) = gather.finish(pin.zip(text))?;
     let command = CorrectionCommand { pin, text, step };
     Ok(Command::CorrectionRequest(Box::new(command)))

@@ -1,25 +1,25 @@
 //! Drafts and PIN reservations between the wire and the domain.
 
 use banyan_domain::drafts::{CONTENT_BYTES_MAX, Draft, DraftKind, ReservePin};
-use banyan_domain::reasons;
-use banyan_domain::{Command, FieldFault, Pin, Sex, VersionNumber};
+use banyan_domain::internal::{Fault, reasons};
+use banyan_domain::{Command, Pin, Sex, VersionNumber};
 
-use crate::directory::entry_id;
+use crate::directory::entry_id_typed;
 use crate::gather::Gather;
 use crate::person::{
     birth_date_to_wire, pin_to_wire, place_to_wire, read_birth_date, read_place_or_none,
 };
 use crate::v1;
 
-pub(crate) fn read_draft(draft: &v1::Draft) -> Result<Draft, Vec<FieldFault>> {
+pub(crate) fn read_draft(draft: &v1::Draft) -> Result<Draft, Vec<Fault>> {
     let mut gather = Gather::default();
     let kind = gather.code("kind", draft.kind, DraftKind::from_code);
-    let id = gather.value("id", entry_id(&draft.id));
-    let pin = gather.optional("pin", &draft.pin, Pin::parse);
+    let id = gather.value("id", entry_id_typed(&draft.id));
+    let pin = gather.optional("pin", &draft.pin, Pin::parse_typed);
     if draft.content.len() > CONTENT_BYTES_MAX {
         gather.add(
             "content",
-            reasons::fill(reasons::CONTENT_TOO_LONG, &[&CONTENT_BYTES_MAX]),
+            reasons::CONTENT_TOO_LONG.with(&[&CONTENT_BYTES_MAX]),
         );
     }
     let (kind, id) = gather.finish(kind.zip(id))?;
@@ -46,9 +46,9 @@ pub fn draft_to_wire(draft: &Draft) -> v1::Draft {
     }
 }
 
-pub(crate) fn read_reservation(command: &v1::ReservePin) -> Result<Command, Vec<FieldFault>> {
+pub(crate) fn read_reservation(command: &v1::ReservePin) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
-    let id = gather.value("id", entry_id(&command.id));
+    let id = gather.value("id", entry_id_typed(&command.id));
     let birth_date = gather.required("birth_date", command.birth_date.as_ref(), read_birth_date);
     let sex = gather.code("sex", command.sex, Sex::from_code);
     let place = read_place_or_none(

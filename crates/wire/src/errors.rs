@@ -15,7 +15,8 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use banyan_domain::{FieldFault, reasons};
+use banyan_domain::FieldFault;
+use banyan_domain::internal::Fault;
 use prost::Message;
 use prost_types::Any;
 use tonic::Status;
@@ -100,25 +101,27 @@ impl ErrorDetail {
     /// [`Code::InvalidFields`] with the faults of the request: the first 40, and how many more there are.
     #[must_use]
     pub fn invalid_fields(faults: &[FieldFault]) -> Self {
+        Self::of_faults(&Vec::from_iter(faults.iter().cloned().map(Fault::from)))
+    }
+
+    /// [`Self::invalid_fields`] for faults that have their reasons.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_faults(faults: &[Fault]) -> Self {
         let message = match faults {
-            [only] => format!("{}: {}", only.field, only.message),
+            [only] => format!("{}: {}", only.field, only.reason),
             [first, rest @ ..] => {
-                format!(
-                    "{}: {}; and {} more",
-                    first.field,
-                    first.message,
-                    rest.len()
-                )
+                format!("{}: {}; and {} more", first.field, first.reason, rest.len())
             }
             [] => String::from("the request has invalid fields"),
         };
         let told = &faults[..faults.len().min(FAULTS_TOLD_MAX)];
         let untold = faults.len() - told.len();
         let mut detail = Self::new(Code::InvalidFields, message);
-        detail.faults = faults_to_wire(told);
+        detail.faults = told.iter().map(fault_to_wire).collect();
         if untold > 0 {
-            let rest = FieldFault::new("", format!("{untold} more faults"));
-            detail.faults.extend(faults_to_wire(&[rest]));
+            let rest = Fault::new("", format!("{untold} more faults"));
+            detail.faults.push(fault_to_wire(&rest));
         }
         detail
     }
@@ -160,14 +163,16 @@ impl ErrorDetail {
 /// Faults of a request as the wire carries them.
 #[must_use]
 pub fn faults_to_wire(faults: &[FieldFault]) -> Vec<v1::FieldFault> {
-    faults
-        .iter()
-        .map(|fault| v1::FieldFault {
-            field: fault.field.clone(),
-            message: fault.message.clone(),
-            cause: v1::Cause::decode_from("fault", reasons::ALL, &fault.message),
-        })
-        .collect()
+    let typed = faults.iter().cloned().map(Fault::from);
+    typed.map(|fault| fault_to_wire(&fault)).collect()
+}
+
+fn fault_to_wire(fault: &Fault) -> v1::FieldFault {
+    v1::FieldFault {
+        field: fault.field.clone(),
+        message: fault.reason.to_string(),
+        cause: v1::Cause::of_reason(&fault.reason),
+    }
 }
 
 /// A status that carries the detail. The gRPC code comes from the row of the detail's code, `UNKNOWN` if it has none.

@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::LazyLock;
 
 use banyan_domain::directory::FeedGrant;
-use banyan_domain::reasons;
-use banyan_domain::{AreaCode, EventKind, FieldFault};
+use banyan_domain::internal::{Fault, reasons};
+use banyan_domain::{AreaCode, EventKind};
 
 use crate::directory::read_set;
 use crate::gather::Gather;
@@ -14,9 +14,9 @@ use crate::v1;
 
 const ANYWHERE: &str = "all";
 
-pub(crate) fn read_grant(grant: &v1::FeedGrant) -> Result<FeedGrant, Vec<FieldFault>> {
+pub(crate) fn read_grant(grant: &v1::FeedGrant) -> Result<FeedGrant, Vec<Fault>> {
     let mut gather = Gather::default();
-    let kinds = read_set(&mut gather, "kinds", &grant.kinds, EventKind::parse);
+    let kinds = read_set(&mut gather, "kinds", &grant.kinds, EventKind::parse_typed);
     if grant.kinds.is_empty() {
         gather.add("kinds", reasons::EVENT_KINDS);
     }

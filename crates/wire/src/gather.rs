@@ -1,26 +1,25 @@
 //! Gathers the faults of a message, so that one answer names all of them.
 
-use banyan_domain::reasons;
-use banyan_domain::{FieldFault, ValueFault};
+use banyan_domain::internal::{Fault, FaultReason, reasons};
 
 /// Faults found so far. Paths are built only once there is a fault.
 #[derive(Default)]
 pub(crate) struct Gather {
-    found: Vec<FieldFault>,
+    found: Vec<Fault>,
 }
 
 impl Gather {
     /// Keeps a value, or notes why its field is at fault.
-    pub(crate) fn value<T>(&mut self, field: &str, value: Result<T, ValueFault>) -> Option<T> {
-        value.map_err(|fault| self.found.push(fault.at(field))).ok()
+    pub(crate) fn value<T>(
+        &mut self,
+        field: &str,
+        value: Result<T, impl Into<FaultReason>>,
+    ) -> Option<T> {
+        value.map_err(|fault| self.add(field, fault)).ok()
     }
 
     /// Keeps a value of several fields, or notes its faults below the field.
-    pub(crate) fn nested<T>(
-        &mut self,
-        field: &str,
-        value: Result<T, Vec<FieldFault>>,
-    ) -> Option<T> {
+    pub(crate) fn nested<T>(&mut self, field: &str, value: Result<T, Vec<Fault>>) -> Option<T> {
         value
             .map_err(|faults| {
                 self.found
@@ -34,7 +33,7 @@ impl Gather {
         &mut self,
         field: &str,
         text: &str,
-        read: impl FnOnce(&str) -> Result<T, ValueFault>,
+        read: impl FnOnce(&str) -> Result<T, FaultReason>,
     ) -> Option<T> {
         if text.is_empty() {
             None
@@ -48,7 +47,7 @@ impl Gather {
         &mut self,
         field: &str,
         message: Option<&M>,
-        read: impl FnOnce(&M) -> Result<T, Vec<FieldFault>>,
+        read: impl FnOnce(&M) -> Result<T, Vec<Fault>>,
     ) -> Option<T> {
         match message {
             Some(message) => self.nested(field, read(message)),
@@ -64,7 +63,7 @@ impl Gather {
         &mut self,
         field: &str,
         message: Option<&M>,
-        read: impl FnOnce(&M) -> Result<T, Vec<FieldFault>>,
+        read: impl FnOnce(&M) -> Result<T, Vec<Fault>>,
     ) -> Option<T> {
         message.and_then(|message| self.nested(field, read(message)))
     }
@@ -81,7 +80,7 @@ impl Gather {
         }
         let value = read(code);
         if value.is_none() {
-            self.add(field, reasons::fill(reasons::UNKNOWN_VALUE, &[&code]));
+            self.add(field, reasons::UNKNOWN_VALUE.with(&[&code]));
         }
         value
     }
@@ -105,12 +104,12 @@ impl Gather {
     }
 
     /// Notes a fault.
-    pub(crate) fn add(&mut self, field: &str, message: impl Into<String>) {
-        self.found.push(FieldFault::new(field, message));
+    pub(crate) fn add(&mut self, field: &str, reason: impl Into<FaultReason>) {
+        self.found.push(Fault::new(field, reason));
     }
 
     /// The whole value if nothing was at fault, else every fault.
-    pub(crate) fn finish<T>(mut self, value: Option<T>) -> Result<T, Vec<FieldFault>> {
+    pub(crate) fn finish<T>(mut self, value: Option<T>) -> Result<T, Vec<Fault>> {
         match value {
             Some(value) if self.found.is_empty() => Ok(value),
             _ => {
@@ -124,9 +123,6 @@ impl Gather {
 }
 
 /// The faults as seen from the path at which the message stands.
-pub(crate) fn at_path<T>(
-    path: &str,
-    value: Result<T, Vec<FieldFault>>,
-) -> Result<T, Vec<FieldFault>> {
+pub(crate) fn at_path<T>(path: &str, value: Result<T, Vec<Fault>>) -> Result<T, Vec<Fault>> {
     value.map_err(|faults| faults.into_iter().map(|fault| fault.under(path)).collect())
 }

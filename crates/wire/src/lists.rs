@@ -1,7 +1,8 @@
 //! Rows of a list and the registry's verdicts on them, between the wire and the domain.
 
+use banyan_domain::internal::{Fault, FaultReason};
 use banyan_domain::internal::{RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
-use banyan_domain::{BirthDate, FieldFault, PersonField, Text, ValueFault, VersionNumber};
+use banyan_domain::{BirthDate, PersonField, Text, VersionNumber};
 
 use crate::errors::Code;
 use crate::gather::Gather;
@@ -20,21 +21,21 @@ pub fn row_of(command: &v1::Command) -> Option<&v1::ListRow> {
 ///
 /// # Errors
 /// Every fault, each with its path.
-pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<FieldFault>> {
+pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
     let mut gather = Gather::default();
-    let assumed = row.assumed.iter().map(|it| PersonField::parse(it));
+    let assumed = row.assumed.iter().map(|it| PersonField::parse_typed(it));
     let assumed = gather.value(
         "row.assumed",
-        assumed.collect::<Result<Vec<_>, ValueFault>>(),
+        assumed.collect::<Result<Vec<_>, FaultReason>>(),
     );
     let born = row.head_birth_date.and_then(|it| {
-        let born = BirthDate::from_parts(it.year, it.month, it.day);
+        let born = BirthDate::from_parts_typed(it.year, it.month, it.day);
         gather.value("row.head_birth_date", born)
     });
     let repeats = gather.maybe_code("row.repeats", row.repeats, RowKey::from_code);
     let update = row
         .update
-        .then(|| gather.value("row.reason", Text::new(&row.reason)));
+        .then(|| gather.value("row.reason", Text::new_typed(&row.reason)));
     gather.finish(assumed.map(|assumed| RowTerms {
         is_numbered_by_position: row.numbered_by_position,
         exported_version: (row.exported_version > 0).then_some(VersionNumber(row.exported_version)),

@@ -26,6 +26,7 @@ mod transcode;
 
 use std::fmt;
 
+use banyan_domain::internal::{Fault, Release};
 use banyan_domain::{
     AuditRecord, CommandName, Decision, Event, EventKind, EventSequence, FieldFault, Finding,
     FindingCode, LegalBasis, NodeId, Office, PersonData, PersonId, PersonVersion, Pin, Position,
@@ -99,10 +100,13 @@ fn listed(faults: &[FieldFault]) -> String {
 fn decode<M: Message + Default, T>(
     record: &'static str,
     bytes: &[u8],
-    read: impl FnOnce(M) -> Result<T, Vec<FieldFault>>,
+    read: impl FnOnce(M) -> Result<T, Vec<Fault>>,
 ) -> Result<T, DecodeError> {
     let message = M::decode(bytes).map_err(|source| DecodeError::Message { record, source })?;
-    read(message).map_err(|faults| DecodeError::Rules { record, faults })
+    read(message).map_err(|faults| DecodeError::Rules {
+        record,
+        faults: faults.release(),
+    })
 }
 
 /// The value of a version. Person and version number stand in the key.
@@ -196,23 +200,22 @@ fn read_version(
     person: PersonId,
     version: VersionNumber,
     stored: &StoredVersion,
-) -> Result<PersonVersion, Vec<FieldFault>> {
+) -> Result<PersonVersion, Vec<Fault>> {
     let mut gather = Gather::default();
     let key = gather.nested(
         "",
-        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault]),
+        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault.into()]),
     );
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
     let absent = StoredPerson::default();
     let inner = stored.version.as_ref().unwrap_or(&absent);
-    let pin = gather.optional("pin", &inner.pin, Pin::parse);
+    let pin = gather.optional("pin", &inner.pin, Pin::parse_typed);
     let since = gather.maybe("since", inner.since.as_ref(), read_date);
-    let officer = gather.optional("officer", &inner.officer, Principal::new);
+    let officer = gather.optional("officer", &inner.officer, Principal::new_typed);
     let encoded = (!inner.data.is_empty()).then_some(&inner.data);
     let read_data = |encoded: &Bytes| {
         let message = v1::PersonData::decode(encoded.clone());
-        let message =
-            message.map_err(|_| vec![FieldFault::new("", "is not a protobuf message")])?;
+        let message = message.map_err(|_| vec![Fault::new("", "is not a protobuf message")])?;
         read_person_data(&message)
     };
     let data = gather.required("data", encoded, read_data);
@@ -260,9 +263,9 @@ fn read_provenance(
     provenance: &v1::Provenance,
     actor: banyan_domain::Actor,
     term: u64,
-) -> Result<Provenance, Vec<FieldFault>> {
+) -> Result<Provenance, Vec<Fault>> {
     let mut gather = Gather::default();
-    let office = gather.value("office", Office::new(&provenance.office));
+    let office = gather.value("office", Office::new_typed(&provenance.office));
     let legal_basis = gather.code("legal_basis", provenance.legal_basis, LegalBasis::from_code);
     let document = gather.required("document", provenance.document.as_ref(), read_document);
     let command = read_label(
@@ -272,7 +275,7 @@ fn read_provenance(
         CommandName::label,
         &provenance.command,
     );
-    let reason = gather.optional("reason", &provenance.reason, Reason::new);
+    let reason = gather.optional("reason", &provenance.reason, Reason::new_typed);
     let whole = move || {
         Some(Provenance {
             time: Timestamp(provenance.time_ms),
@@ -400,14 +403,10 @@ pub fn decode_audit(index: u64, ordinal: u32, bytes: &[u8]) -> Result<AuditRecor
     })
 }
 
-fn read_audit(
-    index: u64,
-    ordinal: u32,
-    stored: &StoredAudit,
-) -> Result<AuditRecord, Vec<FieldFault>> {
+fn read_audit(index: u64, ordinal: u32, stored: &StoredAudit) -> Result<AuditRecord, Vec<Fault>> {
     let mut gather = Gather::default();
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
-    let office = gather.value("office", Office::new(&stored.office));
+    let office = gather.value("office", Office::new_typed(&stored.office));
     let command = read_label(
         &mut gather,
         "command",
@@ -417,7 +416,7 @@ fn read_audit(
     );
     let key = gather.nested(
         "",
-        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault]),
+        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault.into()]),
     );
     let decision = match stored.decision.as_str() {
         "" => {

@@ -8,14 +8,14 @@ mod date;
 mod words;
 
 use banyan_domain::FIELDS;
-use banyan_domain::reasons;
+use banyan_domain::internal::{FaultReason, reasons};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::person::{Slot, slot};
 use crate::v1;
 pub use codes::{CodeList, ETHNICITIES, RELIGIONS, ethnicity_of_1979};
-pub use date::{YEARS, date, iso_date};
+pub use date::{YEARS, date, date_typed, iso_date};
 pub use words::*;
 
 /// The value that a birth registration takes for a field or part of this name, if it is not given.
@@ -80,6 +80,11 @@ pub fn place(text: &str) -> Result<v1::Place, &'static str> {
 /// # Errors
 /// A message that describes the notation.
 pub fn name(text: &str) -> Result<v1::PersonName, &'static str> {
+    name_typed(text).map_err(|it| it.template())
+}
+
+#[doc(hidden)]
+pub fn name_typed(text: &str) -> Result<v1::PersonName, FaultReason> {
     split_name(text).ok_or(reasons::NAME_NOTATION)
 }
 

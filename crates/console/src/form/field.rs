@@ -1,7 +1,7 @@
 //! Form fields: their controls, their notation checks and their answers on the review page.
 
 use banyan_domain::PersonRef;
-use banyan_import::values;
+use banyan_wire::text::date_typed;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
@@ -240,8 +240,8 @@ impl Field {
         let key = match (&self.refusal, &self.control) {
             (Some(key), _) => key.as_str(),
             (_, Control::Date) => {
-                let fault = values::date(input.get(name)).err()?;
-                return Some(page.language.parser_text(fault));
+                let fault = date_typed(input.get(name)).err()?;
+                return Some(page.language.reason_text(&fault));
             }
             (_, Control::Name) if input.name(name).is_none() => "form.bad_name",
             (_, Control::Person) if !is_number(&input.digits(name)) => "form.not_chosen",

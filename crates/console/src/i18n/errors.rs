@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use banyan_domain::internal::{Argument, FaultReason};
 use banyan_domain::reasons;
 use banyan_wire::errors::Code;
 use banyan_wire::text::{
@@ -49,7 +50,36 @@ impl Language {
         })
     }
 
-    /// Describes the error or note of a parser that runs in the console itself.
+    /// Describes the fault or note of a parser that runs in the console itself.
+    pub(crate) fn reason_text(self, reason: &FaultReason) -> String {
+        self.typed(reason)
+            .unwrap_or_else(|| self.t(Code::InvalidFields.name()).to_owned())
+    }
+
+    fn typed(self, reason: &FaultReason) -> Option<String> {
+        let cause = Cause::of_reason(reason)?;
+        let arguments = reason.arguments().iter();
+        if arguments.clone().all(|it| matches!(it, Argument::Value(_))) {
+            return self.cause_text(&cause);
+        }
+        let texts = Vec::from_iter(arguments.map(|argument| match argument {
+            Argument::Value(text) => text.clone(),
+            // In a list of columns, a plain text is the name of one.
+            Argument::Reasons(columns, ", ") => {
+                let label = |it: &FaultReason| crate::import::column_label(self, &it.to_string());
+                let labels = columns
+                    .iter()
+                    .map(|it| self.typed(it).unwrap_or_else(|| label(it)));
+                ui::join(", ", labels)
+            }
+            Argument::Reasons(all, _) => ui::join(" ", all.iter().map(|it| self.reason_text(it))),
+        }));
+        let key = format!("cause.{}", cause.reason);
+        let texts = Vec::from_iter(texts.iter().map(|it| it as &dyn Display));
+        self.find(&key).map(|_| self.tf(&key, &texts))
+    }
+
+    /// Describes a message of a released type, which holds no code.
     pub(crate) fn parser_text(self, message: &str) -> String {
         self.parsed(message)
             .unwrap_or_else(|| self.t(Code::InvalidFields.name()).to_owned())

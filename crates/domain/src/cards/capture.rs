@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::reasons;
+use crate::internal::{Fault, Release, reasons};
 use crate::values::codes::coded;
 use crate::{FieldFault, Text};
 
@@ -112,16 +112,18 @@ impl Capture {
     /// fingers are declared missing, and no file may stand for two positions.
     #[must_use]
     pub fn faults(&self) -> Vec<FieldFault> {
-        self.check(true)
+        self.faults_typed(true).release()
     }
 
     /// Like [`Self::faults`], but the portrait may be absent, since that depends on the age.
     #[must_use]
     pub fn faults_without_portrait(&self) -> Vec<FieldFault> {
-        self.check(false)
+        self.faults_typed(false).release()
     }
 
-    fn check(&self, needs_portrait: bool) -> Vec<FieldFault> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn faults_typed(&self, needs_portrait: bool) -> Vec<Fault> {
         let fault = |position: &ImagePosition| {
             let fingers = position.fingers();
             let excused =
@@ -142,7 +144,7 @@ impl Capture {
                 None if !excused => reasons::IMAGE_REQUIRED,
                 _ => return None,
             };
-            Some(FieldFault::new(position.word(), rule))
+            Some(Fault::new(position.word(), rule))
         };
         ImagePosition::ALL.iter().filter_map(fault).collect()
     }

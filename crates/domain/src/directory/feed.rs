@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::reasons;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::{AreaCode, EventKind, ValueFault};
 
 /// A purpose's access to the change feed. It is separate from queries, because a feed names persons
@@ -23,10 +23,15 @@ impl EventKind {
     /// # Errors
     /// There is none.
     pub fn parse(label: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(label).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(label: &str) -> Result<Self, FaultReason> {
         let found = Self::ALL.iter().find(|kind| kind.label() == label);
         found.copied().ok_or_else(|| {
             let labels: Vec<_> = Self::ALL.iter().map(|kind| kind.label()).collect();
-            ValueFault::new(reasons::fill(reasons::ONE_OF, &[&labels.join(", ")]))
+            reasons::ONE_OF.with(&[&labels.join(", ")])
         })
     }
 }

@@ -1,10 +1,10 @@
 //! The table of a person's fields. Redaction, purposes, verification, corrections, command-line
 //! flags, forms, import and record pages iterate over it. See `docs/internals/adding-a-field.md`.
 
+use crate::internal::{FaultReason, Release, reasons};
 use crate::law::Item;
 use crate::persons::record::{Household, Nationalities, PersonData, RelatedPerson, TemporaryStay};
 use crate::policy::Fields;
-use crate::reasons;
 use crate::values::codes::coded;
 use crate::{BirthDate, Cmnd, Contact, PersonName, Place, Text, ValueFault};
 
@@ -178,10 +178,15 @@ impl PersonField {
     /// # Errors
     /// There is none.
     pub fn parse(name: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(name).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(name: &str) -> Result<Self, FaultReason> {
         let found = FIELDS.iter().find(|info| info.name == name);
         found.map(|info| info.field).ok_or_else(|| {
             let names: Vec<_> = FIELDS.iter().map(|info| info.name).collect();
-            ValueFault::new(reasons::fill(reasons::ONE_OF, &[&names.join(", ")]))
+            reasons::ONE_OF.with(&[&names.join(", ")])
         })
     }
 }
@@ -286,10 +291,15 @@ impl SharedField {
     /// # Errors
     /// There is none.
     pub fn parse(label: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(label).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(label: &str) -> Result<Self, FaultReason> {
         let found = Self::ALL.iter().find(|field| field.label() == label);
         found.copied().ok_or_else(|| {
             let labels: Vec<_> = Self::ALL.iter().map(|field| field.label()).collect();
-            ValueFault::new(reasons::fill(reasons::ONE_OF, &[&labels.join(", ")]))
+            reasons::ONE_OF.with(&[&labels.join(", ")])
         })
     }
 }

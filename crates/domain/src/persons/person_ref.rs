@@ -1,8 +1,8 @@
 //! A reference to a person, by PIN or by record number.
 
+use crate::ValueFault;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::persons::pin::Pin;
-use crate::reasons;
-use crate::values::faults::ValueFault;
 use crate::values::ids::PersonId;
 
 /// Whom a command or a read is about: by number, or, as long as there is none, by record.
@@ -24,13 +24,18 @@ impl PersonRef {
     /// # Errors
     /// Anything else.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
         let Some(record) = text.strip_prefix(Self::RECORD) else {
-            return Pin::parse(text).map(Self::Pin);
+            return Pin::parse_typed(text).map(Self::Pin);
         };
         let digits = record.bytes().all(|byte| byte.is_ascii_digit());
         match record.parse() {
             Ok(number) if digits && number > 0 => Ok(Self::Record(PersonId(number))),
-            _ => Err(ValueFault::new(reasons::RECORD_NUMBER)),
+            _ => Err(reasons::RECORD_NUMBER),
         }
     }
 

@@ -12,13 +12,13 @@
 
 use std::fmt;
 
+use crate::ValueFault;
 use crate::command::rejection::PlaceProblem;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::limits::BUCKET_NUMBERS;
-use crate::reasons;
 use crate::units::{Units, UnitsOn};
 use crate::values::codes::Sex;
 use crate::values::date::BirthDate;
-use crate::values::faults::ValueFault;
 use crate::values::places::{AreaCode, CountryNumber, ProvinceCode};
 
 /// A personal identification number: 12 digits of the legal form, without a check digit (Decree 137/2015/ND-CP Art. 13; Circular
@@ -86,7 +86,12 @@ impl Pin {
     /// # Errors
     /// Another length or another character. Any 12 digits have the legal form; see [`Pin::contradicts`].
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let rule = || ValueFault::new(reasons::PIN);
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+        let rule = || reasons::PIN;
         let digits: [u8; 12] = text.as_bytes().try_into().map_err(|_| rule())?;
         if digits.iter().all(u8::is_ascii_digit) {
             Ok(Self(digits))
@@ -347,7 +352,12 @@ impl Cmnd {
     /// # Errors
     /// Another length or another character.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let rule = || ValueFault::new(reasons::CMND);
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+        let rule = || reasons::CMND;
         let digits: [u8; 9] = text.as_bytes().try_into().map_err(|_| rule())?;
         if digits.iter().all(u8::is_ascii_digit) {
             Ok(Self(digits))

@@ -3,22 +3,22 @@
 
 use std::fmt;
 
+use crate::internal::{Fault, FaultReason, Release, reasons};
 use crate::limits::{
     FINDINGS_MAX, HOUSEHOLD_MEMBERS_MAX, HOUSEHOLD_NUMBER_CHARS_MAX, NATIONALITIES_MAX,
     OTHER_NAME_CHARS_MAX, RELATION_TEXT_CHARS_MAX,
 };
 use crate::persons::pin::{Cmnd, Pin};
-use crate::reasons;
 use crate::residence::household::AbsenceCase;
 use crate::units::UnitsOn;
 use crate::values::codes::{BloodGroup, DeathKind, FindingCode, MaritalStatus, Relation, Sex};
 use crate::values::contact::Contact;
 use crate::values::date::{BirthDate, CalendarDate, DeathDate};
-use crate::values::faults::{FieldFault, ValueFault};
 use crate::values::ids::PersonId;
 use crate::values::name::PersonName;
 use crate::values::places::{CountryCode, Place};
 use crate::values::text::Text;
+use crate::{FieldFault, ValueFault};
 
 /// Something about a version that could not be confirmed and was kept as written.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,10 +74,15 @@ impl Ethnicity {
     /// # Errors
     /// Another form or number.
     pub fn new(text: &str) -> Result<Self, ValueFault> {
+        Self::new_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
         two_digits(text)
             .filter(|code| (1..=55).contains(code))
             .map(Self)
-            .ok_or_else(|| ValueFault::new(reasons::ETHNICITY))
+            .ok_or(reasons::ETHNICITY)
     }
 
     /// The code, 1 to 55.
@@ -104,9 +109,12 @@ impl Religion {
     /// # Errors
     /// Another form.
     pub fn new(text: &str) -> Result<Self, ValueFault> {
-        two_digits(text)
-            .map(Self)
-            .ok_or_else(|| ValueFault::new(reasons::RELIGION))
+        Self::new_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
+        two_digits(text).map(Self).ok_or(reasons::RELIGION)
     }
 
     /// Whether the code means "none" or a recognised religion.
@@ -146,18 +154,20 @@ impl Nationalities {
     /// # Errors
     /// None, more than [`NATIONALITIES_MAX`], or one twice.
     pub fn new(codes: Vec<CountryCode>) -> Result<Self, ValueFault> {
+        Self::new_typed(codes).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(codes: Vec<CountryCode>) -> Result<Self, FaultReason> {
         if codes.is_empty() || codes.len() > NATIONALITIES_MAX {
-            return Err(ValueFault::new(reasons::fill(
-                reasons::NATIONALITIES,
-                &[&NATIONALITIES_MAX, &codes.len()],
-            )));
+            return Err(reasons::NATIONALITIES.with(&[&NATIONALITIES_MAX, &codes.len()]));
         }
         let twice = codes
             .iter()
             .enumerate()
             .any(|(index, code)| codes[..index].contains(code));
         if twice {
-            Err(ValueFault::new(reasons::COUNTRY_TWICE))
+            Err(reasons::COUNTRY_TWICE)
         } else {
             Ok(Self(codes))
         }
@@ -212,23 +222,31 @@ impl Household {
         head: Option<RelatedPerson>,
         members: Vec<RelatedPerson>,
     ) -> Result<Self, Vec<FieldFault>> {
+        Self::new_typed(number, relation, relation_text, head, members).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(
+        number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
+        relation: Relation,
+        relation_text: Option<Text<RELATION_TEXT_CHARS_MAX>>,
+        head: Option<RelatedPerson>,
+        members: Vec<RelatedPerson>,
+    ) -> Result<Self, Vec<Fault>> {
         let mut faults = Vec::new();
         if (relation == Relation::Other) != relation_text.is_some() {
-            faults.push(FieldFault::new("relation_text", reasons::RELATION_TEXT));
+            faults.push(Fault::new("relation_text", reasons::RELATION_TEXT));
         }
         if (relation == Relation::Head) == head.is_some() {
             let message = match head {
                 Some(_) => reasons::HEAD_OF_HEAD,
                 None => reasons::HEAD_REQUIRED,
             };
-            faults.push(FieldFault::new("head", message));
+            faults.push(Fault::new("head", message));
         }
         if members.len() > HOUSEHOLD_MEMBERS_MAX {
-            let message = reasons::fill(
-                reasons::MEMBERS_MAX,
-                &[&members.len(), &HOUSEHOLD_MEMBERS_MAX],
-            );
-            faults.push(FieldFault::new("members", message));
+            let message = reasons::MEMBERS_MAX.with(&[&members.len(), &HOUSEHOLD_MEMBERS_MAX]);
+            faults.push(Fault::new("members", message));
         }
         if faults.is_empty() {
             Ok(Self {
@@ -299,10 +317,19 @@ impl TemporaryStay {
         from: Option<CalendarDate>,
         until: Option<CalendarDate>,
     ) -> Result<Self, Vec<FieldFault>> {
+        Self::new_typed(place, from, until).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(
+        place: Place,
+        from: Option<CalendarDate>,
+        until: Option<CalendarDate>,
+    ) -> Result<Self, Vec<Fault>> {
         if let (Some(from), Some(until)) = (from, until)
             && until < from
         {
-            return Err(vec![FieldFault::new("until", reasons::PERIOD)]);
+            return Err(vec![Fault::new("until", reasons::PERIOD)]);
         }
         Ok(Self {
             place,

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::num::NonZeroU64;
 
-use crate::reasons;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::values::codes::coded;
 use crate::{CommandName, PersonRef, Provenance, Reason, ValueFault};
 
@@ -20,12 +20,17 @@ impl ImportId {
     /// # Errors
     /// Anything else.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
         let is_hex = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
         let number = u64::from_str_radix(text, 16).ok().filter(|_| is_hex);
         number
             .and_then(NonZeroU64::new)
             .map(Self)
-            .ok_or_else(|| ValueFault::new(reasons::IMPORT_ID))
+            .ok_or(reasons::IMPORT_ID)
     }
 
     /// The import that made a version, if one did.

@@ -5,14 +5,14 @@
 
 use std::fmt;
 
+use crate::FieldFault;
+use crate::internal::{Fault, Release, reasons};
 use crate::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
 use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::record::{Household, RelatedPerson};
-use crate::reasons;
 use crate::residence::domicile::Locality;
 use crate::values::codes::{Relation, coded};
 use crate::values::date::CalendarDate;
-use crate::values::faults::FieldFault;
 use crate::values::ids::{HouseholdId, PersonId, Timestamp, VersionNumber};
 use crate::values::places::Place;
 use crate::values::text::Text;
@@ -128,12 +128,20 @@ impl RelationToHead {
         relation: Relation,
         words: Option<Text<RELATION_TEXT_CHARS_MAX>>,
     ) -> Result<Self, Vec<FieldFault>> {
+        Self::new_typed(relation, words).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(
+        relation: Relation,
+        words: Option<Text<RELATION_TEXT_CHARS_MAX>>,
+    ) -> Result<Self, Vec<Fault>> {
         let mut faults = Vec::new();
         if relation == Relation::Head {
-            faults.push(FieldFault::new("relation", reasons::SECOND_HEAD));
+            faults.push(Fault::new("relation", reasons::SECOND_HEAD));
         }
         if (relation == Relation::Other) != words.is_some() {
-            faults.push(FieldFault::new("relation_text", reasons::RELATION_TEXT));
+            faults.push(Fault::new("relation_text", reasons::RELATION_TEXT));
         }
         if faults.is_empty() {
             Ok(Self { relation, words })

@@ -4,9 +4,9 @@
 
 use std::fmt;
 
+use crate::ValueFault;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::limits::EMAIL_BYTES_MAX;
-use crate::reasons;
-use crate::values::faults::ValueFault;
 
 /// Digits of an international number, with those of the country (ITU-T E.164).
 const DIGITS: std::ops::RangeInclusive<usize> = 8..=15;
@@ -23,7 +23,12 @@ impl MobileNumber {
     /// # Errors
     /// Anything else.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let fault = || ValueFault::new(reasons::MOBILE);
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+        let fault = || reasons::MOBILE;
         if text.len() > 2 * DIGITS.end() {
             return Err(fault());
         }
@@ -71,9 +76,14 @@ impl EmailAddress {
     /// # Errors
     /// Anything else, white space or a control character in it, or more than [`EMAIL_BYTES_MAX`] bytes.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
         if text.len() > EMAIL_BYTES_MAX {
-            let text = reasons::fill(reasons::EMAIL_TOO_LONG, &[&EMAIL_BYTES_MAX]);
-            return Err(ValueFault::new(text));
+            let text = reasons::EMAIL_TOO_LONG.with(&[&EMAIL_BYTES_MAX]);
+            return Err(text);
         }
         let printed = !text
             .chars()
@@ -83,7 +93,7 @@ impl EmailAddress {
         if printed && hosted && !name.is_empty() {
             Ok(Self(text.to_owned()))
         } else {
-            Err(ValueFault::new(reasons::EMAIL))
+            Err(reasons::EMAIL)
         }
     }
 

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
+use crate::ValueFault;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::limits::{YEAR_MAX, YEAR_MIN};
-use crate::reasons;
-use crate::values::faults::ValueFault;
 use crate::values::ids::Timestamp;
 
 /// Viet Nam keeps UTC+7 all year; legal days are counted there.
@@ -33,16 +33,18 @@ impl CalendarDate {
     /// # Errors
     /// The year is outside 1800 to 2399, the month outside 1 to 12, or the month has no such day.
     pub fn new(year: u16, month: u8, day: u8) -> Result<Self, ValueFault> {
+        Self::new_typed(year, month, day).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(year: u16, month: u8, day: u8) -> Result<Self, FaultReason> {
         year_in_range(year)?;
         if !(1..=12).contains(&month) {
-            return Err(ValueFault::new(reasons::MONTH));
+            return Err(reasons::MONTH);
         }
         let last = days_in_month(year, month);
         if day == 0 || day > last {
-            return Err(ValueFault::new(reasons::fill(
-                reasons::DAY_OF_MONTH,
-                &[&last],
-            )));
+            return Err(reasons::DAY_OF_MONTH.with(&[&last]));
         }
         Ok(Self { year, month, day })
     }
@@ -52,9 +54,14 @@ impl CalendarDate {
     /// # Errors
     /// The text has another form, or there is no such day.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        match BirthDate::parse(text)? {
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+        match BirthDate::parse_typed(text)? {
             BirthDate::Full(date) => Ok(date),
-            BirthDate::YearOnly(_) => Err(ValueFault::new(reasons::FULL_DATE)),
+            BirthDate::YearOnly(_) => Err(reasons::FULL_DATE),
         }
     }
 
@@ -170,6 +177,11 @@ impl BirthDate {
     /// # Errors
     /// The year is outside 1800 to 2399.
     pub fn year_only(year: u16) -> Result<Self, ValueFault> {
+        Self::year_only_typed(year).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn year_only_typed(year: u16) -> Result<Self, FaultReason> {
         year_in_range(year).map(|()| Self::YearOnly(year))
     }
 
@@ -178,16 +190,21 @@ impl BirthDate {
     /// # Errors
     /// There is no such date, or only one of month and day is zero.
     pub fn from_parts(year: u32, month: u32, day: u32) -> Result<Self, ValueFault> {
+        Self::from_parts_typed(year, month, day).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn from_parts_typed(year: u32, month: u32, day: u32) -> Result<Self, FaultReason> {
         let year = u16::try_from(year).map_err(|_| year_fault())?;
         if month == 0 && day == 0 {
-            return Self::year_only(year);
+            return Self::year_only_typed(year);
         }
-        let month = u8::try_from(month).map_err(|_| ValueFault::new(reasons::MONTH))?;
-        let day = u8::try_from(day).map_err(|_| ValueFault::new(reasons::DAY))?;
+        let month = u8::try_from(month).map_err(|_| reasons::MONTH)?;
+        let day = u8::try_from(day).map_err(|_| reasons::DAY)?;
         if month == 0 || day == 0 {
-            return Err(ValueFault::new(reasons::MONTH_AND_DAY));
+            return Err(reasons::MONTH_AND_DAY);
         }
-        CalendarDate::new(year, month, day).map(Self::Full)
+        CalendarDate::new_typed(year, month, day).map(Self::Full)
     }
 
     /// Reads `yyyy-mm-dd`, `yyyymmdd` or `yyyy`.
@@ -195,11 +212,16 @@ impl BirthDate {
     /// # Errors
     /// The text has another form, or there is no such date.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let form = || ValueFault::new(reasons::DATE_ISO);
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+        let form = || reasons::DATE_ISO;
         if !text.is_ascii() {
             return Err(form());
         }
-        let number = |part: &str| -> Result<u32, ValueFault> {
+        let number = |part: &str| -> Result<u32, FaultReason> {
             if part.bytes().all(|byte| byte.is_ascii_digit()) {
                 part.parse().map_err(|_| form())
             } else {
@@ -207,16 +229,16 @@ impl BirthDate {
             }
         };
         let (year, month, day) = match (text.len(), text.as_bytes()) {
-            (4, _) => return Self::from_parts(number(text)?, 0, 0),
+            (4, _) => return Self::from_parts_typed(number(text)?, 0, 0),
             (8, _) => (&text[..4], &text[4..6], &text[6..]),
             (10, [_, _, _, _, b'-', _, _, b'-', _, _]) => (&text[..4], &text[5..7], &text[8..]),
             _ => return Err(form()),
         };
         let (month, day) = (number(month)?, number(day)?);
         if month == 0 || day == 0 {
-            return Err(ValueFault::new(reasons::DATE_ZERO));
+            return Err(reasons::DATE_ZERO);
         }
-        Self::from_parts(number(year)?, month, day)
+        Self::from_parts_typed(number(year)?, month, day)
     }
 
     /// The year, 1800 to 2399.
@@ -299,11 +321,11 @@ impl fmt::Debug for BirthDate {
     }
 }
 
-fn year_fault() -> ValueFault {
-    ValueFault::new(reasons::fill(reasons::YEAR, &[&YEAR_MIN, &YEAR_MAX]))
+fn year_fault() -> FaultReason {
+    reasons::YEAR.with(&[&YEAR_MIN, &YEAR_MAX])
 }
 
-fn year_in_range(year: u16) -> Result<(), ValueFault> {
+fn year_in_range(year: u16) -> Result<(), FaultReason> {
     if (YEAR_MIN..=YEAR_MAX).contains(&year) {
         Ok(())
     } else {

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::FieldFault;
+use crate::internal::{Fault, FaultReason, Release, reasons};
 use crate::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
-use crate::reasons;
 use crate::state::features::FeatureLevel;
 use crate::values::date::BirthDate;
-use crate::values::faults::{FieldFault, ValueFault};
 use crate::values::letters::{is_letter, lower};
 use crate::values::spelling::{common, fold_parts, spellings};
 use crate::values::text::normalise;
@@ -30,6 +30,11 @@ impl PersonName {
     /// Every fault: an empty given name, a part of more than [`NAME_PART_CHARS_MAX`] characters, a whole of more than
     /// [`NAME_CHARS_MAX`], a digit or another character that no name holds, a part without any letter. Fields are `family`, `middle`, `given`.
     pub fn new(family: &str, middle: &str, given: &str) -> Result<Self, Vec<FieldFault>> {
+        Self::new_typed(family, middle, given).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(family: &str, middle: &str, given: &str) -> Result<Self, Vec<Fault>> {
         let mut faults = Vec::new();
         let mut part = |field: &str, raw: &str| match part(raw) {
             Ok(text) => text,
@@ -44,16 +49,16 @@ impl PersonName {
             given: part("given", given),
         };
         if name.given.is_empty() && !faults.iter().any(|fault| fault.field == "given") {
-            faults.push(FieldFault::new("given", reasons::EMPTY));
+            faults.push(Fault::new("given", reasons::EMPTY));
         }
         if faults.is_empty()
             && name.family.len() + name.middle.len() + name.given.len() + 2 > NAME_CHARS_MAX
         {
             let chars = name.full().chars().count();
             if chars > NAME_CHARS_MAX {
-                faults.push(FieldFault::new(
+                faults.push(Fault::new(
                     "",
-                    reasons::fill(reasons::TOO_LONG, &[&chars, &NAME_CHARS_MAX]),
+                    reasons::TOO_LONG.with(&[&chars, &NAME_CHARS_MAX]),
                 ));
             }
         }
@@ -69,12 +74,17 @@ impl PersonName {
     /// # Errors
     /// As [`PersonName::new`].
     pub fn parse(full: &str) -> Result<Self, Vec<FieldFault>> {
+        Self::parse_typed(full).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(full: &str) -> Result<Self, Vec<Fault>> {
         let full = normalise(full, NAME_CHARS_MAX).map_err(|fault| vec![fault.at("")])?;
         match full.split_once(' ') {
-            None => Self::new("", "", &full),
+            None => Self::new_typed("", "", &full),
             Some((family, rest)) => match rest.rsplit_once(' ') {
-                None => Self::new(family, "", rest),
-                Some((middle, given)) => Self::new(family, middle, given),
+                None => Self::new_typed(family, "", rest),
+                Some((middle, given)) => Self::new_typed(family, middle, given),
             },
         }
     }
@@ -172,7 +182,7 @@ impl fmt::Debug for PersonName {
     }
 }
 
-fn part(raw: &str) -> Result<String, ValueFault> {
+fn part(raw: &str) -> Result<String, FaultReason> {
     let text = normalise(raw, NAME_PART_CHARS_MAX)?;
     let foreign = |character: char| {
         !(is_letter(character)
@@ -180,10 +190,10 @@ fn part(raw: &str) -> Result<String, ValueFault> {
             || matches!(character, ' ' | '\'' | '’' | '-' | '.' | ','))
     };
     if text.chars().any(foreign) {
-        return Err(ValueFault::new(reasons::NAME_SIGNS));
+        return Err(reasons::NAME_SIGNS);
     }
     if !text.is_empty() && !text.chars().any(is_letter) {
-        return Err(ValueFault::new(reasons::NAME_LETTER));
+        return Err(reasons::NAME_LETTER);
     }
     Ok(text.into_owned())
 }

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
+use crate::ValueFault;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::limits::PLACE_DETAIL_CHARS_MAX;
-use crate::reasons;
-use crate::values::faults::ValueFault;
 use crate::values::text::Text;
 
 macro_rules! digits {
@@ -21,9 +21,14 @@ macro_rules! digits {
             /// # Errors
             /// Another length, or a character that is no ASCII digit.
             pub fn new(text: &str) -> Result<Self, ValueFault> {
+                Self::new_typed(text).map_err(Release::release)
+            }
+
+            #[doc(hidden)]
+            pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
                 let digits: [u8; $length] =
-                    text.as_bytes().try_into().map_err(|_| ValueFault::new($rule))?;
-                if digits.iter().all(u8::is_ascii_digit) { Ok(Self(digits)) } else { Err(ValueFault::new($rule)) }
+                    text.as_bytes().try_into().map_err(|_| $rule)?;
+                if digits.iter().all(u8::is_ascii_digit) { Ok(Self(digits)) } else { Err($rule) }
             }
 
             /// The digits as a number.
@@ -84,11 +89,16 @@ impl CountryCode {
     /// # Errors
     /// Anything else.
     pub fn new(text: &str) -> Result<Self, ValueFault> {
+        Self::new_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
         match text.as_bytes() {
             [first, second] if first.is_ascii_uppercase() && second.is_ascii_uppercase() => {
                 Ok(Self([*first, *second]))
             }
-            _ => Err(ValueFault::new(reasons::COUNTRY)),
+            _ => Err(reasons::COUNTRY),
         }
     }
 
@@ -115,11 +125,14 @@ impl CountryNumber {
     /// # Errors
     /// Anything else, and what lies below 100: those are provinces.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
         let digits = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_digit());
         let number = text.parse().ok().filter(|number| digits && *number >= 100);
-        number
-            .map(Self)
-            .ok_or_else(|| ValueFault::new(reasons::COUNTRY_NUMBER))
+        number.map(Self).ok_or(reasons::COUNTRY_NUMBER)
     }
 
     /// The number.
@@ -199,11 +212,16 @@ impl AreaCode {
     /// # Errors
     /// Another length, or a character that is no ASCII digit.
     pub fn parse(text: &str) -> Result<Self, ValueFault> {
+        Self::parse_typed(text).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
         match text.len() {
-            2 => ProvinceCode::new(text).map(Self::Province),
-            3 => DistrictCode::new(text).map(Self::District),
-            5 => WardCode::new(text).map(Self::Ward),
-            _ => Err(ValueFault::new(reasons::UNIT_CODE)),
+            2 => ProvinceCode::new_typed(text).map(Self::Province),
+            3 => DistrictCode::new_typed(text).map(Self::District),
+            5 => WardCode::new_typed(text).map(Self::Ward),
+            _ => Err(reasons::UNIT_CODE),
         }
     }
 

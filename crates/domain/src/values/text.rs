@@ -8,9 +8,9 @@ use unicode_normalization::{
     IsNormalized, UnicodeNormalization, char::is_combining_mark, is_nfc_quick,
 };
 
+use crate::ValueFault;
+use crate::internal::{FaultReason, Release, reasons};
 use crate::limits::{COMBINING_RUN_MAX, RAW_TEXT_CHARS_MAX};
-use crate::reasons;
-use crate::values::faults::ValueFault;
 use crate::values::letters::is_space;
 
 /// Normalises a text: NFC, white space trimmed and folded to single spaces.
@@ -18,13 +18,10 @@ use crate::values::letters::is_space;
 /// # Errors
 /// More than [`RAW_TEXT_CHARS_MAX`] characters before or `chars_max` after normalisation, a control, invisible or private-use
 /// character (white space of any kind counts as a space), or more than [`COMBINING_RUN_MAX`] combining marks in a row.
-pub(crate) fn normalise(raw: &str, chars_max: usize) -> Result<Cow<'_, str>, ValueFault> {
+pub(crate) fn normalise(raw: &str, chars_max: usize) -> Result<Cow<'_, str>, FaultReason> {
     // Bytes bound characters from above, so that short texts are not counted.
     if raw.len() > RAW_TEXT_CHARS_MAX && raw.chars().count() > RAW_TEXT_CHARS_MAX {
-        return Err(ValueFault::new(reasons::fill(
-            reasons::RAW_TOO_LONG,
-            &[&RAW_TEXT_CHARS_MAX],
-        )));
+        return Err(reasons::RAW_TOO_LONG.with(&[&RAW_TEXT_CHARS_MAX]));
     }
     if is_normal_already(raw) {
         return bounded(raw.into(), chars_max);
@@ -52,14 +49,11 @@ fn is_normal_already(raw: &str) -> bool {
     !after_space || raw.is_empty()
 }
 
-fn bounded(text: Cow<'_, str>, chars_max: usize) -> Result<Cow<'_, str>, ValueFault> {
+fn bounded(text: Cow<'_, str>, chars_max: usize) -> Result<Cow<'_, str>, FaultReason> {
     if text.len() > chars_max {
         let count = text.chars().count();
         if count > chars_max {
-            return Err(ValueFault::new(reasons::fill(
-                reasons::TOO_LONG,
-                &[&count, &chars_max],
-            )));
+            return Err(reasons::TOO_LONG.with(&[&count, &chars_max]));
         }
     }
     Ok(text)
@@ -68,7 +62,7 @@ fn bounded(text: Cow<'_, str>, chars_max: usize) -> Result<Cow<'_, str>, ValueFa
 fn fold_spaces(
     characters: impl Iterator<Item = char>,
     capacity: usize,
-) -> Result<String, ValueFault> {
+) -> Result<String, FaultReason> {
     let mut text = String::with_capacity(capacity);
     let mut marks = 0;
     for character in characters {
@@ -80,10 +74,7 @@ fn fold_spaces(
             continue;
         }
         if character.is_control() || is_invisible_or_private(character) {
-            return Err(ValueFault::new(reasons::fill(
-                reasons::CONTROL,
-                &[&format!("{:04X}", u32::from(character))],
-            )));
+            return Err(reasons::CONTROL.with(&[&format!("{:04X}", u32::from(character))]));
         }
         marks = if is_combining_mark(character) {
             marks + 1
@@ -91,10 +82,7 @@ fn fold_spaces(
             0
         };
         if marks > COMBINING_RUN_MAX {
-            return Err(ValueFault::new(reasons::fill(
-                reasons::MARKS,
-                &[&COMBINING_RUN_MAX],
-            )));
+            return Err(reasons::MARKS.with(&[&COMBINING_RUN_MAX]));
         }
         text.push(character);
     }
@@ -128,7 +116,12 @@ impl<const MAX: usize> Text<MAX> {
     /// Nothing is left after trimming; more than [`RAW_TEXT_CHARS_MAX`] characters as sent, or than `MAX` after normalisation; a
     /// control, invisible or private-use character; more than [`COMBINING_RUN_MAX`] combining marks on one letter.
     pub fn new(raw: &str) -> Result<Self, ValueFault> {
-        Self::optional(raw)?.ok_or_else(|| ValueFault::new(reasons::EMPTY))
+        Self::new_typed(raw).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(raw: &str) -> Result<Self, FaultReason> {
+        Self::optional_typed(raw)?.ok_or(reasons::EMPTY)
     }
 
     /// The same, but an empty text is no text.
@@ -136,6 +129,11 @@ impl<const MAX: usize> Text<MAX> {
     /// # Errors
     /// As [`Text::new`], but for the empty text.
     pub fn optional(raw: &str) -> Result<Option<Self>, ValueFault> {
+        Self::optional_typed(raw).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn optional_typed(raw: &str) -> Result<Option<Self>, FaultReason> {
         if raw.is_empty() {
             return Ok(None);
         }
@@ -168,21 +166,23 @@ impl<const MAX: usize> AsciiCode<MAX> {
     /// # Errors
     /// Empty, longer than `MAX`, with a character outside printable ASCII, or with a space at either end.
     pub fn new(raw: &str) -> Result<Self, ValueFault> {
+        Self::new_typed(raw).map_err(Release::release)
+    }
+
+    #[doc(hidden)]
+    pub fn new_typed(raw: &str) -> Result<Self, FaultReason> {
         if raw.is_empty() {
-            return Err(ValueFault::new(reasons::EMPTY));
+            return Err(reasons::EMPTY);
         }
         if raw.len() > MAX {
-            return Err(ValueFault::new(reasons::fill(
-                reasons::CODE_TOO_LONG,
-                &[&raw.len(), &MAX],
-            )));
+            return Err(reasons::CODE_TOO_LONG.with(&[&raw.len(), &MAX]));
         }
         if !raw
             .bytes()
             .all(|byte| byte.is_ascii_graphic() || byte == b' ')
             || raw.trim() != raw
         {
-            return Err(ValueFault::new(reasons::ASCII));
+            return Err(reasons::ASCII);
         }
         Ok(Self(raw.into()))
     }

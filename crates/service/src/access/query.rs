@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use banyan_domain::reasons;
-use banyan_domain::{FieldFault, PersonId, PersonRef, View as _, ViewFault};
+use banyan_domain::internal::{Fault, reasons};
+use banyan_domain::{PersonId, PersonRef, View as _, ViewFault};
 use banyan_storage::{ChainError, ReadView};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
@@ -60,7 +60,7 @@ pub(super) fn parse_cursor<const N: usize>(faults: &mut Faults, text: &str) -> O
         .collect();
     let words = words.and_then(|words| words.try_into().ok());
     if words.is_none() && !text.is_empty() {
-        faults.0.push(FieldFault::new(
+        faults.0.push(Fault::new(
             "cursor",
             "must be the cursor of an earlier page",
         ));
@@ -75,9 +75,7 @@ pub(super) fn parse_times(
 ) -> RangeInclusive<i64> {
     let times = since_ms..=if until_ms == 0 { i64::MAX } else { until_ms };
     if since_ms < 0 || times.is_empty() {
-        faults
-            .0
-            .push(FieldFault::new("since_ms", reasons::TIME_RANGE));
+        faults.0.push(Fault::new("since_ms", reasons::TIME_RANGE));
     }
     times
 }
@@ -85,13 +83,13 @@ pub(super) fn parse_times(
 pub(super) fn parse_person(faults: &mut Faults, pin: &str) -> Option<PersonRef> {
     Some(pin)
         .filter(|pin| !pin.is_empty())
-        .and_then(|pin| faults.take("pin", PersonRef::parse(pin)))
+        .and_then(|pin| faults.take("pin", PersonRef::parse_typed(pin)))
 }
 
 pub(super) fn check_outcome(faults: &mut Faults, outcome: &str, known: &[&str]) {
     if !outcome.is_empty() && !known.contains(&outcome) {
         let rule = format!("must be one of {}", known.join(", "));
-        faults.0.push(FieldFault::new("outcome", rule));
+        faults.0.push(Fault::new("outcome", rule));
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use banyan_domain::FieldFault;
+use banyan_domain::internal::Fault;
 use banyan_storage::ChainError;
 use banyan_wire::internal_v1::ChainHead;
 use banyan_wire::record::access::ChainId;
@@ -30,7 +30,7 @@ pub(crate) async fn verify_access(
     let (chains, mut faults) = (Chains(service), Faults::default());
     let [node, chain, next] = query::parse_cursor(&mut faults, &request.cursor).unwrap_or_default();
     if !chains.are_stored_here() {
-        faults.0.push(FieldFault::new(
+        faults.0.push(Fault::new(
             "local",
             "only voters have a copy of the access log",
         ));

@@ -6,10 +6,9 @@ use banyan_domain::attachments::{
     AttachmentRule, AttachmentView as _, BYTES_MAX, Hour, ScanFile, ScanFormat, Upload, obstacle,
     resource,
 };
+use banyan_domain::internal::Fault;
 use banyan_domain::policy::{Action, decide};
-use banyan_domain::{
-    CommandName, FeatureLevel, FieldFault, Rejection, Timestamp, VersionNumber, View as _,
-};
+use banyan_domain::{CommandName, FeatureLevel, Rejection, Timestamp, VersionNumber, View as _};
 use banyan_wire::attachments::object_name;
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
@@ -101,6 +100,5 @@ fn unusable(refusal: Refusal) -> ErrorDetail {
         Refusal::Encrypted => "attachment.encrypted",
         Refusal::Active => "attachment.active",
     };
-    ErrorDetail::invalid_fields(&[FieldFault::new("content", refusal.to_string())])
-        .because(reason, &[])
+    ErrorDetail::of_faults(&[Fault::new("content", refusal.to_string())]).because(reason, &[])
 }

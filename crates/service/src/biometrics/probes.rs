@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use banyan_abis_client::{Kind, Sample};
 use banyan_card::{image, internal as decoder};
+use banyan_domain::PersonId;
 use banyan_domain::cards::{CardView as _, ImagePosition};
-use banyan_domain::reasons;
-use banyan_domain::{FieldFault, PersonId};
+use banyan_domain::internal::{Fault, FaultReason, reasons};
 use banyan_wire::cards::IMAGE_BYTES_PER_CALL;
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -20,8 +20,8 @@ const CANDIDATES_MAX: usize = 100;
 /// How many new applications may await enrolment during a search.
 const UNENROLLED_MAX: u64 = 100;
 
-pub(super) fn invalid(field: &str, rule: impl Into<String>) -> ErrorDetail {
-    ErrorDetail::invalid_fields(&[FieldFault::new(field, rule)])
+pub(super) fn invalid(field: &str, rule: impl Into<FaultReason>) -> ErrorDetail {
+    ErrorDetail::of_faults(&[Fault::new(field, rule)])
 }
 
 /// Validates prints of single fingers. Position 0 stands for an unknown finger.
@@ -30,7 +30,7 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
     if !(1..=10).contains(&images.len()) || bytes > IMAGE_BYTES_PER_CALL {
         return Err(invalid(
             "images",
-            reasons::fill(reasons::PRINTS_COUNT, &[&IMAGE_BYTES_PER_CALL]),
+            reasons::PRINTS_COUNT.with(&[&IMAGE_BYTES_PER_CALL]),
         ));
     }
     decode_apart(images, |images| {
@@ -54,7 +54,7 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
             faults
                 .faults
                 .0
-                .extend(fault.map(|rule| FieldFault::new(format!("images[{at}]"), rule)));
+                .extend(fault.map(|rule| Fault::new(format!("images[{at}]"), rule)));
             samples.push(Sample {
                 kind,
                 image: image.content.to_vec(),

@@ -1,7 +1,7 @@
 //! Collects the faults of uploaded images together with their causes.
 
 use banyan_card::image::ImageError;
-use banyan_domain::FieldFault;
+use banyan_domain::internal::Fault;
 use banyan_wire::v1::{Cause, ErrorDetail};
 
 use crate::pipeline::validation::Faults;
@@ -16,9 +16,7 @@ pub(crate) struct ImageFaults {
 impl ImageFaults {
     pub(crate) fn add(&mut self, field: impl Into<String>, error: &ImageError) {
         self.causes.push((self.faults.0.len(), cause(error)));
-        self.faults
-            .0
-            .push(FieldFault::new(field, error.to_string()));
+        self.faults.0.push(Fault::new(field, error.to_string()));
     }
 
     pub(crate) fn none<T>(self, value: T) -> Result<T, ErrorDetail> {

@@ -6,8 +6,8 @@ use banyan_card::image::{self, Kind};
 use banyan_card::internal::{self as decoder, DecoderUnavailable};
 use banyan_domain::attachments::AttachmentStep;
 use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
-use banyan_domain::reasons;
-use banyan_domain::{Command, Envelope, FieldFault, Rejection, Role, ValueFault, View as _};
+use banyan_domain::internal::{Fault, FaultReason, reasons};
+use banyan_domain::{Command, Envelope, Rejection, Role, View as _};
 use banyan_objects::{Error, Objects};
 use banyan_wire::attachments;
 use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, given, image_hash, object_name};
@@ -73,7 +73,7 @@ async fn open_file(
     context: &CallContext,
     id: u64,
 ) -> Result<(Viewer, Card), ErrorDetail> {
-    let unknown = || ErrorDetail::invalid_fields(&[FieldFault::new("card", reasons::CARD_FILE)]);
+    let unknown = || ErrorDetail::of_faults(&[Fault::new("card", reasons::CARD_FILE)]);
     let id = given(id).map(CardId).ok_or_else(unknown)?;
     let viewer = Viewer::new(service, context, service.open_latest(context).await?);
     match viewer.reading.read(|view| view.card(id))? {
@@ -138,8 +138,7 @@ pub(crate) async fn decode_apart<T: Send + 'static>(
     decode: fn(&[v1::CardImage]) -> Result<T, ErrorDetail>,
 ) -> Result<T, ErrorDetail> {
     let images = images.to_vec();
-    let undecodable =
-        || ErrorDetail::invalid_fields(&[FieldFault::new("images", reasons::UNDECODABLE)]);
+    let undecodable = || ErrorDetail::of_faults(&[Fault::new("images", reasons::UNDECODABLE)]);
     run_decoder(move || decode(&images))
         .await
         .ok_or_else(undecodable)?
@@ -157,8 +156,9 @@ pub(crate) async fn run_decoder<T: Send + 'static>(
     decoded.await.ok().flatten()
 }
 
-fn read_position(code: i32) -> Result<ImagePosition, ValueFault> {
-    ImagePosition::from_code(code).ok_or_else(|| ValueFault::new("must be a known image position"))
+fn read_position(code: i32) -> Result<ImagePosition, FaultReason> {
+    ImagePosition::from_code(code)
+        .ok_or_else(|| FaultReason::from("must be a known image position"))
 }
 
 /// Returns what to store for each image. The hash is that of the upload, which the caller knows.

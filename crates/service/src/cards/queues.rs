@@ -4,16 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue};
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::internal::{Area, WorkQueue};
-use banyan_domain::reasons;
-use banyan_domain::{
-    AreaCode, CalendarDate, FieldFault, Office, PersonId, ProvinceCode, UnitsOn, ValueFault,
-    ViewFault,
-};
+use banyan_domain::internal::{Area, Fault, FaultReason, WorkQueue, reasons};
+use banyan_domain::{AreaCode, CalendarDate, Office, PersonId, ProvinceCode, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
 use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
 use banyan_wire::cards::given;
-use banyan_wire::person::{date_from_wire, date_to_wire};
+use banyan_wire::person::{date_from_wire_typed, date_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::viewer::Viewer;
@@ -40,7 +36,7 @@ pub(crate) struct Query {
 impl Query {
     fn parse(request: &v1::ListCardsRequest, units: UnitsOn<'_>, faults: &mut Faults) -> Self {
         let state = |code: &i32| {
-            CardState::from_code(*code).ok_or_else(|| ValueFault::new("has an unknown state"))
+            CardState::from_code(*code).ok_or_else(|| FaultReason::from("has an unknown state"))
         };
         let mut states: BTreeSet<_> = faults
             .take("states", request.states.iter().map(state).collect())
@@ -49,32 +45,28 @@ impl Query {
             states.extend(CardState::ALL.iter().filter(|state| state.is_open()));
         }
         if !request.office.is_empty() && !request.province.is_empty() {
-            faults.0.push(FieldFault::new(
-                "province",
-                "cannot be combined with `office`",
-            ));
+            faults
+                .0
+                .push(Fault::new("province", "cannot be combined with `office`"));
         }
         let province = |text| {
-            let area = AreaCode::Province(ProvinceCode::new(text)?);
-            units
-                .knows(area)
-                .then_some(area)
-                .ok_or_else(|| ValueFault::new(reasons::PROVINCE))
+            let area = AreaCode::Province(ProvinceCode::new_typed(text)?);
+            units.knows(area).then_some(area).ok_or(reasons::PROVINCE)
         };
         let cursor = |text: &str| {
             let (day, id) = text.split_once('/')?;
             Some((CalendarDate::parse(day).ok()?, CardId(id.parse().ok()?)))
         };
-        let malformed = || ValueFault::new("is not the cursor of a response");
+        let malformed = || FaultReason::from("is not the cursor of a response");
         Self {
             states,
             office: given(&*request.office)
-                .and_then(|text| faults.take("office", Office::new(text))),
+                .and_then(|text| faults.take("office", Office::new_typed(text))),
             province: given(&*request.province)
                 .and_then(|text| faults.take("province", province(text))),
             before: request
                 .before
-                .and_then(|day| faults.take_all(date_from_wire(&day, "before"))),
+                .and_then(|day| faults.take_all(date_from_wire_typed(&day, "before"))),
             from: given(&*request.cursor)
                 .and_then(|text| faults.take("cursor", cursor(text).ok_or_else(malformed))),
             limit: faults.limit("limit", request.limit, 100, 1_000),

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use banyan_consensus::{BootstrapError, Status as RaftStatus, TransferError};
-use banyan_domain::{FieldFault, NodeId, Position, View as _};
+use banyan_domain::internal::Fault;
+use banyan_domain::{NodeId, Position, View as _};
 use banyan_storage::DigestState as Digest;
 use banyan_topology::survival::VoterState;
 use banyan_wire::errors::Code;
@@ -198,12 +199,12 @@ pub(crate) async fn transfer_leader(
     let mut faults = Faults::default();
     if stay_for_ms > STAY_FOR_MS_MAX {
         let rule = format!("stay_for_ms {stay_for_ms} must be at most {STAY_FOR_MS_MAX}");
-        faults.0.push(FieldFault::new("stay_for_ms", rule));
+        faults.0.push(Fault::new("stay_for_ms", rule));
     }
     if stay_for_ms > 0 && to_node_id == 0 {
         // Every leader that the caller is sent on to would be asked for another one.
         let rule = "to_node_id must be given with stay_for_ms: leadership stays with a named voter";
-        faults.0.push(FieldFault::new("to_node_id", rule));
+        faults.0.push(Fault::new("to_node_id", rule));
     }
     faults.none(())?;
     let status = service.consensus.status();

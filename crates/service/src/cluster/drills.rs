@@ -3,7 +3,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_domain::{FieldFault, NodeId};
+use banyan_domain::NodeId;
+use banyan_domain::internal::Fault;
 use banyan_storage::drill_full_until;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{
@@ -141,13 +142,13 @@ fn check_cut(service: &Service, node_ids: &[u64], for_ms: u64) -> Result<(), Err
     let mut faults = Faults::default();
     if !node_ids.is_empty() && !(1..=FOR_MS_MAX).contains(&for_ms) {
         let rule = format!("for_ms {for_ms} must be from 1 to {FOR_MS_MAX}");
-        faults.0.push(FieldFault::new("for_ms", rule));
+        faults.0.push(Fault::new("for_ms", rule));
     }
     let members = service.consensus.status().members;
     let others = |id: &u64| *id != service.facts.id.get() && members.contains_key(&NodeId(*id));
     if let Some(id) = node_ids.iter().find(|id| !others(id)) {
         let rule = format!("{id} is not the id of another member");
-        faults.0.push(FieldFault::new("node_ids", rule));
+        faults.0.push(Fault::new("node_ids", rule));
     }
     faults.none(())
 }
@@ -159,7 +160,7 @@ fn check_disturbance(request: DisturbDiskRequest) -> Result<(), ErrorDetail> {
         full,
     } = request;
     let mut faults = Faults::default();
-    let mut fault = |field, rule| faults.0.push(FieldFault::new(field, rule));
+    let mut fault = |field, rule| faults.0.push(Fault::new(field, rule));
     if sync_delay_ms > SYNC_DELAY_MS_MAX {
         let rule = format!("sync_delay_ms {sync_delay_ms} must be at most {SYNC_DELAY_MS_MAX}");
         fault("sync_delay_ms", rule);

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use banyan_consensus::{Member, MemberChange, MemberChangeError, Status as RaftStatus};
-use banyan_domain::{FieldFault, NodeId};
+use banyan_domain::NodeId;
+use banyan_domain::internal::Fault;
 use banyan_topology::name::{ENDPOINT_RULE, SLUG_RULE, is_endpoint, is_slug};
 use banyan_topology::survival::ChangeOfVoters;
 use banyan_wire::errors::Code;
@@ -39,8 +40,8 @@ pub(crate) async fn change_members(
     if !overridden && !request.override_goal.is_empty() {
         // The name itself is not told: it is typed by somebody who knows which cluster this is.
         let rule = "must be the name of this cluster in full, or empty";
-        let fault = FieldFault::new("override_goal", rule);
-        return Err(ErrorDetail::invalid_fields(&[fault]));
+        let fault = Fault::new("override_goal", rule);
+        return Err(ErrorDetail::of_faults(&[fault]));
     }
     let outbox = match change {
         MemberChange::Remove(node) => {
@@ -261,7 +262,7 @@ fn parsed(change: Option<Change>) -> Result<(MemberChange, Option<MemberSite>), 
             demote_node_ids,
         })) => {
             if promote_node_ids.is_empty() && demote_node_ids.is_empty() {
-                faults.0.push(FieldFault::new("voters", "names no node"));
+                faults.0.push(Fault::new("voters", "names no node"));
             }
             let ids = |ids: Vec<u64>| ids.into_iter().map(NodeId).collect();
             MemberChange::Voters {
@@ -272,9 +273,7 @@ fn parsed(change: Option<Change>) -> Result<(MemberChange, Option<MemberSite>), 
         Some(Change::RemoveNodeId(node)) => MemberChange::Remove(NodeId(node)),
         None => {
             let rule = "names no change, or one that this version does not know";
-            return Err(ErrorDetail::invalid_fields(&[FieldFault::new(
-                "change", rule,
-            )]));
+            return Err(ErrorDetail::of_faults(&[Fault::new("change", rule)]));
         }
     };
     faults.none((change, site))
@@ -303,9 +302,7 @@ fn parse_member(change: &str, member: NewMember, faults: &mut Faults) -> Member 
     ];
     for (field, holds, rule) in checks {
         if !holds {
-            faults
-                .0
-                .push(FieldFault::new(format!("{change}.{field}"), rule));
+            faults.0.push(Fault::new(format!("{change}.{field}"), rule));
         }
     }
     Member {

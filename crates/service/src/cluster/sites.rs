@@ -9,8 +9,8 @@ use std::time::Duration;
 use banyan_backup::internal::target_in_use;
 use banyan_consensus::internal::{facts, member, propose_facts};
 use banyan_consensus::{Member, Status};
-use banyan_domain::internal::Feature;
-use banyan_domain::{FieldFault, NodeId, View};
+use banyan_domain::internal::{Fault, Feature};
+use banyan_domain::{NodeId, View};
 use banyan_topology::name::{PROVINCE_RULE, is_province};
 use banyan_topology::{SiteRole, Topology};
 use banyan_wire::errors::Code;
@@ -224,9 +224,7 @@ pub(super) fn parse_site(
         ),
     ] {
         if !holds {
-            faults
-                .0
-                .push(FieldFault::new(format!("{change}.{field}"), rule));
+            faults.0.push(Fault::new(format!("{change}.{field}"), rule));
         }
     }
     Some(site)

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use banyan_consensus::{ClockVerdict, ProposeError};
+use banyan_domain::internal::Fault;
 use banyan_domain::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
-use banyan_domain::{Envelope, FeatureLevel, Features, FieldFault, Timestamp, View as _};
+use banyan_domain::{Envelope, FeatureLevel, Features, Timestamp, View as _};
 use banyan_storage::{Rewind, TimeChange};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, SetTimeRequest, SetTimeResponse};
@@ -233,7 +234,7 @@ fn features(service: &Service) -> Option<Features> {
 }
 
 fn refusal(rule: String) -> ErrorDetail {
-    ErrorDetail::invalid_fields(&[FieldFault::new("today", rule)])
+    ErrorDetail::of_faults(&[Fault::new("today", rule)])
 }
 
 fn text(time_ms: i64) -> String {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::policy::{Authorised, Denial, authorise};
 use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, ImportId, UnitsOn};
-use banyan_wire::command::{command_from_wire, fingerprint, key_from_wire};
+use banyan_wire::command::{command_from_wire_typed, fingerprint, key_from_wire};
 use banyan_wire::errors::{Code, faults_to_wire};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{BatchAnswer, ErrorDetail, SubmitBatchRequest, SubmitRequest};
@@ -89,7 +89,7 @@ pub(crate) fn parse(
         .filter(|command| command.kind.is_some())
         .ok_or_else(|| ErrorDetail::new(Code::CommandMissing, "the submission holds no command"))?;
     let (head, parsed) =
-        command_from_wire(command).map_err(|faults| ErrorDetail::invalid_fields(&faults))?;
+        command_from_wire_typed(command).map_err(|faults| ErrorDetail::of_faults(&faults))?;
     Ok(Envelope {
         actor: actor.clone(),
         key,
@@ -111,8 +111,10 @@ pub fn prepare_all<'a>(
 }
 
 pub(crate) fn parse_import(id: &str) -> Result<Option<ImportId>, ErrorDetail> {
-    let import = (!id.is_empty()).then(|| ImportId::parse(id)).transpose();
-    import.map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("import_id")]))
+    let import = (!id.is_empty())
+        .then(|| ImportId::parse_typed(id))
+        .transpose();
+    import.map_err(|fault| ErrorDetail::of_faults(&[fault.at("import_id")]))
 }
 
 /// [`prepare_all`] for a batch that may be part of an import.

@@ -1,15 +1,15 @@
 //! Compares what an agency claims about a person with the record.
 
 use banyan_domain::directory::SharedField as Field;
-use banyan_domain::internal::{Doubt, DoubtCause, PlaceOf, Reading};
+use banyan_domain::internal::{Doubt, DoubtCause, Fault, PlaceOf, Reading};
 use banyan_domain::{
-    AreaCode, Cmnd, CountryCode, FIELDS, FieldFault, FieldInfo, FieldKind, FieldValue, PersonField,
+    AreaCode, Cmnd, CountryCode, FIELDS, FieldInfo, FieldKind, FieldValue, PersonField,
     PersonVersion, Pin, Place, UnitsOn, View, ViewFault, fold,
 };
 use banyan_wire::cards::given;
 use banyan_wire::person::{
-    Slot, birth_date_from_wire, date_from_wire, name_from_wire, person_data_to_wire,
-    place_from_wire, select, slot,
+    Slot, birth_date_from_wire_typed, date_from_wire_typed, name_from_wire_typed,
+    person_data_to_wire, place_from_wire_typed, select, slot,
 };
 use banyan_wire::v1;
 
@@ -52,7 +52,7 @@ impl Claims {
             let names = FIELDS.iter().filter(|info| info.shared.is_none());
             let names: Vec<_> = names.map(|info| info.name).collect();
             let rule = format!("{} cannot be verified", names.join(", "));
-            faults.0.push(FieldFault::new("claimed", rule));
+            faults.0.push(Fault::new("claimed", rule));
         }
         checks.sort_by_key(|(rank, code, _)| (*rank, *code));
         Self(
@@ -119,13 +119,13 @@ fn check(info: &FieldInfo, claimed: &v1::PersonData, faults: &mut Faults) -> Opt
     let mut claimed = given(only(claimed.clone()))?;
     let agrees: ValueCheck = match slot(&mut claimed, field) {
         Slot::Name(name) => {
-            let name = faults.take_all(name_from_wire(name.as_ref()?, &path))?;
+            let name = faults.take_all(name_from_wire_typed(name.as_ref()?, &path))?;
             Box::new(
                 move |held, rules| matches!(held, FieldValue::Name(held) if names_match(held, &name, rules.fold_names)),
             )
         }
         Slot::Date(date) => {
-            let date = faults.take_all(birth_date_from_wire(date.as_ref()?, &path))?;
+            let date = faults.take_all(birth_date_from_wire_typed(date.as_ref()?, &path))?;
             Box::new(move |held, _| held == FieldValue::Date(date))
         }
         Slot::Countries(codes) => {
@@ -157,12 +157,14 @@ fn relative(
     claimed: v1::RelatedPerson,
 ) -> Option<ValueCheck> {
     let path = |part| format!("{path}.{part}");
-    let name = name_from_wire(&claimed.name.unwrap_or_default(), &path("name"));
+    let name = name_from_wire_typed(&claimed.name.unwrap_or_default(), &path("name"));
     let name = faults.take_all(name);
-    let pin = given(claimed.pin).and_then(|it| faults.take(&path("pin"), Pin::parse(&it)));
-    let cmnd = given(claimed.cmnd).and_then(|it| faults.take(&path("cmnd"), Cmnd::parse(&it)));
+    let pin = given(claimed.pin).and_then(|it| faults.take(&path("pin"), Pin::parse_typed(&it)));
+    let cmnd =
+        given(claimed.cmnd).and_then(|it| faults.take(&path("cmnd"), Cmnd::parse_typed(&it)));
     let country = given(claimed.nationality);
-    let country = country.and_then(|it| faults.take(&path("nationality"), CountryCode::new(&it)));
+    let country =
+        country.and_then(|it| faults.take(&path("nationality"), CountryCode::new_typed(&it)));
     let name = name?;
     Some(Box::new(move |held, rules| {
         let FieldValue::Relative(Some(held)) = held else {
@@ -189,8 +191,9 @@ fn stay(faults: &mut Faults, path: &str, claimed: v1::TemporaryStay) -> Option<V
         until,
         absence,
     } = claimed;
-    let [from, until] = [("from", from), ("until", until)]
-        .map(|(part, date)| faults.take_all(date_from_wire(&date?, &format!("{path}.{part}"))));
+    let [from, until] = [("from", from), ("until", until)].map(|(part, date)| {
+        faults.take_all(date_from_wire_typed(&date?, &format!("{path}.{part}")))
+    });
     let is_there = place(faults, path, &at.unwrap_or_default())?;
     Some(Box::new(move |held, rules| {
         matches!(held, FieldValue::Stay(Some(it)) if (from.is_none() || from == it.from())
@@ -201,12 +204,11 @@ fn stay(faults: &mut Faults, path: &str, claimed: v1::TemporaryStay) -> Option<V
 }
 
 fn place(faults: &mut Faults, path: &str, claimed: &v1::Place) -> Option<ValueCheck> {
-    let place = faults.take_all(place_from_wire(claimed, path))?;
+    let place = faults.take_all(place_from_wire_typed(claimed, path))?;
     if areas(&place).next().is_none() && !place.is_abroad() {
-        faults.0.push(FieldFault::new(
-            path,
-            "must name a unit or a foreign country",
-        ));
+        faults
+            .0
+            .push(Fault::new(path, "must name a unit or a foreign country"));
     }
     Some(Box::new(move |held, Rules { units, .. }| match held {
         FieldValue::Place(held) => is_at(held, &place, units),

@@ -1,9 +1,10 @@
 //! Reads of the directory.
 
 use banyan_domain::directory::{DirectoryView as _, EntryKind};
-use banyan_domain::{ValueFault, VersionNumber, View as _};
+use banyan_domain::internal::FaultReason;
+use banyan_domain::{VersionNumber, View as _};
 use banyan_wire::cards::given;
-use banyan_wire::directory::{entry_id, version_to_wire};
+use banyan_wire::directory::{entry_id_typed, version_to_wire};
 use banyan_wire::person::{pin_to_wire, role_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -47,12 +48,12 @@ pub(crate) async fn list_directory(
     request: &v1::ListDirectoryRequest,
 ) -> Result<v1::ListDirectoryResponse, ErrorDetail> {
     let mut faults = Faults::default();
-    let id = given(request.id.as_str()).and_then(|id| faults.take("id", entry_id(id)));
+    let id = given(request.id.as_str()).and_then(|id| faults.take("id", entry_id_typed(id)));
     let limit = faults.limit("limit", request.limit, PAGE_MAX, PAGE_MAX);
     let from = given(request.cursor.as_str())
         .filter(|_| id.is_some())
         .and_then(|cursor| {
-            let invalid = |_| ValueFault::new("is not from this listing");
+            let invalid = |_| FaultReason::from("is not from this listing");
             faults.take("cursor", cursor.parse::<u32>().map_err(invalid))
         });
     let kind = faults.none(EntryKind::from_code(request.kind))?;

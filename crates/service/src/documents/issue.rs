@@ -1,10 +1,10 @@
 //! Issues a document.
 
 use banyan_document::{Claims, KEY_FILE, KINDS, Kind, Subject, digest};
+use banyan_domain::internal::Fault;
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{
-    Actor, CalendarDate, FieldFault, PersonId, PersonRef, PersonVersion, Timestamp, UnitsOn,
-    View as _,
+    Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Timestamp, UnitsOn, View as _,
 };
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
@@ -34,13 +34,13 @@ pub(crate) async fn issue_document(
 ) -> Result<Logged<v1::IssueDocumentResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
-    let whose = faults.take("pin", PersonRef::parse(&request.pin));
+    let whose = faults.take("pin", PersonRef::parse_typed(&request.pin));
     let kind = KINDS.iter().find(|it| it.name == request.kind);
     if kind.is_none() {
         let names = Vec::from_iter(KINDS.iter().map(|it| it.name)).join(", ");
         faults
             .0
-            .push(FieldFault::new("kind", format!("must be one of {names}")));
+            .push(Fault::new("kind", format!("must be one of {names}")));
     }
     let asked = faults.none(kind.zip(whose))?;
     let (kind, whose) = asked.ok_or_else(|| incomplete("a kind and a pin are required"))?;

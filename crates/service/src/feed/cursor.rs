@@ -3,7 +3,8 @@
 //! A restore discards the events after its point and reserves their sequences; one by release 0.2
 //! gave them to other events. The mark detects both, while cursors up to that point stay valid.
 
-use banyan_domain::{Event, EventSequence, ValueFault, ViewFault};
+use banyan_domain::internal::FaultReason;
+use banyan_domain::{Event, EventSequence, ViewFault};
 use banyan_storage::{ReadView, Series};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
@@ -18,7 +19,7 @@ pub(super) enum Cursor {
 }
 
 impl Cursor {
-    pub(super) fn parse(text: &str) -> Result<Self, ValueFault> {
+    pub(super) fn parse(text: &str) -> Result<Self, FaultReason> {
         let after = || {
             let (sequence, mark) = text.split_once('-').filter(|(_, mark)| mark.len() == 16)?;
             Some(Self::After {
@@ -30,7 +31,7 @@ impl Cursor {
             START => Ok(Self::Start),
             "" | "now" => Ok(Self::Now),
             _ => after()
-                .ok_or_else(|| ValueFault::new("must be `start`, `now` or a cursor of the feed")),
+                .ok_or_else(|| FaultReason::from("must be `start`, `now` or a cursor of the feed")),
         }
     }
 

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
-use banyan_domain::{FieldFault, PersonId, PersonVersion, Pin, Text, View as _, ViewFault};
+use banyan_domain::internal::Fault;
+use banyan_domain::{PersonId, PersonVersion, Pin, Text, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
@@ -162,20 +163,20 @@ pub(crate) async fn change_customers(
 fn parse(request: &v1::ChangeCustomersRequest) -> Result<(Vec<Identity>, Vec<Pin>), ErrorDetail> {
     let (mut faults, mut identities, mut pins) = (Faults::default(), Vec::new(), Vec::new());
     for (field, count) in [("add", request.add.len()), ("remove", request.remove.len())] {
-        let rule = || FieldFault::new(field, format!("must have at most {CHANGES_MAX} elements"));
+        let rule = || Fault::new(field, format!("must have at most {CHANGES_MAX} elements"));
         faults.0.extend((count > CHANGES_MAX).then(rule));
     }
     for (at, it) in request.add.iter().take(CHANGES_MAX).enumerate() {
         let mut own = Faults::default();
         let (name, born) = (it.name.as_ref(), it.birth_date.as_ref());
         identities.push(Identity::parse((&it.pin, ""), name, born, &mut own));
-        faults.0.extend(own.0.into_iter().map(|it| FieldFault {
+        faults.0.extend(own.0.into_iter().map(|it| Fault {
             field: format!("add[{at}].{}", it.field),
             ..it
         }));
     }
     for (at, pin) in request.remove.iter().take(CHANGES_MAX).enumerate() {
-        pins.extend(faults.take(&format!("remove[{at}]"), Pin::parse(pin)));
+        pins.extend(faults.take(&format!("remove[{at}]"), Pin::parse_typed(pin)));
     }
     faults.none((identities, pins))
 }
@@ -191,7 +192,7 @@ pub(crate) async fn list_customers(
         "" => PersonId(0),
         cursor => record_of_alias(&counters, cursor).ok_or_else(|| {
             let rule = "must be the cursor of an earlier page";
-            ErrorDetail::invalid_fields(&[FieldFault::new("cursor", rule)])
+            ErrorDetail::of_faults(&[Fault::new("cursor", rule)])
         })?,
     };
     let read = move || {

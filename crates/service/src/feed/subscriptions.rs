@@ -1,8 +1,9 @@
 //! Adds, changes and removes subscriptions. Every request is safe to repeat.
 
+use banyan_domain::internal::Fault;
 use banyan_domain::policy::Denial;
-use banyan_domain::{FeatureLevel, FieldFault, Role, View};
-use banyan_wire::directory::entry_id;
+use banyan_domain::{FeatureLevel, Role, View};
+use banyan_wire::directory::entry_id_typed;
 use banyan_wire::internal_v1::{FeedName, StoredSubscription, feed_update::Change};
 use banyan_wire::v1::{
     self, ChangeSubscriptionRequest, ChangeSubscriptionResponse, ErrorDetail,
@@ -92,14 +93,14 @@ fn name(
     request: &ChangeSubscriptionRequest,
 ) -> Result<FeedName, ErrorDetail> {
     let mut faults = Faults::default();
-    faults.take("id", entry_id(&request.id));
+    faults.take("id", entry_id_typed(&request.id));
     let asked = request.organisation.as_str();
     let organisation = match (context.actor().role, request.action()) {
         (Role::Agency, _) if ["", context.organisation()].contains(&asked) => {
             context.organisation()
         }
         (Role::Centre, Action::Pause | Action::Resume | Action::Remove) => {
-            faults.take("organisation", entry_id(asked));
+            faults.take("organisation", entry_id_typed(asked));
             asked
         }
         _ => return Err(denied(context.actor(), Denial::Role)),
@@ -283,7 +284,7 @@ impl Edit<'_> {
                 .ok_or_else(super::topics::unknown)?
         } else {
             let from = Cursor::parse(&self.request.cursor)
-                .map_err(|it| ErrorDetail::invalid_fields(&[it.at("cursor")]))?;
+                .map_err(|it| ErrorDetail::of_faults(&[it.at("cursor")]))?;
             reading.read(|view| from.require(view))??
         };
         self.with_next_secret(new, false)
@@ -313,11 +314,11 @@ impl Edit<'_> {
             }
             _ => {
                 let rule = "must be park, skip or retry, and is not for topics";
-                faults.0.push(FieldFault::new("on_reject", rule));
+                faults.0.push(Fault::new("on_reject", rule));
             }
         }
         if it.url.len() > URL_BYTES_MAX || !it.url.bytes().all(|byte| byte.is_ascii_graphic()) {
-            faults.0.push(FieldFault::new(
+            faults.0.push(Fault::new(
                 "url",
                 format!("must be at most {URL_BYTES_MAX} visible ASCII characters"),
             ));
@@ -331,14 +332,14 @@ impl Edit<'_> {
                 .map(|kind| kind.label().into())
                 .collect();
         } else {
-            faults.take("topic", entry_id(&it.topic));
+            faults.take("topic", entry_id_typed(&it.topic));
             if !(it.osia
                 && it.purpose.is_empty()
                 && it.kinds.is_empty()
                 && it.area.is_empty()
                 && self.request.cursor.is_empty())
             {
-                faults.0.push(FieldFault::new(
+                faults.0.push(Fault::new(
                     "topic",
                     "needs osia, and no purpose, kinds, area or cursor",
                 ));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use banyan_domain::FieldFault;
+use banyan_domain::internal::Fault;
 use banyan_wire::v1::{self, ErrorDetail};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -99,9 +99,7 @@ pub(crate) async fn run_job(
         let active = slots.iter().filter(|(_, slot)| slot.status().active);
         let names = Vec::from_iter(active.map(|(name, _)| name.as_str())).join(", ");
         let rule = format!("must be a job that is active on this node: {names}");
-        return Err(ErrorDetail::invalid_fields(&[FieldFault::new(
-            "name", rule,
-        )]));
+        return Err(ErrorDetail::of_faults(&[Fault::new("name", rule)]));
     };
     Ok(v1::RunJobResponse { request })
 }

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use banyan_domain::internal::FaultReason;
 use banyan_domain::outbox::Tracking;
 use banyan_domain::policy::Denial;
-use banyan_domain::{AreaCode, Role, ValueFault, fold};
+use banyan_domain::{AreaCode, Role, fold};
 use banyan_outbox::{Item, Refusal};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
@@ -30,7 +31,7 @@ pub(crate) async fn list_outbox(
     let mut faults = Faults::default();
     let limit = faults.limit("limit", request.limit, 100, PAGE_MAX);
     let state = |code: &i32| match OutboxState::try_from(*code) {
-        Ok(OutboxState::Unspecified) | Err(_) => Err(ValueFault::new("has an unknown state")),
+        Ok(OutboxState::Unspecified) | Err(_) => Err(FaultReason::from("has an unknown state")),
         Ok(state) => Ok(state),
     };
     let states = faults.take("states", request.states.iter().map(state).collect());

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use banyan_domain::internal::Fault;
 use banyan_domain::limits::GET_PERSONS_MAX;
 use banyan_domain::policy::Action;
-use banyan_domain::{Actor, CalendarDate, FieldFault, PersonId, Pin};
+use banyan_domain::{Actor, CalendarDate, PersonId, Pin};
 use banyan_wire::v1::{
     ErrorDetail, GetPersonsRequest, GetPersonsResponse, PersonAnswer, PersonVersion,
 };
@@ -101,19 +102,19 @@ fn numbers(faults: &mut Faults, texts: &[String]) -> Vec<Pin> {
     let count = texts.len();
     if count == 0 || count > GET_PERSONS_MAX {
         let rule = format!("must hold 1 to {GET_PERSONS_MAX} numbers, holds {count}");
-        faults.0.push(FieldFault::new("pins", rule));
+        faults.0.push(Fault::new("pins", rule));
         return Vec::new();
     }
     let mut pins = Vec::with_capacity(count);
     let mut places = BTreeMap::new();
     for (place, text) in texts.iter().enumerate() {
         let field = format!("pins[{place}]");
-        match Pin::parse(text) {
+        match Pin::parse_typed(text) {
             Err(fault) => faults.0.push(fault.at(&field)),
             Ok(pin) => match places.insert(pin, place) {
                 Some(first) => {
                     let rule = format!("stands at pins[{first}], too");
-                    faults.0.push(FieldFault::new(&field, rule));
+                    faults.0.push(Fault::new(&field, rule));
                 }
                 None => pins.push(pin),
             },
@@ -131,7 +132,8 @@ mod tests {
         let mut faults = Faults::default();
         numbers(&mut faults, &texts);
         let told = faults.0.into_iter();
-        told.map(|fault| (fault.field, fault.message)).collect()
+        told.map(|fault| (fault.field, fault.reason.to_string()))
+            .collect()
     }
 
     #[test]

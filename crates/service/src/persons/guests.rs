@@ -3,14 +3,14 @@
 use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
-use banyan_domain::internal::Area;
+use banyan_domain::internal::{Area, Fault};
 use banyan_domain::{
-    AreaCode, CalendarDate, FieldFault, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn,
-    View as _, ViewFault,
+    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn, View as _,
+    ViewFault,
 };
 use banyan_storage::internal::guest_localities;
 use banyan_storage::{Guest, ReadView};
-use banyan_wire::person::date_from_wire;
+use banyan_wire::person::date_from_wire_typed;
 use banyan_wire::v1::ScanPersonsRequest;
 
 use super::scope::{Stand, found};
@@ -30,21 +30,22 @@ impl Guests {
     pub(super) fn parse(request: &ScanPersonsRequest, faults: &mut Faults) -> Option<Self> {
         let others = [&request.province, &request.household, &request.import_id];
         if request.due || others.iter().any(|it| !it.is_empty()) {
-            faults.0.push(FieldFault::new(
-                "only",
-                "cannot be combined with another scope",
-            ));
+            faults
+                .0
+                .push(Fault::new("only", "cannot be combined with another scope"));
         }
-        let area = faults.take("unit", AreaCode::parse(&request.unit))?;
+        let area = faults.take("unit", AreaCode::parse_typed(&request.unit))?;
         let mut days = None;
         if request.only == "short_stays" {
             let [from, until] = [
                 (request.stays_from, "stays_from"),
                 (request.stays_until, "stays_until"),
             ]
-            .map(|(day, field)| faults.take_all(date_from_wire(&day.unwrap_or_default(), field)));
+            .map(|(day, field)| {
+                faults.take_all(date_from_wire_typed(&day.unwrap_or_default(), field))
+            });
             if from? > until? {
-                faults.0.push(FieldFault::new(
+                faults.0.push(Fault::new(
                     "stays_until",
                     "must not be before the first day",
                 ));

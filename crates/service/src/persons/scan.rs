@@ -4,13 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::internal::{Feature, fingerprint_duplicate, is_task_for};
+use banyan_domain::internal::{Fault, FaultReason, Feature, fingerprint_duplicate, is_task_for};
 use banyan_domain::limits::SCAN_PAGE_MAX;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
-use banyan_domain::{
-    Actor, CalendarDate, FeatureLevel, FieldFault, PersonId, TaskKind, UnitsOn, ValueFault,
-    View as _,
-};
+use banyan_domain::{Actor, CalendarDate, FeatureLevel, PersonId, TaskKind, UnitsOn, View as _};
 use banyan_wire::cursor::{Cursor, ScanId};
 use banyan_wire::errors::Code;
 use banyan_wire::record::short_stay_to_wire;
@@ -160,7 +157,7 @@ async fn begin_scan(
         .filter(|_| resumable)
         .and_then(|it| Stand::decode(&request.resume, it));
     if after.is_none() && !request.resume.is_empty() {
-        faults.0.push(FieldFault::new(
+        faults.0.push(Fault::new(
             "resume",
             "must be the cursor of an earlier page",
         ));
@@ -444,7 +441,7 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
     let cursor = Cursor::decode(&request.cursor);
     let cursor = faults.take(
         "cursor",
-        cursor.map_err(|fault| ValueFault::new(fault.to_string())),
+        cursor.map_err(|fault| FaultReason::from(fault.to_string())),
     );
     for (field, given) in [
         ("province", !request.province.is_empty()),
@@ -462,7 +459,7 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
     ] {
         if given {
             let rule = "is only allowed on the first page";
-            faults.0.push(FieldFault::new(field, rule));
+            faults.0.push(Fault::new(field, rule));
         }
     }
     let cursor = faults.none(cursor)?;

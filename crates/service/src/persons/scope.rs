@@ -3,13 +3,12 @@
 use std::sync::OnceLock;
 
 use banyan_domain::internal::household_number;
-use banyan_domain::internal::{Area, may_settle};
+use banyan_domain::internal::{Area, Fault, FaultReason, may_settle, reasons};
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
-use banyan_domain::reasons;
 use banyan_domain::{
-    AreaCode, CalendarDate, Domicile, FieldFault, HouseholdKey, ImportId, Locality, PersonId,
-    PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, ValueFault, ViewFault,
+    AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, Locality, PersonId, PersonVersion,
+    Pin, ProvinceCode, Task, Text, UnitsOn, ViewFault,
 };
 use banyan_storage::internal::{
     resident_counts, unsettled_counts, visit_all_tasks, work_localities,
@@ -111,34 +110,33 @@ impl Scope {
     ) -> Option<Self> {
         // A task can name a person whose record the caller may not read, or filter by.
         if !request.only.is_empty() && request.tasks_by.is_some() {
-            faults.0.push(FieldFault::new(
-                "only",
-                "cannot be combined with `tasks_by`",
-            ));
+            faults
+                .0
+                .push(Fault::new("only", "cannot be combined with `tasks_by`"));
         }
         if matches!(&*request.only, "temporary" | "short_stays") {
             return Guests::parse(request, faults).map(Self::Guests);
         }
         let unsettled = request.only == "unsettled";
         if unsettled && request.unit.is_empty() {
-            faults.0.push(FieldFault::new("only", "requires `unit`"));
+            faults.0.push(Fault::new("only", "requires `unit`"));
         }
         if !request.import_id.is_empty() {
             let others = [&request.province, &request.unit, &request.household];
             if request.due || request.tasks_by.is_some() || others.iter().any(|it| !it.is_empty()) {
-                faults.0.push(FieldFault::new(
+                faults.0.push(Fault::new(
                     "import_id",
                     "cannot be combined with another scope",
                 ));
             }
             return faults
-                .take("import_id", ImportId::parse(&request.import_id))
+                .take("import_id", ImportId::parse_typed(&request.import_id))
                 .map(Self::Import);
         }
         if request.due {
             if request.tasks_by.is_some() {
                 let rule = "cannot be combined with `due`";
-                faults.0.push(FieldFault::new("tasks_by", rule));
+                faults.0.push(Fault::new("tasks_by", rule));
             }
             for (field, given) in [
                 ("province", &request.province),
@@ -147,37 +145,38 @@ impl Scope {
             ] {
                 if !given.is_empty() {
                     let rule = "cannot be combined with `due`";
-                    faults.0.push(FieldFault::new(field, rule));
+                    faults.0.push(Fault::new(field, rule));
                 }
             }
             return Some(Self::Due);
         }
         // One of spaces alone is at fault, and not everybody's.
-        let household = (!request.household.is_empty()).then(|| Text::new(&request.household));
+        let household =
+            (!request.household.is_empty()).then(|| Text::new_typed(&request.household));
         let household = household.and_then(|household| faults.take("household", household));
         let by = request.tasks_by.as_ref();
-        let by = by.and_then(|by| faults.take_all(person::date_from_wire(by, "tasks_by")));
+        let by = by.and_then(|by| faults.take_all(person::date_from_wire_typed(by, "tasks_by")));
         if request.unit.is_empty() {
             if request.tasks_by.is_some() {
                 let rule = "requires `unit`";
-                faults.0.push(FieldFault::new("tasks_by", rule));
+                faults.0.push(Fault::new("tasks_by", rule));
             }
             if !request.household.is_empty() {
                 let rule = "requires `unit`";
-                faults.0.push(FieldFault::new("household", rule));
+                faults.0.push(Fault::new("household", rule));
             }
             let province = faults.take("province", province(&request.province, units));
             return province.map(Self::Numbers);
         }
         if !request.province.is_empty() {
             let rule = "cannot be combined with `province`";
-            faults.0.push(FieldFault::new("unit", rule));
+            faults.0.push(Fault::new("unit", rule));
         }
-        let area = faults.take("unit", AreaCode::parse(&request.unit))?;
+        let area = faults.take("unit", AreaCode::parse_typed(&request.unit))?;
         if request.tasks_by.is_some() {
             if !request.household.is_empty() {
                 let rule = "cannot be combined with `tasks_by`";
-                faults.0.push(FieldFault::new("household", rule));
+                faults.0.push(Fault::new("household", rule));
             }
             return by.map(|by| Self::Tasks {
                 area,
@@ -334,15 +333,15 @@ fn places_in(
 }
 
 /// A province that there is or was, the test persons, or everyone.
-fn province(text: &str, units: UnitsOn<'_>) -> Result<Option<ProvinceCode>, ValueFault> {
+fn province(text: &str, units: UnitsOn<'_>) -> Result<Option<ProvinceCode>, FaultReason> {
     if text.is_empty() {
         return Ok(None);
     }
-    let code = ProvinceCode::new(text)?;
+    let code = ProvinceCode::new_typed(text)?;
     if units.knows(AreaCode::Province(code)) || code == ProvinceCode::TEST {
         Ok(Some(code))
     } else {
-        Err(ValueFault::new(reasons::PROVINCE))
+        Err(reasons::PROVINCE)
     }
 }
 

@@ -1,7 +1,8 @@
 //! The `only` filter of a scan.
 
 use banyan_domain::indexes::Measure;
-use banyan_domain::{FindingCode, PersonVersion, ValueFault};
+use banyan_domain::internal::FaultReason;
+use banyan_domain::{FindingCode, PersonVersion};
 use banyan_wire::v1::MissingItems;
 
 #[derive(Clone, Copy)]
@@ -14,7 +15,7 @@ pub(super) enum Selection {
 }
 
 impl Selection {
-    pub(super) fn parse(text: &str) -> Result<Option<Self>, ValueFault> {
+    pub(super) fn parse(text: &str) -> Result<Option<Self>, FaultReason> {
         Ok(Some(match text {
             "" => return Ok(None),
             "temporary" | "short_stays" | "unsettled" => Self::ByScope,
@@ -26,7 +27,9 @@ impl Selection {
                 .map(Measure)
                 .find(|it| it.item().or(it.finding().map(FindingCode::label)) == Some(name))
                 .map(Self::Counted)
-                .ok_or_else(|| ValueFault::new("must name a list, a missing item or a finding"))?,
+                .ok_or_else(|| {
+                    FaultReason::from("must name a list, a missing item or a finding")
+                })?,
         }))
     }
 

@@ -1,6 +1,7 @@
 //! Collects all validation errors of a request.
 
-use banyan_domain::{FieldFault, Text, ValueFault};
+use banyan_domain::Text;
+use banyan_domain::internal::{Fault, FaultReason};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
@@ -8,19 +9,25 @@ use crate::pipeline::access_log::Purpose;
 
 /// Gathers what is wrong with a request.
 #[derive(Default)]
-pub(crate) struct Faults(pub(crate) Vec<FieldFault>);
+pub(crate) struct Faults(pub(crate) Vec<Fault>);
 
 impl Faults {
-    pub(crate) fn take<T>(&mut self, field: &str, parsed: Result<T, ValueFault>) -> Option<T> {
-        parsed.map_err(|fault| self.0.push(fault.at(field))).ok()
+    pub(crate) fn take<T>(
+        &mut self,
+        field: &str,
+        parsed: Result<T, impl Into<FaultReason>>,
+    ) -> Option<T> {
+        parsed
+            .map_err(|fault| self.0.push(Fault::new(field, fault)))
+            .ok()
     }
 
-    pub(crate) fn take_all<T>(&mut self, parsed: Result<T, Vec<FieldFault>>) -> Option<T> {
+    pub(crate) fn take_all<T>(&mut self, parsed: Result<T, Vec<Fault>>) -> Option<T> {
         parsed.map_err(|faults| self.0.extend(faults)).ok()
     }
 
     pub(crate) fn purpose(&mut self, text: &str) -> Option<Purpose> {
-        self.take("purpose", Text::optional(text))
+        self.take("purpose", Text::optional_typed(text))
     }
 
     /// How many the caller wants at most: `usual` for 0, and never more than `bound`.
@@ -30,7 +37,7 @@ impl Faults {
             Ok(limit) if limit <= bound => limit,
             _ => {
                 let rule = format!("{field} {asked} exceeds maximum {bound}");
-                self.0.push(FieldFault::new(field, rule));
+                self.0.push(Fault::new(field, rule));
                 usual
             }
         }
@@ -41,7 +48,7 @@ impl Faults {
         if self.0.is_empty() {
             Ok(value)
         } else {
-            Err(ErrorDetail::invalid_fields(&self.0))
+            Err(ErrorDetail::of_faults(&self.0))
         }
     }
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::internal::Area;
+use banyan_domain::internal::{Area, FaultReason};
 use banyan_domain::policy::{Action, Resource, decide};
-use banyan_domain::{AreaCode, FeatureLevel, UnitsOn, ValueFault, View, ViewFault};
+use banyan_domain::{AreaCode, FeatureLevel, UnitsOn, View, ViewFault};
 use banyan_storage::ReadView;
 use banyan_storage::internal::resident_counts;
 use banyan_wire::v1::{CountResidentsRequest, CountResidentsResponse, ErrorDetail, UnitCount};
@@ -102,9 +102,9 @@ impl Counts {
     }
 }
 
-fn unit(text: &str) -> Result<Option<AreaCode>, ValueFault> {
+fn unit(text: &str) -> Result<Option<AreaCode>, FaultReason> {
     if text.is_empty() {
         return Ok(None);
     }
-    AreaCode::parse(text).map(Some)
+    AreaCode::parse_typed(text).map(Some)
 }

@@ -1,9 +1,9 @@
 //! The monthly report: a unit's opening count, births, deaths, moves and closing count.
 
+use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::policy::{Action, Resource, decide};
-use banyan_domain::reasons;
 use banyan_domain::statistics::{FIRST_YEAR, Figures, Report};
-use banyan_domain::{AreaCode, CalendarDate, FeatureLevel, FieldFault, Timestamp, UnitsOn, View};
+use banyan_domain::{AreaCode, CalendarDate, FeatureLevel, Timestamp, UnitsOn, View};
 use banyan_wire::v1::{
     ErrorDetail, GetMonthlyReportRequest, GetMonthlyReportResponse, MonthlyFigures,
 };
@@ -34,8 +34,8 @@ pub(crate) async fn get_monthly_report(
         .flatten();
     let months = (FIRST_YEAR.into(), 1)..=(today.year().into(), today.month().into());
     if !(1..=12).contains(&request.month) || !months.contains(&(request.year, request.month)) {
-        let rule = reasons::fill(reasons::REPORT_MONTH, &[&FIRST_YEAR]);
-        faults.0.push(FieldFault::new("month", rule));
+        let rule = reasons::REPORT_MONTH.with(&[&FIRST_YEAR]);
+        faults.0.push(Fault::new("month", rule));
     }
     let (year, month) = faults.none((request.year as u16, request.month as usize))?;
     let scope = area.map_or(Resource::Scope(None), Resource::Residents);

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use banyan_domain::internal::FaultReason;
 use banyan_domain::policy::{Action, Denial, Resource, decide};
-use banyan_domain::{AreaCode, MobileNumber, Office, Role, Text, ValueFault, fold};
+use banyan_domain::{AreaCode, MobileNumber, Office, Role, Text, fold};
 use banyan_wire::cards::given;
 use banyan_wire::text::is_digits;
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
@@ -31,19 +32,19 @@ pub(super) struct Query {
 impl Query {
     pub(super) fn parse(request: &v1::ListWorkRequest, faults: &mut Faults) -> Self {
         let queue = |code: &i32| {
-            WorkQueue::try_from(*code).map_err(|_| ValueFault::new("has an unknown queue"))
+            WorkQueue::try_from(*code).map_err(|_| FaultReason::from("has an unknown queue"))
         };
         // A count of this queue would be a search that leaves no access record.
         let countable = |code| match queue(code)? {
-            WorkQueue::Registered => Err(ValueFault::new("has a queue that cannot be counted")),
+            WorkQueue::Registered => Err(FaultReason::from("has a queue that cannot be counted")),
             queue => Ok(queue),
         };
         let cursor = |text| {
-            Cursor::parse(text).ok_or_else(|| ValueFault::new("is not the cursor of a response"))
+            Cursor::parse(text).ok_or_else(|| FaultReason::from("is not the cursor of a response"))
         };
         let search = faults.take(
             "search",
-            Text::<SEARCH_CHARS_MAX>::optional(&request.search),
+            Text::<SEARCH_CHARS_MAX>::optional_typed(&request.search),
         );
         let search = search
             .flatten()
@@ -56,8 +57,10 @@ impl Query {
             counted: faults
                 .take("count", request.count.iter().map(countable).collect())
                 .unwrap_or_default(),
-            unit: given(&*request.unit).and_then(|it| faults.take("unit", AreaCode::parse(it))),
-            office: given(&*request.office).and_then(|it| faults.take("office", Office::new(it))),
+            unit: given(&*request.unit)
+                .and_then(|it| faults.take("unit", AreaCode::parse_typed(it))),
+            office: given(&*request.office)
+                .and_then(|it| faults.take("office", Office::new_typed(it))),
             after: given(&*request.cursor).and_then(|it| faults.take("cursor", cursor(it))),
             limit: faults.limit("limit", request.limit, 25, 100),
             folded: fold(&search),

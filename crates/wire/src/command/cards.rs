@@ -7,7 +7,7 @@ use banyan_domain::cards::{
     EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, MatchResult, MatchingMode, ReviewDecision,
     Serial, StatedExpiry,
 };
-use banyan_domain::reasons;
+use banyan_domain::internal::reasons;
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
 
 use super::Faults;
@@ -25,15 +25,15 @@ const FIRST_BIRTH_YEAR_WITHOUT_PORTRAIT: u16 = 2018;
 
 pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse(&command.pin));
-    let reason = gather.optional("reason", &command.reason, Reason::new);
+    let pin = gather.value("pin", Pin::parse_typed(&command.pin));
+    let reason = gather.optional("reason", &command.reason, Reason::new_typed);
     let result = gather.maybe("result", command.result.as_ref(), read_result);
     let existing = gather.maybe("existing", command.existing.as_ref(), read_existing);
     check_presence(command, &mut gather);
     if command.lease_seconds > LEASE_SECONDS_MAX {
         gather.add(
             "lease_seconds",
-            reasons::fill(reasons::AT_MOST, &[&LEASE_SECONDS_MAX]),
+            reasons::AT_MOST.with(&[&LEASE_SECONDS_MAX]),
         );
     }
     let step = match gather
@@ -308,14 +308,11 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
         .is_some_and(|it| !CHIP_BYTES.contains(&it))
     {
         let (least, most) = CHIP_BYTES.into_inner();
-        gather.add(
-            "chip_bytes",
-            reasons::fill(reasons::BYTES_RANGE, &[&least, &most]),
-        );
+        gather.add("chip_bytes", reasons::BYTES_RANGE.with(&[&least, &most]));
     }
     let most = banyan_domain::internal::RETENTION_DAYS_MAX;
     if settings.image_retention_days > Some(most) {
-        let reason = reasons::fill(reasons::AT_MOST, &[&most]);
+        let reason = reasons::AT_MOST.with(&[&most]);
         gather.add("image_retention_days", reason);
     }
     for (at, holidays) in message.holidays.iter().enumerate() {
@@ -332,7 +329,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
     }
     for (at, target) in message.targets.iter().enumerate() {
         let field = format!("targets[{at}].province");
-        if let Some(province) = gather.value(&field, ProvinceCode::new(&target.province))
+        if let Some(province) = gather.value(&field, ProvinceCode::new_typed(&target.province))
             && settings.targets.insert(province, target.cards).is_some()
         {
             gather.add(&field, reasons::PROVINCE_TWICE);
@@ -344,7 +341,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
 /// The year, with its days off and its worked weekend days.
 fn read_holidays(holidays: &v1::HolidayYear) -> Result<(u16, [BTreeSet<CalendarDate>; 2]), Faults> {
     let mut gather = Gather::default();
-    let year = gather.value("year", BirthDate::from_parts(holidays.year, 0, 0));
+    let year = gather.value("year", BirthDate::from_parts_typed(holidays.year, 0, 0));
     let days = [
         ("days", &holidays.days),
         ("working_days", &holidays.working_days),
@@ -355,7 +352,7 @@ fn read_holidays(holidays: &v1::HolidayYear) -> Result<(u16, [BTreeSet<CalendarD
             let field = format!("{name}[{at}]");
             days.extend(gather.nested(&field, read_date(day)));
             if day.year != holidays.year {
-                gather.add(&field, reasons::fill(reasons::IN_YEAR, &[&holidays.year]));
+                gather.add(&field, reasons::IN_YEAR.with(&[&holidays.year]));
             }
         }
         days

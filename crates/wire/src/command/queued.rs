@@ -1,7 +1,8 @@
 //! The log's encoding of a queued command. It is part of the envelope, which clients never send.
 
+use banyan_domain::internal::Fault;
 use banyan_domain::outbox::{Hold, Queued};
-use banyan_domain::{Command, FieldFault, PersonId, Timestamp};
+use banyan_domain::{Command, PersonId, Timestamp};
 use bytes::Bytes;
 
 use super::{actor_to_wire, key_from_wire, read_actor};
@@ -20,10 +21,10 @@ pub(super) fn to_wire(queued: &Queued) -> Box<QueuedAttempt> {
     })
 }
 
-pub(super) fn read(it: &QueuedAttempt, command: Command) -> Result<Command, Vec<FieldFault>> {
+pub(super) fn read(it: &QueuedAttempt, command: Command) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
     let officer = gather.required("officer", it.officer.as_ref(), read_actor);
-    let key = key_from_wire(&it.idempotency_key).map_err(|fault| vec![fault]);
+    let key = key_from_wire(&it.idempotency_key).map_err(|fault| vec![fault.into()]);
     let key = gather.nested("", key);
     let hold = (it.hold != 0).then(|| gather.code("hold", it.hold, Hold::from_code));
     gather.finish(officer.zip(key).map(|(officer, key)| {

@@ -2,6 +2,7 @@
 
 use std::fmt::{Debug, Display};
 
+use banyan_domain::internal::FaultReason;
 use banyan_domain::policy::Denial;
 use banyan_domain::{EntryRef, Rejection, UnitFault, reasons};
 
@@ -32,7 +33,15 @@ impl Cause {
         Self::new(&reason, &[])
     }
 
-    /// The cause of a message that was made from a table of [`reasons`].
+    /// The cause of a typed reason, unless that is a plain text.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_reason(reason: &FaultReason) -> Option<Self> {
+        let arguments = Vec::from_iter(reason.arguments().iter().map(|it| it as &dyn Display));
+        Some(Self::new(&reason.code()?, &arguments))
+    }
+
+    /// The cause of a message from a table of [`reasons`], for callers that hold only the text.
     #[must_use]
     pub fn decode_from(
         family: &str,

@@ -2,7 +2,7 @@
 
 use std::mem::swap;
 
-use banyan_domain::reasons;
+use banyan_domain::internal::{FaultReason, reasons};
 use banyan_domain::{FIELDS, FieldInfo, FieldKind, PersonField};
 
 use super::slot;
@@ -53,14 +53,19 @@ impl Slot<'_> {
     /// # Errors
     /// The cause, without the text. A code is stored as typed, so that validation refuses it too.
     pub fn set(self, typed: &str) -> Result<(), String> {
+        self.set_typed(typed).map_err(|it| it.to_string())
+    }
+
+    #[doc(hidden)]
+    pub fn set_typed(self, typed: &str) -> Result<(), FaultReason> {
         match self {
-            Self::Name(name) => *name = Some(text::name(typed)?),
-            Self::Date(day) => *day = Some(text::date(typed)?),
-            Self::Choice(number, words) => *number = text::word(typed, words)?,
+            Self::Name(name) => *name = Some(text::name_typed(typed)?),
+            Self::Date(day) => *day = Some(text::date_typed(typed)?),
+            Self::Choice(number, words) => *number = text::word_typed(typed, words)?,
             Self::Code(code, list) => {
                 typed.clone_into(code);
                 if !typed.is_empty() {
-                    *code = list.code(typed)?;
+                    *code = list.code_typed(typed)?;
                 }
             }
             Self::Number(number) => *number = text::compact(typed),
@@ -69,7 +74,7 @@ impl Slot<'_> {
             Self::Countries(codes) => *codes = text::countries(typed),
             Self::Place(place) => *place = Some(text::place(typed)?),
             Self::Stay(_) | Self::Relative(_) | Self::Household(_) | Self::Contact(_) => {
-                return Err(reasons::NOT_ONE_VALUE.to_owned());
+                return Err(reasons::NOT_ONE_VALUE);
             }
         }
         Ok(())

@@ -1,7 +1,8 @@
 //! The stored form of scans.
 
 use banyan_domain::attachments::{Attachment, AttachmentId, Upload};
-use banyan_domain::{FieldFault, PersonId, Provenance, VersionNumber};
+use banyan_domain::internal::Fault;
+use banyan_domain::{PersonId, Provenance, VersionNumber};
 use prost::Message as _;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
@@ -37,7 +38,7 @@ pub fn decode_attachment(bytes: &[u8]) -> Result<Attachment, DecodeError> {
     let event = |it: &Event| (PersonId(it.person), VersionNumber(it.version));
     decode("scan", bytes, |it: StoredAttachment| {
         Ok(Attachment {
-            upload: Upload::parse(&it.upload).map_err(|fault| vec![fault.at("upload")])?,
+            upload: Upload::parse(&it.upload).map_err(|fault| vec![Fault::new("upload", fault)])?,
             events: it.events.iter().map(event).collect(),
             attached: decision(it.attached.unwrap_or_default())?,
             withdrawn: it.withdrawn.map(decision).transpose()?,
@@ -53,7 +54,7 @@ pub(super) fn decode_ids(bytes: &[u8]) -> Result<Vec<AttachmentId>, DecodeError>
     decode("list of scans", bytes, |it: Vec<u8>| {
         match it.as_chunks::<16>() {
             (ids, []) => Ok(ids.iter().copied().map(AttachmentId).collect()),
-            _ => Err(vec![FieldFault::new("ids", "is incomplete")]),
+            _ => Err(vec![Fault::new("ids", "is incomplete")]),
         }
     })
 }

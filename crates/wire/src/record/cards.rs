@@ -4,7 +4,8 @@ use banyan_domain::cards::{
     CaptureRef, CardCause, CardEvent, CardId, CardKey, CardState, CardValue, Checks, Enrolment,
     Serial, SubjectId,
 };
-use banyan_domain::{FieldFault, Timestamp, VersionNumber};
+use banyan_domain::internal::Fault;
+use banyan_domain::{Timestamp, VersionNumber};
 use prost::Message as _;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
@@ -80,7 +81,7 @@ pub fn decode_card_value(key: &CardKey, bytes: &[u8]) -> Result<CardValue, Decod
     }
 }
 
-fn read_file(stored: StoredCard) -> Result<CardValue, Vec<FieldFault>> {
+fn read_file(stored: StoredCard) -> Result<CardValue, Vec<Fault>> {
     let checks = Checks {
         enrolment: stored.enrolment,
         screened: stored.screened,
@@ -97,10 +98,10 @@ fn read_file(stored: StoredCard) -> Result<CardValue, Vec<FieldFault>> {
     Ok(CardValue::Card(Box::new(card)))
 }
 
-fn read_enrolment(stored: StoredEnrolment) -> Result<CardValue, Vec<FieldFault>> {
+fn read_enrolment(stored: StoredEnrolment) -> Result<CardValue, Vec<Fault>> {
     let subject = stored.subject[..]
         .try_into()
-        .map_err(|_| vec![FieldFault::new("subject", "must be 16 bytes")])?;
+        .map_err(|_| vec![Fault::new("subject", "must be 16 bytes")])?;
     Ok(CardValue::Enrolment(Enrolment {
         subject: SubjectId(u128::from_be_bytes(subject)),
         capture: CaptureRef {
@@ -110,7 +111,7 @@ fn read_enrolment(stored: StoredEnrolment) -> Result<CardValue, Vec<FieldFault>>
     }))
 }
 
-fn read_event(stored: StoredCardEvent) -> Result<CardValue, Vec<FieldFault>> {
+fn read_event(stored: StoredCardEvent) -> Result<CardValue, Vec<Fault>> {
     let event = stored.event.unwrap_or_default();
     let actor = read_actor(&stored.actor.unwrap_or_default())?;
     let provenance = read_provenance(&event.provenance.unwrap_or_default(), actor, stored.term)?;

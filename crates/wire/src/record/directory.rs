@@ -3,7 +3,8 @@
 use banyan_domain::directory::{
     Approval, Correction, DirectoryKey, DirectoryValue, EntryId, EntryVersion, Resolution,
 };
-use banyan_domain::{FieldFault, Locality, Place, Reason, Timestamp, VersionNumber};
+use banyan_domain::internal::Fault;
+use banyan_domain::{Locality, Place, Reason, Timestamp, VersionNumber};
 use prost::Message as _;
 
 use super::attachments;
@@ -102,7 +103,7 @@ pub fn decode_directory_value(
             all.map(DirectoryValue::Approvals)
         }),
         DirectoryKey::Subject(_) => decode("officer", bytes, |id: String| {
-            let id = EntryId::new(&id).map_err(|fault| vec![fault.at("id")])?;
+            let id = EntryId::new_typed(&id).map_err(|fault| vec![fault.at("id")])?;
             Ok(DirectoryValue::Officer(id))
         }),
         DirectoryKey::Correction(..) => decode("correction request", bytes, read_correction),
@@ -124,7 +125,7 @@ pub fn decode_directory_entry(bytes: &[u8]) -> Result<EntryVersion, DecodeError>
         let version = it.version.unwrap_or_default();
         let actor = read_actor(&it.actor.unwrap_or_default())?;
         let entry = version.entry.unwrap_or_default();
-        let sponsor = crate::cards::given(&*version.sponsor).map(EntryId::new);
+        let sponsor = crate::cards::given(&*version.sponsor).map(EntryId::new_typed);
         Ok(EntryVersion {
             entry: read_entry(&entry)?,
             terms: read_terms(&entry)?,
@@ -136,18 +137,19 @@ pub fn decode_directory_entry(bytes: &[u8]) -> Result<EntryVersion, DecodeError>
     })
 }
 
-fn read_approval(stored: &StoredApproval) -> Result<Approval, Vec<FieldFault>> {
+fn read_approval(stored: &StoredApproval) -> Result<Approval, Vec<Fault>> {
     Ok(Approval {
         search: read_search(&stored.search)?,
-        approver: EntryId::new(&stored.approver).map_err(|fault| vec![fault.at("approver")])?,
+        approver: EntryId::new_typed(&stored.approver)
+            .map_err(|fault| vec![fault.at("approver")])?,
         time: Timestamp(stored.time_ms),
     })
 }
 
-fn read_correction(stored: v1::Correction) -> Result<DirectoryValue, Vec<FieldFault>> {
+fn read_correction(stored: v1::Correction) -> Result<DirectoryValue, Vec<Fault>> {
     let mut gather = Gather::default();
-    let text = gather.value("text", Reason::new(&stored.text));
-    let reply = gather.optional("reply", &stored.reply, Reason::new);
+    let text = gather.value("text", Reason::new_typed(&stored.text));
+    let reply = gather.optional("reply", &stored.reply, Reason::new_typed);
     Ok(DirectoryValue::Correction(Box::new(Correction {
         number: stored.number,
         text: gather.finish(text)?,

@@ -1,7 +1,7 @@
 //! The entered family facts of a stored version.
 
-use banyan_domain::internal::{Entered, LaterSpouse, Listed, Remarriage, Words};
-use banyan_domain::{FIELDS, FieldFault, PersonId, RelationshipRole, Text, VersionNumber};
+use banyan_domain::internal::{Entered, Fault, LaterSpouse, Listed, Remarriage, Words};
+use banyan_domain::{FIELDS, PersonId, RelationshipRole, Text, VersionNumber};
 
 use crate::gather::Gather;
 use crate::internal_v1::{StoredEntered, StoredListed, StoredRemarriage};
@@ -39,7 +39,7 @@ pub(super) fn write(entered: &Entered) -> StoredEntered {
     }
 }
 
-pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<FieldFault>> {
+pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<Fault>> {
     let mut gather = Gather::default();
     let mut fields = Vec::new();
     for number in &stored.fields {
@@ -56,7 +56,11 @@ pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<FieldFaul
         }),
         marriage_stated: Some(VersionNumber(stored.marriage_stated)).filter(|it| it.get() > 0),
         is_list_read: stored.is_list_read,
-        household_number: gather.optional("household_number", &stored.household_number, Text::new),
+        household_number: gather.optional(
+            "household_number",
+            &stored.household_number,
+            Text::new_typed,
+        ),
         is_derived: stored.is_derived,
         ..Entered::default()
     });

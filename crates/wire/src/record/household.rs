@@ -1,8 +1,9 @@
 //! Versions of households, and what a person's version says of them.
 
+use banyan_domain::internal::Fault;
 use banyan_domain::{
-    FieldFault, HouseholdId, HouseholdVersion, Member, PersonId, Relation, RelationToHead,
-    Residence, ResidenceEnding, Text, Timestamp, VersionNumber,
+    HouseholdId, HouseholdVersion, Member, PersonId, Relation, RelationToHead, Residence,
+    ResidenceEnding, Text, Timestamp, VersionNumber,
 };
 use prost::Message;
 
@@ -64,14 +65,14 @@ pub fn decode_household(
     })
 }
 
-fn read_member(member: &StoredMember) -> Result<Member, Vec<FieldFault>> {
+fn read_member(member: &StoredMember) -> Result<Member, Vec<Fault>> {
     let mut gather = Gather::default();
     let mut read = |code, text: &str| {
         let relation = gather.code("relation", code, Relation::from_code);
-        let words = gather.value("relation_text", Text::optional(text));
+        let words = gather.value("relation_text", Text::optional_typed(text));
         match relation.zip(words)? {
             (Relation::Head, None) => Some(RelationToHead::HEAD),
-            (relation, words) => gather.nested("", RelationToHead::new(relation, words)),
+            (relation, words) => gather.nested("", RelationToHead::new_typed(relation, words)),
         }
     };
     let to_head = read(member.relation, &member.relation_text);
@@ -87,7 +88,7 @@ fn read_member(member: &StoredMember) -> Result<Member, Vec<FieldFault>> {
     }))
 }
 
-pub(super) fn read_residence(residence: &v1::Residence) -> Result<Residence, Vec<FieldFault>> {
+pub(super) fn read_residence(residence: &v1::Residence) -> Result<Residence, Vec<Fault>> {
     let mut gather = Gather::default();
     let since = gather.required("since", residence.since.as_ref(), read_date);
     let how = match residence.household_id {

@@ -1,5 +1,6 @@
 //! Links of a stored version.
 
+use banyan_domain::internal::Fault;
 use banyan_domain::{
     FindingCode, Link, LinkEnd, LinkEnding, PersonId, Pin, RelationshipRole, VersionNumber,
 };
@@ -14,10 +15,10 @@ pub(super) fn read_links(gather: &mut Gather, links: &[v1::Link]) -> Vec<Link> {
     read.flatten().collect()
 }
 
-fn read(link: &v1::Link) -> Result<Link, Vec<banyan_domain::FieldFault>> {
+fn read(link: &v1::Link) -> Result<Link, Vec<Fault>> {
     let mut gather = Gather::default();
     let tie = gather.code("tie", link.tie, RelationshipRole::from_code);
-    let pin = gather.optional("pin", &link.pin, Pin::parse);
+    let pin = gather.optional("pin", &link.pin, Pin::parse_typed);
     let since = gather.required("since", link.since.as_ref(), read_date);
     let place = read_place_or_none(&mut gather, "place", link.place.as_ref());
     let (all, label) = (FindingCode::ALL, FindingCode::label);
@@ -42,7 +43,7 @@ fn read(link: &v1::Link) -> Result<Link, Vec<banyan_domain::FieldFault>> {
     gather.finish(whole())
 }
 
-fn read_end(end: &v1::LinkEnd) -> Result<LinkEnd, Vec<banyan_domain::FieldFault>> {
+fn read_end(end: &v1::LinkEnd) -> Result<LinkEnd, Vec<Fault>> {
     let mut gather = Gather::default();
     let how = gather.code("how", end.how, LinkEnding::from_code);
     let date = gather.required("date", end.date.as_ref(), read_birth_date);

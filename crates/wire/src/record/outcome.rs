@@ -1,8 +1,9 @@
 //! What is kept under an idempotency key, as bytes.
 
 use banyan_domain::cards::{CardId, CardState, MadeCard, Serial};
+use banyan_domain::internal::Fault;
 use banyan_domain::{
-    AuthorisedScope, FieldFault, Fingerprint, MadeStay, PersonId, Position, ReformNumber, StayId,
+    AuthorisedScope, Fingerprint, MadeStay, PersonId, Position, ReformNumber, StayId,
     StoredOutcome, Timestamp, Verdict, VersionNumber,
 };
 use bytes::Bytes;
@@ -134,7 +135,7 @@ pub fn decode_outcome(bytes: &[u8]) -> Result<StoredOutcome, DecodeError> {
     })
 }
 
-fn read_outcome(stored: &internal_v1::StoredOutcome) -> Result<StoredOutcome, Vec<FieldFault>> {
+fn read_outcome(stored: &internal_v1::StoredOutcome) -> Result<StoredOutcome, Vec<Fault>> {
     let mut gather = Gather::default();
     let fingerprint = Fingerprint::from_slice(&stored.fingerprint);
     if fingerprint.is_none() {

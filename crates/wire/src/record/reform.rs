@@ -1,6 +1,7 @@
 //! Reforms of administrative units, as bytes.
 
-use banyan_domain::{FieldFault, Provenance, ReformNumber, ReformRecord};
+use banyan_domain::internal::Fault;
+use banyan_domain::{Provenance, ReformNumber, ReformRecord};
 use prost::Message;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
@@ -73,7 +74,7 @@ pub fn decode_reform_index(bytes: &[u8]) -> Result<u64, DecodeError> {
     })
 }
 
-fn read(number: ReformNumber, stored: &StoredReform) -> Result<ReformRecord, Vec<FieldFault>> {
+fn read(number: ReformNumber, stored: &StoredReform) -> Result<ReformRecord, Vec<Fault>> {
     let mut gather = Gather::default();
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
     let reform = gather.required("reform", stored.reform.as_ref(), read_reform);

@@ -3,14 +3,15 @@
 use banyan_domain::attachments::AttachmentRule;
 use banyan_domain::cards::{CardRule, CardState};
 use banyan_domain::directory::DirectoryRule;
+use banyan_domain::internal::Fault;
 use banyan_domain::law::{Item, Rule};
 use banyan_domain::moves::MoveRule;
 use banyan_domain::outbox::Hold;
 use banyan_domain::policy::Denial;
 use banyan_domain::{
-    AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, EntryRef, FieldFault,
-    LegalBasis, MergeObstacle, PersonId, PlaceProblem, ReformNumber, Rejection, RevertRule,
-    UnitFault, UnitProblem, VersionNumber, VoidRule,
+    AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, EntryRef, LegalBasis,
+    MergeObstacle, PersonId, PlaceProblem, ReformNumber, Rejection, RevertRule, UnitFault,
+    UnitProblem, VersionNumber, VoidRule,
 };
 
 use crate::errors::{Code, code_of_rejection};
@@ -178,7 +179,7 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
     stored
 }
 
-pub(super) fn from_stored(stored: &StoredRejection) -> Result<Rejection, Vec<FieldFault>> {
+pub(super) fn from_stored(stored: &StoredRejection) -> Result<Rejection, Vec<Fault>> {
     let code = Code::ALL
         .iter()
         .copied()

@@ -1,6 +1,7 @@
 //! Short stays, as bytes, and for whoever may see them.
 
-use banyan_domain::{FieldFault, PersonId, ShortStay, StayId, VersionNumber};
+use banyan_domain::internal::Fault;
+use banyan_domain::{PersonId, ShortStay, StayId, VersionNumber};
 use prost::Message;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};
@@ -43,7 +44,7 @@ pub fn decode_short_stay(
         let until = gather.required("until", stored.until.as_ref(), read_date);
         let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
         let provenance = gather.required("provenance", stored.provenance.as_ref(), |provenance| {
-            let actor = actor.ok_or_else(Vec::<FieldFault>::new)?;
+            let actor = actor.ok_or_else(Vec::<Fault>::new)?;
             read_provenance(provenance, actor, stored.term)
         });
         let whole = move || {

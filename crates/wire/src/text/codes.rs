@@ -1,7 +1,7 @@
 //! Ethnic groups and religions: their codes, names and usual spellings.
 
 use super::{is_digits, is_one_of, same_words};
-use banyan_domain::reasons;
+use banyan_domain::internal::{FaultReason, reasons};
 
 /// Names for consecutive two-digit codes. Codes without a name are still valid.
 #[derive(Debug)]
@@ -145,6 +145,11 @@ impl CodeList {
     /// # Errors
     /// The name is not in the list.
     pub fn code(&self, text: &str) -> Result<String, &'static str> {
+        self.code_typed(text).map_err(|it| it.template())
+    }
+
+    #[doc(hidden)]
+    pub fn code_typed(&self, text: &str) -> Result<String, FaultReason> {
         let text = text.trim();
         if is_digits(text) {
             return Ok(format!("{text:0>2}"));

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use banyan_domain::BirthDate;
-use banyan_domain::reasons;
+use banyan_domain::internal::{FaultReason, reasons};
 
 use crate::person::birth_date_to_wire;
 use crate::v1;
@@ -12,15 +12,20 @@ use crate::v1;
 pub const YEARS: RangeInclusive<u32> = 1800..=2399;
 
 const SEPARATORS: [char; 3] = ['-', '/', '.'];
-const NOTATION: &str = reasons::DATE_NOTATION;
-const TIME_OF_DAY: &str = reasons::DATE_WITH_TIME;
-const INCOMPLETE: &str = reasons::DATE_PARTIAL;
+const NOTATION: FaultReason = reasons::DATE_NOTATION;
+const TIME_OF_DAY: FaultReason = reasons::DATE_WITH_TIME;
+const INCOMPLETE: FaultReason = reasons::DATE_PARTIAL;
 
 /// Parses a date or a year. Only the notation is checked, not the calendar.
 ///
 /// # Errors
 /// The likely cause, without the value.
 pub fn date(text: &str) -> Result<v1::Date, &'static str> {
+    date_typed(text).map_err(|it| it.template())
+}
+
+#[doc(hidden)]
+pub fn date_typed(text: &str) -> Result<v1::Date, FaultReason> {
     let mut text = text.trim();
     // Exports append midnight. Any other time may be the result of a time zone shift.
     if let Some((day, time)) = text.split_once([' ', 'T'])

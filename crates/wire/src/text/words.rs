@@ -2,7 +2,7 @@
 
 use super::{is_one_of, same_words};
 use crate::v1;
-use banyan_domain::reasons;
+use banyan_domain::internal::{FaultReason, reasons};
 
 /// Sexes and their protocol numbers.
 pub const SEXES: [(&str, i32); 3] = [
@@ -147,6 +147,11 @@ pub fn is_everyday_word(text: &str) -> bool {
 /// # Errors
 /// A message that lists the choices.
 pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, String> {
+    word_typed(text, words).map_err(|it| it.to_string())
+}
+
+#[doc(hidden)]
+pub fn word_typed(text: &str, words: &[(&str, i32)]) -> Result<i32, FaultReason> {
     if let Some((_, number)) = words.iter().find(|(known, _)| *known == text) {
         return Ok(*number);
     }
@@ -163,7 +168,7 @@ pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, String> {
         Some((_, number)) if !is_unclear => Ok(*number),
         _ => {
             let known: Vec<&str> = words.iter().map(|(known, _)| *known).collect();
-            Err(reasons::fill(reasons::ONE_OF, &[&known.join(", ")]))
+            Err(reasons::ONE_OF.with(&[&known.join(", ")]))
         }
     }
 }

@@ -110,9 +110,9 @@ fn the_cause_decides_and_the_message_is_never_shown() {
         ))),
         expected
     );
-    let fault = Text::<3>::new("Vinh").unwrap_err().at("name");
+    let fault = Text::<3>::new_typed("Vinh").unwrap_err().at("name");
     assert_eq!(
-        text(ErrorDetail::invalid_fields(&[fault])),
+        text(ErrorDetail::of_faults(&[fault])),
         "Đã nhập 4 ký tự, tối đa là 3 ký tự."
     );
     for code in Code::ALL {
@@ -126,9 +126,10 @@ fn the_cause_decides_and_the_message_is_never_shown() {
 
 #[test]
 fn nested_messages_of_a_list_are_translated_throughout() {
-    use banyan_import::reasons::{IN_FILE, IN_SHEET, NO_HEADER};
-    let message = reasons::fill(IN_FILE, &[&reasons::fill(IN_SHEET, &[&2, &NO_HEADER])]);
-    let text = Language::Vietnamese.parser_text(&message);
+    use banyan_import::reasons::typed::{IN_FILE, IN_SHEET, NO_HEADER};
+    let reason = IN_FILE.with_reason(IN_SHEET.with(&[&2]).with_reason(NO_HEADER));
+    let text = Language::Vietnamese.reason_text(&reason);
+    assert_eq!(text, Language::Vietnamese.parser_text(&reason.to_string()));
     assert!(text.contains("Trang tính 2: Dòng đầu là dữ liệu"), "{text}");
     let sex = reasons::fill(reasons::ONE_OF, &[&"male, female, unknown"]);
     assert!(Language::Vietnamese.parser_text(&sex).contains("nam, nữ"));
