@@ -54,6 +54,10 @@ banyan_domain::reason_table! {
     UNNAMED = "column {} has no name: name it, or assign it with --map {}=COLUMN";
     OTHER_COLUMNS = "sheet {} has other columns than the sheets before it: import each with \
         --sheet";
+    NO_KNOWN_HEADER = "no sheet has a header with known column names";
+    DATE_PARTS = "a date of birth in parts needs one column each for birth_day, birth_month and \
+        birth_year";
+    OTHER_HEADER = "line {} is a header with other columns: import that table separately";
     LINE_LONG = "line is longer than {} bytes";
     QUOTE = "quotation mark is not closed in its row";
     WIDTH = "row has {} fields, the header {}";
@@ -79,6 +83,12 @@ banyan_domain::reason_table! {
         today's name, the former district too, or the code";
     UNIT_UNDATED = "names different units before and after July 2025: give the form's date, as \
         in --set issued=2025-12-31, or enter the code";
+    WARD_OR_DISTRICT = "may name a former district or today's ward of that name: write Xã or \
+        Phường before the ward, and check its spelling";
+    OTHER_PLACE = "may lie outside the ward given for this row: write the whole address with \
+        commas, or Xóm, Thôn or Đường before a local name";
+    ADDRESS_DIFFERS = "names another place than the other address columns of its row";
+    ADDRESS_MARK = "must be an address, not a mark";
     FULL_NAME = "must be a full name, or family|middle|given";
     MEMBERS = "each member must be family|middle|given|pin|cmnd|nationality, members separated \
         by ;";
@@ -86,6 +96,8 @@ banyan_domain::reason_table! {
     SEX_MARK = "must be marked with x under Nam or Nữ";
     DEATH_REMARK = "column {} tells of a death: give its date under Ngày chết, or remove the \
         remark";
+    REMARK = "may say that the person has died or left: act on it and clear it, or ignore all \
+        remarks with --map {}=-";
     NAME_REMARK = "ends with a remark such as “đã chết”: remove it, and give a death by its \
         date";
     DITTO = "is a ditto mark that cannot be resolved: write the value";
@@ -109,6 +121,7 @@ banyan_domain::reason_table! {
         other links need names and PINs";
     NOTE_HIDDEN_SHEETS = "hidden sheets and charts, skipped: {}";
     NOTE_SHEET = "sheet {} has no header and is skipped";
+    NOTE_CONTINUED = "sheet {} has no header and is read with the columns of the sheet before it";
     NOTE_LINE = "row 1 of sheet {} is reported as line {}";
     NOTE_HEADER = "the header is on line {}; the lines above it are skipped";
     NOTE_HEADERS = "lines {} to {} are read as one header";
@@ -130,6 +143,14 @@ banyan_domain::reason_table! {
     COUNT_ABROAD = "addresses read as abroad";
     COUNT_NO_WARD = "addresses with a province but no known ward, kept in no ward";
     COUNT_NO_PROVINCE = "addresses that end with no province, kept as text in no unit";
+    COUNT_NAMESAKE = "addresses read as in today's ward, whose name a former district also had";
+    COUNT_ELSEWHERE = "addresses kept outside the place given for the list";
+    COUNT_HAMLET = "addresses given the hamlet of the heading above";
+    COUNT_HEADINGS = "hamlet headings, skipped";
+    COUNT_TOTALS = "subtotals, skipped";
+    COUNT_HEADERS = "repeated titles and headers, skipped";
+    COUNT_SERIALS = "rows with only a serial number, skipped";
+    COUNT_DEATH_REMARKS = "remarks beside a date of death, not stored";
     COUNT_DITTO = "ditto marks read as the value above";
     COUNT_CLEARED = "placeholders such as “không rõ”, “-” and 0 read as empty";
     COUNT_REMARKS = "remarks such as “(đã chết)” removed from relatives' names";

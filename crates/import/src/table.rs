@@ -78,6 +78,9 @@ pub(crate) struct Table<R> {
     offset_base: u64,
     /// A record with this many known column names is the header.
     pub(crate) names_min: usize,
+    /// The rows above the header, and those of the header, which a list may repeat on each page.
+    pub(crate) titles: Vec<Vec<String>>,
+    pub(crate) header: Vec<Vec<String>>,
 }
 
 impl<R: BufRead> Table<R> {
@@ -123,6 +126,8 @@ impl<R: BufRead> Table<R> {
             line_base: 0,
             offset_base: 0,
             names_min: HEADER_NAMES_MIN,
+            titles: Vec::new(),
+            header: Vec::new(),
             splitter,
             width: 0,
             lines: 0,
@@ -150,12 +155,22 @@ impl<R: BufRead> Table<R> {
                     &[&self.record.line, &line],
                 )));
             }
+            self.titles.push(self.owned_cells());
         }
+        self.header.push(self.owned_cells());
         let names = self.cells().map_err(OpenError::Malformed)?;
         let names: Vec<String> = names.map(|name| name.trim().to_owned()).collect();
         (self.width, self.next_ordinal, self.blank_rows) = (names.len(), 0, 0);
         self.window.fill()?;
         Ok(names)
+    }
+
+    /// Returns to the start of a sheet, as if it had no header.
+    pub(crate) fn rewind(&mut self) {
+        self.window.rewind();
+        self.splitter = Some(Splitter::new(b','));
+        (self.width, self.lines, self.next_ordinal, self.blank_rows) = (0, 0, 0, 0);
+        (self.titles, self.header, self.record) = Default::default();
     }
 
     /// Sets the number of cells in a row, for a header that extends beyond its first row.
@@ -174,6 +189,8 @@ impl<R: BufRead> Table<R> {
             width: self.width,
             lines: self.lines,
             sheet: self.sheet.clone(),
+            titles: self.titles.clone(),
+            header: self.header.clone(),
             ..Table::new(Window::of_text(text.to_vec(), 0), splitter)
         };
         Ok((table, is_all))
@@ -215,6 +232,10 @@ impl<R: BufRead> Table<R> {
             .iter()
             .filter(|_| !self.record.too_long)
             .flat_map(Splitter::cells)
+    }
+
+    pub(crate) fn owned_cells(&self) -> Vec<String> {
+        self.loose_cells().map(str::to_owned).collect()
     }
 
     /// Moves to the next record that is not blank. Returns `false` at the end of the input.

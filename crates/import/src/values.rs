@@ -2,11 +2,14 @@
 
 use crate::reasons;
 
+mod address;
 mod date_order;
 mod font;
+pub(crate) mod hamlet;
 mod place;
 mod unit;
 
+pub(crate) use address::units_of;
 pub use banyan_wire::text::{
     BLOOD_GROUPS, CodeList, DEATH_KINDS, ETHNICITIES, MARITAL_STATUSES, RELATIONS, RELIGIONS,
     SEXES, compact, country, date, is_digits, split_name, word,

@@ -13,7 +13,7 @@ use crate::desk::{Desk, cluster};
 use crate::http::{client, send};
 
 const HEADER: &str =
-    "form_number,office,family_name,given_name,birth_date,sex,birth_registration_province,Ghi chú";
+    "form_number,office,family_name,given_name,birth_date,sex,birth_registration_province,Bỏ qua";
 const PERSON: &str = "P-1,C06,Lê,An,1987-04-05,female,40";
 
 /// Writes a workbook in which all `sheets` have the same `rows`. Shared string 0 is a long note.

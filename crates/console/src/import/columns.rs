@@ -59,7 +59,8 @@ fn targets() -> Vec<String> {
         all.extend((whole != name).then_some(whole));
         all.push(name.to_owned());
     }
-    let others = "family_and_middle_name name_continued male_birth_date female_birth_date male_mark female_mark";
+    let others = "family_and_middle_name name_continued male_birth_date female_birth_date male_mark female_mark \
+        birth_day birth_month birth_year pin_or_cmnd hamlet remark";
     all.extend(others.split(' ').map(str::to_owned));
     all
 }
@@ -96,8 +97,9 @@ pub(super) fn controls(page: &Page, input: &Input, header: &Header) -> Markup {
     };
     let (mut open, mut known) = (Vec::new(), Vec::new());
     for (position, (name, target)) in (1..=ASSIGNABLE_MAX).zip(header) {
-        let is_open =
-            target.is_none() && !name.is_empty() || input.checked(&format!("assign.{position}"));
+        let is_open = target.is_none() && !name.is_empty()
+            || target.as_deref() == Some("remark")
+            || input.checked(&format!("assign.{position}"));
         if target.as_ref() != Some(name) {
             let list = if is_open { &mut open } else { &mut known };
             list.push(control(position, name, target.as_deref()));

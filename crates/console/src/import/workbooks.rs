@@ -37,19 +37,23 @@ const TEMPLATE: [(&str, &str); 22] = [
     ("mobile", "Số điện thoại"),
 ];
 /// The other columns that a workbook of rejected rows can gain.
-const ADDED: [(&str, &str); 6] = [
+const ADDED: [(&str, &str); 10] = [
     ("office", "Mã đơn vị"),
     ("permanent_province", "Mã tỉnh thường trú"),
     ("permanent_district", "Mã huyện thường trú"),
     ("permanent_ward", "Mã xã thường trú"),
-    ("notes", "Ghi chú"),
+    ("permanent_detail", "Địa chỉ thường trú"),
+    ("head_full_name", "Họ tên chủ hộ"),
+    ("head_pin", "Số định danh chủ hộ"),
+    ("remark", "Ghi chú"),
+    ("ignored", "Bỏ qua"),
     ("refusal", "Lý do từ chối"),
 ];
 
 /// A heading that the reader takes for this column.
 fn heading(language: Language, column: &str) -> String {
     match TEMPLATE.iter().chain(&ADDED).find(|it| it.0 == column) {
-        _ if column == "-" => heading(language, "notes"),
+        _ if column == "-" => heading(language, "ignored"),
         Some((_, text)) if matches!(language, Language::Vietnamese) => (*text).to_owned(),
         Some((name, _)) => {
             let words = name
@@ -76,6 +80,15 @@ pub(super) fn rejects(
     stop: Stop<'_>,
 ) -> Result<Vec<u8>, String> {
     let (mut reader, own) = (source.open(stop)?, source.header(stop).len());
+    // Every row is padded to the header's width, so a small file can ask for many cells.
+    if (reasons.len() * reader.columns().count().max(200)) as u64 > ROWS_MAX * 200 {
+        return Err(source.language.t("import.too_many_cells").to_owned());
+    }
+    let mut rows = Vec::new();
+    for line in reasons.keys() {
+        source.check(stop)?;
+        rows.push(reader.copy_at(*line).map_err(|it| source.explain(it))?);
+    }
     let mut header = Vec::new();
     for (position, (name, target)) in (1..).zip(reader.columns()) {
         let is_new =
@@ -88,21 +101,20 @@ pub(super) fn rejects(
     }
     let refusal = heading(source.language, "refusal");
     // The file may itself be such a workbook.
-    header.pop_if(|it| *it == refusal);
-    // Every row is padded to the header's width, so a small file can ask for many cells.
-    if (reasons.len() * header.len().max(200)) as u64 > ROWS_MAX * 200 {
-        return Err(source.language.t("import.too_many_cells").to_owned());
+    let earlier = header.iter().position(|it| *it == refusal);
+    let width = header.len();
+    if let Some(at) = earlier {
+        header.remove(at);
     }
-    let mut rows = Vec::new();
-    for (line, reason) in reasons {
-        source.check(stop)?;
-        let mut cells = reader.cells_at(line).map_err(|it| source.explain(it))?;
-        cells.truncate(header.len());
+    for (cells, (line, reason)) in rows.iter_mut().zip(reasons) {
+        cells.resize(width, String::new());
+        if let Some(at) = earlier {
+            cells.remove(at);
+        }
         cells.push(format!(
             "{} {line}: {reason}",
             source.language.t("import.line")
         ));
-        rows.push(cells);
     }
     header.push(refusal);
     write_workbook(&header, &rows).map_err(|it| source.explain(it))
@@ -144,7 +156,7 @@ mod tests {
     #[test]
     fn the_reader_knows_every_heading() {
         let columns = Vec::from_iter(TEMPLATE.iter().chain(&ADDED).map(|it| it.0));
-        let expected = columns.join(",").replace("notes,refusal", "-,-");
+        let expected = columns.join(",").replace("ignored,refusal", "-,-");
         for language in [Language::English, Language::Vietnamese] {
             let file = crate::ui::join(",", columns.iter().map(|it| heading(language, it)));
             let header = Reader::header(file.as_bytes(), &Default::default(), &|| false).unwrap();

@@ -104,7 +104,10 @@ pub(super) fn targets_of(
     apply(&settings.map, names, &mut targets)?;
     let mut positions = Vec::new();
     for supplied in &settings.supplied {
-        let known = targets.iter().position(|it| *it == Some(supplied.target));
+        let known = targets.iter().position(|it| match (*it, supplied.target) {
+            (Some(Target::Address(first)), Target::Column(column)) => first.offset(3) == column,
+            (known, target) => known == Some(target),
+        });
         positions.push(known.unwrap_or_else(|| {
             names.push(supplied.target.name());
             targets.push(Some(supplied.target));
@@ -120,21 +123,33 @@ fn adapt(names: &[String], map: &[Mapping], targets: &mut [Option<Target>]) {
     let given = targets.to_vec();
     let has = |column: Column| given.contains(&Some(Target::Column(column)));
     let has_units = |province: Column| [0, 1, 2, 4].iter().any(|part| has(province.offset(*part)));
+    let month = given
+        .iter()
+        .position(|it| *it == Some(Target::BirthPart(1)));
+    let has_birth_date = month.is_some() || has(Column::BirthDate);
     for (position, (name, target)) in (1..).zip(names.iter().zip(targets)) {
-        if map
+        let is_mapped = map
             .iter()
-            .any(|it| it.position() == Some(position) || same_words(&it.source, name))
-        {
-            continue;
-        }
+            .any(|it| it.position() == Some(position) || same_words(&it.source, name));
         *target = Some(match *target {
+            Some(Target::Address(province)) if has_units(province) => {
+                Target::Column(province.offset(3))
+            }
+            _ if is_mapped => continue,
+            // "Ngày sinh" and "Năm sinh" around a month. Without diacritics, "Năm" is "Nam".
+            Some(Target::Column(Column::BirthDate)) if month.is_some() => {
+                Target::BirthPart(if same_words(name, "năm sinh") { 2 } else { 0 })
+            }
+            Some(Target::MarkOf("male") | Target::BirthDateOf("male"))
+                if month.is_some_and(|at| at + 2 == position) =>
+            {
+                Target::BirthPart(2)
+            }
+            Some(Target::MarkOf(sex)) if !has_birth_date => Target::BirthDateOf(sex),
             Some(Target::Column(Column::FamilyName))
                 if same_words(name, "họ") && !has(Column::MiddleName) =>
             {
                 Target::FamilyAndMiddle
-            }
-            Some(Target::Address(province)) if has_units(province) => {
-                Target::Column(province.offset(3))
             }
             Some(Target::Column(detail))
                 if detail.name().ends_with("_detail") && name != detail.name() =>
@@ -221,6 +236,14 @@ fn check(
             }
             columns.push(*column);
         }
+    }
+    let count = |target| targets.iter().filter(|it| **it == Some(target)).count();
+    if count(Target::Hamlet) > 1 {
+        fault.repeated.push(Target::Hamlet.name());
+    }
+    let parts = [0, 1, 2].map(|part| count(Target::BirthPart(part)));
+    if fault.is_empty() && parts != [0; 3] && parts != [1; 3] {
+        return Err(OpenError::Malformed(reasons::DATE_PARTS.into()));
     }
     // A PIN starts with the province of birth registration.
     if columns.contains(&Column::Pin) {

@@ -57,10 +57,11 @@ pub(super) fn read<R: BufRead>(
         if let Some(joined) = join(&names, &below, is_name).filter(|_| may_have_names) {
             names = joined;
             spans.extend(ahead.spans());
-        } else if !is_numbering(&below) {
+        } else if !is_numbering(below.iter().map(String::as_str)) {
             break;
         }
         table.advance()?;
+        table.header.push(table.owned_cells());
     }
     // A name under a merged header is spread over its columns.
     for (first, last) in spans {
@@ -111,17 +112,20 @@ fn join(above: &[String], below: &[String], is_name: &dyn Fn(&str) -> bool) -> O
     is_header.then_some(names)
 }
 
-/// Whether a row only numbers the columns, as in "(1) (2) (3)" or "A B 1 2 3".
-fn is_numbering(cells: &[String]) -> bool {
+/// Whether a row only numbers the columns, as in "(1) (2) (3a) (3b)" or "A B 1 2 3".
+pub(super) fn is_numbering<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
     let labels = cells
-        .iter()
-        .map(|it| it.trim_matches(['(', ')', '-']))
-        .filter(|it| !it.is_empty());
-    let numbers: Vec<&str> = labels
-        .skip_while(|it| matches!(it.as_bytes(), [b'A'..=b'Z']))
-        .collect();
-    numbers.len() >= 3
-        && (1..)
-            .zip(numbers)
-            .all(|(number, it)| it.parse() == Ok(number))
+        .map(|it| it.trim().trim_matches(['(', ')', '-']))
+        .filter(|it| !it.is_empty())
+        .skip_while(|it| matches!(it.as_bytes(), [b'A'..=b'Z']));
+    let (mut count, mut last) = (0, 0);
+    for label in labels {
+        let digits = label.strip_suffix(|it: char| it.is_ascii_lowercase());
+        match digits.unwrap_or(label).parse::<u32>() {
+            Ok(number) if number == last + 1 || number == last && digits.is_some() => last = number,
+            _ => return false,
+        }
+        count += 1;
+    }
+    count >= 3
 }

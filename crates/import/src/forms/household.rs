@@ -8,9 +8,9 @@ use banyan_wire::v1::Relation;
 
 use super::layout::Layout;
 use super::tally::Tally;
-use super::{Column, Form, FormFault};
+use super::{Column, Form, FormFault, places, repair};
 use crate::reasons;
-use crate::values::{self, RELATIONS, same_words};
+use crate::values::{self, RELATIONS, same_words, units_of};
 
 /// Bounds the memory for a long file.
 const HEADS_MAX: usize = 100_000;
@@ -52,10 +52,12 @@ impl Head {
 
     /// Whether a form gives another address than the head's. One that says less or more agrees.
     fn lives_apart(&self, form: &Form) -> bool {
-        let own: [String; 5] = block(form, Column::PermanentProvince);
-        own.iter()
-            .zip(&self.place)
-            .any(|(own, of_head)| !addresses_agree(own, of_head))
+        let own = places::get(form, Column::PermanentProvince);
+        let differs = |part: usize| !addresses_agree(&own[part], &self.place[part]);
+        let lookup = repair::lookup(form, Column::PermanentProvince);
+        differs(3)
+            || differs(4)
+            || (0..3).any(differs) && !lookup.agree(units_of(&own), units_of(&self.place))
     }
 
     /// Whether the head that a form names, if any, is this one.
@@ -71,7 +73,7 @@ fn block<const N: usize>(form: &Form, first: Column) -> [String; N] {
     std::array::from_fn(|part| form.get(first.offset(part)).to_owned())
 }
 
-fn is_blank(form: &Form, first: Column, count: usize) -> bool {
+pub(super) fn is_blank(form: &Form, first: Column, count: usize) -> bool {
     (0..count).all(|part| form.get(first.offset(part)).trim().is_empty())
 }
 
@@ -106,7 +108,7 @@ pub(super) fn drop_headless(form: &mut Form, tally: &mut Tally) -> bool {
 
 /// The heads of a sheet so far.
 pub(super) struct Households {
-    /// A flag supplies part of the address, so a member may lack only the rest.
+    /// A flag supplies or has supplied part of the address, so a member may lack only the rest.
     has_supplied_place: bool,
     /// Only the order of rows shows who belongs to a household.
     is_by_position: bool,
@@ -120,7 +122,7 @@ impl Households {
     pub(super) fn new(layout: &Layout) -> Self {
         let lacks = |column| layout.position(column).is_none();
         Self {
-            has_supplied_place: layout.supplies_residence(),
+            has_supplied_place: layout.supplies_residence() || layout.is_corrections,
             is_by_position: lacks(Column::HeadFamilyName),
             current: None,
             known: HashMap::new(),
@@ -235,7 +237,10 @@ impl Households {
         }
         let Some(head) = self.current.as_ref().filter(|head| head.fits(form)) else {
             self.interrupt();
-            if !lacks_head && is_blank(form, Column::PermanentProvince, 5) {
+            if !lacks_head
+                && !self.has_supplied_place
+                && is_blank(form, Column::PermanentProvince, 5)
+            {
                 tally.count(reasons::COUNT_NO_ADDRESS);
             }
             return Ok(lacks_head.then(|| FormFault::of(Column::HeadFamilyName, NO_HEAD)));

@@ -3,13 +3,19 @@
 use std::borrow::Cow;
 use std::io::BufRead;
 
+use unicode_normalization::char::is_combining_mark;
+
 use super::names::{REFUSAL, Target};
-use super::placeholder::{DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark, tells_of_death};
+use super::placeholder::{DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark};
+use super::places::{self, Place};
 use super::tally::Tally;
 use super::{Column, Form, FormFault, OpenError, Settings, header, repair};
 use crate::reasons;
 use crate::table::{Options, Table};
-use crate::values::{self, Font};
+use crate::values::{self, Font, hamlet};
+
+/// What a list puts in the column that applies.
+const MARKS: [&str; 6] = ["x", "X", "1", "v", "✓", "×"];
 
 /// What each column of a table means.
 pub(super) struct Layout {
@@ -17,13 +23,15 @@ pub(super) struct Layout {
     pub(super) names: Vec<String>,
     pub(super) targets: Vec<Target>,
     supplied: Vec<(usize, String)>,
+    /// The first column of each place that is supplied, wholly or in part.
+    supplied_places: Vec<Column>,
+    /// The number of columns that the table itself has.
+    width: usize,
     pub(super) font: Option<Font>,
     /// Whether text in a legacy font is refused. Naming any encoding turns this off.
     detects_font: bool,
     /// The table holds refused rows, which have lost their neighbours.
     pub(super) is_corrections: bool,
-    /// A column such as "Ngày chết" has only deaths, whereas `death_date` also has disappearances.
-    dates_deaths: bool,
     pub(super) lacks_nationality: bool,
     pub(super) takes_province_from_pin: bool,
 }
@@ -34,6 +42,8 @@ struct Filling<'a> {
     faults: Vec<FormFault>,
     /// The previous row, for ditto marks.
     above: Option<&'a Form>,
+    /// The cell in the hamlet column; at first, that of the previous row.
+    hamlet: &'a mut String,
     tally: &'a mut Tally,
 }
 
@@ -43,16 +53,21 @@ impl Layout {
         options: &Options,
         settings: &Settings,
     ) -> Result<Self, OpenError> {
+        let width = names.len();
         let (targets, positions) = header::targets_of(&mut names, settings)?;
         let has = |column| targets.iter().any(|it| it.columns().contains(&column));
         let values = settings.supplied.iter().map(|it| it.value.clone());
+        let places = positions.iter().map(|at| targets[*at].column());
+        let mut supplied_places = Vec::from_iter(places.filter_map(|it| places::first_of(it?)));
+        supplied_places.sort_unstable();
+        supplied_places.dedup();
         Ok(Self {
+            supplied_places,
+            width,
             supplied: positions.into_iter().zip(values).collect(),
             font: options.encoding.as_deref().and_then(Font::of_label),
             detects_font: options.encoding.is_none(),
             is_corrections: names.iter().any(|name| REFUSAL.contains(&name.as_str())),
-            dates_deaths: !has(Column::DeathKind)
-                && !names.iter().any(|name| name == Column::DeathDate.name()),
             lacks_nationality: !has(Column::Nationalities),
             takes_province_from_pin: !has(Column::BirthRegistrationProvince),
             names,
@@ -67,11 +82,13 @@ impl Layout {
     }
 
     pub(super) fn supplies_residence(&self) -> bool {
-        let mut columns = self
-            .supplied
-            .iter()
-            .filter_map(|(at, _)| self.targets[*at].column());
-        columns.any(|it| it.name().starts_with("permanent_"))
+        self.supplied_places.contains(&Column::PermanentProvince)
+    }
+
+    /// A title or a heading in Unicode.
+    pub(super) fn unicode(&self, text: &str) -> String {
+        let converted = self.font.and_then(|font| font.read(text, false).ok()?);
+        converted.unwrap_or_else(|| text.to_owned())
     }
 
     /// Whether the table has only the template's columns, so that each row can be read alone.
@@ -84,10 +101,12 @@ impl Layout {
                 || self.position(Column::HeadFamilyName).is_some())
     }
 
-    /// The cells of the record as they are displayed, with the supplied values.
+    /// The cells of the record as they are displayed, with the supplied values. Those of places
+    /// are left out unless `with_places`, because the row's address decides whether they apply.
     pub(super) fn cells<'a, R: BufRead>(
         &self,
         table: &'a Table<R>,
+        with_places: bool,
     ) -> Result<Vec<Cow<'a, str>>, String> {
         let displayed = |(index, stored): (usize, &'a str)| {
             let (Some(shown), Some(column)) = (table.shown(index), self.targets[index].column())
@@ -102,15 +121,78 @@ impl Layout {
         let mut cells: Vec<_> = table.cells()?.enumerate().map(displayed).collect();
         cells.resize(self.names.len(), Cow::Borrowed(""));
         for (index, value) in &self.supplied {
-            if cells[*index].trim().is_empty() {
-                let sheet = table.sheet.as_ref().map_or("", |it| &it.name);
-                cells[*index] = value
-                    .replace("{line}", &table.line().to_string())
-                    .replace("{sheet}", sheet)
-                    .into();
+            let is_place = || {
+                self.targets[*index]
+                    .column()
+                    .and_then(places::first_of)
+                    .is_some()
+            };
+            if cells[*index].trim().is_empty() && (with_places || !is_place()) {
+                cells[*index] = expand(value, table).into();
             }
         }
         Ok(cells)
+    }
+
+    /// What flags give for the place that starts with this column.
+    fn supplied_place<R: BufRead>(&self, table: &Table<R>, form: &Form, first: Column) -> Place {
+        let mut place = Place::default();
+        for (index, value) in self.supplied.iter().rev() {
+            match self.targets[*index] {
+                Target::Address(column) if column == first => {
+                    place[3] = expand(value, table);
+                    let parts = values::split_address(&place[3], repair::lookup(form, first));
+                    place = parts.unwrap_or(place);
+                }
+                Target::Column(column) if places::first_of(column) == Some(first) => {
+                    place[column.position() - first.position()] = expand(value, table);
+                }
+                _ => {}
+            }
+        }
+        place
+    }
+
+    /// Fills what the places lack from flags, and from the `heading` above the row.
+    pub(super) fn supply_places<R: BufRead>(
+        &self,
+        table: &Table<R>,
+        (form, faults): (&mut Form, &[FormFault]),
+        heading: Option<&str>,
+        tally: &mut Tally,
+    ) {
+        let is_sound = |first| {
+            let mut columns = faults.iter().filter_map(|it| Column::of_name(&it.column));
+            !columns.any(|it| places::first_of(it) == Some(first))
+        };
+        let home = Column::PermanentProvince;
+        let has_ward_column = self.targets[..self.width].contains(&Target::Column(home.offset(2)));
+        let mut is_here = has_ward_column || !places::has_units(form, home);
+        if self.targets.contains(&Target::PinOrCmnd(Column::Pin)) {
+            // A supplied province is then meant for the rows with a CMND.
+            let first = Column::BirthRegistrationProvince;
+            if !places::has_units(form, first) && self.position(first.offset(2)).is_none() {
+                take_province_from_pin(form);
+            }
+        }
+        for first in self
+            .supplied_places
+            .iter()
+            .copied()
+            .filter(|it| is_sound(*it))
+        {
+            let mut supplied = self.supplied_place(table, form, first);
+            if first == home && heading.is_some() {
+                supplied[3].clear();
+            }
+            let agrees = places::supply(form, first, &supplied, tally);
+            if first == home {
+                is_here = agrees && (is_here || !supplied[2].is_empty());
+            }
+        }
+        if let Some(heading) = heading.filter(|_| is_here && is_sound(home)) {
+            places::add_heading(form, heading, tally);
+        }
     }
 
     /// Reads a row of a canonical text file, and says whether it may have placeholders.
@@ -131,14 +213,15 @@ impl Layout {
     pub(super) fn form<R: BufRead>(
         &self,
         table: &Table<R>,
-        above: Option<&Form>,
+        (above, hamlet): (Option<&Form>, &mut String),
         tally: &mut Tally,
     ) -> Result<(Form, Vec<FormFault>), String> {
-        let mut cells = self.cells(table)?;
+        let mut cells = self.cells(table, false)?;
         let mut filling = Filling {
             form: Form::new(),
             faults: Vec::new(),
             above,
+            hamlet,
             tally,
         };
         self.convert(&mut cells, &mut filling);
@@ -151,40 +234,102 @@ impl Layout {
                 cells[index - 1].to_mut().extend([" ", &*end]);
             }
         }
-        // An address is split last, because that needs the form's date.
+        self.join_birth_date(&mut cells);
+        // "3" under "Xóm" is "Xóm 3".
+        if let Some(at) = self.targets.iter().position(|it| *it == Target::Hamlet)
+            && values::is_digits(cells[at].trim())
+            && !self.names[at].contains('/')
+            && hamlet::names_hamlet(&self.names[at])
+        {
+            cells[at] = format!("{} {}", self.names[at], cells[at].trim()).into();
+        }
+        // An address is read last, because that needs the form's date and its own units.
         let mut order: Vec<usize> = (0..cells.len())
-            .filter(|it| !cells[*it].is_empty())
+            .filter(|it| !cells[*it].is_empty() || self.targets[*it] == Target::Hamlet)
             .collect();
-        order.sort_by_key(|it| matches!(self.targets[*it], Target::Address(_)));
+        order.sort_by_cached_key(|it| (self.targets[*it] == Target::Hamlet, self.address_at(*it)));
         for index in order {
             let (target, cell) = (self.targets[index], &*cells[index]);
             if let Some(column) = target.column() {
                 let checked = table.check_cell(cell, column.takes_date());
-                if let Err(cause) = checked.and_then(|()| filling.fill(target, column, cell)) {
+                let filled = checked.and_then(|()| match self.address_at(index) {
+                    Some(first) => {
+                        let supplied = self.supplied_place(table, &filling.form, first);
+                        filling.fill_address(target, first, cell, &supplied)
+                    }
+                    None => filling.fill(target, column, cell),
+                });
+                if let Err(cause) = filled {
                     filling.faults.push(FormFault::of(column, cause));
                 }
             } else if target == Target::Unnamed && !cell.trim().is_empty() {
                 filling.faults.push(self.unnamed(index));
             }
         }
-        let lacks = |column| {
-            let text = filling.form.get(column);
-            text.trim().is_empty() || is_placeholder(column, text)
-        };
-        let is_death = |at: &usize| {
-            self.targets[*at] == Target::Ignored
-                && !REFUSAL.contains(&self.names[*at].as_str())
-                && tells_of_death(&cells[*at])
-        };
-        if lacks(Column::DeathDate)
-            && let Some(index) = (0..cells.len()).find(is_death)
-        {
-            filling.faults.push(FormFault::of_row(reasons::fill(
-                reasons::DEATH_REMARK,
-                &[&(index + 1)],
-            )));
-        }
         Ok((filling.form, filling.faults))
+    }
+
+    /// The place whose address a column may hold whole. A column with the template's name holds
+    /// only the part below the ward, unless flags would give the units.
+    fn address_at(&self, index: usize) -> Option<Column> {
+        match self.targets[index] {
+            Target::Address(first) => Some(first),
+            Target::Hamlet => Some(Column::PermanentProvince),
+            Target::Column(column) if column.name().ends_with("_detail") => {
+                places::first_of(column).filter(|first| {
+                    self.names[index] != column.name()
+                        || self.supplied_places.contains(first)
+                        || self.is_corrections
+                })
+            }
+            _ => None,
+        }
+    }
+
+    /// Puts a date in three columns into the first of them.
+    fn join_birth_date(&self, cells: &mut [Cow<'_, str>]) {
+        let position = |part| {
+            self.targets
+                .iter()
+                .position(|it| *it == Target::BirthPart(part))
+        };
+        let [Some(day), Some(month), Some(year)] = [0, 1, 2].map(position) else {
+            return;
+        };
+        let parts = [day, month, year].map(|at| match cells[at].trim() {
+            text if text == "00" || is_placeholder(Column::BirthDate, text) => "",
+            text => text,
+        });
+        cells[day] = Cow::Owned(match parts {
+            ["", "", year] => year.to_owned(),
+            ["", month, year] => format!("{month}/{year}"),
+            [day, month, year] if year.len() == 4 => format!("{year}-{month}-{day}"),
+            parts => parts.join("/"),
+        });
+    }
+
+    /// Refuses a remark, because no list of words covers the ways to say that someone has died or
+    /// left. A date of death settles that.
+    pub(super) fn check_remarks<R: BufRead>(
+        &self,
+        table: &Table<R>,
+        form: &Form,
+        tally: &mut Tally,
+    ) -> Option<FormFault> {
+        let mut cells = self.targets.iter().zip(table.cells().ok()?);
+        let index = cells.position(|(target, cell)| {
+            *target == Target::Remark
+                && !cell.trim().is_empty()
+                && !is_placeholder(Column::OtherName, cell)
+        })?;
+        if !form.get(Column::DeathDate).trim().is_empty() {
+            tally.count(reasons::COUNT_DEATH_REMARKS);
+            return None;
+        }
+        Some(FormFault {
+            column: Target::Remark.name(),
+            message: reasons::fill(reasons::REMARK, &[&(index + 1)]),
+        })
     }
 
     fn unnamed(&self, index: usize) -> FormFault {
@@ -205,6 +350,10 @@ impl Layout {
                 matches!(cells[*at], Cow::Owned(_))
                     || self.is_corrections && self.names[*at] == self.targets[*at].name()
             })
+            // So is what it has copied from other rows, with combining marks.
+            .chain((0..cells.len()).filter(|at| {
+                self.is_corrections && cells[*at].contains(|it| is_combining_mark(it) || "Đđ".contains(it))
+            }))
             .collect();
         let column_of = |index: usize| {
             let mut targets = self.targets[..=index].iter().rev();
@@ -244,29 +393,100 @@ impl Layout {
 
     /// Fills the columns that the table lacks.
     pub(super) fn add_defaults(&self, form: &mut Form) {
-        if self.dates_deaths && !form.get(Column::DeathDate).trim().is_empty() {
+        let is_given = |column| !form.get(column).trim().is_empty();
+        if is_given(Column::DeathDate) && !is_given(Column::DeathKind) {
             form.set(Column::DeathKind, "deceased");
         }
         if self.lacks_nationality {
             form.set(Column::Nationalities, "VN");
         }
-        if self.takes_province_from_pin
-            && let Ok(pin) = banyan_domain::Pin::parse(&values::compact(form.get(Column::Pin)))
-            && let Some(province) = pin.bucket().province()
-        {
-            form.set(Column::BirthRegistrationProvince, province.as_str());
+        if self.takes_province_from_pin {
+            take_province_from_pin(form);
         }
     }
 }
 
+fn take_province_from_pin(form: &mut Form) {
+    if let Ok(pin) = banyan_domain::Pin::parse(&values::compact(form.get(Column::Pin)))
+        && let Some(province) = pin.bucket().province()
+    {
+        form.set(Column::BirthRegistrationProvince, province.as_str());
+    }
+}
+
+/// A supplied value for the record.
+fn expand<R: BufRead>(value: &str, table: &Table<R>) -> String {
+    let sheet = table.sheet.as_ref().map_or("", |it| &it.name);
+    value
+        .replace("{line}", &table.line().to_string())
+        .replace("{sheet}", sheet)
+}
+
 impl Filling<'_> {
+    /// Reads a cell that may hold the whole address of the place that starts with `first`.
+    fn fill_address(
+        &mut self,
+        target: Target,
+        first: Column,
+        cell: &str,
+        supplied: &Place,
+    ) -> Result<(), &'static str> {
+        let detail = first.offset(3);
+        if target == Target::Hamlet {
+            return self.fill_hamlet(cell, supplied);
+        }
+        if is_ditto(cell) {
+            let has_units = places::has_units(&self.form, first);
+            return self.repeat(
+                if has_units {
+                    target
+                } else {
+                    Target::Address(first)
+                },
+                detail,
+            );
+        }
+        if cell.trim().is_empty() || is_placeholder(detail, cell) {
+            self.form.set(detail, cell);
+            return Ok(());
+        }
+        if MARKS.contains(&cell.trim()) && !values::is_digits(cell.trim()) {
+            return Err(reasons::ADDRESS_MARK);
+        }
+        places::read(&mut self.form, first, cell, supplied, self.tally)
+    }
+
+    fn fill_hamlet(&mut self, cell: &str, supplied: &Place) -> Result<(), &'static str> {
+        let (first, detail) = (Column::PermanentProvince, Column::PermanentDetail);
+        if !is_ditto(cell) {
+            let name = if is_placeholder(detail, cell) {
+                ""
+            } else {
+                cell.trim()
+            };
+            name.clone_into(self.hamlet);
+        } else if self.above.is_some() && !self.hamlet.is_empty() {
+            self.tally.count(reasons::COUNT_DITTO);
+        } else {
+            self.hamlet.clear();
+            return Err(DITTO_REFUSED);
+        }
+        let [.., rest, _] = places::get(&self.form, first);
+        if rest.trim().is_empty() && self.hamlet.contains(',') {
+            return places::read(&mut self.form, first, self.hamlet, supplied, self.tally);
+        }
+        let whole = hamlet::with_hamlet(&rest, self.hamlet).ok_or(reasons::ADDRESS_DIFFERS)?;
+        self.form.set(detail, whole);
+        Ok(())
+    }
+
     fn fill(&mut self, target: Target, column: Column, cell: &str) -> Result<(), &'static str> {
         if is_ditto(cell) {
             return self.repeat(target, column);
         }
         let form = &mut self.form;
         match target {
-            Target::Column(_) => form.set(column, cell),
+            Target::Column(_) | Target::BirthPart(_) => form.set(column, cell),
             _ if cell.trim().is_empty() => {}
             Target::FullName(_) => {
                 let name = values::split_name(cell).ok_or(reasons::FULL_NAME)?;
@@ -282,23 +502,11 @@ impl Filling<'_> {
                 form.set(Column::FamilyName, family);
                 form.set(Column::MiddleName, middle);
             }
-            Target::Address(_) if is_placeholder(column, cell) => form.set(column.offset(3), cell),
-            Target::Address(_) => match values::split_address(cell, repair::lookup(form, column)) {
-                Some(parts) => {
-                    if !parts[4].is_empty() {
-                        self.tally.count(reasons::COUNT_ABROAD);
-                    } else if parts[2].is_empty() && !parts[3].is_empty() {
-                        self.tally.count(reasons::COUNT_NO_WARD);
-                    }
-                    (0..)
-                        .zip(parts)
-                        .for_each(|(part, text)| form.set(column.offset(part), text));
-                }
-                None => {
-                    self.tally.count(reasons::COUNT_NO_PROVINCE);
-                    form.set(column.offset(3), cell);
-                }
-            },
+            // A PIN starts with at most two zeros, so one that lost them is longer than a CMND.
+            Target::PinOrCmnd(_) if values::compact(cell).len() <= 9 && !cell.contains('+') => {
+                form.set(column.offset(1), cell);
+            }
+            Target::PinOrCmnd(_) => form.set(column, cell),
             Target::BirthDateOf(_) | Target::MarkOf(_)
                 if is_placeholder(Column::BirthDate, cell) => {}
             Target::BirthDateOf(_) | Target::MarkOf(_) if !form.get(Column::Sex).is_empty() => {
@@ -308,10 +516,9 @@ impl Filling<'_> {
                 form.set(Column::BirthDate, cell);
                 form.set(Column::Sex, sex);
             }
-            Target::MarkOf(sex) if ["x", "X", "1", "v", "✓", "×"].contains(&cell.trim()) => {
-                form.set(Column::Sex, sex)
-            }
+            Target::MarkOf(sex) if MARKS.contains(&cell.trim()) => form.set(Column::Sex, sex),
             Target::MarkOf(_) => return Err(reasons::SEX_MARK),
+            Target::Address(_) | Target::Hamlet | Target::Remark => {}
             Target::NameEnd | Target::Ignored | Target::Unnamed => {}
         }
         Ok(())

@@ -7,6 +7,7 @@ pub mod cards;
 mod collection;
 mod column;
 mod command;
+mod corrections;
 mod footer;
 mod form;
 mod header;
@@ -19,8 +20,10 @@ mod names;
 #[cfg(test)]
 mod office_tests;
 mod placeholder;
+mod places;
 mod reader;
 mod repair;
+mod sections;
 mod settings;
 mod sheets;
 mod tally;

@@ -6,7 +6,12 @@ use std::sync::LazyLock;
 use super::{COLUMNS, Column};
 use crate::values::{letters, same_words};
 
-const IGNORED: &str = "STT|TT|số thứ tự|ghi chú|note|notes|remarks|refusal|lý do từ chối";
+const IGNORED: &str = "STT|TT|số TT|số thứ tự|refusal|lý do từ chối|ignored|bỏ qua|nghề nghiệp";
+const REMARK: &str = "remark|remarks|note|notes|ghi chú";
+const HAMLET: &str = "thôn|xóm|thôn/xóm|xóm/thôn|ấp|thôn/ấp|thôn/bản|khối|khối/xóm|khu phố|\
+    tổ dân phố|thôn/tổ dân phố|TDP";
+/// The day, the month and the year of a date in three columns.
+const DATE_PARTS: [(&str, &str); 3] = [("day", "ngày"), ("month", "tháng"), ("year", "năm")];
 /// The last column of a workbook of refused rows.
 pub(super) const REFUSAL: [&str; 3] = ["refusal", "Refusal", "Lý do từ chối"];
 /// Follows the name of a header cell in the further columns over which it is merged.
@@ -41,14 +46,19 @@ const SINGLE: &[(Column, &str)] = &[
     (Column::AbsenceFrom, "tạm vắng từ ngày"),
     (Column::AbsenceUntil, "tạm vắng đến ngày"),
     (Column::DeathDate, "ngày chết|ngày mất"),
+    (Column::PermanentDetail, "địa chỉ|địa chỉ cư trú|address"),
     (Column::OtherName, "tên gọi khác"),
     (Column::Mobile, "số điện thoại|điện thoại|SĐT"),
     (Column::Email, "thư điện tử"),
 ];
 const FULL_NAME: &str = "họ và tên|họ tên|họ, chữ đệm và tên";
 const BIRTH_DATE: &str = "ngày sinh|năm sinh|ngày tháng năm sinh|date of birth";
-const PIN: &str = "số căn cước|số định danh|số định danh cá nhân|số ĐDCN|CCCD|số CCCD";
+const PIN: &str = "số căn cước|số định danh|số định danh cá nhân|số ĐDCN|CCCD|số CCCD|\
+    số căn cước công dân|căn cước công dân|căn cước|số thẻ căn cước|mã định danh|\
+    mã định danh cá nhân|mã số định danh|số CCCD/ĐDCN|số căn cước/số định danh cá nhân";
 const CMND: &str = "CMND|số CMND";
+const PIN_OR_CMND: &str = "CMND/CCCD|số CMND/CCCD|CCCD/CMND|số CCCD/CMND|số CMND/số CCCD|\
+    số CMND/căn cước|số CMND/căn cước công dân|số CMND/ĐDCN|số ĐDCN/CMND|số định danh cá nhân/CMND";
 
 /// A place's column is named by a part and a place, as in "mã tỉnh khai sinh".
 const PLACE_PARTS: [&str; 5] = [
@@ -66,13 +76,17 @@ const PLACES: &[(Column, &str)] = &[
     (Column::NativeProvince, "quê quán|nguyên quán"),
     (
         Column::PermanentProvince,
-        "thường trú|nơi thường trú|hộ khẩu thường trú|nơi đăng ký thường trú|HKTT",
+        "thường trú|nơi thường trú|hộ khẩu thường trú|nơi đăng ký thường trú|HKTT|\
+         nơi cư trú|nơi cư trú thường trú",
     ),
-    (Column::TemporaryProvince, "tạm trú|nơi tạm trú"),
+    (
+        Column::TemporaryProvince,
+        "tạm trú|nơi tạm trú|nơi cư trú tạm trú",
+    ),
     (Column::AbsenceProvince, "tạm vắng"),
     (
         Column::CurrentProvince,
-        "hiện tại|nơi ở hiện tại|chỗ ở hiện nay",
+        "hiện tại|nơi ở hiện tại|chỗ ở hiện nay|nơi ở hiện nay|chỗ ở hiện tại",
     ),
     (Column::DeathProvince, "nơi chết"),
     (Column::BirthProvince, "nơi sinh"),
@@ -115,8 +129,14 @@ static NAMES: LazyLock<HashMap<String, Vec<(Target, String)>>> = LazyLock::new(|
     }
     for (sex, name) in [("male", "nam"), ("female", "nữ")] {
         add(Target::BirthDateOf(sex), BIRTH_DATE, name);
-        add(Target::MarkOf(sex), "giới tính", name);
+        add(Target::MarkOf(sex), "giới tính|", name);
     }
+    for (part, (_, name)) in DATE_PARTS.iter().enumerate() {
+        add(Target::BirthPart(part), name, BIRTH_DATE);
+        add(Target::BirthPart(part), name, "|sinh");
+    }
+    add(Target::PinOrCmnd(Column::Pin), PIN_OR_CMND, "");
+    add(Target::Hamlet, HAMLET, "");
     for (first, place) in PLACES {
         add(Target::Address(*first), place, "");
         for (offset, parts) in PLACE_PARTS.iter().enumerate() {
@@ -125,11 +145,13 @@ static NAMES: LazyLock<HashMap<String, Vec<(Target, String)>>> = LazyLock::new(|
     }
     for (first, relative) in RELATIVES {
         add(Target::FullName(*first), FULL_NAME, relative);
+        add(Target::PinOrCmnd(first.offset(3)), PIN_OR_CMND, relative);
         for (offset, parts) in (3..).zip([PIN, CMND, "quốc tịch"]) {
             add(Target::Column(first.offset(offset)), parts, relative);
         }
     }
     names.push((Target::Ignored, IGNORED.to_owned()));
+    names.push((Target::Remark, REMARK.to_owned()));
     names.push((Target::NameEnd, Target::NameEnd.name()));
     let mut index = HashMap::<_, Vec<_>>::new();
     for (target, names) in names {
@@ -158,6 +180,14 @@ pub(super) enum Target {
     BirthDateOf(&'static str),
     /// A cross for the persons of one sex.
     MarkOf(&'static str),
+    /// The day (0), month (1) or year (2) of birth.
+    BirthPart(usize),
+    /// A number whose length decides between this PIN column and the CMND column after it.
+    PinOrCmnd(Column),
+    /// The hamlet of the permanent address.
+    Hamlet,
+    /// Not stored, but a row that has one needs a decision.
+    Remark,
     Ignored,
     /// A column without a name, whose cells must be empty.
     Unnamed,
@@ -185,6 +215,8 @@ impl Target {
             let found = named.find(|(_, known)| same_words(name, known));
             found.map(|(target, _)| *target)
         })
+        // The official list of voters has a column for each election.
+        .or_else(|| letters(name).take(5).eq("baucu".chars()).then_some(Self::Ignored))
     }
 
     pub(super) fn name(self) -> String {
@@ -196,6 +228,10 @@ impl Target {
             Self::Address(province) => province.name().replace("province", "address"),
             Self::BirthDateOf(sex) => format!("{sex}_birth_date"),
             Self::MarkOf(sex) => format!("{sex}_mark"),
+            Self::BirthPart(part) => format!("birth_{}", DATE_PARTS[part].0),
+            Self::PinOrCmnd(pin) => format!("{}_or_cmnd", pin.name()),
+            Self::Hamlet => "hamlet".to_owned(),
+            Self::Remark => "remark".to_owned(),
             Self::Ignored | Self::Unnamed => "-".to_owned(),
         }
     }
@@ -208,13 +244,24 @@ impl Target {
             Self::Address(province) => &COLUMNS[province.position()..][..5],
             Self::BirthDateOf(_) => &[Column::BirthDate, Column::Sex],
             Self::MarkOf(_) => &[Column::Sex],
+            Self::BirthPart(0) => &[Column::BirthDate],
+            Self::PinOrCmnd(pin) => &COLUMNS[pin.position()..][..2],
+            Self::BirthPart(_) | Self::Hamlet | Self::Remark => &[],
             Self::NameEnd | Self::Ignored | Self::Unnamed => &[],
         }
     }
 
     /// The column that a fault is reported for.
     pub(super) fn column(self) -> Option<Column> {
-        self.columns().first().copied()
+        match self {
+            Self::Hamlet => Some(Column::PermanentDetail),
+            _ => self.columns().first().copied(),
+        }
+    }
+
+    /// Whether a table of totals may have a column of this name too.
+    pub(super) fn is_common(self) -> bool {
+        matches!(self, Self::MarkOf(_) | Self::BirthPart(_) | Self::Hamlet)
     }
 
     /// The column of the other sex, which fills the same columns in other rows.

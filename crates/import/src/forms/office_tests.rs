@@ -9,6 +9,8 @@ use rust_xlsxwriter::{ExcelDateTime, Format as Style, Workbook};
 use super::*;
 use crate::table::{Options, write_workbook};
 
+mod lists;
+
 struct Read {
     rows: Vec<Row>,
     notes: String,
@@ -174,7 +176,7 @@ fn a_person_is_never_taken_for_a_footer() {
         format!("{header}Tổng cộng\nTống Công Minh,1990,Nam,40\nLò Thị Na,,,\n"),
         &PLAIN,
     )
-    .has(name, &["!fields", "Tống|Công|Minh", "!must"]);
+    .has(name, &["Tống|Công|Minh", "!must"]);
 }
 
 #[test]
@@ -683,17 +685,4 @@ fn a_title_is_removed_but_the_family_name_ong_stays() {
     ] {
         list(&format!("Họ tên {column}"), &[row], &[]).has(family, &[expected]);
     }
-}
-
-#[test]
-fn a_death_in_the_remarks_needs_a_date() {
-    let rows = [
-        "Lò A;đã chết 2024;",
-        "Lò B;Hộ nghèo, mất năm 2020;-",
-        "Lò C;Đã chết;2020",
-        "Lò D;đã mất CMND;",
-        "Lò E;chồng đã chết;",
-    ];
-    list("Ghi chú;Ngày chết", &rows, &[])
-        .has(name, &["!a death", "!a death", "Lò||C", "Lò||D", "Lò||E"]);
 }

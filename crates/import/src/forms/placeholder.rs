@@ -214,32 +214,6 @@ fn drop_remark(form: &mut Form, family: Column, tally: &mut Tally) {
     }
 }
 
-/// Whether a note says that the person is dead or missing. "Mất" also means to lose something.
-pub(super) fn tells_of_death(note: &str) -> bool {
-    // Searching a long note for one character at a time is much faster than for any of three.
-    note.split(',')
-        .flat_map(|it| it.split(';'))
-        .flat_map(|it| it.split('('))
-        .filter(|it| may_be_mark(it.trim()))
-        .any(|part| {
-            let part = simplified(part) + " ";
-            REMARKS
-                .split('|')
-                .filter(|it| *it != "đã ly hôn")
-                .any(|remark| {
-                    let rest = part
-                        .strip_prefix(remark)
-                        .and_then(|it| it.strip_prefix([' ', ':']));
-                    rest.is_some_and(|rest| {
-                        let next = rest.split(' ').next().unwrap_or_default();
-                        !remark.ends_with("mất")
-                            || !next.starts_with(char::is_alphabetic)
-                            || is_in("năm|tháng|ngày|từ|do", next)
-                    })
-                })
-        })
-}
-
 pub(super) const DITTO_REFUSED: &str = reasons::DITTO;
 
 #[cfg(test)]

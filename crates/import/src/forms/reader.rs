@@ -6,9 +6,11 @@ use std::io::{self, BufRead};
 
 use banyan_wire::v1;
 
+use super::corrections::Copy;
 use super::household::{self, Head, Households};
 use super::layout::Layout;
 use super::names::Target;
+use super::sections::{self, Divider};
 use super::sheets::{self, Sheets};
 use super::tally::Tally;
 use super::{
@@ -75,23 +77,46 @@ pub struct Reader<R: BufRead> {
     month_first: bool,
     /// The rows correct existing records, whose household may have no head.
     is_update: bool,
+    /// The columns that [`Self::copy_at`] has added.
+    added: Vec<(String, Target)>,
 }
 
 /// What a row of an office's list can take from the rows above it.
 struct Context {
     above: Option<Form>,
+    /// The previous row's cell in the hamlet column.
+    hamlet: String,
+    /// The hamlet that the heading above names.
+    heading: Option<String>,
+    /// The line of a header with other columns, below which no row can be read.
+    other_header: Option<u64>,
     households: Households,
     /// The sheet's blank rows above the previous row.
     blank_rows: u64,
 }
 
 impl Context {
-    fn new(layout: &Layout) -> Self {
+    fn new<R>(layout: &Layout, table: &Table<R>) -> Self {
         Self {
             above: None,
+            hamlet: String::new(),
+            heading: sections::title_hamlet(table, layout),
+            other_header: None,
             households: Households::new(layout),
             blank_rows: 0,
         }
+    }
+
+    fn pass(&mut self, divider: &Divider, line: u64) {
+        divider.change_hamlet(&mut self.heading);
+        match divider {
+            // A household can go on over the page.
+            Divider::Header => return,
+            Divider::OtherHeader => self.other_header = Some(line),
+            _ => {}
+        }
+        self.above = None;
+        self.households.interrupt();
     }
 }
 
@@ -184,17 +209,18 @@ impl<R: BufRead> Reader<R> {
         let is_list = format == Format::Csv && (table.sheet.is_some() || !layout.is_canonical());
         Ok(Self {
             month_first: suggests_month_first(&table),
+            context: is_list.then(|| Context::new(&layout, &table)),
             table,
             later_sheets: sheets.tables,
             format,
             settings: settings.clone(),
-            context: is_list.then(|| Context::new(&layout)),
             layout,
             notes: sheets.notes,
             tally: Tally::default(),
             has_tall_header: sheets.has_tall_header,
             earlier_blank_rows: 0,
             is_update: false,
+            added: Vec::new(),
         })
     }
 
@@ -221,7 +247,16 @@ impl<R: BufRead> Reader<R> {
     /// ignored.
     pub fn columns(&self) -> impl Iterator<Item = (&str, String)> {
         let targets = self.layout.targets.iter().map(|target| target.name());
-        self.layout.names.iter().map(String::as_str).zip(targets)
+        let added = self
+            .added
+            .iter()
+            .map(|(name, _)| (name.as_str(), name.clone()));
+        self.layout
+            .names
+            .iter()
+            .map(String::as_str)
+            .zip(targets)
+            .chain(added)
     }
 
     /// Reads an exported member without a head as saying nothing about the household.
@@ -305,7 +340,7 @@ impl<R: BufRead> Reader<R> {
         let cells = match self.format {
             Format::Csv => self
                 .layout
-                .cells(&self.table)
+                .cells(&self.table, true)
                 .ok()
                 .map(|cells| cells.into_iter().map(Cow::into_owned).collect()),
             Format::JsonLines => self
@@ -317,6 +352,40 @@ impl<R: BufRead> Reader<R> {
             .unwrap_or_else(|| vec![String::from_utf8_lossy(&self.table.record.raw).into_owned()]);
         cells.resize(self.layout.names.len(), String::new());
         Ok(cells)
+    }
+
+    /// [`Self::cells_at`] for a workbook of refused rows: the cells also hold what the row took
+    /// from other rows. That can add to [`Self::columns`], so ask for those after the last row.
+    ///
+    /// # Errors
+    /// As [`Self::cells_at`].
+    #[doc(hidden)]
+    pub fn copy_at(&mut self, line: u64) -> io::Result<Vec<String>> {
+        let mut whole = None;
+        while self.table.line() < line && self.advance()? {
+            if let Some(mut context) = self.context.take() {
+                let reading = self.list_form(&mut context, &mut Tally::default());
+                self.context = Some(context);
+                whole = Some(reading?.0);
+            }
+        }
+        let (table, layout) = (&self.table, &self.layout);
+        let alone = layout.form(table, (None, &mut String::new()), &mut Tally::default());
+        match (
+            whole.zip(self.context.as_ref()),
+            alone,
+            layout.cells(table, false),
+        ) {
+            (Some((whole, context)), Ok((own, _)), Ok(cells)) if table.line() == line => {
+                let copy = Copy {
+                    layout,
+                    added: &mut self.added,
+                    cells: cells.into_iter().map(Cow::into_owned).collect(),
+                };
+                Ok(copy.complete(&own, &whole, &context.hamlet))
+            }
+            _ => self.cells_at(line),
+        }
     }
 
     /// The next form as it is written, without the command that it asks for; none at the end.
@@ -333,12 +402,23 @@ impl<R: BufRead> Reader<R> {
         }
     }
 
-    /// Moves to the next row, past footers and on to the next sheet.
+    /// Moves to the next row, past headings, totals and footers, and on to the next sheet.
     fn advance(&mut self) -> io::Result<bool> {
         loop {
             if self.table.advance()? {
-                if self.context.is_none() || !footer::starts(&mut self.table, self.layout.font)? {
+                let Some(context) = &mut self.context else {
                     return Ok(true);
+                };
+                if !footer::starts(&mut self.table, self.layout.font)? {
+                    let Some(divider) = sections::divider(&self.table, &self.layout) else {
+                        return Ok(true);
+                    };
+                    context.pass(&divider, self.table.line());
+                    let Some(note) = divider.note() else {
+                        return Ok(true);
+                    };
+                    self.tally.count(note);
+                    continue;
                 }
                 self.notes.push(footer::skip(&mut self.table)?);
             }
@@ -348,7 +428,10 @@ impl<R: BufRead> Reader<R> {
             self.earlier_blank_rows += self.table.blank_rows;
             self.month_first = suggests_month_first(&next);
             self.table = next;
-            self.context = self.context.as_ref().map(|_| Context::new(&self.layout));
+            self.context = self
+                .context
+                .as_ref()
+                .map(|_| Context::new(&self.layout, &self.table));
         }
     }
 
@@ -394,12 +477,15 @@ impl<R: BufRead> Reader<R> {
 
     fn list_form(&mut self, context: &mut Context, tally: &mut Tally) -> io::Result<Reading> {
         let (table, layout) = (&mut self.table, &self.layout);
+        if let Some(line) = context.other_header {
+            let cause = reasons::fill(reasons::OTHER_HEADER, &[&line]);
+            return Ok((Form::new(), vec![FormFault::of_row(cause)]));
+        }
         if layout.is_corrections {
             context.above = None;
-            context.households.interrupt();
         }
         let (mut form, mut faults) = layout
-            .form(table, context.above.as_ref(), tally)
+            .form(table, (context.above.as_ref(), &mut context.hamlet), tally)
             .unwrap_or_else(|cause| (Form::new(), vec![FormFault::of_row(cause)]));
         placeholder::clear(&mut form, tally, &mut faults);
         if table.is_hidden() && self.settings.include_hidden {
@@ -415,16 +501,33 @@ impl<R: BufRead> Reader<R> {
         {
             context.households.interrupt();
         }
+        // Refused rows have lost their neighbours, so only a name ties a member to the row above.
+        if layout.is_corrections && form.get(Column::HeadGivenName).trim().is_empty() {
+            context.households.interrupt();
+        }
         // An export names every head, so another row with the same number must not supply one.
         if self.is_update && layout.names.iter().any(|it| it == "permanent_today") {
             household::drop_headless(&mut form, tally);
         }
-        let below = |number: &str, adjacent| head_below(table, layout, number, adjacent);
+        // A member without any address takes the head's, rather than that of the list.
+        let heading = context.heading.as_deref();
+        let is_member = household::is_head(form.get(Column::HouseholdRelation)) == Some(false);
+        let waits = is_member && household::is_blank(&form, Column::PermanentProvince, 5);
+        if !waits {
+            layout.supply_places(table, (&mut form, &faults), heading, tally);
+        }
+        let below = |number: &str, adjacent| head_below(table, layout, heading, number, adjacent);
         let fault = context
             .households
             .complete(&mut form, &faults, below, tally)?;
+        if waits {
+            let heading =
+                heading.filter(|_| household::is_blank(&form, Column::PermanentProvince, 5));
+            layout.supply_places(table, (&mut form, &faults), heading, tally);
+        }
         faults.extend(fault);
         context.above = faults.is_empty().then(|| form.clone());
+        faults.extend(layout.check_remarks(table, &form, tally));
         Ok((form, faults))
     }
 
@@ -484,6 +587,7 @@ pub(super) fn suggests_month_first<R: BufRead>(table: &Table<R>) -> bool {
 fn head_below<R: BufRead>(
     table: &mut Table<R>,
     layout: &Layout,
+    heading: Option<&str>,
     number: &str,
     adjacent: bool,
 ) -> io::Result<Option<Head>> {
@@ -491,19 +595,27 @@ fn head_below<R: BufRead>(
         return Ok(None);
     };
     let (mut ahead, mut tally) = (table.peek()?.0, Tally::default());
+    let mut heading = heading.map(str::to_owned);
     while ahead.advance()? {
         let cell = |index| ahead.loose_cells().nth(index).unwrap_or_default().trim();
         if cell(number_at) != number {
+            match sections::divider(&ahead, layout) {
+                Some(Divider::Header) => continue,
+                Some(Divider::OtherHeader) => break,
+                Some(divider) => divider.change_hamlet(&mut heading),
+                None => {}
+            }
             if adjacent {
                 break;
             }
             continue;
         }
-        if let Ok((mut form, faults)) = layout.form(&ahead, None, &mut tally)
+        if let Ok((mut form, faults)) = layout.form(&ahead, (None, &mut String::new()), &mut tally)
             && !ahead.is_hidden()
             && household::is_head(form.get(Column::HouseholdRelation)) == Some(true)
         {
             placeholder::clear(&mut form, &mut tally, &mut Vec::new());
+            layout.supply_places(&ahead, (&mut form, &faults), heading.as_deref(), &mut tally);
             return Ok(Head::of(&form, &faults));
         }
     }

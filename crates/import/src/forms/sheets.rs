@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 use std::io::BufRead;
 
-use super::OpenError;
-use super::heading::{self, Heading};
+use super::heading::{self, Heading, is_numbering};
+use super::names::Target;
+use super::{OpenError, sections};
 use crate::reasons;
 use crate::table::Table;
 use crate::values::{Font, same_words};
@@ -28,7 +29,7 @@ pub(super) fn read<R: BufRead>(
         notes: Vec::new(),
         has_tall_header: false,
     };
-    let is_alone = tables.len() == 1;
+    let (is_alone, is_empty) = (tables.len() == 1, tables.is_empty());
     for mut table in tables {
         // Sheets are named by position, because a name can be personal data.
         let number = table.sheet.as_ref().map_or(1, |it| it.number);
@@ -50,11 +51,13 @@ pub(super) fn read<R: BufRead>(
             Err(OpenError::Empty) => continue,
             heading => heading?,
         };
-        let known = names.iter().filter(|it| is_name(it));
-        if !is_alone && known.count() < table.names_min {
-            sheets
-                .notes
-                .push(reasons::fill(reasons::NOTE_SHEET, &[&number]));
+        let is_telling =
+            |name: &&String| is_name(name) && !Target::of_name(name).is_some_and(Target::is_common);
+        if !is_alone
+            && names.iter().filter(is_telling).count() < table.names_min
+            && let content @ (Content::Other | Content::Persons) = content(&mut table, last)?
+        {
+            sheets.add_headless(table, number, content)?;
             continue;
         }
         if sheets.tables.is_empty() {
@@ -90,5 +93,71 @@ pub(super) fn read<R: BufRead>(
         }
         sheets.tables.push_back(table);
     }
+    if sheets.tables.is_empty() && !is_alone && !is_empty {
+        return Err(OpenError::Malformed(reasons::NO_KNOWN_HEADER.into()));
+    }
     Ok(sheets)
+}
+
+/// What a sheet without a known header holds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Content {
+    Persons,
+    /// Persons below a header of other names.
+    Table,
+    /// A cover or a summary.
+    Other,
+}
+
+/// Looks through a sheet, and returns to its header, which ends on the line `last`.
+fn content<R: BufRead>(table: &mut Table<R>, last: u64) -> Result<Content, OpenError> {
+    let (titles, header) = (table.titles.clone(), table.header.clone());
+    let (mut content, mut has_header) = (Content::Other, false);
+    table.rewind();
+    while content == Content::Other && table.advance()? {
+        if sections::is_person(table) {
+            content = if has_header {
+                Content::Table
+            } else {
+                Content::Persons
+            };
+        }
+        has_header |=
+            sections::filled(table.loose_cells()).len() >= 3 && !is_numbering(table.loose_cells());
+    }
+    table.rewind();
+    if content == Content::Table {
+        table.read_header(|_| false)?;
+        while table.record.line < last && table.advance()? {}
+        (table.titles, table.header) = (titles, header);
+    }
+    Ok(content)
+}
+
+impl<R: BufRead> Sheets<R> {
+    /// Persons continue the sheet before them. Any other sheet is skipped.
+    fn add_headless(
+        &mut self,
+        mut table: Table<R>,
+        number: u64,
+        content: Content,
+    ) -> Result<(), OpenError> {
+        if content == Content::Other {
+            self.notes
+                .push(reasons::fill(reasons::NOTE_SHEET, &[&number]));
+            return Ok(());
+        }
+        let Some(before) = self.tables.back() else {
+            let cause = reasons::fill(reasons::IN_SHEET, &[&number, &reasons::NO_HEADER]);
+            return Err(OpenError::Malformed(cause));
+        };
+        table.header.clone_from(&before.header);
+        table.widen(self.names.len());
+        self.notes.extend([
+            reasons::fill(reasons::NOTE_CONTINUED, &[&number]),
+            reasons::fill(reasons::NOTE_LINE, &[&number, &(table.line_base + 1)]),
+        ]);
+        self.tables.push_back(table);
+        Ok(())
+    }
 }

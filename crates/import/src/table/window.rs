@@ -96,6 +96,11 @@ impl<R: BufRead> Window<R> {
         Ok(None)
     }
 
+    /// Returns to the start of a sheet.
+    pub(super) fn rewind(&mut self) {
+        (self.position, self.consumed_bytes) = (0, 0);
+    }
+
     pub(super) fn read_bytes(&self) -> u64 {
         self.read_bytes
     }

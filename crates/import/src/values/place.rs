@@ -4,7 +4,7 @@ use crate::reasons;
 use banyan_wire::v1;
 
 use super::unit::{AFTER, BEFORE, List, SEVERAL, UNKNOWN, has_kind, is_unchanged};
-use super::{country, is_digits};
+use super::{country, is_digits, units_of};
 
 /// Digits in the code of a province, a district and a ward.
 const WIDTHS: [usize; 3] = [2, 3, 5];
@@ -86,7 +86,11 @@ fn codes_in(list: &List, texts: [&str; 3]) -> Codes {
 /// is called a ward or a district is taken even if it is unknown, so that the row is refused.
 pub(crate) fn split_address(text: &str, lookup: Lookup) -> Option<[String; 5]> {
     let as_written = split_at_commas(text, lookup);
-    if as_written.as_ref().is_some_and(|it| !it[2].is_empty()) {
+    // Today's ward may bear the name of the district in a former address.
+    let has_ward = |parts: &[String; 5]| {
+        !parts[2].is_empty() && lookup.namesake_district(units_of(parts)).is_none()
+    };
+    if as_written.as_ref().is_some_and(has_ward) {
         return as_written;
     }
     // Supply missing commas from the end, and only as many as it takes to find the ward.
@@ -107,12 +111,8 @@ pub(crate) fn split_address(text: &str, lookup: Lookup) -> Option<[String; 5]> {
     for (at, sign) in breaks.take(WIDTHS.len()) {
         divided.replace_range(at..at + sign.len(), ",");
         if let Some(parts) = split_at_commas(&divided, lookup)
-            && !parts[2].is_empty()
-            && lookup.codes([&parts[0], &parts[1], &parts[2]]).is_ok()
-            // Today's ward may bear the name of the district in a former address.
-            && (!parts[1].is_empty()
-                || has_kind(&parts[2])
-                || codes_in(&BEFORE, [&parts[0], &parts[2], ""]).is_err())
+            && has_ward(&parts)
+            && lookup.codes(units_of(&parts)).is_ok()
         {
             return Some(parts);
         }

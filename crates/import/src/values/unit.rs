@@ -1,6 +1,6 @@
 //! The administrative units before and after the reform of July 2025, by name and by code.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::LazyLock;
 
 use banyan_domain::{AreaCode, Units};
@@ -38,6 +38,8 @@ pub(super) struct List {
     units: HashMap<String, (String, String)>,
     /// Codes and spellings by the letters of the spelling.
     by_name: HashMap<String, Vec<(String, String)>>,
+    /// Each unit with each former unit whose area it has taken, wholly or in part.
+    heirs: HashSet<(String, String)>,
 }
 
 /// The list of January 2025.
@@ -57,6 +59,9 @@ pub(super) static AFTER: LazyLock<List> = LazyLock::new(|| {
     let mut list = List::default();
     for change in reforms.into_iter().flatten().flat_map(|it| it.units) {
         list.add(&change.unit, &change.name, &change.above);
+        let formers = change.heir_of.into_iter().chain(change.part_of);
+        list.heirs
+            .extend(formers.map(|it| (change.unit.clone(), it)));
     }
     list
 });
@@ -73,6 +78,18 @@ pub(super) fn has_kind(text: &str) -> bool {
 pub(super) fn is_unchanged(code: &str) -> bool {
     let names = BEFORE.units.get(code).zip(AFTER.units.get(code));
     names.is_some_and(|((before, _), (after, _))| same_words(before, after))
+}
+
+/// Whether two units share any area. One of a later reform may lie in any larger unit.
+pub(super) fn overlap(one: &str, other: &str) -> bool {
+    let covers = |area: &str, code: &str| {
+        let is_unknown = !BEFORE.units.contains_key(code) && !AFTER.units.contains_key(code);
+        AFTER.is_within(code, area)
+            || BEFORE.is_within(code, area)
+            || AFTER.heirs.contains(&(area.to_owned(), code.to_owned()))
+            || is_unknown && area.len() < code.len()
+    };
+    covers(one, other) || covers(other, one)
 }
 
 impl List {
@@ -100,6 +117,13 @@ impl List {
 
     pub(super) fn above(&self, code: &str) -> Option<&str> {
         self.units.get(code).map(|(_, above)| above.as_str())
+    }
+
+    /// The name of the province that is or contains a unit.
+    pub(super) fn province_name(&self, code: &str) -> Option<&str> {
+        let mut codes = std::iter::successors(Some(code), |code| self.above(code));
+        let (name, _) = self.units.get(codes.find(|it| it.len() == 2)?)?;
+        Some(name)
     }
 
     fn is_within(&self, code: &str, area: &str) -> bool {

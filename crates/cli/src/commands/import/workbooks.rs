@@ -73,14 +73,16 @@ pub(super) fn write_corrections(import: &Import, rejects: &Path) -> anyhow::Resu
     else {
         bail!("the file is not a table");
     };
-    let mut header: Vec<String> = reader.columns().map(|(name, _)| name.to_owned()).collect();
-    header.push("refusal".to_owned());
     let mut rows = Vec::new();
-    for (line, reasons) in reasons {
-        let mut cells = reader.cells_at(line)?;
-        cells.push(format!("line {line}: {}", reasons.join("; ")));
-        rows.push(cells);
+    for line in reasons.keys() {
+        rows.push(reader.copy_at(*line)?);
     }
+    let mut header: Vec<String> = reader.columns().map(|(name, _)| name.to_owned()).collect();
+    for (cells, (line, reasons)) in rows.iter_mut().zip(reasons) {
+        cells.resize(header.len(), String::new());
+        cells.push(format!("line {line}: {}", reasons.join("; ")));
+    }
+    header.push("refusal".to_owned());
     let path = beside(&import.file, "corrections.xlsx");
     std::fs::write(&path, write_workbook(&header, &rows)?)?;
     Ok(path)

@@ -73,7 +73,7 @@ impl Field {
             return Some(Self::Ignored);
         }
         Some(match Target::of_name(name)? {
-            Target::Column(Column::Pin) => Self::Pin,
+            Target::Column(Column::Pin) | Target::PinOrCmnd(Column::Pin) => Self::Pin,
             Target::Column(Column::BirthDate) => Self::BirthDate,
             Target::FullName(Column::FamilyName)
             | Target::FamilyAndMiddle
@@ -81,8 +81,10 @@ impl Field {
             Target::Column(Column::MiddleName) => Self::Name(1),
             Target::Column(Column::GivenName) | Target::NameEnd => Self::Name(2),
             // In a list of cards, "Ngày mất" may be the day of a loss.
-            Target::Column(Column::DeathDate) | Target::Unnamed => return None,
-            Target::Ignored => Self::Remark,
+            Target::Column(Column::DeathDate) | Target::BirthPart(_) | Target::Unnamed => {
+                return None;
+            }
+            Target::Remark => Self::Remark,
             _ => Self::Ignored,
         })
     }

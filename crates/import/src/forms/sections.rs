@@ -1,0 +1,139 @@
+//! Recognises the rows between the persons of a list: headings, subtotals and repeated headers.
+
+use std::io::BufRead;
+
+use super::Column;
+use super::heading::is_numbering;
+use super::layout::Layout;
+use super::names::Target;
+use crate::reasons;
+use crate::table::{HEADER_NAMES_MIN, Table};
+use crate::values::{self, SEXES, YEARS, hamlet, same_words};
+
+/// A row that is not a person.
+pub(super) enum Divider {
+    Hamlet(String),
+    Total {
+        of_hamlet: bool,
+    },
+    Header,
+    Serial,
+    /// Text that may be a heading of another kind. It is refused.
+    Text,
+    /// The header of a table with other columns. It is refused, and so are the rows below it.
+    OtherHeader,
+}
+
+impl Divider {
+    /// The note that counts such rows; `None` if they are not skipped.
+    pub(super) fn note(&self) -> Option<&'static str> {
+        match self {
+            Self::Hamlet(_) => Some(reasons::COUNT_HEADINGS),
+            Self::Total { .. } => Some(reasons::COUNT_TOTALS),
+            Self::Header => Some(reasons::COUNT_HEADERS),
+            Self::Serial => Some(reasons::COUNT_SERIALS),
+            Self::Text | Self::OtherHeader => None,
+        }
+    }
+
+    /// Updates the hamlet of the rows below.
+    pub(super) fn change_hamlet(&self, hamlet: &mut Option<String>) {
+        match self {
+            Self::Hamlet(name) => *hamlet = Some(name.clone()),
+            Self::Total { of_hamlet: true } | Self::Text | Self::OtherHeader => *hamlet = None,
+            Self::Total { .. } | Self::Header | Self::Serial => {}
+        }
+    }
+}
+
+fn is_personal(cell: &str) -> bool {
+    cell.len() >= 9 && values::is_digits(cell)
+        || values::date(cell).is_ok_and(|it| YEARS.contains(&it.year))
+}
+
+/// Whether the record looks like a person, whatever its columns are.
+pub(super) fn is_person<R: BufRead>(table: &Table<R>) -> bool {
+    let cells = filled(table.loose_cells());
+    let is_sex = |cell: &str| cell.eq_ignore_ascii_case("x") || values::word(cell, &SEXES).is_ok();
+    let has_sex = cells.iter().any(|it| is_sex(it.1));
+    // Four digits alone may be a count.
+    cells.len() >= 3
+        && cells
+            .iter()
+            .any(|it| is_personal(it.1) && (has_sex || it.1.len() > 4))
+}
+
+/// The cells that are not blank, with their positions.
+pub(super) fn filled<'a>(cells: impl Iterator<Item = &'a str>) -> Vec<(usize, &'a str)> {
+    let cells = cells.map(str::trim).enumerate();
+    cells.filter(|it| !it.1.is_empty()).collect()
+}
+
+/// The hamlet that a title above the header names.
+pub(super) fn title_hamlet<R>(table: &Table<R>, layout: &Layout) -> Option<String> {
+    let mut cells = table.titles.iter().flatten().rev();
+    cells.find_map(|it| hamlet::heading(&layout.unicode(it), true))
+}
+
+/// What the record is, unless it may be a person.
+pub(super) fn divider<R: BufRead>(table: &Table<R>, layout: &Layout) -> Option<Divider> {
+    if table.loose_cells().any(|it| is_personal(it.trim())) {
+        return None;
+    }
+    let cells = filled(table.loose_cells());
+    let repeats = |row: &Vec<String>| {
+        let row = filled(row.iter().map(String::as_str));
+        row.len() == cells.len()
+            && row
+                .iter()
+                .zip(&cells)
+                .all(|(one, other)| one.0 == other.0 && same_words(one.1, other.1))
+    };
+    if table.header.iter().any(repeats) || is_numbering(table.loose_cells()) {
+        return Some(Divider::Header);
+    }
+    let target = |at: usize| layout.targets.get(at).copied();
+    let is_serial = |&(at, cell): &(usize, &str)| {
+        matches!(target(at), Some(Target::Ignored | Target::Unnamed))
+            && cell.len() <= 6
+            && cell.chars().all(|it| "0123456789IVXABCDE.".contains(it))
+    };
+    if matches!(&cells[..], [cell] if is_serial(cell)) {
+        return Some(Divider::Serial);
+    }
+    let texts = cells
+        .iter()
+        .filter(|it| !is_serial(it) && !values::is_digits(it.1));
+    let texts = Vec::from_iter(texts.map(|(at, cell)| (*at, layout.unicode(cell))));
+    let (at, first) = texts.first()?;
+    if is_total(first, texts.len() == 1) {
+        let of_hamlet = texts.iter().any(|it| hamlet::names_hamlet(&it.1));
+        return Some(Divider::Total { of_hamlet });
+    }
+    let names = texts.iter().filter(|it| Target::of_name(&it.1).is_some());
+    if names.count() >= HEADER_NAMES_MIN {
+        return Some(Divider::OtherHeader);
+    }
+    if texts.len() == 1
+        && let Some(name) = hamlet::heading(first, false)
+    {
+        return Some(Divider::Hamlet(name));
+    }
+    if table.titles.iter().any(repeats) {
+        return Some(Divider::Header);
+    }
+    // A number and a name are a person who lacks the rest.
+    let is_name = target(*at).and_then(Target::column) == Some(Column::FamilyName)
+        && cells.iter().any(|it| values::is_digits(it.1));
+    (texts.len() == 1 && !is_name).then_some(Divider::Text)
+}
+
+/// Diacritics count, because "Tống Công" starts a name.
+fn is_total(text: &str, is_alone: bool) -> bool {
+    let words = hamlet::words(text);
+    match &Vec::from_iter(words.iter().map(String::as_str))[..] {
+        ["tổng" | "cộng" | "total" | "subtotal", ..] | ["tong", "so", ..] => true,
+        ["tong", "cong", rest @ ..] => is_alone && rest.iter().all(|it| values::is_digits(it)),
+        _ => false,
+    }
+}

@@ -1,0 +1,150 @@
+//! Reads an address in one cell beside the units that other cells or flags give.
+
+use super::hamlet::{is_below_ward, is_house, precedes_local_name, runs_into_ward, words};
+use super::place::{Lookup, split_address};
+use super::unit::{AFTER, BEFORE, UNKNOWN, has_kind, overlap};
+use super::{country, is_digits};
+use crate::reasons;
+
+/// A province, a district and a ward, each a name, a code or empty.
+pub(crate) type Units<'a> = [&'a str; 3];
+
+pub(crate) fn units_of(place: &[String; 5]) -> Units<'_> {
+    [0, 1, 2].map(|level| place[level].trim())
+}
+
+impl Lookup {
+    /// Whether two sets of units can describe one place. One that says less agrees.
+    pub(crate) fn agree(self, one: Units<'_>, other: Units<'_>) -> bool {
+        let is_same =
+            |(one, other): (&&str, &str)| one.is_empty() || other.is_empty() || *one == other;
+        if one == other || one == [""; 3] || other == [""; 3] {
+            return true;
+        }
+        let smallest = |units| {
+            self.codes(units)
+                .ok()?
+                .into_iter()
+                .rfind(|it| !it.is_empty())
+        };
+        match smallest(one).zip(smallest(other)) {
+            Some((one, other)) => overlap(&one, &other),
+            None => one.iter().zip(other).all(is_same),
+        }
+    }
+
+    /// The parts of an address; `None` if it is only text within the `given` units.
+    ///
+    /// # Errors
+    /// The text has two readings.
+    pub(crate) fn read_address(
+        self,
+        text: &str,
+        given: Units<'_>,
+    ) -> Result<Option<[String; 5]>, &'static str> {
+        let Some(parts) = split_address(text, self) else {
+            return self.read_without_province(text, given);
+        };
+        let (units, last) = (units_of(&parts), last_part(&parts[3]));
+        let is_given = |level: usize| !given[level].is_empty() && self.agree(units, given);
+        if let Some(district) = self.namesake_district(units) {
+            let words = words(last);
+            let is_ward = |start| BEFORE.code(&words[start..].join(" "), 5, &district).is_ok();
+            let is_former = (0..words.len()).any(|at| !is_digits(&words[at]) && is_ward(at));
+            if is_former || !is_below_ward(last) && !is_given(2) {
+                return Err(reasons::WARD_OR_DISTRICT);
+            }
+        }
+        let lacks_ward = parts[4].is_empty() && units[2].is_empty() && !given[2].is_empty();
+        if lacks_ward && !(is_given(2) && is_below_ward(last)) {
+            return Err(reasons::OTHER_PLACE);
+        }
+        Ok(Some(parts))
+    }
+
+    /// Reads "Xóm 3, xã Kim Liên" within the given province.
+    fn read_without_province(
+        self,
+        text: &str,
+        given: Units<'_>,
+    ) -> Result<Option<[String; 5]>, &'static str> {
+        if given == [""; 3]
+            || text.trim_end().ends_with(|it: char| it.is_ascii_digit()) && !text.contains(',')
+        {
+            return Ok(None);
+        }
+        let parts = self
+            .province_name(given)
+            .and_then(|province| split_address(&format!("{text}, {province}"), self));
+        if let Some(parts) = parts {
+            let units @ [_, district, ward] = units_of(&parts);
+            let is_known = self.codes(units).is_ok();
+            if !ward.is_empty() && (!district.is_empty() || has_kind(ward) && is_known) {
+                return Ok(Some(parts));
+            }
+            let is_street =
+                is_house(last_part(&parts[3])) && !has_kind(ward) && !has_kind(district);
+            let is_unit = is_known || has_kind(ward) && !ward.contains('.');
+            if is_unit && !is_street && !self.agree(units, given) {
+                return Err(reasons::OTHER_PLACE);
+            }
+            if is_known && !(district.is_empty() && ward.is_empty()) {
+                return Ok(None);
+            }
+        }
+        if runs_into_ward(text) || self.ends_elsewhere(last_part(text), given) {
+            return Err(reasons::OTHER_PLACE);
+        }
+        Ok(None)
+    }
+
+    /// Whether a text without commas ends with a country or another province. Names of one word,
+    /// such as Đức and Mỹ, end too many hamlets' names to count.
+    fn ends_elsewhere(self, text: &str, given: Units<'_>) -> bool {
+        let words = words(text);
+        (1..words.len().saturating_sub(1)).any(|at| {
+            let name = words[at..].join(" ");
+            let is_province = || {
+                [&BEFORE, &AFTER]
+                    .iter()
+                    .any(|it| it.code(&name, 2, "").is_ok())
+            };
+            !precedes_local_name(&words[at - 1])
+                && !is_digits(&name)
+                && (is_province() && !self.agree([&name, "", ""], given)
+                    || matches!(country(&name), code if code.len() == 2 && code != "VN"))
+        })
+    }
+
+    fn province_name(self, units: Units<'_>) -> Option<&'static str> {
+        let code = self
+            .codes(units)
+            .ok()?
+            .into_iter()
+            .find(|it| !it.is_empty())?;
+        AFTER
+            .province_name(&code)
+            .or_else(|| BEFORE.province_name(&code))
+    }
+
+    /// The former district whose name today's ward has, if only the name says which is meant.
+    pub(crate) fn namesake_district(self, [province, district, ward]: Units<'_>) -> Option<String> {
+        if !district.is_empty() || ward.is_empty() || has_kind(ward) {
+            return None;
+        }
+        let within = |province: &str| {
+            let province = BEFORE.code(province, 2, "")?;
+            BEFORE.code(ward, 3, &province)
+        };
+        // The district may have been in a province that was merged into the one named.
+        let merged = |_| {
+            let [.., code] = self.codes([province, "", ward]).or(Err(UNKNOWN))?;
+            within(BEFORE.province_name(&code).ok_or(UNKNOWN)?)
+        };
+        within(province).or_else(merged).ok()
+    }
+}
+
+fn last_part(text: &str) -> &str {
+    text.rsplit(',').next().unwrap_or_default().trim()
+}
