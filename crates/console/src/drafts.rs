@@ -1,8 +1,9 @@
 //! Drafts of forms, and the redirect after every POST.
 //!
 //! A node remembers what each user posted as a *view*, which the browser knows only by a random id.
-//! A draft is the view of a form that is not saved yet.
+//! A draft is the view of a form that is not saved yet. Only drafts are also stored on disk.
 
+mod disk;
 mod outdated;
 mod redirect;
 mod store;
@@ -17,6 +18,7 @@ use maud::{Markup, html};
 
 use crate::counter::moves;
 use crate::{Input, Page, person, ui};
+pub(crate) use disk::Disk;
 pub(crate) use outdated::{require_current, stamp};
 pub(crate) use redirect::after_post;
 pub(crate) use store::Views;

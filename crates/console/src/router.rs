@@ -38,6 +38,7 @@ pub(crate) struct Console {
     pub(crate) gate: Arc<Gate>,
     /// The views of officers, and those of citizens, who must not crowd them out.
     pub(crate) views: Arc<[Views; 2]>,
+    pub(crate) disk: Arc<drafts::Disk>,
     /// A random name of this process.
     pub(crate) instance: Arc<OnceLock<String>>,
     /// Uploads are parsed one at a time, because a small workbook can unpack to 128 MiB.
@@ -52,6 +53,7 @@ pub fn pages(service: Service, gate: Arc<Gate>) -> Router {
         service,
         gate,
         views: Arc::default(),
+        disk: Arc::default(),
         instance: Arc::default(),
         parser: Arc::new(Semaphore::new(1)),
         searches: Arc::default(),

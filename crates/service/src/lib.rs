@@ -54,6 +54,7 @@ pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
 pub mod internal {
     pub use crate::lists::plan::{Planner, Step};
     pub use banyan_card::internal::isolate_images;
+    pub use banyan_storage::internal::{DraftChanges, DraftStore, draft_store};
 
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
@@ -71,4 +72,5 @@ pub mod internal {
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
     pub use crate::pipeline::upstream::is_relaying;
     pub use crate::places::place_date;
+    pub use crate::service::former_lists;
 }

@@ -301,3 +301,15 @@ impl KnownUnits {
         self.units.on(self.day)
     }
 }
+
+/// The date of each reform in force, newest first, with the units of the day before.
+#[must_use]
+pub fn former_lists(known: &KnownUnits) -> Vec<(CalendarDate, UnitsOn<'_>)> {
+    let mut days = Vec::from_iter(known.units.reforms().iter().filter(|it| **it <= known.day));
+    days.dedup();
+    let before = |day: &CalendarDate| {
+        let eve = CalendarDate::in_viet_nam(Timestamp(day.midnight_in_viet_nam().get() - 1));
+        (*day, known.units.on(eve))
+    };
+    days.into_iter().rev().map(before).collect()
+}

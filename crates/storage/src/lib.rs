@@ -18,6 +18,7 @@
 //!           /access/             voters only: the access records of all nodes; WAL, synced
 //!           /outbox/             only once a command was queued; WAL, synced
 //!           /outbox.watermark    the newest write to it known to be synced
+//!           /drafts/             only if encrypted: the console's unfinished forms; WAL, synced
 //!           /damaged.txt         only where stored content was found damaged: the directory is refused until it is repaired
 //!           /unsound.txt         the state is damaged, and stays in use until it has a replacement
 //!           /damaged-state/      the state that the latest repair set aside
@@ -46,6 +47,7 @@ pub mod codec;
 mod compat;
 mod damage;
 mod disk_faults;
+mod drafts;
 mod encryption;
 mod fault;
 mod files;
@@ -101,6 +103,7 @@ pub use stores::{OpenError, Stores, purge_allowed};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::drafts::{DraftChanges, DraftStore, draft_store};
     pub use crate::encryption::{is_encrypted, repair_key_ring};
     pub use crate::fault::{apply_stall, clear_state_damage, report_read, state_damage};
     pub use crate::repair::{

@@ -400,7 +400,7 @@ impl StoreOptions {
         options
     }
 
-    /// The outbox: like the access store, but smaller.
+    /// The outbox and the drafts: like the access store, but smaller.
     pub(crate) fn outbox_database(&self, shared: &Shared) -> Options {
         let mut options = self.access_database(shared);
         limit_open_files(&mut options, 32);

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use crate::access::AccessStore;
 use crate::damage;
 use crate::disk_faults::DiskFaultInjector;
+use crate::drafts::{self, DraftStore};
 use crate::encryption::{self, Encryption, KeyError, Unlocked};
 use crate::fault::{DatabaseError, Fault, FaultCell};
 use crate::identity::{self, FirstStart, Found, Identity, IdentityError};
@@ -150,6 +151,7 @@ pub struct Stores {
     /// On a voter, the access records of all nodes.
     pub access: AccessStore,
     outbox: OutboxStore,
+    pub(crate) drafts: DraftStore,
     fault: FaultCell,
     disk: DiskFaultInjector,
     hold: Hold,
@@ -165,6 +167,7 @@ impl Clone for Stores {
             journal: self.journal.clone(),
             access: self.access.clone(),
             outbox: self.outbox.clone(),
+            drafts: self.drafts.clone(),
             fault: self.fault.clone(),
             disk: self.disk.clone(),
             hold: self.hold.clone(),
@@ -292,6 +295,11 @@ impl Stores {
                 hold.clone(),
             ),
             outbox,
+            drafts: DraftStore::new(
+                directory.join(drafts::STORE),
+                options.outbox_database(&shared),
+                hold.clone(),
+            ),
             fault,
             disk: shared.disk(),
             hold,

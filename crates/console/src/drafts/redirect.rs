@@ -17,7 +17,7 @@ use maud::html;
 
 use super::store::{Held, MINUTE_MS, Stage, View, is_id};
 use super::visit::encode;
-use super::{Step, Visit, outdated, owner};
+use super::{Step, Visit, disk, outdated, owner};
 use crate::input::FORM_BYTES_MAX;
 use crate::page::Rendered;
 use crate::{Console, Input, Page, ui};
@@ -45,7 +45,9 @@ pub(crate) async fn after_post(
         )
             .into_response();
     }
+    disk::load(&console).await;
     let mut response = Box::pin(serve(page, head, body, next)).await;
+    disk::save(&console).await;
     if let Some(view) = response.extensions_mut().remove::<View>()
         && mirrored.is_some()
         && let Ok(json) = serde_json::to_string(&view)

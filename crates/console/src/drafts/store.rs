@@ -1,6 +1,6 @@
 //! The views in a node's memory, limited in size, number and age.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use axum::body::Bytes;
@@ -109,6 +109,8 @@ struct Users {
     all: HashMap<String, (usize, Vec<View>)>,
     bytes: usize,
     swept_ms: i64,
+    /// The owner and id of each draft that has changed or gone since it was last stored.
+    changed: BTreeSet<(String, String)>,
 }
 
 impl Views {
@@ -137,6 +139,29 @@ impl Views {
         }
     }
 
+    /// Takes a draft from disk. One that has expired is noted for deletion.
+    pub(super) fn load(&self, view: View, now_ms: i64) {
+        let key = (view.owner.clone(), view.id.clone());
+        self.restore(view, now_ms);
+        self.lock(now_ms).changed.insert(key);
+    }
+
+    pub(super) fn has_changes(&self) -> bool {
+        !self.users().changed.is_empty()
+    }
+
+    /// The drafts that have changed, by their keys on disk. `None` is one that has gone.
+    pub(super) fn take_changes(&self) -> Vec<(String, Option<View>)> {
+        let mut users = self.users();
+        let changed = std::mem::take(&mut users.changed).into_iter();
+        Vec::from_iter(changed.map(|(owner, id)| {
+            let draft = users
+                .find(&owner, &id)
+                .filter(|it| it.stage == Stage::Draft);
+            (format!("{id} {owner}"), draft.cloned())
+        }))
+    }
+
     /// Returns a view, and hands over its held response.
     pub(super) fn open(&self, owner: &str, id: &str, now_ms: i64) -> Option<View> {
         self.lock(now_ms).change(owner, |views| {
@@ -154,9 +179,13 @@ impl Views {
         })
     }
 
+    fn users(&self) -> MutexGuard<'_, Users> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Drops what has expired, at most once a minute.
     fn lock(&self, now_ms: i64) -> MutexGuard<'_, Users> {
-        let mut users = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut users = self.users();
         if (now_ms - users.swept_ms).abs() >= MINUTE_MS {
             users.swept_ms = now_ms;
             for owner in Vec::from_iter(users.all.keys().cloned()) {
@@ -179,7 +208,15 @@ impl Users {
 
     fn change<T>(&mut self, owner: &str, change: impl FnOnce(&mut Vec<View>) -> T) -> T {
         let (before, mut views) = self.all.remove(owner).unwrap_or_default();
+        let drafts = |views: &[View]| {
+            let drafts = views.iter().filter(|it| it.stage == Stage::Draft);
+            BTreeSet::from_iter(drafts.map(|it| (it.id.clone(), it.changed_ms)))
+        };
+        let old = drafts(&views);
         let result = change(&mut views);
+        for (id, _) in old.symmetric_difference(&drafts(&views)) {
+            self.changed.insert((owner.to_owned(), id.clone()));
+        }
         let after: usize = views.iter().map(View::bytes).sum();
         self.bytes = self.bytes - before + after;
         if after > 0 {
@@ -257,6 +294,38 @@ mod tests {
         }
         views.put(view("an", 1, Stage::Draft), 11);
         assert!(views.drafts("an", 12).is_empty());
+    }
+
+    #[test]
+    fn the_changes_keep_a_copy_equal_to_the_drafts() {
+        let (views, mut disk, mut seed) = (Views::default(), HashMap::new(), 7_usize);
+        for step in 0..3000 {
+            seed = seed.wrapping_mul(1_103_515_245).wrapping_add(12_345) % (1 << 31);
+            let stages = [
+                Stage::Draft,
+                Stage::Draft,
+                Stage::Draft,
+                Stage::Opened,
+                Stage::Saved,
+            ];
+            // The drafts first overflow, and later expire.
+            let now_ms = step * step * 1000;
+            views.put(
+                view("an", (seed >> 8) % 400, stages[(seed >> 20) % 5]),
+                now_ms,
+            );
+            for (key, draft) in views.take_changes() {
+                match draft {
+                    Some(draft) => disk.insert(key, (draft.id, draft.changed_ms)),
+                    None => disk.remove(&key),
+                };
+            }
+            let drafts = views.drafts("an", now_ms).into_iter();
+            assert_eq!(
+                BTreeSet::from_iter(drafts.map(|it| (it.id, it.changed_ms))),
+                disk.values().cloned().collect()
+            );
+        }
     }
 
     #[test]

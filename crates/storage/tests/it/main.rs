@@ -8,6 +8,7 @@ mod compatibility;
 mod crash;
 mod damage;
 mod drafts;
+mod drafts;
 mod encryption;
 mod examine;
 mod families;
