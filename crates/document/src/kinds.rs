@@ -91,7 +91,8 @@ pub const KINDS: &[Kind] = &[
         valid_days: Some(30),
         facts: "*name *pin *birth_date sex ethnicity religion native_place \
                 birth_registration_place *permanent_residence *?temporary_residence \
-                ?current_residence *?under_review ?head_pin ?member",
+                ?stay_start_date ?stay_end_date ?current_residence *?under_review ?head_pin \
+                ?member",
     },
     Kind {
         subject: Subject::CardApplication,

@@ -381,6 +381,14 @@ impl Gatherer<'_> {
             content, persons, ..
         } = statement.ok_or(Refusal::NO_RESIDENCE)?;
         self.set("temporary_residence", &content.temporary_residence);
+        if let Some(stay) = &self.reading.record.data.temporary_residence {
+            for (name, day) in [
+                ("stay_start_date", stay.from()),
+                ("stay_end_date", stay.until()),
+            ] {
+                self.set(name, day.map(|it| it.to_string()).unwrap_or_default());
+            }
+        }
         if let Some(id) = self.person.residence.and_then(|it| it.household())
             && let Some(head) = self.view.household(id)?.and_then(|it| it.head())
             && let Some(head) = self.view.version(head)?

@@ -256,6 +256,16 @@ pub(crate) fn assess(
 /// The current facts, if they confirm the document.
 fn confirming(verified: &Verified, person: &PersonVersion, mut stated: Stated) -> Option<Stated> {
     let (claims, kind) = (&verified.claims, verified.kind);
+    // Confirmations of earlier releases do not state the dates of a temporary residence.
+    let mut undated = stated.clone();
+    undated
+        .facts
+        .retain(|it| !["stay_start_date", "stay_end_date"].contains(&it.name.as_str()));
+    if undated.facts.len() < stated.facts.len()
+        && let Some(confirmed) = confirming(verified, person, undated)
+    {
+        return Some(confirmed);
+    }
     // Forms may put a person into a household later, which falsifies nothing that was printed.
     if !claims.states(&stated.facts)
         && kind.subject == Subject::Residence
