@@ -5,6 +5,7 @@
 
 mod field;
 mod finder;
+mod former;
 mod pages;
 mod picker;
 mod source;
@@ -244,7 +245,7 @@ impl Form {
     }
 }
 
-fn is_confirmed(page: &Page, input: &Input) -> bool {
+pub(crate) fn is_confirmed(page: &Page, input: &Input) -> bool {
     matches!(input.get("step"), "confirm" | "queue") && !page.is_replay()
 }
 

@@ -72,5 +72,5 @@ pub mod internal {
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
     pub use crate::pipeline::upstream::is_relaying;
     pub use crate::places::place_date;
-    pub use crate::service::former_lists;
+    pub use crate::service::reform_eves;
 }

@@ -302,14 +302,13 @@ impl KnownUnits {
     }
 }
 
-/// The date of each reform in force, newest first, with the units of the day before.
+/// The day before each reform in force, newest first.
 #[must_use]
-pub fn former_lists(known: &KnownUnits) -> Vec<(CalendarDate, UnitsOn<'_>)> {
+pub fn reform_eves(known: &KnownUnits) -> Vec<CalendarDate> {
     let mut days = Vec::from_iter(known.units.reforms().iter().filter(|it| **it <= known.day));
     days.dedup();
     let before = |day: &CalendarDate| {
-        let eve = CalendarDate::in_viet_nam(Timestamp(day.midnight_in_viet_nam().get() - 1));
-        (*day, known.units.on(eve))
+        CalendarDate::in_viet_nam(Timestamp(day.midnight_in_viet_nam().get() - 1))
     };
     days.into_iter().rev().map(before).collect()
 }

@@ -16,7 +16,9 @@ pub(super) fn death(page: &Page, input: &mut Input) -> Draft {
             choices(page, 1.., v1::DeathKind::as_str_name),
         ),
         Field::date("death.date", "counter.death_date"),
-        Field::place("death.place", "counter.death_place").optional(),
+        Field::place("death.place", "counter.death_place")
+            .optional()
+            .dated_by("death.date"),
     ];
     let death = v1::Death {
         kind: input.number("death.kind"),
@@ -44,7 +46,9 @@ pub(super) fn marriage(page: &Page, input: &mut Input) -> Draft {
         Field::person("pin", "field.pin"),
         Field::person("other_pin", "field.spouse.pin"),
         Field::date("date", "counter.marriage_date"),
-        Field::unit("place", "counter.marriage_place").optional(),
+        Field::unit("place", "counter.marriage_place")
+            .optional()
+            .dated_by("date"),
     ];
     let link = v1::LinkPersons {
         pin: input.digits("pin"),

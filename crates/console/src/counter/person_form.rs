@@ -1,6 +1,6 @@
 //! Form controls for a person's fields, and the conversion of their values to and from a record.
 
-use banyan_domain::FieldKind;
+use banyan_domain::{FieldKind, Section};
 use banyan_wire::person::{Entry, Slot, drop_empty};
 use banyan_wire::v1;
 use maud::{Markup, html};
@@ -37,7 +37,8 @@ pub(super) fn control(page: &Page, input: &Input, entry: Entry) -> Field {
         Slot::Country(_) => Field::country(path, label),
         Slot::Number(_) => Field::digits(path, label),
         Slot::Countries(_) => Field::countries(path, label),
-        Slot::Place(_) => Field::place(path, label),
+        Slot::Place(_) if info.section == Section::Residence => Field::place(path, label),
+        Slot::Place(_) => Field::place(path, label).dated_by("birth_date"),
         _ => Field::text(path, label),
     };
     if info.required {

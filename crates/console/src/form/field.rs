@@ -1,11 +1,13 @@
 //! Form fields: their controls, their notation checks and their answers on the review page.
 
 use banyan_domain::PersonRef;
+use banyan_wire::person::date_from_wire;
 use banyan_wire::text::date_typed;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
 use super::finder::is_number;
+use super::former;
 use super::picker::{self, Extent};
 use crate::input::{ABROAD, is_under};
 use crate::{Input, Page, person, ui};
@@ -33,6 +35,10 @@ pub(crate) struct Field {
     names_subject: bool,
     /// For the heading of a section that can be folded: whether it starts open.
     pub(super) unfolded: Option<bool>,
+    /// For the place of a past event: the field that holds its date.
+    dated_by: Option<&'static str>,
+    /// Choices of a list that also get a button.
+    shortcuts: &'static [i32],
     control: Control,
 }
 
@@ -83,6 +89,8 @@ impl Field {
             sent_as: None,
             names_subject: name == "pin",
             unfolded: None,
+            dated_by: None,
+            shortcuts: &[],
             optional: matches!(
                 control,
                 Control::Heading
@@ -140,6 +148,18 @@ impl Field {
             sent_as: Some(path(&self.name)),
             ..self
         }
+    }
+
+    /// Also offers the units that reforms have ended, if they existed on the date in that field.
+    pub(crate) fn dated_by(self, date: &'static str) -> Self {
+        Self {
+            dated_by: Some(date),
+            ..self
+        }
+    }
+
+    pub(crate) fn shortcuts(self, shortcuts: &'static [i32]) -> Self {
+        Self { shortcuts, ..self }
     }
 
     pub(crate) fn hidden(name: &str) -> Self {
@@ -255,9 +275,20 @@ impl Field {
             {
                 "form.no_province"
             }
+            (_, Control::Place(_)) if self.had_ended(page, input) == Some(true) => {
+                "form.ended_unit"
+            }
             _ => return None,
         };
         Some(page.t(key).to_owned())
+    }
+
+    fn had_ended(&self, page: &Page, input: &Input) -> Option<bool> {
+        let date = input.date(self.dated_by?)?;
+        let (month, day) = (date.month.max(1), date.day.max(1));
+        let day = date_from_wire(&v1::Date { month, day, ..date }, "").ok()?;
+        let (units, place) = (page.service().units().ok()?, input.place(&self.name)?);
+        Some(former::had_ended(units.list(), &place, day))
     }
 
     pub(super) async fn answer(&self, page: &Page, input: &Input) -> String {
@@ -359,7 +390,13 @@ impl Field {
                 p { button.button.secondary name="step" value=(name) autofocus[input.get("step") == name] { (page.t(&self.label)) } }
             },
             Control::Office => ui::hidden(name, &page.office()),
-            Control::Place(extent) => group(picker::controls(page, input, name, *extent)),
+            Control::Place(extent) => group(picker::controls(
+                page,
+                input,
+                name,
+                *extent,
+                self.dated_by.is_some(),
+            )),
             Control::Countries => group(picker::nationalities(page, name, &self.label, value)),
             Control::Radios(choices) => group(html! {
                 .choices.inline[choices.len() <= 3] {
@@ -397,9 +434,11 @@ impl Field {
     ) -> Markup {
         let name = &self.name;
         let numeric = self.control == Control::Digits;
+        let shortcuts = ui::join(" ", self.shortcuts.iter().map(i32::to_string));
+        let shortcuts = Some(shortcuts).filter(|it| !it.is_empty());
         let select = |choices: &Choices| {
             html! {
-                select id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid) data-search[choices.len() > PLAIN_LIST_MAX] {
+                select id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid) data-search[choices.len() > PLAIN_LIST_MAX] data-shortcuts=[&shortcuts] {
                     @if self.optional || value.is_empty() { option value="" { "—" } }
                     (options_keeping(page, choices, value))
                 }
@@ -439,7 +478,7 @@ pub(super) fn options_keeping(page: &Page, choices: &Choices, value: &str) -> Ma
     }
 }
 
-pub(super) fn options(choices: &[(String, String)], value: &str) -> Markup {
+fn options(choices: &[(String, String)], value: &str) -> Markup {
     html! { @for (choice, text) in choices { option value=(choice) selected[choice == value] { (text) } } }
 }
 

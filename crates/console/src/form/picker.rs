@@ -1,16 +1,24 @@
 //! The place picker: a province, then one of its wards, grouped by district where there are any.
+//! A unit is also found by its former names. The place of a past event may be a former unit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::extract::Path;
 use axum::response::Html;
-use banyan_domain::{AreaCode, UnitsOn, fold};
+use banyan_domain::{AreaCode, CalendarDate, UnitsOn, fold};
+use banyan_service::internal::reform_eves;
+use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
-use super::field::{Choices, options, options_keeping};
+use super::field::{Choices, options_keeping};
+use super::former::{self, Former};
 use crate::input::ABROAD;
 use crate::{Failure, Input, Page, places, ui};
+
+/// Queries for the options that a picker offers besides today's wards.
+const DISTRICTS: &str = "districts";
+const FORMER: &str = "former";
 
 /// What a place picker asks for.
 #[derive(Clone, Copy, PartialEq)]
@@ -27,17 +35,19 @@ pub(crate) async fn wards(
     page: Page,
     Path(province): Path<String>,
 ) -> Result<Html<String>, Failure> {
-    let districts = page.uri.query() == Some("districts");
-    Ok(Html(
-        ward_options(
-            &page,
-            page.service().units()?.list(),
-            &province,
-            "",
-            districts,
-        )
-        .into_string(),
-    ))
+    let (known, query) = (
+        page.service().units()?,
+        page.uri.query().unwrap_or_default(),
+    );
+    let options = ward_options(
+        &page,
+        known.list(),
+        &reform_eves(&known),
+        &province,
+        "",
+        query,
+    );
+    Ok(Html(options.into_string()))
 }
 
 /// The caller's area as a place.
@@ -76,7 +86,13 @@ pub(super) fn nationalities(page: &Page, name: &str, label: &str, value: &str) -
     }
 }
 
-pub(super) fn controls(page: &Page, input: &Input, name: &str, extent: Extent) -> Markup {
+pub(super) fn controls(
+    page: &Page,
+    input: &Input,
+    name: &str,
+    extent: Extent,
+    is_past: bool,
+) -> Markup {
     let is_area = extent == Extent::Area;
     let known = match page.service().units() {
         Ok(known) => known,
@@ -88,32 +104,26 @@ pub(super) fn controls(page: &Page, input: &Input, name: &str, extent: Extent) -
         }
     };
     let province = input.part(name, "province");
-    let mut provinces: Choices = known
-        .list()
-        .provinces()
-        .map(|(code, name)| (code.as_str().to_owned(), name.to_owned()))
-        .collect();
-    provinces.sort_by_cached_key(|(_, name)| fold(name));
-    provinces.insert(0, (String::new(), "—".to_owned()));
-    provinces.extend((!is_area).then(|| (ABROAD.to_owned(), page.t("form.abroad").to_owned())));
+    let (list, eves) = (known.list(), reform_eves(&known));
+    let query = match is_area {
+        true => DISTRICTS,
+        false if is_past => FORMER,
+        false => "",
+    };
     let part = |part: &str| format!("{name}.{part}");
     let (detail, foreign) = (input.part(name, "detail"), countries(page).split_off(1));
-    // A record keeps the units that it was written with, even after they are abolished.
-    if provinces.iter().all(|(code, _)| code != province) {
-        provinces.push((province.to_owned(), page.unit_name(province)));
-    }
     html! {
         .picker {
             div {
                 label for=(part("province")) { (page.t("field.province")) }
-                select id=(part("province")) name=(part("province")) data-search data-province=(if is_area { "?districts" } else { "" }) {
-                    (options(&provinces, province))
+                select id=(part("province")) name=(part("province")) data-search data-province=(query) data-alias=(page.t("form.alias")) {
+                    (province_options(page, list, &eves, province, query))
                 }
             }
             .ward {
                 label for=(part("ward")) { (page.t("field.ward")) }
-                select id=(part("ward")) name=(part("ward")) data-search data-failed=(page.t("form.wards_failed")) {
-                    (ward_options(page, known.list(), province, input.part(name, "ward"), is_area))
+                select id=(part("ward")) name=(part("ward")) data-search data-alias=(page.t("form.alias")) data-failed=(page.t("form.wards_failed")) {
+                    (ward_options(page, list, &eves, province, input.part(name, "ward"), query))
                 }
             }
             @if !is_area {
@@ -133,13 +143,86 @@ pub(super) fn controls(page: &Page, input: &Input, name: &str, extent: Extent) -
     }
 }
 
+/// Today's units. The script also matches the names in `data-also`.
+fn current_options(choices: &Choices, aliases: &BTreeMap<String, String>, value: &str) -> Markup {
+    html! {
+        @for (code, name) in choices {
+            option value=(code) selected[code == value] data-also=[code.rsplit('.').next().and_then(|it| aliases.get(it))] { (name) }
+        }
+    }
+}
+
+fn former_option(page: &Page, unit: &Former<'_>, code: &str, value: &str) -> Markup {
+    let last_day = ui::date(Some(&date_to_wire(unit.last_day)));
+    html! {
+        option value=(code) selected[code == value] data-former=(unit.names[0]) { (page.tf("form.former", &[&unit.names[0], &last_day])) }
+    }
+}
+
+fn province_options(
+    page: &Page,
+    units: UnitsOn<'_>,
+    eves: &[CalendarDate],
+    value: &str,
+    query: &str,
+) -> Markup {
+    let provinces = units.provinces();
+    let mut provinces =
+        Choices::from_iter(provinces.map(|(code, name)| (code.as_str().into(), name.into())));
+    provinces.sort_by_cached_key(|(_, name)| fold(name));
+    provinces.insert(0, (String::new(), "—".to_owned()));
+    provinces.extend((query != DISTRICTS).then(|| (ABROAD.into(), page.t("form.abroad").into())));
+    let mut former = former::units(units, eves, None);
+    let aliases = former::aliases(units, &former);
+    let mut listed = BTreeSet::from_iter(provinces.iter().map(|it| it.0.clone()));
+    former.retain(|it| query == FORMER && listed.insert(it.place.province.clone()));
+    former.sort_by_cached_key(|it| fold(it.names[0]));
+    html! {
+        (current_options(&provinces, &aliases, value))
+        @for unit in &former { (former_option(page, unit, &unit.place.province, value)) }
+        // A record keeps the units that it was written with, even after they are abolished.
+        @if !listed.contains(value) { option value=(value) selected { (page.unit_name(value)) } }
+    }
+}
+
 fn ward_options(
     page: &Page,
     units: UnitsOn<'_>,
+    eves: &[CalendarDate],
     province: &str,
     value: &str,
-    with_districts: bool,
+    query: &str,
 ) -> Markup {
+    let code = |it: &Former<'_>| format!("{}.{}", it.place.district, it.place.ward);
+    let districts = current_wards(units, province, query == DISTRICTS);
+    let area = AreaCode::parse(province).ok();
+    let mut former = area.map_or(Vec::new(), |_| former::units(units, eves, area));
+    let aliases = former::aliases(units, &former);
+    let mut listed = BTreeSet::from_iter(districts.values().flatten().map(|it| it.0.clone()));
+    former.retain(|it| query == FORMER && it.place.province == province && listed.insert(code(it)));
+    former.sort_by_cached_key(|it| (it.names.get(1).map(|it| fold(it)), fold(it.names[0])));
+    html! {
+        option value="" { "—" }
+        @if let Some((district, ward)) = value.split_once('.').filter(|_| !listed.contains(value)) {
+            @let place = v1::Place { province: province.into(), district: district.into(), ward: ward.into(), ..Default::default() };
+            option value=(value) selected { (ui::place(page.language, units, &place, None)) }
+        }
+        @for (district, wards) in &districts {
+            @let wards = current_options(wards, &aliases, value);
+            @if district.is_empty() { (wards) } @else { optgroup label=(district) { (wards) } }
+        }
+        @for group in former.chunk_by(|one, next| one.names[1..] == next.names[1..]) {
+            optgroup label=(group[0].names[1..].join(", ")) { @for unit in group { (former_option(page, unit, &code(unit), value)) } }
+        }
+    }
+}
+
+/// A province's wards by the names of their districts.
+fn current_wards<'a>(
+    units: UnitsOn<'a>,
+    province: &str,
+    with_districts: bool,
+) -> BTreeMap<&'a str, Choices> {
     let name = |unit| units.name(unit).unwrap_or_default();
     let mut districts: BTreeMap<&str, Choices> = BTreeMap::new();
     if let Ok(province) = AreaCode::parse(province) {
@@ -172,15 +255,5 @@ fn ward_options(
     for wards in districts.values_mut() {
         wards.sort_by_cached_key(|(_, name)| fold(name));
     }
-    let listed = districts.values().flatten().any(|(code, _)| code == value);
-    html! {
-        option value="" { "—" }
-        @if let Some((district, ward)) = value.split_once('.').filter(|_| !listed) {
-            @let place = v1::Place { province: province.into(), district: district.into(), ward: ward.into(), ..Default::default() };
-            option value=(value) selected { (ui::place(page.language, units, &place, None)) }
-        }
-        @for (district, wards) in &districts {
-            @if district.is_empty() { (options(wards, value)) } @else { optgroup label=(district) { (options(wards, value)) } }
-        }
-    }
+    districts
 }

@@ -12,29 +12,64 @@ const newElement = (tag, attributes, text = "") => {
   return element;
 };
 
+/** The kinds of unit, as they are abbreviated before a name. */
+const UNIT_KINDS = { tp: "thanh pho", tx: "thi xa", tt: "thi tran", t: "tinh", q: "quan", h: "huyen", p: "phuong", x: "xa" };
+
 /**
- * The options that fit typed text, best first.
+ * The words of typed text, and what else they can mean: TP HCM, Q1 or Tỉnh Hà Nam.
+ * @param {string} text
+ * @returns {string[][]}
+ */
+function readings(text) {
+  const typed = plainWords(text);
+  const words = typed.flatMap((word) => /^(tp|[qp](?=\d))(.+)/.exec(word)?.slice(1) ?? word);
+  const spell = (word, at) => (at + 1 < words.length && Object.hasOwn(UNIT_KINDS, word) ? UNIT_KINDS[word] : word);
+  const full = words.map(spell).join(" ");
+  return [typed, plainWords(full), plainWords(full.replace(/^(thanh pho|tinh) /, ""))];
+}
+
+/**
+ * How well typed words fit a name, from 0 for the whole name to Infinity for not at all.
+ * @param {string[]} typed
+ * @param {string} name
+ * @param {string} above The units above it.
+ * @returns {number}
+ */
+function rankOf(typed, name, above) {
+  const [own, joined] = [plainWords(name), typed.join("")];
+  const tails = own.map((_, at) => own.slice(at).join(""));
+  const all = [...own, ...plainWords(above)];
+  const initials = own.map((word) => word[0]).join("");
+  const rank = [
+    tails[0] === joined,
+    tails.includes(joined),
+    joined.length > 1 && [initials, initials.replace(/^tp/, "")].includes(joined),
+    tails.some((tail) => tail.startsWith(joined)),
+    typed.every((part) => all.some((word) => word.startsWith(part))),
+  ].indexOf(true);
+  return rank < 0 ? Infinity : rank;
+}
+
+/**
+ * The options that fit typed text, best first. At equal rank an option's own name comes first, then
+ * its other names, and then the units that have ended.
  * @param {HTMLSelectElement} select
  * @param {string} text
- * @returns {HTMLOptionElement[]}
+ * @returns {{ option: HTMLOptionElement, rank: number, alias?: string }[]}
  */
 function matchingOptions(select, text) {
-  const typed = plainWords(text);
-  const ranks = [[], [], [], []];
-  for (const option of select.options) {
-    if (!option.value) continue;
-    const own = plainWords(option.text);
-    const all = [...own, ...plainWords(option.parentElement.label ?? "")];
-    const tails = own.map((_, at) => own.slice(at).join(""));
-    const fits = [
-      option.text.toLowerCase() === text.trim().toLowerCase().normalize(),
-      tails.includes(typed.join("")),
-      tails.some((tail) => tail.startsWith(typed.join(""))),
-      typed.every((part) => all.some((word) => word.startsWith(part))),
-    ];
-    ranks[fits.indexOf(true)]?.push(option);
-  }
-  return ranks.flat();
+  const [all, marked] = [readings(text), text.trim().toLowerCase().normalize()];
+  const best = (name, above = "") =>
+    Math.min(...all.map((typed) => rankOf(typed, name, above))) - (name.toLowerCase() === marked ? 1 : 0);
+  const byRank = (one, other) => one.rank - other.rank;
+  const match = (option) => {
+    const { former, also = "" } = option.dataset;
+    const own = { option, rank: best(former ?? option.text, option.parentElement.label) + (former ? 0.2 : 0) };
+    const others = also.split("|").filter(Boolean);
+    const found = others.map((alias) => ({ option, alias, rank: best(...alias.split(", ")) + 0.1 }));
+    return [own, ...found].filter(({ rank }) => rank < Infinity).sort(byRank).slice(0, 1);
+  };
+  return [...select.options].filter((option) => option.value).flatMap(match).sort(byRank);
 }
 
 /**
@@ -67,8 +102,11 @@ function makeSearchable(select, number) {
   const complain = (text) => box.setCustomValidity((note.textContent = text));
   const show = (options, at = -1) => {
     [shown, active] = [options, at];
-    const item = (option, index) =>
-      newElement("li", { id: `${list.id}-${index}`, role: "option", "aria-selected": index === at }, nameOf(option));
+    const item = ({ option, alias }, index) => {
+      const row = newElement("li", { id: `${list.id}-${index}`, role: "option", "aria-selected": index === at }, nameOf(option));
+      if (alias) row.append(newElement("small", {}, `${select.dataset.alias} ${alias}`));
+      return row;
+    };
     list.replaceChildren(...options.map(item));
     list.hidden = options.length === 0;
     box.ariaExpanded = !list.hidden;
@@ -77,7 +115,7 @@ function makeSearchable(select, number) {
   };
   const open = () => {
     const options = matchingOptions(select, isTyped ? box.value : "");
-    show(options, isTyped && box.value ? 0 : options.indexOf(select.selectedOptions[0]));
+    show(options, isTyped && box.value ? 0 : options.findIndex(({ option }) => option.selected));
     complain(isTyped && box.value && options.length === 0 ? noOptionText : "");
   };
   const reset = () => {
@@ -95,10 +133,11 @@ function makeSearchable(select, number) {
   const settle = () => {
     if (!isTyped) return show([]);
     if (!box.value.trim()) return choose("");
-    const typed = plainWords(box.value).join("");
-    const exact = shown.filter((option) => plainWords(option.text).join("") === typed);
-    const only = [shown, exact].find((options) => options.length === 1);
-    if (only) return choose(only[0].value);
+    const current = shown.filter(({ option }) => !option.dataset.former);
+    const within = (limit) => current.filter(({ rank }) => rank < limit);
+    const exact = current.filter(({ rank, alias }) => !alias && rank <= 0);
+    const only = [shown, current, exact, within(1), within(3)].find((options) => options.length === 1);
+    if (only) return choose(only[0].option.value);
     show([]);
     complain(noOptionText);
   };
@@ -118,7 +157,7 @@ function makeSearchable(select, number) {
     if (move && list.hidden) open();
     else if (move) show(shown, Math.max(0, Math.min(active + move, shown.length - 1)));
     else if (event.key === "Escape") reset();
-    else if (event.key === "Enter" && shown[active]) choose(shown[active].value);
+    else if (event.key === "Enter" && shown[active]) choose(shown[active].option.value);
     else if (event.key === "Enter" && isTyped) settle();
     else return;
     event.preventDefault();
@@ -126,8 +165,8 @@ function makeSearchable(select, number) {
   list.addEventListener("mousedown", (event) => event.preventDefault());
   list.addEventListener("click", (event) => {
     event.preventDefault();
-    const option = shown[[...list.children].indexOf(event.target)];
-    if (option) choose(option.value);
+    const found = shown[[...list.children].indexOf(event.target.closest("li"))];
+    if (found) choose(found.option.value);
   });
   reset();
 }
@@ -142,7 +181,7 @@ async function loadWards(province) {
   const chosen = province.value;
   wards.replaceChildren(new Option("—", ""));
   if (!/^\d+$/.test(chosen)) return;
-  const options = await fetch(`/console/units/${chosen}${province.dataset.province}`, { redirect: "error" })
+  const options = await fetch(`/console/units/${chosen}?${province.dataset.province}`, { redirect: "error" })
     .then((response) => (response.ok ? response.text() : null))
     .catch(() => null);
   if (province.value !== chosen) return;
@@ -185,6 +224,28 @@ function setUpFinder(finder) {
   });
 }
 
+/**
+ * Adds a button for each of a list's usual choices.
+ * @param {HTMLSelectElement} select
+ * @returns {void}
+ */
+function addShortcuts(select) {
+  const frame = newElement("div", { class: "shortcuts" });
+  select.replaceWith(frame);
+  frame.append(select);
+  for (const option of select.options) {
+    if (!select.dataset.shortcuts.split(" ").includes(option.value)) continue;
+    // The keyboard chooses in the list itself.
+    const button = newElement("button", { type: "button", class: "button secondary", tabindex: "-1" }, option.text);
+    button.addEventListener("click", () => {
+      option.selected = true;
+      select.dispatchEvent(new Event("change", { bubbles: true }));
+    });
+    frame.append(button);
+  }
+}
+
+document.querySelectorAll("select[data-shortcuts]").forEach(addShortcuts);
 document.querySelectorAll("select[data-search]").forEach(makeSearchable);
 document.querySelectorAll(".finder").forEach(setUpFinder);
 document.addEventListener("change", ({ target }) => {
@@ -199,3 +260,9 @@ const focusLinkedField = () => {
   (field?.querySelector("input:checked") ?? field?.querySelector("input, select, textarea"))?.focus();
 };
 for (const type of ["load", "hashchange"]) addEventListener(type, focusLinkedField);
+
+// A form that begins with a text box is ready for typing.
+const firstField = document.querySelector("form[data-draft] .field :is(input, select, textarea)");
+if (!location.hash && !document.querySelector("[autofocus]") && firstField?.matches("[type=text]:not([role])")) {
+  firstField.focus({ preventScroll: true });
+}
