@@ -115,16 +115,58 @@ pub(crate) async fn keep(page: Page, Path(id): Path<String>, body: Bytes) -> Res
     }
 }
 
-/// Leaves an empty view behind, which replaces the copies on other nodes.
 pub(crate) async fn discard(page: Page, Path(id): Path<String>) -> Response {
+    let kept = replace_with_empty(&page, id);
+    (kept.map(Extension), ui::redirect("/console")).into_response()
+}
+
+/// The empty view also replaces the copies on other nodes.
+fn replace_with_empty(page: &Page, id: String) -> Option<View> {
     let view = View {
         id,
-        owner: owner(&page),
+        owner: owner(page),
         path: "/console".to_owned(),
         ..View::default()
     };
-    let kept = page.views().put(view, page.now_ms());
-    (kept.map(Extension), ui::redirect("/console")).into_response()
+    page.views().put(view, page.now_ms())
+}
+
+/// The address of the review of a draft, and its answers.
+pub(crate) fn find(page: &Page, id: &str) -> Option<(String, Input)> {
+    let drafts = page.views().drafts(&owner(page), page.now_ms());
+    let draft = drafts.into_iter().find(|it| it.id == id)?;
+    let address = visit::address(&draft.path, id, Some(Step::Review));
+    Some((address, Input::parse(draft.values)))
+}
+
+/// Makes a draft for the user, unless they already have or had it. Returns its address.
+pub(crate) fn prepare(
+    page: &Page,
+    id: &str,
+    path: &str,
+    title: &str,
+    answers: &Input,
+) -> Option<String> {
+    let view = View {
+        id: id.to_owned(),
+        owner: owner(page),
+        path: path.to_owned(),
+        title: title.to_owned(),
+        stage: Stage::Draft,
+        values: visit::answers(answers),
+        ..View::default()
+    };
+    if page.views().open(&view.owner, id, page.now_ms()).is_none() {
+        page.views().put(view, page.now_ms());
+    }
+    find(page, id).map(|it| it.0)
+}
+
+/// Discards a draft that is no longer needed.
+pub(crate) fn withdraw(page: &Page, id: &str) {
+    if find(page, id).is_some() {
+        replace_with_empty(page, id.to_owned());
+    }
 }
 
 /// Takes the copies that `banyan console` brings from another node, one on each line.

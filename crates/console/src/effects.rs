@@ -1,10 +1,12 @@
 //! What a review page says that a command will do, and the check that this still holds on saving.
 
 mod describe;
+mod siblings;
 
 use std::time::Duration;
 
 use banyan_domain::FindingCode;
+use banyan_service::internal::is_relaying;
 use banyan_wire::command::fingerprint;
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};
 use maud::{Markup, html};
@@ -12,6 +14,7 @@ use maud::{Markup, html};
 use crate::page::Sent;
 use crate::{Group, Input, Page, outbox, person, ui};
 use describe::Description;
+use siblings::Siblings;
 
 pub(crate) const GROUP: Group = Group {
     messages: include_str!("effects/messages.txt"),
@@ -27,6 +30,7 @@ pub(crate) struct Review {
     description: Description,
     findings: Vec<v1::Finding>,
     candidates: Vec<v1::PersonVersion>,
+    siblings: Siblings,
     late: bool,
     digest: String,
 }
@@ -34,7 +38,10 @@ pub(crate) struct Review {
 impl Review {
     pub(crate) async fn of(page: &Page, command: &v1::Command, accepted: &v1::Accepted) -> Self {
         // If the search fails, `submit` repeats it and shows what it finds.
-        let candidates = candidates(page, command, accepted).await;
+        let siblings = Box::pin(Siblings::of(page, command))
+            .await
+            .unwrap_or_default();
+        let candidates = candidates(page, command, accepted, &siblings).await;
         let candidates = candidates.unwrap_or_else(|_| accepted.candidates.clone());
         let newcomer = ui::name(newcomer(command).and_then(|it| it.0).as_ref());
         let effects = accepted.effects.as_ref();
@@ -53,6 +60,7 @@ impl Review {
             late: accepted.late,
             digest: digest(command, accepted, &candidates),
             candidates,
+            siblings,
         }
     }
 
@@ -70,6 +78,7 @@ impl Review {
                 (person::findings(page, &self.findings))
                 @if self.late { p.notice.warn { (page.t("job.late")) } }
                 (self.description.render(page))
+                (self.siblings.render(page))
                 @if !self.candidates.is_empty() {
                     .notice.warn.candidates {
                         (candidate_list(page, &self.candidates))
@@ -101,27 +110,17 @@ pub(crate) async fn submit(
     }
     let may_queue = input.get("step") == "queue";
     // A dry run reads this node's copy, which must first hold every acknowledged write.
-    let level = Some(v1::consistency::Level::Linearizable(v1::Linearizable {}));
-    let consistency = Some(v1::Consistency {
-        level,
-        forward: false,
-    });
-    let latest = v1::GetUnitsRequest {
-        consistency,
-        ..Default::default()
-    };
-    if banyan_service::internal::is_relaying(page.service()) {
-        // This copy is not being updated, so the leader makes the dry run.
-    } else if !may_queue {
-        page.call(latest).await?;
-    } else if !page.service().is_cut_off() {
+    if may_queue {
         // Without a leader, the command is queued on the strength of this node's copy.
-        let _ = page.call_within(LEADER_WAIT, latest).await;
+        try_to_catch_up(page).await;
+    } else if !is_relaying(page.service()) {
+        page.call(latest()).await?;
     }
     let now = page.dry_run(key, command.clone()).await?;
     // The retry of a saved command has no effects, and gets its first outcome.
     if now.effects.is_some() {
-        let candidates = candidates(page, &command, &now).await?;
+        let siblings = Box::pin(Siblings::of(page, &command)).await?;
+        let candidates = candidates(page, &command, &now, &siblings).await?;
         let is_acknowledged = candidates.is_empty() || input.checked("acknowledged");
         if !is_acknowledged || input.get("reviewed") != digest(&command, &now, &candidates) {
             return Ok(None);
@@ -133,6 +132,27 @@ pub(crate) async fn submit(
     Ok(Some(Sent::Accepted(
         page.submit(key, command).await?.into(),
     )))
+}
+
+/// A read that waits for every acknowledged write. A relaying node's copy is not being updated, so
+/// it skips this, and the leader makes its dry runs.
+fn latest() -> v1::GetUnitsRequest {
+    let level = Some(v1::consistency::Level::Linearizable(v1::Linearizable {}));
+    let consistency = Some(v1::Consistency {
+        level,
+        forward: false,
+    });
+    v1::GetUnitsRequest {
+        consistency,
+        ..Default::default()
+    }
+}
+
+/// Waits briefly for this node to apply every acknowledged write.
+pub(crate) async fn try_to_catch_up(page: &Page) {
+    if !is_relaying(page.service()) && !page.service().is_cut_off() {
+        let _ = page.call_within(LEADER_WAIT, latest()).await;
+    }
 }
 
 /// The findings of a saved command, with the records that it may duplicate.
@@ -172,8 +192,16 @@ async fn candidates(
     page: &Page,
     command: &v1::Command,
     accepted: &v1::Accepted,
+    siblings: &Siblings,
 ) -> Result<Vec<v1::PersonVersion>, ErrorDetail> {
     let mut all = accepted.candidates.clone();
+    let is_new = |it: &&v1::PersonVersion| {
+        accepted
+            .candidates
+            .iter()
+            .all(|old| old.person_id != it.person_id)
+    };
+    all.extend(siblings.namesakes.iter().filter(is_new).cloned());
     if page.actor().role.area().is_some()
         && accepted.effects.is_some()
         && let Some((name, birth_date, sex)) = newcomer(command)

@@ -114,6 +114,11 @@ impl Input {
         self.values.insert(name.to_owned(), value.into());
     }
 
+    /// Removes `name` and its parts.
+    pub(crate) fn clear(&mut self, name: &str) {
+        self.values.retain(|path, _| !is_under(path, name));
+    }
+
     /// Sets a value when the form is first shown, unless it has one.
     pub(crate) fn suggest(&mut self, name: &str, value: impl ToString) {
         if self.is_new() && self.get(name).is_empty() {

@@ -56,14 +56,15 @@ pub(crate) async fn read(page: &Page, tracking: &str) -> Result<Box<v1::OutboxIt
     Ok(page.call(request).await?.item.unwrap_or_default().into())
 }
 
+/// The tracking number that the user's form has if it is queued under this key.
+pub(crate) fn tracking(page: &Page, key: &str) -> Option<Tracking> {
+    let key = IdempotencyKey::parse(&hex::decode(key).ok()?).ok()?;
+    Some(Tracking::of(&page.actor().principal, key))
+}
+
 /// Whether the user has already queued a form under this key.
 pub(crate) fn has_key(page: &Page, key: &str) -> Result<bool, ErrorDetail> {
-    let bytes = hex::decode(key).unwrap_or_default();
-    let Ok(key) = IdempotencyKey::parse(&bytes) else {
-        return Ok(false);
-    };
-    page.service()
-        .knows_tracking(Tracking::of(&page.actor().principal, key))
+    tracking(page, key).map_or(Ok(false), |it| page.service().knows_tracking(it))
 }
 
 /// The key of a state in the wording of documents, and its colour.

@@ -8,7 +8,11 @@ use maud::html;
 use super::jobs::{Builder, Job};
 pub(crate) use super::saved::saved;
 use super::subject::{self, Subject};
-use super::{OFFICES, households, kinship, moves, person_form, queued, registration, relatives};
+use super::{
+    OFFICES, households, kinship, moves, newborn, person_form, queued, registration, relatives,
+    residence,
+};
+use crate::drafts::Step;
 use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
@@ -25,30 +29,16 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
         input = Box::pin(queued::answers(&page, input.get("queued"))).await?;
     }
     if input.is_new() && input.checked("person") && matches!(job.builder, Builder::Typed(_)) {
-        let subject = page.person(input.number("person")).await?;
-        input.set("pin", person::number(&subject));
-        match name {
-            Name::RegisterHousehold | Name::ChangeHead => {
-                households::suggest_members(&page, &subject, name, &mut input).await?
-            }
-            Name::RegisterBirth => registration::suggest_parents(&page, &subject, &mut input)?,
-            Name::EndMarriage => {
-                let mut links = subject.links.iter();
-                let spouse = links.find(|it| it.tie() == Tie::Spouse && it.ended.is_none());
-                input.set("other_pin", spouse.map_or("", |it| &it.pin));
-                let named = subject.data.and_then(|data| data.spouse);
-                input.suggest("other_pin", named.unwrap_or_default().pin);
-            }
-            // Only the second record of a pair can be one without a PIN.
-            Name::ReportDuplicate if subject.pin.is_empty() => {
-                input.set("other_pin", person::number(&subject));
-                input.set("pin", "");
-            }
-            _ if matches!(job.path, "parentage" | "adoption" | "guardianship") => {
-                kinship::suggest_roles(&page, &subject, name, &mut input);
-            }
-            _ => {}
+        Box::pin(suggest_from_record(&page, job, &mut input)).await?;
+    }
+    match name {
+        Name::JoinHousehold if input.checked("birth") && !input.checked("pin") => {
+            Box::pin(newborn::identify(&page, &mut input)).await?;
         }
+        Name::RegisterStay | Name::DeclareAbsence if input.is_new() && !is_correction => {
+            Box::pin(residence::suggest_renewal(&page, name, &mut input)).await;
+        }
+        _ => {}
     }
     input.suggest("document.kind", job.document.code());
     Box::pin(relatives::look_up(
@@ -62,6 +52,10 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
             Name::RegisterHousehold | Name::JoinHousehold | Name::RegisterStay,
             Builder::Typed(draft),
         ) => Box::pin(households::prepare(&page, &mut input, draft)).await?,
+        (Name::RegisterBirth, _) => {
+            let household = Box::pin(newborn::look_up(&page, &mut input)).await?;
+            html! { (person_form::name_warnings(&page, &input)) (household) }
+        }
         _ => person_form::name_warnings(&page, &input),
     };
     let mut intro = subject::help(&page, job);
@@ -84,9 +78,43 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     let is_request = matches!(kind, Kind::RequestMove(_));
     let form =
         form.queueable((name.is_queueable() && !is_request && page.can_queue()).then_some(name));
-    let accepted = form.run(&page, &input, input.command(kind)).await?;
+    let outcome = form.run(&page, &input, input.command(kind)).await;
+    if name == Name::RegisterBirth && outcome.is_err() && page.visit.step() == Some(Step::Saved) {
+        newborn::keep_for_later(&page, &input);
+    }
+    let accepted = outcome?;
     if is_request {
         return Ok(ui::redirect(&moves::path(accepted.version)));
     }
-    Ok(saved(&page, &input, &title, &accepted).await)
+    Ok(Box::pin(saved(&page, &input, &title, &accepted)).await)
+}
+
+/// Fills in a form that was opened from a record.
+async fn suggest_from_record(page: &Page, job: &Job, input: &mut Input) -> Result<(), Failure> {
+    let (subject, name) = (page.person(input.number("person")).await?, job.command);
+    input.set("pin", person::number(&subject));
+    match name {
+        Name::RegisterHousehold | Name::ChangeHead => {
+            households::suggest_members(page, &subject, name, input).await?;
+        }
+        Name::JoinHousehold => newborn::suggest_home(page, &subject, input).await?,
+        Name::RegisterBirth => registration::suggest_parents(page, &subject, input)?,
+        Name::EndMarriage => {
+            let mut links = subject.links.iter();
+            let spouse = links.find(|it| it.tie() == Tie::Spouse && it.ended.is_none());
+            input.set("other_pin", spouse.map_or("", |it| &it.pin));
+            let named = subject.data.and_then(|data| data.spouse);
+            input.suggest("other_pin", named.unwrap_or_default().pin);
+        }
+        // Only the second record of a pair can be one without a PIN.
+        Name::ReportDuplicate if subject.pin.is_empty() => {
+            input.set("other_pin", person::number(&subject));
+            input.set("pin", "");
+        }
+        _ if matches!(job.path, "parentage" | "adoption" | "guardianship") => {
+            kinship::suggest_roles(page, &subject, name, input);
+        }
+        _ => {}
+    }
+    Ok(())
 }

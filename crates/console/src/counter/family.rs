@@ -23,7 +23,7 @@ fn kin(subject: &v1::PersonVersion) -> impl Iterator<Item = &v1::Link> {
     })
 }
 
-pub(super) fn number(link: &v1::Link) -> String {
+pub(crate) fn number(link: &v1::Link) -> String {
     if link.pin.is_empty() {
         format!("R{}", link.person_id)
     } else {

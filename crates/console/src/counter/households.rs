@@ -15,6 +15,8 @@ use super::residence::{effective, period};
 use crate::form::{Field, choices, own_place};
 use crate::{Failure, Input, Page, ui};
 
+/// The empty rows of a form that lists nobody yet: enough for a family of four.
+const BLANK_ROWS: usize = 3;
 const MEMBER_PARTS: [&str; 3] = ["pin", "relation", "relation_text"];
 /// A hidden field, set if the form asks another area. A retry thus submits the same command.
 const ASKS: &str = "asks";
@@ -88,11 +90,7 @@ pub(super) async fn suggest_members(
         input.set_place("place", own_place(page).as_ref());
         input.set("place.detail", &home.detail);
     }
-    let members = read_residence(page, subject)
-        .await?
-        .household
-        .unwrap_or_default()
-        .members;
+    let members = read_members(page, subject).await?;
     let is_head = members
         .iter()
         .any(|member| member.pin == subject.pin && member.relation() == v1::Relation::Head);
@@ -118,6 +116,15 @@ pub(super) async fn suggest_members(
         }
     }
     Ok(())
+}
+
+/// The members of a person's household, including that person.
+pub(crate) async fn read_members(
+    page: &Page,
+    subject: &v1::PersonVersion,
+) -> Result<Vec<v1::HouseholdMember>, ErrorDetail> {
+    let household = read_residence(page, subject).await?.household;
+    Ok(household.unwrap_or_default().members)
 }
 
 pub(super) fn household(page: &Page, input: &mut Input) -> Draft {
@@ -217,14 +224,24 @@ fn with_members(page: &Page, input: &mut Input, (mut fields, kind): Draft) -> Dr
     let takes_family = matches!(kind, Kind::RegisterHousehold(_));
     if takes_family || !members.is_empty() || page.service().has_level_three() {
         fields.extend([Field::heading("counter.other_members"), Field::hidden(ASKS)]);
-        for at in 0..members.len() + usize::from(input.get("step") == "add") {
-            fields.push(
-                Field::person(&format!("members[{at}].pin"), "counter.member_pin")
-                    .hint("counter.member_hint"),
-            );
-            if !is_stay {
-                fields.extend(relation_fields(page, &format!("members[{at}].")));
-            }
+        let is_move = takes_family && fields.iter().any(|it| it.name == "place");
+        let adds = input.get("step") == "add";
+        let blank = match members.is_empty() {
+            true if is_move => BLANK_ROWS + usize::from(adds),
+            true if adds => BLANK_ROWS,
+            _ => usize::from(adds),
+        };
+        for at in 0..members.len() + blank {
+            let pin = Field::person(&format!("members[{at}].pin"), "counter.member_pin");
+            let relation = relation_fields(page, &format!("members[{at}]."));
+            let is_blank = at >= members.len();
+            fields.push(if is_blank {
+                pin.optional()
+            } else {
+                pin.hint("counter.member_hint")
+            });
+            let relation = relation.into_iter().filter(|_| !is_stay);
+            fields.extend(relation.map(|it| if is_blank { it.optional() } else { it }));
         }
         fields.push(Field::button("add", "counter.add_member"));
     }
@@ -293,14 +310,15 @@ fn set_member(input: &mut Input, at: usize, row: [String; 3]) {
     }
 }
 
-fn relation_fields(page: &Page, prefix: &str) -> [Field; 2] {
+pub(super) fn relation_fields(page: &Page, prefix: &str) -> [Field; 2] {
     let relations = choices(
         page,
         v1::Relation::Spouse as i32..,
         v1::Relation::as_str_name,
     );
     [
-        Field::select(&format!("{prefix}relation"), "field.relation", relations),
+        Field::select(&format!("{prefix}relation"), "field.relation", relations)
+            .shortcuts(&[v1::Relation::Spouse as i32, v1::Relation::Child as i32]),
         Field::text(&format!("{prefix}relation_text"), "counter.relation_text").optional(),
     ]
 }

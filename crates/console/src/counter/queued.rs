@@ -4,7 +4,7 @@ use banyan_wire::person::birth_data;
 use banyan_wire::v1::{self, OutboxState, command::Kind};
 
 use super::jobs::JOBS;
-use super::person_form;
+use super::{newborn, person_form};
 use crate::person::{self, Row, word};
 use crate::{Failure, Input, Page, outbox, ui};
 
@@ -33,7 +33,10 @@ pub(super) async fn answers(page: &Page, tracking: &str) -> Result<Input, Failur
     };
     let mut input = Input::default();
     match &command.kind {
-        Some(Kind::RegisterBirth(it)) => input = person_form::filled(birth_data((**it).clone())),
+        Some(Kind::RegisterBirth(it)) => {
+            input = person_form::filled(birth_data((**it).clone()));
+            newborn::restore(page, &item.tracking, &mut input);
+        }
         Some(Kind::RecordDeath(it)) => {
             let death = it.death.clone().unwrap_or_default();
             input.set("death.kind", death.kind.to_string());

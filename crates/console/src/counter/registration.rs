@@ -6,7 +6,7 @@ use banyan_wire::person::{Entry, Slot, slot, take_birth};
 use banyan_wire::v1::{self, command::Kind};
 
 use super::events::Draft;
-use super::{person_form, relatives};
+use super::{newborn, person_form, relatives};
 use crate::form::{Field, own_place};
 use crate::{Input, Page, person};
 
@@ -104,9 +104,11 @@ fn birth_fields(page: &Page, input: &Input, is_named: bool) -> Vec<Field> {
             "civil.registration",
             input.part("birth_registration_place", "ward").is_empty(),
         ),
-        Field::unit("birth_registration_place", "field.birth_registration_place"),
+        Field::unit("birth_registration_place", "field.birth_registration_place")
+            .dated_by("birth_date"),
         control(Nationalities, ""),
     ]);
+    fields.extend(newborn::fields(page, input));
     fields
 }
 
@@ -144,6 +146,7 @@ pub(super) fn adult(page: &Page, input: &mut Input) -> Draft {
         Field::heading("counter.places"),
         Field::unit("birth_registration_place", "field.birth_registration_place")
             .optional()
+            .dated_by("birth_date")
             .hint("civil.birth_place_hint"),
     ]);
     fields.extend(entries(PLACES).map(control));

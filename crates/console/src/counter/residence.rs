@@ -1,8 +1,11 @@
 //! Forms for absences, and for the end of a residence.
 
+use banyan_domain::internal::PlaceOf;
+use banyan_domain::{CommandName, PersonField};
 use banyan_wire::v1::{self, command::Kind};
 
 use super::events::Draft;
+use super::record::read_residence;
 use crate::form::{Field, choices};
 use crate::{Input, Page, ui};
 
@@ -28,6 +31,27 @@ pub(super) fn absence(page: &Page, input: &mut Input) -> Draft {
         Field::place("place", "counter.destination"),
     ];
     period(page, input, input.number("absence"), fields)
+}
+
+/// Starts a renewal from the stay or absence on record, as far as the officer may read it.
+pub(super) async fn suggest_renewal(page: &Page, command: CommandName, input: &mut Input) {
+    let Some(person) = page.holder(&input.digits("pin")).await else {
+        return;
+    };
+    let residence = read_residence(page, &person).await.unwrap_or_default();
+    let (field, stay) = match command {
+        CommandName::DeclareAbsence => (PersonField::TemporaryAbsence, residence.absence),
+        _ => (PersonField::TemporaryResidence, residence.temporary),
+    };
+    if let Some(stay) = stay
+        && let Some(place) = &stay.place
+        && let Ok(today) = page.place_today(&person, PlaceOf::Field(field), place)
+    {
+        input.set_place("place", Some(&today));
+        if stay.absence != 0 {
+            input.suggest("absence", stay.absence);
+        }
+    }
 }
 
 pub(super) fn period(

@@ -27,6 +27,12 @@ pub(crate) async fn saved(
     } else {
         &accepted.pin
     };
+    let household = match command {
+        Some(CommandName::RegisterBirth) => {
+            Box::pin(super::newborn::register(page, input, accepted)).await
+        }
+        _ => html! {},
+    };
     // The command has taken effect, so a failed read only leaves out the name.
     let is_behind = banyan_service::internal::is_relaying(page.service());
     let subject = match Box::pin(page.person(accepted.person_id)).await.ok() {
@@ -72,6 +78,7 @@ pub(crate) async fn saved(
                 h2 { (page.t("saved.next")) }
                 p { (next.unwrap_or(page.t("saved.file"))) }
                 @if let (Some(command), Some(it)) = (command, &subject) { (documents::for_command(page, *command, it.person_id)) }
+                (household)
                 @if is_behind { p.notice.warn { (page.t("saved.behind")) } } @else { (attachments::offer(page, accepted)) }
             }
             section.card {

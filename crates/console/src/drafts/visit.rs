@@ -119,7 +119,7 @@ impl Visit {
         asked.unwrap_or(&self.fresh_id)
     }
 
-    pub(super) fn step(&self) -> Option<Step> {
+    pub(crate) fn step(&self) -> Option<Step> {
         self.progress().as_ref().map(|form| form.step)
     }
 

@@ -9,7 +9,7 @@ use banyan_wire::v1::{self, OutboxState as State};
 use maud::{Markup, html};
 
 use super::{PATH, heading, path, read, review};
-use crate::counter::{OFFICES, queued};
+use crate::counter::{OFFICES, newborn, queued};
 use crate::page::accepted;
 use crate::{Input, Page, Reply, attachments, documents, effects, person, ui};
 
@@ -34,7 +34,9 @@ pub(super) async fn show(page: Page, Path(tracking): Path<String>, input: Input)
         _ if is_cancelled => html! { p.lead { (words.label("cancelled.help")) } },
         _ if !is_office => html! {},
         State::Accepted => Box::pin(outcome(&page, &item)).await,
-        _ => review::choices(&page, &item, &input),
+        _ => {
+            html! { (newborn::of_item(&page, &item, None)) (review::choices(&page, &item, &input)) }
+        }
     };
     let body = html! {
         @if let Some(problem) = &problem { p.notice.bad role="alert" tabindex="-1" autofocus { (problem) } }
@@ -107,6 +109,7 @@ async fn outcome(page: &Page, item: &v1::OutboxItem) -> Markup {
             p { (next.unwrap_or(page.t("saved.file"))) }
             @if let (Some(command), Some(it)) = (command, &subject) {
                 (documents::for_command(page, *command, it.person_id))
+                @if *command == CommandName::RegisterBirth { (newborn::of_item(page, item, Some(it))) }
                 .actions {
                     @if it.withheld.is_empty() { a.button.secondary href=(ui::person_path(it.person_id)) { (page.t("counter.open_record")) } }
                     (attachments::offer(page, &accepted))
