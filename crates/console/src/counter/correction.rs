@@ -1,5 +1,7 @@
-//! The correction form. It first asks which items to change. The command replaces the whole
-//! record, so all other items are copied from the version that the form was opened on.
+//! The correction form. It first asks which items to change.
+//!
+//! The command replaces the whole record, and names the version that it expects. So the form applies
+//! only the edited items to the latest version, and shows what others have changed meanwhile.
 
 use axum::extract::Path;
 use axum::response::Response;
@@ -10,23 +12,36 @@ use banyan_wire::v1::{self, command::Kind};
 use maud::{Markup, html};
 
 use super::{OFFICES, events, history, person_form, relatives, requests};
-use crate::form::{Field, Form, source_fields};
-use crate::{Failure, Input, Page, Reply, person, ui};
+use crate::failure::is_temporary;
+use crate::form::{Field, Form, is_confirmed, source_fields};
+use crate::{Failure, Input, Page, Reply, effects, person, ui};
 
 const TITLE: &str = "command.CorrectPerson";
 /// The choice by which the home office closes a task without changing any item.
 const REVIEWED: &str = "reviewed";
 
+/// The version that the form was opened on.
+const OPENED: &str = "opened_version";
+/// The version that the answers are applied to.
+const EXPECTED: &str = "expected_version";
+
 pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> Reply {
     page.require(OFFICES)?;
-    let before = Box::pin(opened_on(&page, id, &input)).await?;
+    let mut before = match input.is_new() {
+        true => Box::new(page.person(id).await?),
+        false => version(&page, id, &input, input.number(EXPECTED)).await?,
+    };
+    let opened = match input.number::<u32>(OPENED) {
+        first if first == 0 || first >= before.version || input.is_new() => before.clone(),
+        first => version(&page, id, &input, first).await?,
+    };
     let about = html! {
         p.lead { (person::identity(&before)) }
         (requests::notice(&page, &before.pin).await)
     };
     let ticked = input.ticked("change");
     let is_ticked = |name| ticked.iter().any(|it| it == name);
-    let entries: Vec<_> = items(&before)
+    let entries: Vec<_> = items(&opened)
         .filter(|it| is_ticked(it.name))
         .flat_map(Entry::of)
         .collect();
@@ -35,28 +50,22 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     if entries.is_empty() && !is_review {
         return Ok(choose(&page, &input, &before, about));
     }
-    let mut data = before.data.clone().unwrap_or_default();
     if input.is_new() {
-        input = person_form::filled(data.clone());
+        input = filled(&before);
         input.suggest("pin", person::number(&before));
-        input.suggest("expected_version", before.version);
+        input.suggest(EXPECTED, before.version);
         input.suggest("document.kind", DocumentKind::UpdateForm.code());
+    } else if let Some(latest) = Box::pin(newer(&page, &input, &before, &entries)).await? {
+        rebase(&mut input, &before, &latest, &entries);
+        // Under the old key, the registry can only refuse the old version.
+        input.set("key", page.new_key());
+        input.clear("unconfirmed");
+        before = latest;
     }
+    input.set(OPENED, opened.version.to_string());
     Box::pin(relatives::look_up(&page, &mut input, false)).await?;
-    person_form::apply_edits(&mut data, &input, entries.iter().copied());
-    relatives::fill_in(&mut data, &input);
-    let after = v1::PersonVersion {
-        data: Some(data),
-        ..before.clone()
-    };
-    let correction = v1::CorrectPerson {
-        pin: input.digits("pin"),
-        expected_version: input.number("expected_version"),
-        data: after.data.clone(),
-        reason: input.get("reason").to_owned(),
-        since: input.date("since"),
-    };
-    let mut fields = Vec::from(["pin", "expected_version", relatives::FOUND].map(Field::hidden));
+    let after = corrected(&before, &input, &entries);
+    let mut fields = Vec::from(["pin", OPENED, EXPECTED, relatives::FOUND].map(Field::hidden));
     fields.extend(
         entries
             .iter()
@@ -70,13 +79,109 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
             .hint("counter.since_hint"),
     ]);
     fields.extend(source_fields(&page, CommandName::CorrectPerson, &mut input));
+    let meanwhile = meanwhile(&page, &opened, &before, &after);
     let form = Form::new(TITLE, fields)
-        .intro(html! { (about) p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
+        .intro(html! { (about) (meanwhile) p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
         .review_note(html! { (history::differences(&page, &before, &after)) (person_form::name_warnings(&page, &input)) })
         .refuse_if(!is_review && is_same(&before, &after), "civil.unchanged");
-    let command = input.command(Kind::CorrectPerson(correction.into()));
-    let accepted = Box::pin(form.run(&page, &input, command)).await?;
+    let accepted = Box::pin(form.run(&page, &input, command(&input, &after))).await?;
     Ok(Box::pin(events::saved(&page, &input, TITLE, &accepted)).await)
+}
+
+fn filled(version: &v1::PersonVersion) -> Input {
+    person_form::filled(version.data.clone().unwrap_or_default())
+}
+
+fn corrected(
+    before: &v1::PersonVersion,
+    input: &Input,
+    entries: &[Entry],
+) -> Box<v1::PersonVersion> {
+    let mut after = Box::new(before.clone());
+    let data = after.data.get_or_insert_default();
+    person_form::apply_edits(data, input, entries.iter().copied());
+    relatives::fill_in(data, input);
+    after
+}
+
+fn command(input: &Input, after: &v1::PersonVersion) -> v1::Command {
+    let correction = v1::CorrectPerson {
+        pin: input.digits("pin"),
+        expected_version: input.number(EXPECTED),
+        data: after.data.clone(),
+        reason: input.get("reason").to_owned(),
+        since: input.date("since"),
+    };
+    input.command(Kind::CorrectPerson(correction.into()))
+}
+
+/// The latest version, if the record has changed and this form has not been saved.
+async fn newer(
+    page: &Page,
+    input: &Input,
+    before: &v1::PersonVersion,
+    entries: &[Entry],
+) -> Result<Option<Box<v1::PersonVersion>>, Failure> {
+    if is_confirmed(page, input) {
+        effects::try_to_catch_up(page).await;
+    }
+    let latest = page.person(before.person_id).await.ok();
+    let latest = latest.filter(|it| it.version > before.version && !person::is_closed(it));
+    let Some(latest) = latest.map(|it| it.version) else {
+        return Ok(None);
+    };
+    let sent = command(input, &corrected(before, input, entries));
+    match page.dry_run(input.get("key"), sent).await {
+        // Only the repetition of a saved command passes with an old version.
+        Ok(_) => Ok(None),
+        Err(detail) if is_temporary(&detail) => Ok(None),
+        Err(_) => version(page, before.person_id, input, latest)
+            .await
+            .map(Some),
+    }
+}
+
+/// Moves the answers to a later version. An item that the officer has not edited follows it.
+fn rebase(input: &mut Input, old: &v1::PersonVersion, new: &v1::PersonVersion, entries: &[Entry]) {
+    input.set(EXPECTED, new.version.to_string());
+    let (old, new) = (filled(old), filled(new));
+    for path in entries.iter().map(|it| it.path()) {
+        if input.under(&path).eq(old.under(&path)) {
+            input.clear(&path);
+            for (name, value) in new.under(&path) {
+                input.set(name, value);
+            }
+        }
+    }
+}
+
+/// Shows what others have changed, and which of it the answers would replace.
+fn meanwhile(
+    page: &Page,
+    opened: &v1::PersonVersion,
+    before: &v1::PersonVersion,
+    after: &v1::PersonVersion,
+) -> Markup {
+    let changes = history::differences(page, opened, before);
+    let [first, theirs, ours] = [opened, before, after].map(filled);
+    let is_replaced = |entry: Entry| {
+        let path = entry.path();
+        let differs = |other: &Input| theirs.under(&path).ne(other.under(&path));
+        differs(&first) && differs(&ours)
+    };
+    let replaced = FIELDS.iter().filter(|it| Entry::of(it).any(is_replaced));
+    let replaced = ui::join(", ", replaced.map(|it| label(page, it)));
+    let source = before.provenance.clone().unwrap_or_default();
+    html! {
+        @if !changes.0.is_empty() {
+            .notice.bad[!replaced.is_empty()] #meanwhile {
+                h2 { (page.t("civil.meanwhile")) }
+                p { (ui::join(" · ", [page.label("command", &source.command), &source.principal, &ui::time(source.time_ms)])) }
+                (changes)
+                p { @if replaced.is_empty() { (page.t("civil.meanwhile_kept")) } @else { strong { (page.tf("civil.meanwhile_replaced", &[&replaced])) } } }
+            }
+        }
+    }
 }
 
 /// Compares the data as the registry would store it, whatever its Unicode form.
@@ -87,16 +192,30 @@ fn is_same(before: &v1::PersonVersion, after: &v1::PersonVersion) -> bool {
     stored(before) == stored(after)
 }
 
-async fn opened_on(page: &Page, id: u64, input: &Input) -> Result<v1::PersonVersion, Failure> {
-    if input.is_new() {
-        return page.person(id).await;
-    }
-    let after = input.number::<u32>("expected_version").saturating_sub(1);
-    let version = history::read(page, input.get("pin"), after, 1).await?.pop();
+/// A version of the record with this key. After a merge, the form's number names another record.
+async fn version(
+    page: &Page,
+    id: u64,
+    input: &Input,
+    number: u32,
+) -> Result<Box<v1::PersonVersion>, Failure> {
+    let read = Box::pin(history::read(
+        page,
+        input.get("pin"),
+        number.saturating_sub(1),
+        1,
+    ));
     let stale = || v1::ErrorDetail::new(Code::TooStale, "this node does not have that version yet");
-    Some(version.ok_or_else(stale)?)
-        .filter(|it| it.withheld.is_empty())
+    Some(Box::new(read.await?.pop().ok_or_else(stale)?))
+        .filter(|it| it.withheld.is_empty() && it.person_id == id)
         .ok_or(Failure::NotFound)
+}
+
+fn label(page: &Page, item: &FieldInfo) -> &'static str {
+    match item.field {
+        PersonField::Contact => page.t("civil.contact"),
+        _ => page.t(&format!("field.{}", item.name)),
+    }
 }
 
 /// The items that a correction can change. A residence that an office registered is not one.
@@ -119,14 +238,10 @@ fn due_review(subject: &v1::PersonVersion) -> Option<&'static str> {
 }
 
 fn choose(page: &Page, input: &Input, subject: &v1::PersonVersion, about: Markup) -> Response {
-    let label = |it: &FieldInfo| match it.field {
-        PersonField::Contact => page.t("civil.contact"),
-        _ => page.t(&format!("field.{}", it.name)),
-    };
     let review = due_review(subject).map(|key| (REVIEWED, page.t(key)));
     let choices = review
         .into_iter()
-        .chain(items(subject).map(|it| (it.name, label(it))));
+        .chain(items(subject).map(|it| (it.name, label(page, it))));
     let choices = choices.map(|(value, label)| (value.to_owned(), label.to_owned()));
     let field = Field::checks("change", "civil.which", choices.collect()).hint("civil.which_hint");
     let error = input.checked("chosen").then(|| page.t("civil.choose_one"));
