@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{Input, Page};
 pub(super) use facts::Facts;
-pub(crate) use menus::{actions, menu, next_steps};
+pub(crate) use menus::{actions, menu, next_steps, short_menu};
 
 pub(crate) struct Job {
     /// The form is at `/console/counter/{path}`.
@@ -152,9 +152,6 @@ impl Job {
 
     fn is_grave(&self) -> bool {
         self.section == Section::Undo
-            || matches!(
-                self.command,
-                Name::RecordDeath | Name::EndResidence | Name::ReestablishPin
-            )
+            || matches!(self.command, Name::EndResidence | Name::ReestablishPin)
     }
 }

@@ -27,14 +27,14 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     }
     let body = html! {
         (header(&page, &subject, ""))
+        (jobs::actions(&page, &subject, &residence))
         @for notice in notices { (notice) }
         (person::findings(&page, &subject.findings))
         .split {
             div { (details) (merged(&page, &subject)) }
-            div {
+            div #papers {
                 section.card { h2 { (page.t("counter.cards")) } (cards) }
                 (documents::for_person(&page, id))
-                (jobs::actions(&page, &subject, &residence))
             }
         }
     };

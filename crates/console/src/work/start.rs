@@ -1,4 +1,4 @@
-//! An officer's first page: what waits, what is unfinished and what they entered last.
+//! An officer's first page: search, the commonest jobs, what waits and what they entered last.
 
 use banyan_wire::v1::{self, WorkQueue};
 use maud::{Markup, html};
@@ -13,33 +13,56 @@ pub(super) async fn show(page: Page) -> Reply {
     page.require(OFFICES)?;
     // Every open file is also in the queue of its stage.
     let counted = [RECORDS, &CARDS[1..]].concat();
-    let queues = match Work::read(&page, WorkQueue::Recent, &counted, RECENT_SHOWN).await {
-        Ok(work) => queues(&page, &work).await,
-        Err(detail) => html! { p.notice.warn { (page.error_text(&detail)) } },
+    let (queues, entries) = match Work::read(&page, WorkQueue::Recent, &counted, RECENT_SHOWN).await
+    {
+        Ok(work) => (queues(&page, &work).await, entries(&page, &work)),
+        Err(detail) => (
+            html! { p.notice.warn { (page.error_text(&detail)) } },
+            html! {},
+        ),
     };
     let body = html! {
         p.caption { (ui::date(Some(&page.today()))) }
         h1 { (page.t("start.title")) }
         (search::form(&page, "", None))
+        (jobs::short_menu(&page))
         (outbox::away_notice(&page).unwrap_or_default())
         @if let Some(tabs) = outbox::open_tabs(&page) { .grid.today { (counts(&page, "outbox.title", tabs.into())) } }
-        (drafts::list(&page).await)
         (queues)
-        (jobs::menu(&page))
+        (drafts::list(&page).await)
+        (entries)
     };
     Ok(page.render_bare(page.t("start.title"), body))
 }
 
 async fn queues(page: &Page, work: &Work) -> Markup {
     let (moves, quality) = (tasks::moves(page).await, quality(page).await);
+    let groups = [
+        (
+            "start.records",
+            [work.tabs(page, RECORDS), quality].concat(),
+        ),
+        ("start.moves", moves),
+        ("cards.title", work.tabs(page, CARDS)),
+    ];
+    let [waiting, empty] = [false, true].map(|is_empty| {
+        html! {
+            @for (title, tabs) in &groups {
+                @let tabs = Vec::from_iter(tabs.iter().filter(|it| (it.2.as_deref() == Some("0")) == is_empty).cloned());
+                @if !tabs.is_empty() { (counts(page, title, tabs)) }
+            }
+        }
+    });
+    html! {
+        @if waiting.0.is_empty() { p.muted { (page.t("start.nothing")) } } @else { .grid.today { (waiting) } }
+        @if !empty.0.is_empty() { details { summary { (page.t("start.empty_queues")) } .grid.today { (empty) } } }
+    }
+}
+
+fn entries(page: &Page, work: &Work) -> Markup {
     let rows =
         html! { @for (subject, item) in work.items() { tr { (recent(page, subject, item)) } } };
     html! {
-        .grid.today {
-            (counts(page, "start.records", [work.tabs(page, RECORDS), quality].concat()))
-            (counts(page, "start.moves", moves))
-            (counts(page, "cards.title", work.tabs(page, CARDS)))
-        }
         .queue-head {
             h2 { (page.t("WORK_QUEUE_RECENT")) }
             @if !work.found.cursor.is_empty() { a href=(path(page, WorkQueue::Recent)) { (page.t("start.all_recent")) } }

@@ -44,15 +44,43 @@ fn is_listed(job: &Job, role: &Role) -> bool {
         )
 }
 
-pub(crate) fn menu(page: &Page) -> Markup {
-    let listed = || JOBS.iter().filter(|job| is_listed(job, &page.actor().role));
+/// The commonest jobs, in the order of their buttons.
+const COMMON: [&str; 5] = ["birth", "household", "stay", "marriage", "death"];
+
+fn buttons(page: &Page, jobs: &[&Job], person: Option<u64>) -> Markup {
+    let common = COMMON
+        .iter()
+        .filter_map(|path| jobs.iter().find(|job| job.path == *path));
+    html! { @for job in common { li { (link(page, job, person)) } } }
+}
+
+fn sections(page: &Page, jobs: &[&Job], person: Option<u64>) -> Markup {
     html! {
-        h2 { (page.t("counter.register")) }
-        .grid.jobs {
-            @for (section, title) in SECTIONS {
-                section.card { h3 { (page.t(title)) } ul.menu { (items(page, listed().filter(|job| job.section == section), None)) } }
-            }
+        @for (section, title) in SECTIONS {
+            @let links = items(page, jobs.iter().copied().filter(|job| job.section == section), person);
+            @if !links.0.is_empty() { section.card { h3 { (page.t(title)) } ul.menu { (links) } } }
         }
+    }
+}
+
+fn listed(page: &Page) -> Vec<&'static Job> {
+    Vec::from_iter(JOBS.iter().filter(|job| is_listed(job, &page.actor().role)))
+}
+
+/// Every form for the caller's role.
+pub(crate) fn menu(page: &Page) -> Markup {
+    html! { h2 { (page.t("counter.register")) } .grid.jobs { (sections(page, &listed(page), None)) } }
+}
+
+/// The commonest forms as buttons, with the others folded away.
+pub(crate) fn short_menu(page: &Page) -> Markup {
+    let (common, rare): (Vec<_>, Vec<_>) = listed(page)
+        .into_iter()
+        .partition(|job| COMMON.contains(&job.path));
+    html! {
+        h2.visually-hidden { (page.t("counter.register")) }
+        ul.common-jobs { (buttons(page, &common, None)) }
+        details { summary { (page.t("job.others")) } .grid.jobs { (sections(page, &rare, None)) } }
     }
 }
 
@@ -65,7 +93,8 @@ fn offered(facts: &Facts<'_>, role: &Role) -> Vec<&'static Job> {
         .collect()
 }
 
-/// The forms that fit a person and the caller's role, by subject, with the grave ones apart.
+/// The forms that fit a person and the caller's role: the commonest as buttons, and the others
+/// folded away, with the grave ones apart.
 pub(crate) fn actions(
     page: &Page,
     person: &v1::PersonVersion,
@@ -76,23 +105,30 @@ pub(crate) fn actions(
         residence,
         today: page.today(),
     };
-    let (grave, routine): (Vec<_>, Vec<_>) = offered(&facts, &page.actor().role)
+    let (common, rare): (Vec<_>, Vec<_>) = offered(&facts, &page.actor().role)
         .into_iter()
-        .partition(|job| job.is_grave());
+        .partition(|job| COMMON.contains(&job.path));
+    let (grave, routine): (Vec<_>, Vec<_>) = rare.into_iter().partition(|job| job.is_grave());
     let id = person.person_id;
     html! {
-        @if !routine.is_empty() {
-            section.card.jobs.no-print {
-                h2 { (page.t("counter.register")) }
-                ul.menu { li { a href={ (ui::person_path(id)) "/correct" } { (page.t("command.CorrectPerson")) } } }
-                @for (section, title) in SECTIONS {
-                    @let links = items(page, routine.iter().copied().filter(|job| job.section == section), Some(id));
-                    @if !links.0.is_empty() { h3 { (page.t(title)) } ul.menu { (links) } }
+        section.record-actions.no-print {
+            h2.visually-hidden { (page.t("counter.register")) }
+            @if !person::is_closed(person) {
+                ul.common-jobs {
+                    (buttons(page, &common, Some(id)))
+                    li { a href={ (ui::person_path(id)) "/correct" } { (page.t("command.CorrectPerson")) } }
+                    li.on-phone { a href="#papers" { (page.t("job.papers")) } }
                 }
             }
-        }
-        @if !grave.is_empty() {
-            section.card.jobs.grave.no-print { h2 { (page.t("job.grave")) } ul.menu { (items(page, grave.into_iter(), Some(id))) } }
+            @if !routine.is_empty() || !grave.is_empty() {
+                details {
+                    summary { (page.t("job.others")) }
+                    .grid.jobs {
+                        (sections(page, &routine, Some(id)))
+                        @if !grave.is_empty() { section.card.grave { h3 { (page.t("job.grave")) } ul.menu { (items(page, grave.into_iter(), Some(id))) } } }
+                    }
+                }
+            }
         }
     }
 }
