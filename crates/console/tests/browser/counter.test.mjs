@@ -145,7 +145,6 @@ test("the counter", async (t) => {
     await follow(page, "Trần Văn Mẫu");
     await follow(page, "Move to a new address");
     await fill(page, { ...place("Phường Ba Đình"), "place.detail": "12 Ngũ Xã" });
-    await follow(page, "Add a member");
     await fill(page, { "members[0].pin": WIFE, "members[0].relation": "Spouse" });
     await inspectBoth(page, "household");
     await save({ consented: true });

@@ -72,8 +72,7 @@ test("a ward's day", async (t) => {
     await inspect(ward, "day-birth");
     await follow(ward, "Mở hồ sơ");
     await follow(ward, "Nhập vào hộ gia đình");
-    await fill(ward, { other_pin: FATHER, relation: "Con", consented: true });
-    await save(ward, { "document.number": "CT-1" });
+    await save(ward, { consented: true, "document.number": "CT-1" });
     await search(pin);
     await shows(ward, /Thành viên trong hộ[^]*Trần Bảo Ngọc\s+Con/);
     await inspect(ward, "day-record");
@@ -97,7 +96,6 @@ test("a ward's day", async (t) => {
     await start(newWard, "Thường trú tại chỗ ở mới");
     await fill(newWard, { pin: MOVER, "place.detail": "12 Ngũ Xã", consented: true });
     for (const [at, pin, relation] of [[0, WIFE, "Vợ, chồng"], [1, SON, "Con"]]) {
-      await follow(newWard, "Thêm thành viên");
       await fill(newWard, { [`members[${at}].pin`]: pin, [`members[${at}].relation`]: relation });
     }
     await save(newWard, { "document.number": "CT-2" });

@@ -314,7 +314,30 @@ export async function follow(page, name) {
   const control = page.getByRole("link", named).or(page.getByRole("button", named)).first();
   const folded = page.locator(".fold[aria-expanded=false]:visible");
   while ((await folded.count()) && !(await control.isVisible())) await folded.first().click();
+  const closed = page.locator("details:not([open])", { has: page.getByRole("link", { ...named, includeHidden: true }) });
+  if (!(await control.isVisible()) && (await closed.count())) await closed.first().locator("summary").click();
   await Promise.all([page.waitForEvent("load"), control.click()]);
+}
+
+/**
+ * Counts the mouse clicks on some pages. Typing, Tab and Enter are no clicks.
+ * @param {...Page} pages
+ * @returns {Promise<{ reset: () => Promise<number> }>} `reset` returns the count so far.
+ */
+export async function countClicks(...pages) {
+  let count = 0;
+  const listen = () => addEventListener("pointerdown", () => window.noteClick(), true);
+  for (const page of pages) {
+    await page.exposeFunction("noteClick", () => count++);
+    await page.addInitScript(listen);
+    await page.evaluate(listen);
+  }
+  const reset = async () => {
+    // A round trip delivers the clicks that are still on their way.
+    for (const page of pages) await page.evaluate(() => 0);
+    return [count, (count = 0)][0];
+  };
+  return { reset };
 }
 
 /**

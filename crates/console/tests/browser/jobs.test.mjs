@@ -78,7 +78,9 @@ test("the counter's less frequent jobs", async (t) => {
     await inspectBoth(ward, "menu");
     await record(ward, CHILD);
     assert.equal(await link(ward, "marriage").count(), 0);
-    assert.match(await ward.innerText(".grave"), /Death registration/);
+    assert.match(await ward.innerText(".common-jobs"), /Death registration/);
+    await ward.click(".record-actions summary");
+    assert.match(await ward.innerText(".grave"), /Request to void/);
     await inspectBoth(ward, "actions");
     await fromMenu(ward, "end-adoption", "12");
     await shows(ward, /12 digits/);
