@@ -9,6 +9,7 @@ use banyan_domain::FieldFault;
 use banyan_service::{MESSAGE_BYTES_MAX, UPLOAD_BYTES_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;
+use banyan_wire::internal::relation::other_words;
 use banyan_wire::text;
 use banyan_wire::v1::{ErrorDetail, PutAttachmentRequest, PutCardImagesRequest};
 use base64::Engine as _;
@@ -63,6 +64,8 @@ struct State {
     path: String,
     parts: u32,
     fault: Option<ErrorDetail>,
+    /// The words of the relation just read, if it is one like "con dâu".
+    relation_words: Option<String>,
 }
 
 impl State {
@@ -188,6 +191,9 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
             Some(Kind::Word(words)) => {
                 let words: Vec<_> = words.iter().map(|(word, code)| (&**word, *code)).collect();
                 let code = is_short.then(|| text::word(text, &words).ok()).flatten();
+                if code.is_some() && self.state.field() == "relation" {
+                    self.state.relation_words = other_words(text).map(str::to_owned);
+                }
                 return self.put_number(code.map(|code| code.unsigned_abs().into()));
             }
             Some(Kind::Ignored) => return Ok(()),
@@ -248,6 +254,7 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
         let (fields, length) = (&MESSAGES[name], self.state.path.len());
         self.state.count_part()?;
         let (mut encoded, mut seen) = (Vec::new(), Vec::<&Field>::new());
+        let mut relation_words = None;
         while let Some(key) = members.next_key::<String>()? {
             let Some(field) = fields.iter().find(|field| field.name == key) else {
                 let known: Vec<&str> = fields.iter().map(|field| &*field.name).collect();
@@ -279,11 +286,18 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
                     .refuse(format!("conflicts with an earlier `{}`", other.name)));
             }
             seen.push(field);
+            relation_words = relation_words.or(self.state.relation_words.take());
             if let Some(outer) = field.inside {
                 // Protobuf merges the occurrences of a message field.
                 bytes::encode(outer, &encoded.split_off(start), &mut encoded);
             }
             self.state.path.truncate(length);
+        }
+        let is_text = |field: &&Field| field.name == "relation_text";
+        if let Some((field, words)) = fields.iter().find(is_text).zip(relation_words)
+            && !seen.iter().any(is_text)
+        {
+            bytes::encode(field.number, &words.into_bytes(), &mut encoded);
         }
         if self.state.path.contains(".register_birth") {
             for field in fields
@@ -322,6 +336,20 @@ mod tests {
         "birth_date": "1950", "sex": "female", "blood_group": "AB", "nationalities": ["VN", "LA"],
         "temporary_residence": {"place": {"ward": "16681", "country": "VN"}, "from": "2024-02-29"},
         "mobile": "0900000001", "email": "na@example.org"}"#;
+
+    #[test]
+    fn a_relation_is_typed_as_in_lists() {
+        for (json, words) in [
+            (r#"{"relation": "Con dâu"}"#, "Con dâu"),
+            (r#"{"relation_text": "dâu", "relation": "Con dâu"}"#, "dâu"),
+        ] {
+            let read: v1::JoinHousehold = parse(json.as_bytes()).unwrap();
+            assert_eq!(
+                (read.relation(), &*read.relation_text),
+                (v1::Relation::Other, words)
+            );
+        }
+    }
 
     #[test]
     fn a_record_is_read_in_the_shape_that_responses_have() {

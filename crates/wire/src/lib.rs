@@ -57,6 +57,7 @@ pub mod internal {
     };
     pub mod conditions;
     pub mod forecast;
+    pub mod relation;
     pub mod succession;
     pub mod transfers;
 }

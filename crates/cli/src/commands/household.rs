@@ -3,6 +3,7 @@
 use std::io::BufRead;
 
 use banyan_domain::Relation;
+use banyan_wire::internal::relation::other_words;
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand};
 
@@ -18,7 +19,7 @@ Give each member as a PIN and a relation to the head: `--member 001187000002:spo
 -:child`.
 PINs given as `-` are read from standard input, one per line, starting with the head's.
 Relations: spouse, parent, child, grandparent, grandchild, sibling, uncle-or-aunt, \
-nephew-or-niece, guardian, ward, co-tenant, or free text such as `other:cousin`.";
+nephew-or-niece, guardian, ward, co-tenant, a Vietnamese word such as `con dâu`, or free text such as `other:cousin`.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -78,7 +79,7 @@ pub(crate) struct Join {
     /// PIN of any member of the household; `-` reads it from the next line
     #[arg(value_name = "OTHER")]
     other: String,
-    /// Relation to the household head, for example `child`
+    /// Relation to the household head, for example `child`, `con dâu` or `other:cousin`
     #[arg(long, value_name = "RELATION")]
     relation: String,
     /// Confirm the consent of the household head and the owner of the dwelling
@@ -172,12 +173,17 @@ impl Head {
     }
 }
 
-/// `spouse`, or `other:cousin`.
+/// `spouse`, `con dâu` or `other:cousin`.
 pub(super) fn to_head(field: &str, words: &str, faults: &mut Faults) -> (i32, String) {
-    let (relation, text) = words.split_once(':').unwrap_or((words, ""));
-    let relation = faults.one_of(field, relation, &Relation::ALL[1..], |one| {
+    let (typed, text) = words
+        .split_once(':')
+        .unwrap_or((words, other_words(words).unwrap_or_default()));
+    let relation = faults.one_of(field, typed, &Relation::ALL[1..], |one| {
         (one.label(), one.code())
     });
+    if relation == Relation::Other.code() && text.trim().is_empty() {
+        faults.add(field, "must say which relation, as in `other:cousin`");
+    }
     (relation, text.to_owned())
 }
 
@@ -222,5 +228,21 @@ mod tests {
         assert_eq!(members, expected);
         assert_eq!(read("- --member -:head", numbers).1, 1);
         assert_eq!(read("- --member -", numbers).1, 1);
+        assert_eq!(read("- --member -:other", numbers).1, 1);
+    }
+
+    #[test]
+    fn relations_are_typed_as_in_lists() {
+        for (typed, relation, text) in [
+            ("Con dâu", Relation::Other, "Con dâu"),
+            ("Cháu", Relation::Other, "Cháu"),
+            ("con nuoi", Relation::Other, "con nuoi"),
+            ("Cháu nội", Relation::Grandchild, ""),
+            ("Con ruột", Relation::Child, ""),
+        ] {
+            let mut faults = Faults::default();
+            let read = to_head("--relation", typed, &mut faults);
+            assert_eq!((read, faults.0.len()), ((relation.code(), text.into()), 0));
+        }
     }
 }

@@ -60,8 +60,7 @@ pub(super) fn lookup(form: &Form, province: Column) -> values::Lookup {
 fn keep_relation_text(form: &mut Form) {
     let relation = form.get(Column::HouseholdRelation).to_owned();
     if form.get(Column::HouseholdRelationText).is_empty()
-        && text::is_everyday_word(&relation)
-        && values::word(&relation, &values::RELATIONS) == Ok(v1::Relation::Other as i32)
+        && banyan_wire::internal::relation::other_words(&relation).is_some()
     {
         form.set(Column::HouseholdRelationText, relation);
     }
