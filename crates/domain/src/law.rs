@@ -5,12 +5,14 @@
 
 mod articles;
 mod items;
+mod jurisdiction;
 
 use crate::values::codes::{FindingCode, coded};
 use crate::values::date::{BirthDate, CalendarDate};
 
 pub use articles::{ARTICLES, Article, RECORDS};
 pub use items::{ITEM_LISTS, Item, ItemList};
+pub(crate) use jurisdiction::Jurisdiction;
 
 coded! {
     /// A rule about persons who are to be linked, or registered somewhere.

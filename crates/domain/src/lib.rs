@@ -123,6 +123,9 @@ pub mod internal {
         kept_captures,
     };
     pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
+    pub use crate::indexes::book::{book_year, document_key};
+    pub use crate::indexes::name_forms::NameForm;
+    pub use crate::indexes::search::search_entries;
     pub use crate::lists::{
         Classifier, GENERATED_HOUSEHOLD, RowClass, RowContext, RowDoubt, RowKey, RowTerms,
         RowVerdict, correction_key,

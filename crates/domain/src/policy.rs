@@ -6,9 +6,9 @@
 //! | ... under a number issued before | also: birth registration in the area, and the number opens with its province | yes | no |
 //! | register a birth | birth registration in the area | yes | no |
 //! | correct a person, or change it from a day on | record in the area | yes | no |
-//! | record a death | home in the area; or death in the area, with a death certificate or a court's decision | yes | no |
+//! | record a death | home in the area; or death or temporary residence in the area, with a death certificate or a court's decision | yes | no |
 //! | take back a recorded death | home in the area, which is no ward, and does not lie in the area of whoever recorded it | yes, but not whoever recorded it | no |
-//! | link two persons, or part them | home of one of them in the area; of a foreigner or from abroad: not if the area is a ward | yes | no |
+//! | link two persons, or part them | home or temporary residence of one of them in the area; of a foreigner or from abroad: a ward only from 1 July 2025; adoptions in Viet Nam: home only, and of a foreigner no ward | yes | no |
 //! | report that two records may be of one person | as for links | yes | no |
 //! | merge two records, part them again, dismiss a report | no | yes, but not whoever reported or merged them | no |
 //! | ask to void a record, or withdraw that | record in the area | yes | no |
@@ -68,9 +68,11 @@ mod settlement;
 use crate::command::metadata::{CommandFamily, CommandName, Submitters};
 use crate::command::provenance::{Actor, DocumentKind, Role};
 use crate::command::{Command, Envelope};
+use crate::law::Jurisdiction;
 use crate::persons::pin::Pin;
 use crate::persons::record::{Death, PersonData, TemporaryStay};
 use crate::persons::version::PersonVersion;
+use crate::state::features::{FeatureLevel, Features};
 use crate::units::{Units, UnitsOn};
 use crate::values::date::CalendarDate;
 use crate::values::ids::PersonId;
@@ -78,7 +80,7 @@ use crate::values::places::{AreaCode, CountryCode, Place, ProvinceCode};
 
 pub use fields::Fields;
 pub use home::is_at_home;
-use home::{addresses_lie_in, is_numbered_elsewhere, record_lies_in, vouches};
+use home::{addresses_lie_in, is_numbered_elsewhere, record_lies_in, stays_in, vouches};
 use residence::is_let_go;
 pub use residence::moves;
 pub(crate) use settlement::settles;
@@ -244,7 +246,7 @@ pub enum Denial {
     NumberUnconfirmed,
     /// The person's home is elsewhere, and the document does not prove the death.
     DeathUnproven,
-    /// An office above the one that registered decides, and never that of a ward; nor does that of a ward register what concerns another country.
+    /// An office above the one that registered decides, and never that of a ward. Also a foreign matter that the law keeps from wards.
     OfficeLevel,
     /// Whoever recorded something does not decide on it.
     OwnRecord,
@@ -296,6 +298,21 @@ pub fn decide(
     action: Action,
     resource: &Resource<'_>,
 ) -> Result<Fields, Denial> {
+    let latest = Features {
+        level: FeatureLevel::LATEST,
+        ..Features::default()
+    };
+    decide_with(latest, units, actor, action, resource)
+}
+
+/// [`decide`] by the rules of a cluster's feature level, as apply must.
+pub(crate) fn decide_with(
+    features: Features,
+    units: UnitsOn<'_>,
+    actor: &Actor,
+    action: Action,
+    resource: &Resource<'_>,
+) -> Result<Fields, Denial> {
     match (&actor.role, action, resource) {
         (Role::Operator, Action::AdministerCluster | Action::ReadMetrics, Resource::Cluster) => {
             Ok(Fields::All)
@@ -333,7 +350,7 @@ pub fn decide(
         // The edge lets a command through whose record it has not read; apply judges it by the record.
         (Role::Registrar { .. }, Action::Submit(_), Resource::UnreadRecord) => Ok(Fields::All),
         (Role::Registrar { area }, Action::Submit(command), _) => {
-            may_submit(units, actor, *area, command, resource).map(|()| Fields::All)
+            may_submit(features, units, actor, *area, command, resource).map(|()| Fields::All)
         }
         (
             Role::Registrar { area },
@@ -410,6 +427,7 @@ fn may_scan(units: UnitsOn<'_>, area: AreaCode, resource: &Resource<'_>) -> Resu
 
 /// What a registrar may write. A command that does not go with its resource is denied.
 fn may_submit(
+    features: Features,
     units: UnitsOn<'_>,
     actor: &Actor,
     area: AreaCode,
@@ -472,11 +490,13 @@ fn may_submit(
             },
         ) => {
             let at_home = is_at_home(units, data, area, *day);
-            let died_here = units.lies_in(&death.place, area);
-            if died_here && !at_home && !document.proves_death() {
+            let law = Jurisdiction::of(features, command, false, *day);
+            let is_here = units.lies_in(&death.place, area)
+                || law.temporary_residents && stays_in(units, data, area, *day);
+            if is_here && !at_home && !document.proves_death() {
                 return Err(Denial::DeathUnproven);
             }
-            at_home || died_here
+            at_home || is_here
         }
         (
             CommandName::AnnulDeath,
@@ -512,17 +532,19 @@ fn may_submit(
             },
         ) if command.is_of_links() => {
             let people: [&PersonData; 2] = [one, other];
-            let at_home = people
-                .into_iter()
-                .any(|data| is_at_home(units, data, area, *day));
+            let law = Jurisdiction::of(features, command, *abroad, *day);
+            let resides = people.into_iter().any(|data| {
+                is_at_home(units, data, area, *day)
+                    || law.temporary_residents && stays_in(units, data, area, *day)
+            });
             let foreign =
                 |data: &PersonData| !data.nationalities.codes().contains(&CountryCode::VN);
-            // Law 60/2014/QH13 Art. 37, 39, 43 and 48.
             let concerns_abroad = *abroad || people.into_iter().any(foreign);
-            if at_home && concerns_abroad && matches!(area, AreaCode::Ward(_)) {
+            let is_ward = matches!(area, AreaCode::Ward(_));
+            if resides && concerns_abroad && is_ward && !law.foreign_element {
                 return Err(Denial::OfficeLevel);
             }
-            at_home
+            resides
         }
         (
             CommandName::RegisterHousehold | CommandName::JoinHousehold | CommandName::RegisterStay,

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::indexes::Term;
+use banyan_domain::internal::book_year;
 use banyan_domain::outbox::Tracking;
-use banyan_domain::{AreaCode, Command, PersonRef, Timestamp};
+use banyan_domain::{AreaCode, CalendarDate, Command, PersonRef, Timestamp};
 use banyan_wire::v1::{OutboxState, OutboxStatus};
 
 use crate::Item;
@@ -12,7 +13,7 @@ use crate::Item;
 /// What makes two waiting commands the same event.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
-    Birth(AreaCode, Term),
+    Birth(AreaCode, Term, Option<u16>),
     Death(PersonRef),
     /// The command's fingerprint, because one paper may list several guests or stays.
     Notice([u8; 16]),
@@ -23,7 +24,15 @@ impl Event {
         let head = &item.envelope.head;
         match &item.envelope.command {
             Command::RegisterBirth(_) => {
-                Self::Birth(item.area(), Term::of_document(&head.office, &head.document))
+                let year = book_year(
+                    &head.document,
+                    CalendarDate::in_viet_nam(item.queued.intake),
+                );
+                Self::Birth(
+                    item.area(),
+                    Term::of_document(&head.office, &head.document),
+                    year,
+                )
             }
             Command::RecordDeath(death) => Self::Death(death.whose),
             _ => Self::Notice(item.envelope.fingerprint.0),

@@ -116,6 +116,7 @@ pub mod internal {
         captured_from, expired_since, first_where_not, persons_changed_from, visit_audit,
     };
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
+    pub use crate::state::{Likeness, search_names};
     pub use crate::state::{
         WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, visit_all_tasks,
         visit_moves_in, work_localities,

@@ -324,6 +324,8 @@ pub fn differences(found: &v1::FindPersonsResponse) -> Vec<Vec<&'static str>> {
 fn match_words(how: &v1::NameMatch) -> Vec<&'static str> {
     let all = [
         ("former_name", how.former_name),
+        ("other_name", how.other_name),
+        ("partial_name", how.partial_name),
         ("given_name", how.given_name),
         ("spelling", how.spelling),
         ("birth_year", how.birth_year),

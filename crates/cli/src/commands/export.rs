@@ -25,6 +25,9 @@ pub(crate) struct Export {
     /// all persons with a PIN as XML
     #[arg(long, value_name = "CODE")]
     unit: Option<String>,
+    /// With --unit, export its temporary residents instead
+    #[arg(long, requires = "unit")]
+    temporary: bool,
     /// File format [default: csv or xlsx if the name ends so, otherwise xml]
     #[arg(long, value_name = "FORMAT")]
     format: Option<Format>,
@@ -60,6 +63,7 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
     }
     let request = v1::ScanPersonsRequest {
         unit: export.unit.unwrap_or_default(),
+        only: if export.temporary { "temporary" } else { "" }.to_owned(),
         page_size: 1_000,
         place_dates: format != Format::Xml,
         consistency: Some(export.read.freshness.consistency(false)?),

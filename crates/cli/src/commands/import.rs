@@ -5,6 +5,7 @@ mod destination;
 mod dry_run;
 mod ledger;
 mod list;
+mod misissued;
 mod rows;
 mod undo;
 mod update;
@@ -89,6 +90,10 @@ pub(crate) struct Import {
     /// Do not assign PINs to rows without one; run `banyan pin campaign` after importing all forms
     #[arg(long)]
     pin_later: bool,
+    /// As the centre, enter PINs that were issued with a wrong birth year or sex; each record gets
+    /// a finding, and its PIN is due for replacement
+    #[arg(long, conflicts_with_all = ["update", "template"])]
+    confirm_pins: bool,
     /// Report what the import would do, without changing the registry or writing any file; without
     /// a cluster, check only the file
     #[arg(long)]
@@ -394,9 +399,7 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
     let made = ledger.start.keys_made();
     let rows = reader.by_ref().map(|row| {
         let mut row = importable(row?, made);
-        if import.pin_later {
-            leave_number(&mut row);
-        }
+        apply_pin_flags(import, &mut row);
         Ok(row)
     });
     let ended = import::run(
@@ -422,6 +425,15 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
     })?;
     print_notes(global, &reader.notes(), &printed);
     Ok(report(global, import, &ledger, &summary, &reader))
+}
+
+fn apply_pin_flags(import: &Import, row: &mut Row) {
+    if import.pin_later {
+        leave_number(row);
+    }
+    if import.confirm_pins {
+        misissued::confirm(row);
+    }
 }
 
 /// The number is left to a campaign, unless the form has one.

@@ -86,6 +86,9 @@ pub(crate) struct Scan {
     /// With --unit, list persons whose ward was split and who may now live in the unit
     #[arg(long, requires = "unit")]
     unsettled: bool,
+    /// With --unit, list its temporary residents instead
+    #[arg(long, requires = "unit", conflicts_with_all = ["unsettled", "household"])]
+    temporary: bool,
     /// Instead, list persons who need a new PIN (centre only)
     #[arg(long, conflicts_with_all = ["province", "unit"])]
     due: bool,
@@ -379,7 +382,12 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         unit: arguments.unit.unwrap_or_default(),
         household: arguments.household.unwrap_or_default(),
         due: arguments.due,
-        only: if arguments.unsettled { "unsettled" } else { "" }.to_owned(),
+        only: match (arguments.unsettled, arguments.temporary) {
+            (true, _) => "unsettled",
+            (_, true) => "temporary",
+            _ => "",
+        }
+        .to_owned(),
         import_id: arguments.import.unwrap_or_default(),
         page_size: arguments.page_size,
         consistency: Some(arguments.read.freshness.consistency(false)?),

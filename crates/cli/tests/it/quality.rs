@@ -94,11 +94,16 @@ fn search_is_approximate_within_the_area_only(desk: &Desk) {
             json!([[3, ["spelling", "birth_year"]]]),
         ),
         ("'Vi Thị Hòa' --birth-date 1985-03-09", json!([[5, []]])),
+        ("'Đinh Hòa' --limit 1", json!([[2, ["partial_name"]]])),
+        (
+            "'Văn Hóa'",
+            json!([[1, ["partial_name"]], [2, ["partial_name", "spelling"]]]),
+        ),
     ] {
         assert_eq!(find(desk, REGISTRAR, query), expected, "{query}");
     }
-    let rename =
-        "--name 'Vi Thị Na' --expected-version 1 --reason renamed --office C06 --document 2";
+    let rename = "--name 'Vi Thị Na' --other-name 'Bé Bống' --expected-version 1 --reason renamed \
+        --office C06 --document 2";
     desk.types(&format!(
         "{CENTRE} person correct {} {rename}",
         pin(desk, "Vi Thị Hòa")
@@ -108,7 +113,10 @@ fn search_is_approximate_within_the_area_only(desk: &Desk) {
         find(desk, CENTRE, "'Vi Thị Hòa'"),
         json!([[5, ["former_name"]]])
     );
+    assert_eq!(find(desk, CENTRE, "Bống"), json!([[5, ["other_name"]]]));
     for query in [
+        "'Thị Na'",
+        "'Bé Bống'",
         "'Vi Thị Hòa' --birth-date 1985-03-09",
         "'Vi Thi Na'",
         "Hòa --birth-date 1985-03-10",

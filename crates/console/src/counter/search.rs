@@ -160,7 +160,7 @@ async fn find(page: &Page, text: &str) -> Result<Result<Markup, &'static str>, F
         Some(only) => Ok(Ok(Queue::new(
             "finder.results",
             HEADS,
-            vec![row(page, only, false)],
+            vec![row(page, only, None)],
         )
         .render(page))),
     }
@@ -175,13 +175,11 @@ async fn by_name(
     page.saw(found.as_of.as_ref());
     let total = u64::from(found.total).max(found.persons.len() as u64);
     let next = (u64::from(number) * (PAGE_SIZE as u64) < total).then(|| (number + 1).to_string());
-    let rows = found.persons.iter().enumerate().map(|(at, one)| {
-        row(
-            page,
-            one,
-            found.matches.get(at).is_some_and(|how| how.former_name),
-        )
-    });
+    let rows = found
+        .persons
+        .iter()
+        .enumerate()
+        .map(|(at, one)| row(page, one, found.matches.get(at)));
     let list = Queue::new("finder.results", HEADS, rows.collect())
         .total(total, found.more)
         .empty("counter.no_match")
@@ -219,18 +217,19 @@ async fn by_details(page: &Page, text: &str) -> Result<Option<Markup>, ErrorDeta
         .items
         .iter()
         .flat_map(|it| &it.person)
-        .map(|it| row(page, it, false));
+        .map(|it| row(page, it, None));
     let list = Queue::new("finder.by_details", HEADS, rows.collect());
     Ok(Some(list.next_page(&found.cursor).render(page)))
 }
 
-fn row(page: &Page, one: &v1::PersonVersion, by_former_name: bool) -> Markup {
+fn row(page: &Page, one: &v1::PersonVersion, how: Option<&v1::NameMatch>) -> Markup {
     let data = one.data.clone().unwrap_or_default();
     html! {
         th scope="row" {
             (person::link(one)) " "
             @if one.life_status() != v1::LifeStatus::Alive { (person::status(page, one)) }
-            @if by_former_name { span.tag { (page.t("counter.former_name")) } }
+            @if how.is_some_and(|it| it.former_name) { span.tag { (page.t("counter.former_name")) } }
+            @if how.is_some_and(|it| it.other_name) { span.tag { (page.t("counter.by_other_name")) ": " (data.other_name) } }
         }
         td { (person::birth_date(one)) }
         td { (person::word(page, data.sex().as_str_name())) }

@@ -45,7 +45,7 @@ fn fits(command: Name, kind: Doc) -> bool {
         Name::RegisterBirth => matches!(kind, BirthCertificate | Doc::CivilStatusExtract | Other),
         Name::RegisterPerson => matches!(
             kind,
-            CollectionForm | ResidenceForm | BirthCertificate | Other
+            CollectionForm | ResidenceForm | BirthCertificate | Doc::AuthorityDecision | Other
         ),
         Name::RecordDeath | Name::RecordUnidentifiedDeath => {
             kind.carries_death(DeathKind::Deceased, command)

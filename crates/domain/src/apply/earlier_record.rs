@@ -3,7 +3,8 @@
 use super::form_key;
 use super::work::Work;
 use crate::indexes::Term;
-use crate::internal::Feature;
+use crate::indexes::book::{book_year_of, in_book};
+use crate::internal::{Feature, book_year};
 use crate::policy::is_at_home;
 use crate::{
     AreaCode, FormKey, PersonData, PersonId, PersonName, PersonVersion, RelatedPerson,
@@ -23,7 +24,10 @@ pub(super) fn of_document<V: View>(
     data: &PersonData,
 ) -> Result<Option<PersonId>, ViewFault> {
     let units = work.view.units()?;
-    let own = form_key(units, work.envelope);
+    let head = &work.envelope.head;
+    let year = book_year(&head.document, work.day_received());
+    let year = year.filter(|_| work.has(Feature::YearlyBooks));
+    let own = in_book(form_key(units, work.envelope), year, work.features.level);
     let mut areas = vec![own.area];
     if let Some(area) = work.envelope.actor.role.area() {
         areas.push(None);
@@ -38,7 +42,6 @@ pub(super) fn of_document<V: View>(
             return Ok(Some(person));
         }
     }
-    let head = &work.envelope.head;
     for person in work.by_term(
         &Term::of_document(&head.office, &head.document),
         DOCUMENTS_MAX,
@@ -53,10 +56,14 @@ pub(super) fn of_document<V: View>(
                 work.today(),
             )
         };
-        // Another province's use of the number counts only if it describes the same person.
+        let is_other_year = year
+            .zip(book_year_of(&first))
+            .is_some_and(|it| it.0 != it.1);
+        let is_own_book =
+            areas.contains(&entered_in) || own.area.is_none() && entered_in.is_some_and(is_home);
+        // Another province's or year's use of the number counts only if it describes the same person.
         let newest = work.record(person)?;
-        let is_same = areas.contains(&entered_in)
-            || own.area.is_none() && entered_in.is_some_and(is_home)
+        let is_same = is_own_book && !is_other_year
             || resembles(&first.data, data)
             || resembles(&newest.data, data);
         if is_same && !newest.is_voided() {

@@ -199,6 +199,12 @@ pub(super) fn due(units: UnitsOn<'_>, before: &PersonVersion, after: &PersonData
     overtaken.map(finding).collect()
 }
 
+/// The finding of a first version whose PIN was issued with a wrong year or sex.
+pub(super) fn misissued<V: View>(work: &Work<'_, V>, first: &PersonVersion) -> Option<Finding> {
+    (work.confirms_pin() && !first.is_test() && contradicts(work.units, first))
+        .then(|| Finding::new(FindingCode::PinReestablishmentDue, PIN))
+}
+
 fn contradicts(units: UnitsOn<'_>, version: &PersonVersion) -> bool {
     let data = &version.data;
     let what = |pin: Pin| pin.contradicts(units, data.birth_date, data.sex);

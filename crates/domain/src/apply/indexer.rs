@@ -5,8 +5,8 @@ use std::collections::btree_map::Entry;
 
 use super::work::history;
 use crate::directory::{DirectoryKey, DirectoryValue};
-use crate::indexes::{QualityCounts, SearchKey, Term};
-use crate::internal::{Census, all_data};
+use crate::indexes::{QualityCounts, Term};
+use crate::internal::{Census, all_data, search_entries};
 use crate::{ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.
@@ -46,7 +46,7 @@ impl<'a, V: View> Indexer<'a, V> {
         for version in earlier.iter().chain([newest]) {
             self.add_identity(version)?;
         }
-        for (key, value) in SearchKey::entries(newest, earlier.iter().map(|it| &*it.data)) {
+        for (key, value) in search_entries(census.0, newest, earlier.iter().map(|it| &*it.data)) {
             self.mutations
                 .push(Mutation::SetSearchEntry(key, Some(value)));
         }
@@ -71,8 +71,8 @@ impl<'a, V: View> Indexer<'a, V> {
         if !is_found_alike || parents[0] != parents[1] {
             self.add_identity(after)?;
         }
-        if !is_found_alike || after.late_change.is_some() {
-            self.update_search(before, after)?;
+        if !is_found_alike || after.late_change.is_some() || old.other_name != new.other_name {
+            self.update_search(census, before, after)?;
         }
         if census.quality(before) != census.quality(after) {
             self.count(census, before, -1)?;
@@ -115,6 +115,7 @@ impl<'a, V: View> Indexer<'a, V> {
 
     fn update_search(
         &mut self,
+        census: Census,
         before: &PersonVersion,
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
@@ -128,7 +129,11 @@ impl<'a, V: View> Indexer<'a, V> {
             history(self.view, after.person)?
         };
         let [mut old, new] = [before, after].map(|version| {
-            SearchKey::entries(version, earlier.iter().chain([version]).flat_map(all_data))
+            search_entries(
+                census.0,
+                version,
+                earlier.iter().chain([version]).flat_map(all_data),
+            )
         });
         for (key, value) in new {
             if old.remove(&key).as_ref() != Some(&value) {

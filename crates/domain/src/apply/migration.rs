@@ -1,6 +1,7 @@
 //! Migrates records from one feature level to the next (ADR 0059).
 
 mod deletions;
+mod indexes;
 mod timeline;
 
 use std::collections::BTreeSet;
@@ -44,7 +45,8 @@ pub fn migrate_to(
         FeatureLevel::RELEASE_0_2 => migrate(view, position, persons),
         FeatureLevel::RELEASE_0_3 => migrate_families(view, position, persons),
         FeatureLevel::RELEASE_0_4 => {
-            let recounted = timeline::migrate(view, position, persons.clone())?;
+            let mut recounted = indexes::migrate(view, persons.clone())?;
+            recounted.extend(timeline::migrate(view, position, persons.clone())?);
             let recounted = deletions::migrate(view, position, persons.clone(), recounted)?;
             repair_families(view, position, persons, recounted)
         }

@@ -7,7 +7,7 @@ pub(super) use register::Moves;
 
 use super::change::Change;
 use super::directory::enabled;
-use super::residence::is_newborn_of;
+use super::residence::{is_newborn_of, joins_parent};
 use super::work::{Decided, Work};
 use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::moves::{
@@ -53,28 +53,34 @@ pub(super) fn request<V: View>(work: &Work<'_, V>, command: &RequestMove) -> Dec
     }
     let is_permanent = !matches!(command.destination, Destination::Temporary(..));
     let mover = |person: &PersonVersion| {
-        let mut company = persons.iter().chain(&host);
+        let with_parent = persons.iter().any(|other| is_newborn_of(person, other))
+            || host
+                .as_ref()
+                .map_or(Ok(false), |it| joins_parent(work, person, it))?;
         let resource = Resource::Residence {
             person,
             place: &place,
-            with_parent: is_permanent && company.any(|other| is_newborn_of(person, other)),
+            with_parent: is_permanent && with_parent,
             day: work.today(),
         };
         let register = Action::Submit(CommandName::RegisterHousehold);
-        Mover {
+        Ok(Mover {
             person: person.person,
             home: home(work.units, person),
             state: match decide(work.units, &work.envelope.actor, register, &resource) {
                 Ok(_) => MoverState::Exempt,
                 Err(_) => MoverState::Waiting,
             },
-        }
+        })
     };
     let request = Move {
         number: work.view.last_move()?.saturating_add(1),
         state: MoveState::Open,
         request: command.clone(),
-        movers: persons.iter().map(mover).collect(),
+        movers: persons
+            .iter()
+            .map(mover)
+            .collect::<Result<_, ViewFault>>()?,
         place,
         joins,
         document: work.envelope.head.document.clone(),

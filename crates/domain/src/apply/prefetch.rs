@@ -9,16 +9,18 @@ use crate::command::idempotency::IdempotencyKey;
 use crate::command::provenance::{FormKey, Principal};
 use crate::command::{Command, Envelope, Numbering};
 use crate::indexes::Term;
+use crate::indexes::book::{book_year, in_book};
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::{Cmnd, Pin, PinBucket};
 use crate::persons::pin_page::PinPage;
 use crate::persons::record::PersonData;
 use crate::persons::version::PersonVersion;
 use crate::residence::domicile::Locality;
+use crate::state::features::FeatureLevel;
 use crate::statistics::{Fact, RowKey};
 use crate::units::Units;
 use crate::values::codes::Sex;
-use crate::values::date::BirthDate;
+use crate::values::date::{BirthDate, CalendarDate};
 use crate::values::places::Place;
 
 /// A look-up in an index, by the method of [`View`](crate::View) that makes it.
@@ -116,7 +118,15 @@ fn registration(envelope: &Envelope, data: &PersonData, each: &mut impl FnMut(Lo
     for term in Term::of_identity(data) {
         each(LookUp::Term(term));
     }
-    let own = form_key(Units::first(), envelope);
+    let year = book_year(
+        &envelope.head.document,
+        CalendarDate::in_viet_nam(envelope.key.made()),
+    );
+    let own = in_book(
+        form_key(Units::first(), envelope),
+        year,
+        FeatureLevel::LATEST,
+    );
     if own.area.is_some() {
         each(LookUp::Form(FormKey {
             area: None,

@@ -46,5 +46,9 @@ fn made_due_by_others<V: View>(
         }
         later = before;
     }
+    if later.is_to_be_renumbered() {
+        // The record was entered with a PIN that did not fit.
+        return super::two_officers::may_follow(work, &later.provenance.actor.principal);
+    }
     Ok(Ok(()))
 }

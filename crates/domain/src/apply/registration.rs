@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use super::change::Change;
 use super::work::{Decided, Work};
-use super::{allotment, earlier_record, form_key};
+use super::{allotment, earlier_record, findings};
 use crate::command::rejection::Rejection;
 use crate::command::{Numbering, RegisterPerson};
-use crate::persons::pin::Pin;
+use crate::persons::pin::{Contradiction, Pin};
 use crate::persons::record::{Death, Finding, PersonData};
 use crate::persons::version::PersonVersion;
 use crate::policy::Resource;
@@ -90,6 +90,7 @@ pub(super) fn first<V: View>(
     version
         .findings
         .extend(duplicates.into_iter().map(Finding::of_duplicate));
+    version.findings.extend(findings::misissued(work, &version));
     let person = version.person;
     let mut mutations = Vec::with_capacity(32);
     match pin {
@@ -99,7 +100,7 @@ pub(super) fn first<V: View>(
         None => {}
     }
     mutations.push(Mutation::BindForm {
-        form: form_key(work.view.units()?, work.envelope),
+        form: work.document_key(&version)?,
         person,
     });
     Ok(Ok((version, mutations)))
@@ -111,7 +112,9 @@ fn check<V: View>(
     pin: &Pin,
     data: &PersonData,
 ) -> Result<Result<bool, Rejection>, ViewFault> {
-    if let Some(what) = pin.contradicts(work.units, data.birth_date, data.sex) {
+    if let Some(what) = pin.contradicts(work.units, data.birth_date, data.sex)
+        && (what == Contradiction::PlaceCode || !work.confirms_pin())
+    {
         return Ok(Err(Rejection::PinContradictsRecord { what }));
     }
     Ok(match work.view.person_by_pin(pin)? {

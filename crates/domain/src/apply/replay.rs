@@ -222,7 +222,9 @@ fn allowed_again<V: View>(
             abroad: matches!(command, Command::LinkPersons(link) if link.place.is_abroad()),
             day,
         },
-        (Command::JoinHousehold(_), Some(joins), Some(with)) => residence::joined(joins, with, day),
+        (Command::JoinHousehold(_), Some(joins), Some(with)) => {
+            residence::joined(work, joins, with, day)?
+        }
         (Command::RegisterStay(command), Some(judged), _) => stay::judged(command, judged, day),
         (Command::Card(command), Some(judged), _) => {
             let file = match &outcome.result {

@@ -198,7 +198,7 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
     let Some(with) = with.filter(|with| with.is_test() == current.is_test()) else {
         return Ok(Err(Rejection::OtherPersonNotFound));
     };
-    let allowed = work.allowed(&joined(&current, &with, work.today()));
+    let allowed = work.allowed(&joined(work, &current, &with, work.today())?);
     if let Err(rejection) = allowed {
         return Ok(Err(rejection));
     }
@@ -245,17 +245,39 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
 }
 
 /// What policy judges of somebody who joins a household: its place is where its members live.
-pub(super) fn joined<'a>(
+pub(super) fn joined<'a, V: View>(
+    work: &Work<'_, V>,
     person: &'a PersonVersion,
     with: &'a PersonVersion,
     day: CalendarDate,
-) -> Resource<'a> {
-    Resource::Residence {
+) -> Result<Resource<'a>, ViewFault> {
+    Ok(Resource::Residence {
         person,
         place: &with.data.permanent_residence,
-        with_parent: is_newborn_of(person, with),
+        with_parent: joins_parent(work, person, with)?,
         day,
+    })
+}
+
+/// Whether `host`, or a living member of the host's household, is a parent named at birth.
+pub(super) fn joins_parent<V: View>(
+    work: &Work<'_, V>,
+    person: &PersonVersion,
+    host: &PersonVersion,
+) -> Result<bool, ViewFault> {
+    if work.has(Feature::JoinsThroughAnyMember) && host.household().is_some() {
+        let parents = person.links.iter();
+        for link in parents.filter(|it| it.tie == RelationshipRole::Parent) {
+            let parent = work.record(link.person)?;
+            if parent.death.is_none()
+                && parent.household() == host.household()
+                && is_newborn_of(person, &parent)
+            {
+                return Ok(true);
+            }
+        }
     }
+    Ok(is_newborn_of(person, host))
 }
 
 /// Whether a birth has named the other one as a parent, perhaps by a record that was merged into this one since. Nobody but the office that registers births can

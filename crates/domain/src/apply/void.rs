@@ -166,10 +166,10 @@ fn void<V: View>(
     let mut change = Change::new(Vec::new(), Some(current), version, EVENT);
     change.kin(others.changed());
     change.households = households;
-    let units = work.view.units()?;
-    change.then(versions.last().map(|first| Mutation::UnbindForm {
-        form: first.form_key(units),
-    }));
+    if let Some(first) = versions.last() {
+        let form = work.document_key(first)?;
+        change.then([Mutation::UnbindForm { form }]);
+    }
     let cmnd = current.data.cmnd.filter(|_| !current.is_test());
     change.then(cmnd.map(|cmnd| Mutation::UnbindCmnd { cmnd }));
     Ok(change)

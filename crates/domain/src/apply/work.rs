@@ -5,18 +5,18 @@ use std::sync::Arc;
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::change::Change;
-use crate::command::provenance::{Provenance, Role};
+use crate::command::provenance::{DocumentKind, FormKey, Provenance, Role};
 use crate::command::rejection::Rejection;
 use crate::command::{Command, Envelope};
 use crate::indexes::Term;
-use crate::internal::{Feature, Revision};
+use crate::internal::{Feature, Revision, document_key};
 use crate::law::ItemList;
 use crate::outbox::Queued;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::PersonData;
 use crate::persons::version::PersonVersion;
-use crate::policy::{Action, Denial, Fields, Resource, decide};
+use crate::policy::{Action, Denial, Fields, Resource, decide, decide_with};
 use crate::residence::household::HouseholdVersion;
 use crate::state::features::Features;
 use crate::state::view::{Counters, View, ViewFault};
@@ -95,7 +95,8 @@ impl<'a, V: View> Work<'a, V> {
 
     /// Policy against the record as it stands.
     pub(super) fn allowed(&self, resource: &Resource<'_>) -> Result<(), Rejection> {
-        decide(
+        decide_with(
+            self.features,
             self.units,
             &self.envelope.actor,
             Action::Submit(self.envelope.command.name()),
@@ -130,6 +131,20 @@ impl<'a, V: View> Work<'a, V> {
     /// Whether a versioned rule applies to this command.
     pub(super) fn has(&self, feature: Feature) -> bool {
         feature.is_on(self.features)
+    }
+
+    /// Whether the centre has decided that the command's PIN is the person's, whatever year and
+    /// sex it encodes. On an ordinary form, such a PIN is more likely mistyped.
+    pub(super) fn confirms_pin(&self) -> bool {
+        self.envelope.actor.role == Role::Centre
+            && self.envelope.head.document.kind == DocumentKind::AuthorityDecision
+            && self.has(Feature::MisissuedPins)
+    }
+
+    /// The key under which the index holds the document of a record's first version.
+    pub(super) fn document_key(&self, first: &PersonVersion) -> Result<FormKey, ViewFault> {
+        let level = self.features.index_level(first.person);
+        Ok(document_key(first, self.view.units()?, level))
     }
 
     /// Up to `max` persons under a term of the index.

@@ -3,8 +3,10 @@
 //! Each is a function of a person's versions. Apply, the migration and `banyan verify` all use
 //! these functions, so their results are part of the storage format.
 
+pub(crate) mod book;
+pub(crate) mod name_forms;
 mod quality;
-mod search;
+pub(crate) mod search;
 mod term;
 
 pub use quality::{Measure, QualityCounts};

@@ -1,12 +1,13 @@
-//! The name search index: full and given names without diacritics, by province and birth date.
+//! The name search index: names without diacritics, by province and birth date.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::hash;
+use super::name_forms::NameForm;
+use crate::internal::Feature;
 use crate::{
-    AreaCode, BirthDate, Locality, PersonData, PersonId, PersonName, PersonVersion, Place,
-    TemporaryStay, Units, UnitsOn, fold,
+    AreaCode, BirthDate, FeatureLevel, Locality, PersonData, PersonId, PersonVersion, Place,
+    TemporaryStay, Units, UnitsOn,
 };
 
 /// A key of the search index, in storage order.
@@ -50,7 +51,7 @@ impl SearchKey {
     /// The name and spelling hashes of a full or given name.
     #[must_use]
     pub fn hashes(name: &str) -> ([u8; 4], [u8; 2]) {
-        (hash(&[&fold(name)]), hash(&[&PersonName::spelling(name)]))
+        NameForm::Whole.hashes(name)
     }
 
     /// Encodes a birth date for [`Self::born`].
@@ -69,45 +70,57 @@ impl SearchKey {
         all.map(number).chain([0, Self::ANYWHERE]).collect()
     }
 
-    /// The entries of a record, given the data of its earlier versions, newest first.
+    /// The full and given names of a record, given the data of its earlier versions, newest first.
     pub fn entries<'a>(
         version: &PersonVersion,
         earlier: impl IntoIterator<Item = &'a PersonData>,
     ) -> BTreeMap<Self, SearchValue> {
-        let mut entries = BTreeMap::new();
-        if version.is_closed() {
-            return entries;
-        }
-        let data = &version.data;
-        let mut add = |name: &PersonName, provinces: &BTreeMap<u8, Vec<Locality>>| {
-            for text in [&name.full(), name.given()] {
-                let (name, spelling) = Self::hashes(text);
-                for (&province, places) in provinces {
-                    let key = Self {
-                        name,
-                        province,
-                        born: Self::date(data.birth_date),
-                        person: version.person,
-                    };
-                    entries.entry(key).or_insert_with(|| SearchValue {
-                        spelling,
-                        places: places.clone(),
-                    });
-                }
-            }
-        };
-        add(&data.name, &places_by_province(data));
-        for former in earlier
-            .into_iter()
-            .filter(|former| former.name != data.name)
-        {
-            add(
-                &former.name,
-                &BTreeMap::from([(Self::ANYWHERE, Vec::new())]),
-            );
-        }
-        entries
+        search_entries(Feature::TermIndex.level(), version, earlier)
     }
+}
+
+/// A record's entries in the index of `level`, given the data of its earlier versions, newest first.
+pub fn search_entries<'a>(
+    level: FeatureLevel,
+    version: &PersonVersion,
+    earlier: impl IntoIterator<Item = &'a PersonData>,
+) -> BTreeMap<SearchKey, SearchValue> {
+    let mut entries = BTreeMap::new();
+    if version.is_closed() {
+        return entries;
+    }
+    let data = &version.data;
+    let has_all = level >= Feature::PartialNames.level();
+    let mut add = |form: NameForm, named: &PersonData, provinces: &BTreeMap<u8, Vec<Locality>>| {
+        if !has_all && form != NameForm::Whole {
+            return;
+        }
+        for text in form.texts(named) {
+            let (name, spelling) = form.hashes(&text);
+            for (&province, places) in provinces {
+                let key = SearchKey {
+                    name,
+                    province,
+                    born: SearchKey::date(data.birth_date),
+                    person: version.person,
+                };
+                entries.entry(key).or_insert_with(|| SearchValue {
+                    spelling,
+                    places: places.clone(),
+                });
+            }
+        }
+    };
+    let provinces = places_by_province(data);
+    for form in NameForm::ALL {
+        add(form, data, &provinces);
+    }
+    for former in earlier.into_iter().filter(|it| it.name != data.name) {
+        let anywhere = BTreeMap::from([(SearchKey::ANYWHERE, Vec::new())]);
+        add(NameForm::Whole, former, &anywhere);
+        add(NameForm::Partial, former, &anywhere);
+    }
+    entries
 }
 
 /// Groups the places that put a record in a registrar's area. Zero is the unknown province.

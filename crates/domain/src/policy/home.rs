@@ -41,6 +41,20 @@ pub fn is_at_home(
         || units.lies_in(&data.birth_registration_place, area)
 }
 
+/// Whether a person has a temporary residence in an area on a day.
+pub(super) fn stays_in(
+    units: UnitsOn<'_>,
+    data: &PersonData,
+    area: AreaCode,
+    day: CalendarDate,
+) -> bool {
+    data.temporary_residence.as_ref().is_some_and(|stay| {
+        stay.from().is_none_or(|from| from <= day)
+            && !stay.is_over(day)
+            && units.lies_in(stay.place(), area)
+    })
+}
+
 pub(super) fn record_lies_in(
     units: UnitsOn<'_>,
     data: &PersonData,

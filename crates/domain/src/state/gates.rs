@@ -91,6 +91,16 @@ features! {
     Timeline: RELEASE_0_4, Migration;
     /// A minor's guardianship binds no correction or appointment once the ward is 18.
     GuardianshipLapses: RELEASE_0_4, Migration;
+    /// Wards register the events of temporary residents, and foreign ones where the law says so.
+    DatedJurisdiction: RELEASE_0_4, Enabled;
+    /// The numbers of certificates restart each year.
+    YearlyBooks: RELEASE_0_4, Enabled;
+    /// Search finds the other name, and names with words left out.
+    PartialNames: RELEASE_0_4, Enabled;
+    /// Under a decision, the centre enters a PIN that was issued with a wrong year or sex.
+    MisissuedPins: RELEASE_0_4, Enabled;
+    /// A newborn joins a parent's household through any member's PIN.
+    JoinsThroughAnyMember: RELEASE_0_4, Enabled;
     /// Approving a card needs an address, and a change to that address rechecks the application.
     CardNeedsAddress: RELEASE_0_4, Enabled;
     /// A card names places by the dates of their entry.

@@ -6,7 +6,7 @@ use banyan_domain::{
     RelationshipRole, Sex, View as _,
 };
 
-use crate::fixtures::{centre, person, province, registrar, today, units};
+use crate::fixtures::{centre, person, province, registrar, units};
 
 /// Each link stands in both records, from the other side, and ends in both alike; nobody is married to the dead, and whoever is married says so.
 pub(crate) fn links_are_two_sided(view: &MemoryView) {
@@ -47,7 +47,7 @@ pub(crate) fn links_are_two_sided(view: &MemoryView) {
 }
 
 #[test]
-fn who_is_at_home_with_one_of_two_links_them_and_a_ward_nobody_from_abroad() {
+fn who_is_at_home_with_one_of_two_links_them_and_a_ward_nobody_from_abroad_before_july_2025() {
     let here = person("Trần Thị Lan", "1975", Sex::Female, &province("40"));
     let there = person("Lê Văn Bình", "1975", Sex::Male, &province("42"));
     let mut ward = here.clone();
@@ -69,7 +69,7 @@ fn who_is_at_home_with_one_of_two_links_them_and_a_ward_nobody_from_abroad() {
             one,
             other,
             abroad,
-            day: today(),
+            day: banyan_domain::CalendarDate::parse("2025-06-30").unwrap(),
         };
         for name in CommandName::ALL.iter().filter(|name| name.is_of_links()) {
             let action = Action::Submit(*name);

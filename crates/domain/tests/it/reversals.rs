@@ -18,7 +18,7 @@ const SECOND: &str = "as: centre named second@central";
 
 /// Applies each line. One that ends in ` => TEXT` must be refused with that text.
 #[track_caller]
-fn enter(registry: &mut Registry, lines: &str) {
+pub(crate) fn enter(registry: &mut Registry, lines: &str) {
     let lines = PINS.iter().fold(
         lines.replace("$second", SECOND).replace("$form", MAN),
         |text, (word, pin)| text.replace(word, pin),

@@ -1,12 +1,14 @@
 //! Finds persons: exact matches nationwide, and approximate ones within the caller's area.
 
+use banyan_domain::internal::NameForm;
 use banyan_domain::limits::FIND_LIMIT_MAX;
 use banyan_domain::policy::{Action, Fields};
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, Cmnd, FeatureLevel, PersonName, PersonVersion, Pin, View,
     ViewFault,
 };
-use banyan_storage::{NameMatch, NameQuery, ReadView};
+use banyan_storage::internal::{Likeness, search_names};
+use banyan_storage::{NameQuery, ReadView};
 use banyan_wire::person;
 use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse};
 
@@ -22,7 +24,7 @@ const FIND_LIMIT_DEFAULT: usize = 20;
 const PAGED_MAX: usize = 1_000;
 
 /// The results, and whether there may be more.
-type Matches = (Vec<(NameMatch, PersonVersion)>, bool);
+type Matches = (Vec<(Likeness, PersonVersion)>, bool);
 
 pub(crate) async fn find_persons(
     service: &Service,
@@ -71,7 +73,7 @@ pub(crate) async fn find_persons(
         found.truncate(page_size);
     }
     let today = service.reading_day(&reading);
-    for (how, person) in &found {
+    for (Likeness { form, how }, person) in &found {
         let fields = judge_look_up(&reading, context.actor(), Action::FindPersons, person)?;
         let shown = reading.read(|view| for_office(view, person, fields, today))?;
         response.persons.push(shown);
@@ -82,6 +84,8 @@ pub(crate) async fn find_persons(
                 given_name: how.given_name,
                 former_name: how.former_name,
                 birth_year: how.birth_year,
+                partial_name: *form == NameForm::Partial,
+                other_name: *form == NameForm::Other,
             }));
     }
     let persons = found.iter().map(|(_, person)| person.person).collect();
@@ -171,7 +175,7 @@ impl Query {
                 false
             })
         };
-        let (others, more_here) = view.search(&query, |person| {
+        let (others, more_here) = search_names(view, &query, |person| {
             found.iter().all(|(_, known)| known.person != person.person)
                 && (judge(units, actor, Action::FindPersons, person, today) == Ok(Fields::All)
                     || may_settle(person))
@@ -186,7 +190,7 @@ impl Query {
     }
 
     fn exact(&self, view: &ReadView) -> Result<Matches, ViewFault> {
-        let exact = |person| (NameMatch::default(), person);
+        let exact = |person| (Likeness::default(), person);
         let by_number = match (&self.pin, &self.cmnd) {
             (Some(pin), _) => Some(view.get_by_pin(pin)?),
             (None, Some(cmnd)) => Some(view.get_by_cmnd(cmnd)?),

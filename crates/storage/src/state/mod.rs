@@ -67,5 +67,6 @@ pub use upgrade::UpgradeStep;
 pub(crate) use verify::NICE;
 pub use verify::VerifyError;
 pub use view::{Applied, EncodedVersion, Found, NameMatch, NameQuery, ReadView, StateView};
+pub use view::{Likeness, search_names};
 pub use view::{WorkRange, has_work_index, visit_all_tasks, visit_moves_in, work_localities};
 pub use view::{quality_counts, resident_counts, unsettled_counts};

@@ -24,7 +24,7 @@ pub(super) use households::decode as decode_household;
 pub use localities::{quality_counts, resident_counts, unsettled_counts};
 pub use moves::visit_moves_in;
 pub(super) use pages::Newest;
-pub use search::{NameMatch, NameQuery};
+pub use search::{Likeness, NameMatch, NameQuery, search_names};
 pub(super) use stays::decode as decode_stay;
 pub(super) use units::{encode_marker as encode_units_marker, keep as keep_units};
 pub use work::{WorkRange, has_work_index, visit_all_tasks, work_localities};

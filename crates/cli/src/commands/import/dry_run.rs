@@ -10,7 +10,9 @@ use banyan_wire::internal::{doubt_to_wire, row_of};
 
 use super::destination::Destination;
 use super::rows::{Rows, unreadable};
-use super::{ColumnReading, DRY_RUN_LISTED_MAX, Import, Listed, Shape, leave_number, print_notes};
+use super::{
+    ColumnReading, DRY_RUN_LISTED_MAX, Import, Listed, Shape, apply_pin_flags, print_notes,
+};
 use crate::checkpoint::Classes;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -123,9 +125,7 @@ async fn ask(
     let (made, mut found) = (new_key().made(), Found::default());
     let rows = reader.map(|row| {
         let mut row = importable(row?, made);
-        if import.pin_later {
-            leave_number(&mut row);
-        }
+        apply_pin_flags(import, &mut row);
         Ok(row)
     });
     let mut observe = |_: &Progress, rejects: &[Reject]| {

@@ -209,8 +209,8 @@ mod tests {
                 Alive,
                 "",
                 ward,
-                "marriage",
-                "divorce foreign-marriage name-officer",
+                "marriage foreign-marriage",
+                "divorce name-officer",
             ),
             (
                 1990,

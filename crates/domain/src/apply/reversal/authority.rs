@@ -46,8 +46,15 @@ pub(super) fn of_office<V: View>(
         return Ok(reads?);
     };
     let (name, actor) = (annulling(effect, made), &work.envelope.actor);
-    let may =
-        |resource: Resource<'_>| policy::decide(work.units, actor, Action::Submit(name), &resource);
+    let may = |resource: Resource<'_>| {
+        policy::decide_with(
+            work.features,
+            work.units,
+            actor,
+            Action::Submit(name),
+            &resource,
+        )
+    };
     let before = before.as_ref().unwrap_or(made);
     let allowed = if effect == EventEffect::Death {
         may(annulment::judged(current, Some(made), day))

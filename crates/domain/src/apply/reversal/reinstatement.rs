@@ -18,9 +18,7 @@ pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
     use FindingCode::*;
     let party = &mut event.parties[0];
     let person = party.next.person;
-    let form = work
-        .version_at(person, VersionNumber(1))?
-        .form_key(work.view.units()?);
+    let form = work.document_key(&work.version_at(person, VersionNumber(1))?)?;
     if let Some(other) = work.view.person_by_form(&form)? {
         blocked_by(Some(&work.version_at(other, VersionNumber(1))?))?;
     }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::indexes::{SearchKey, Term};
-use banyan_domain::internal::{Census, all_data};
+use banyan_domain::indexes::Term;
+use banyan_domain::internal::{Census, all_data, document_key, search_entries};
 use banyan_domain::{
     CountryCode, DistrictCode, FeatureLevel, HouseholdId, Link, NameKey, PersonId, PersonVersion,
     Place, ProvinceCode, Text, Units, WardCode,
@@ -45,7 +45,11 @@ pub(super) fn entries_of(
     let pins = pins.map(|pin| to(leads_to, &schema::pin_key(pin)));
     let mut entries: Vec<Entry> = pins.collect();
     if !newest.is_voided() {
-        entries.push(to_person(&schema::form_key(&whole.first().form_key(units))));
+        entries.push(to_person(&schema::form_key(&document_key(
+            whole.first(),
+            units,
+            level,
+        ))));
     }
     let officer = newest.officer.as_ref();
     entries.extend(officer.map(|principal| to_person(&schema::officer_key(principal))));
@@ -89,7 +93,7 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
         let earlier = || whole.earlier.iter().map(|it| &*it.data);
         terms.extend(earlier().chain([&*newest.data]).flat_map(Term::of_identity));
         let named = whole.earlier.iter().chain([newest]).flat_map(all_data);
-        for (key, value) in SearchKey::entries(newest, named) {
+        for (key, value) in search_entries(level, newest, named) {
             add(search::key(&key), search::value(&value));
         }
         let (locality, measures) = Census(level).quality(newest);

@@ -3,10 +3,10 @@
 use std::collections::{BTreeSet, HashMap};
 
 use banyan_domain::indexes::SearchKey;
-use banyan_domain::internal::may_be_unsettled_in;
+use banyan_domain::internal::{NameForm, may_be_unsettled_in};
 use banyan_domain::{
-    AreaCode, BirthDate, CalendarDate, PersonId, PersonName, PersonVersion, View as _, ViewFault,
-    fold,
+    AreaCode, BirthDate, CalendarDate, PersonData, PersonId, PersonName, PersonVersion, View as _,
+    ViewFault, fold,
 };
 
 use super::{Newest, ReadView, fault};
@@ -45,6 +45,27 @@ pub struct NameMatch {
     pub given_name: bool,
 }
 
+/// How a result of [`search_names`] was found. Better matches sort first; the default is exact.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Likeness {
+    /// The kind of text that matched.
+    pub form: NameForm,
+    /// How it differs from the query.
+    pub how: NameMatch,
+}
+
+/// Like [`ReadView::search`], but also by other names and partial names (feature level 4).
+///
+/// # Errors
+/// [`ViewFault`].
+pub fn search_names(
+    view: &ReadView,
+    query: &NameQuery<'_>,
+    may_see: impl Fn(&PersonVersion) -> bool,
+) -> Result<(Vec<(Likeness, PersonVersion)>, bool), ViewFault> {
+    view.search_forms(&NameForm::ALL, query, may_see)
+}
+
 impl ReadView {
     /// Returns the best matches among the records that `may_see` admits, and whether there may be
     /// more. Needs feature level 2.
@@ -56,22 +77,40 @@ impl ReadView {
         query: &NameQuery<'_>,
         may_see: impl Fn(&PersonVersion) -> bool,
     ) -> Result<(Vec<(NameMatch, PersonVersion)>, bool), ViewFault> {
-        let (candidates, mut more) = self.candidates(query)?;
-        let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+        let (found, more) = self.search_forms(&[NameForm::Whole], query, may_see)?;
+        let found = found.into_iter().map(|(like, it)| (like.how, it));
+        Ok((found.collect(), more))
+    }
+
+    /// Reads the index of each form only if the better forms give too few results.
+    fn search_forms(
+        &self,
+        forms: &[NameForm],
+        query: &NameQuery<'_>,
+        may_see: impl Fn(&PersonVersion) -> bool,
+    ) -> Result<(Vec<(Likeness, PersonVersion)>, bool), ViewFault> {
+        let (mut found, mut seen, mut more) = (Vec::new(), BTreeSet::new(), false);
         let mut newest = Newest::of(self.reader(), true);
-        for (_, person) in candidates {
-            if found.len() > query.limit || seen.len() == RECORDS_MAX {
-                more = true;
-                break;
-            }
-            if !seen.insert(person) {
-                continue;
-            }
-            let version = newest.version(person)?;
-            if may_see(&version)
-                && let Some(how) = self.compare(query, &version)?
-            {
-                found.push((how, version));
+        'forms: for &form in forms {
+            let (candidates, stopped) = self.candidates(form, query)?;
+            more |= stopped;
+            for (_, person) in candidates {
+                if !seen.insert(person) {
+                    continue;
+                }
+                if seen.len() > RECORDS_MAX {
+                    more = true;
+                    break 'forms;
+                }
+                let version = newest.version(person)?;
+                if may_see(&version)
+                    && let Some(how) = self.compare(form, query, &version)?
+                {
+                    found.push((Likeness { form, how }, version));
+                }
+                if found.len() > query.limit {
+                    break 'forms;
+                }
             }
         }
         more |= found.len() > query.limit;
@@ -83,9 +122,10 @@ impl ReadView {
     /// The persons that the index lists, best first, and whether the scan stopped early.
     fn candidates(
         &self,
+        form: NameForm,
         query: &NameQuery<'_>,
     ) -> Result<(Vec<(NameMatch, PersonId)>, bool), ViewFault> {
-        let (name, typed) = SearchKey::hashes(&query.name.full());
+        let (name, typed) = form.hashes(&query.name.full());
         let units = self.units()?.on(query.today);
         let born = query.born.map(SearchKey::date);
         let mut inside = HashMap::new();
@@ -160,6 +200,7 @@ impl ReadView {
     /// Compares the record itself, since the index holds only hashes.
     fn compare(
         &self,
+        form: NameForm,
         query: &NameQuery<'_>,
         version: &PersonVersion,
     ) -> Result<Option<NameMatch>, ViewFault> {
@@ -167,24 +208,22 @@ impl ReadView {
             query.name.folded(),
             PersonName::spelling(&query.name.full()),
         );
-        let compare = |name: &PersonName, former_name| {
-            let full = name.full();
-            let text = [&full, name.given()]
-                .into_iter()
-                .find(|text| fold(text) == folded)?;
+        let compare = |data: &PersonData, former_name| {
+            let texts = form.texts(data);
+            let text = texts.iter().find(|text| fold(text) == folded)?;
             Some(NameMatch {
                 former_name,
                 spelling: PersonName::spelling(text) != spelling,
                 birth_year: query
                     .born
                     .is_some_and(|born| born != version.data.birth_date),
-                given_name: text != full,
+                given_name: form == NameForm::Whole && *text != data.name.full(),
             })
         };
-        let mut how = compare(&version.data.name, false);
+        let mut how = compare(&version.data, false);
         if how.is_none() {
             self.scan_versions(version.person, |earlier| {
-                how = compare(&earlier.data.name, true);
+                how = compare(&earlier.data, true);
                 how.is_none()
             })?;
         }
