@@ -201,7 +201,7 @@ impl Font {
 }
 
 /// Breaks lines at spaces, or inside a word that is wider than a line.
-pub(crate) fn wrap(mut rest: &[Glyph], width: f32) -> Vec<&[Glyph]> {
+pub(crate) fn wrap(mut rest: &[Glyph], width: f32, keeps_names: bool) -> Vec<&[Glyph]> {
     let mut lines = Vec::new();
     while !rest.is_empty() {
         let mut used = 0.0;
@@ -211,10 +211,31 @@ pub(crate) fn wrap(mut rest: &[Glyph], width: f32) -> Vec<&[Glyph]> {
         });
         let end = overflow.map_or(rest.len(), |at| {
             let space = rest[..=at].iter().rposition(|glyph| glyph.character == ' ');
-            space.map_or(at.max(1), |space| space + 1)
+            let better = keeps_names.then(|| outside_names(&rest[..=at])).flatten();
+            better.or(space).map_or(at.max(1), |space| space + 1)
         });
         lines.push(&rest[..end]);
         rest = &rest[end..];
     }
     lines
+}
+
+/// The last space in the second half of a line that follows a comma, or else that is not between
+/// two capitalised words, as in "Nghệ An".
+fn outside_names(line: &[Glyph]) -> Option<usize> {
+    let is_capital = |word: Option<&[Glyph]>| {
+        word.and_then(<[_]>::first)
+            .is_none_or(|it| it.character.is_uppercase())
+    };
+    let spaces = || {
+        let late = (line.len() / 2).max(1)..line.len();
+        late.rev().filter(|at| line[*at].character == ' ')
+    };
+    let after_comma = spaces().find(|at| line[at - 1].character == ',');
+    after_comma.or_else(|| {
+        spaces().find(|at| {
+            let before = line[..*at].rsplit(|it| it.character == ' ').next();
+            !is_capital(before) || !is_capital(line.get(at + 1..))
+        })
+    })
 }

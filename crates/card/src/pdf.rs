@@ -38,6 +38,8 @@ pub(crate) struct Canvas {
     /// The title, and the text and place of the QR code.
     description: Option<(String, String, Area)>,
     pub(crate) page: Content,
+    /// Lines break outside place names where they can. Cards keep their released layout.
+    pub(crate) keeps_names: bool,
 }
 
 impl Canvas {
@@ -52,6 +54,7 @@ impl Canvas {
             finished: Vec::new(),
             size: (width, height),
             description: None,
+            keeps_names: false,
             page: blank_page(height),
         }
     }
@@ -64,7 +67,7 @@ impl Canvas {
     /// The height of a text at its preferred size.
     pub(crate) fn height(&self, text: &str, width: f32, style: Style) -> Result<f32, ProduceError> {
         let (glyphs, size) = self.fit("text", text, [0.0, 0.0, width, f32::MAX], style)?;
-        Ok(wrap(&glyphs, width / size).len() as f32 * size * LINE_HEIGHT)
+        Ok(wrap(&glyphs, width / size, self.keeps_names).len() as f32 * size * LINE_HEIGHT)
     }
 
     pub(crate) fn end_page(&mut self) {
@@ -88,7 +91,9 @@ impl Canvas {
         Style(typeface, mut size, _): Style,
     ) -> Result<(Vec<Glyph>, f32), ProduceError> {
         let glyphs = self.fonts[typeface as usize].glyphs(field, text)?;
-        while wrap(&glyphs, width / size).len() as f32 * size * LINE_HEIGHT > height {
+        while wrap(&glyphs, width / size, self.keeps_names).len() as f32 * size * LINE_HEIGHT
+            > height
+        {
             size -= 0.05;
             if size < TEXT_SIZE_MIN {
                 return Err(ProduceError::TooLong { field });
@@ -134,7 +139,7 @@ impl Canvas {
             .set_fill_rgb(r, g, b)
             .begin_text()
             .set_font(font.name, 1.0);
-        for line in wrap(&glyphs, width / size) {
+        for line in wrap(&glyphs, width / size, self.keeps_names) {
             let x = x + indent * (width - size * line.iter().map(|it| it.advance).sum::<f32>());
             self.page
                 .set_text_matrix([size, 0.0, 0.0, -size, x, y + size]);

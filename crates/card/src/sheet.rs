@@ -9,6 +9,9 @@ use crate::pdf::{Area, CODE_KEY, Canvas, Colour, Style};
 
 const GREY: Colour = [0.3, 0.35, 0.37];
 const RULE: Colour = [0.8, 0.84, 0.84];
+const RED: Colour = [0.72, 0.11, 0.11];
+const BANNER: Style = Style(Bold, 3.4, [1.0; 3]);
+const WATERMARK: Style = Style(Bold, 30.0, [0.98, 0.85, 0.85]);
 const HEADING: Style = Style(Bold, 3.4, INK);
 const TITLE: Style = Style(Bold, 6.2, TEAL);
 const SUBTITLE: Style = Style(Regular, 4.0, GREY);
@@ -83,13 +86,27 @@ impl Cell {
 impl Sheet {
     /// Draws the PDF. Every page has the heading, the holder's name and the code.
     pub fn to_pdf(&self) -> Result<Vec<u8>, ProduceError> {
+        self.draw(false)
+    }
+
+    /// As [`Self::to_pdf`], with every page marked as a specimen.
+    #[doc(hidden)]
+    pub fn to_specimen_pdf(&self) -> Result<Vec<u8>, ProduceError> {
+        self.draw(true)
+    }
+
+    fn draw(&self, is_specimen: bool) -> Result<Vec<u8>, ProduceError> {
         // Without an ECI designator, which some hand scanners would type out.
         let code = QrCode::encode_text(&self.code, QrCodeEcc::Medium)
             .map_err(|_| ProduceError::TooLong { field: "QR code" })?;
         let mut canvas = Canvas::new(210.0, 297.0);
+        canvas.keeps_names = true;
         canvas.describe(&self.title.join(" / "), &self.code, CODE);
         let pages = self.paginate(&canvas)?;
         for (rows, number) in pages.iter().zip(1..) {
+            if is_specimen {
+                mark_as_specimen(&mut canvas)?;
+            }
             self.heading(&mut canvas)?;
             draw_rows(&mut canvas, rows)?;
             canvas.qr(CODE, &code);
@@ -160,6 +177,19 @@ impl Sheet {
         canvas.text("note", &self.instructions[1], [91.0, 262.5, 98.0, 10.5], LABEL)?;
         canvas.text("address", &self.address, [91.0, 274.0, 98.0, 6.0], ADDRESS)
     }
+}
+
+/// A banner, and a slanted watermark that the rows are drawn over. Neither touches the QR code.
+#[rustfmt::skip]
+fn mark_as_specimen(canvas: &mut Canvas) -> Result<(), ProduceError> {
+    const TEXT: &str = "BẢN MẪU - KHÔNG CÓ GIÁ TRỊ PHÁP LÝ / SPECIMEN - NO LEGAL EFFECT";
+    canvas.fill([LEFT, 6.0, WIDTH, 6.0], RED);
+    canvas.centred(TEXT, [LEFT, 6.8, WIDTH, 5.0], BANNER)?;
+    canvas.page.save_state().transform([0.906, -0.423, 0.423, 0.906, 105.0, 140.0]);
+    canvas.centred("BẢN MẪU", [-95.0, -40.0, 190.0, 40.0], WATERMARK)?;
+    canvas.centred("SPECIMEN", [-95.0, -3.0, 190.0, 40.0], WATERMARK)?;
+    canvas.page.restore_state();
+    Ok(())
 }
 
 fn room(rows: &[Row<'_>]) -> f32 {

@@ -89,9 +89,19 @@ pub struct Verified {
     /// The key was revoked after the stated time of issue. A thief can state any time, so only the
     /// registry can still confirm such a document.
     pub is_key_revoked: bool,
+    /// The key belongs to a local cluster.
+    pub is_specimen: bool,
 }
 
 impl Verified {
+    /// The document with the facts that the code carries, marked if it is a specimen.
+    pub fn document(&self) -> IssuedDocument {
+        IssuedDocument {
+            specimen: self.is_specimen,
+            ..self.claims.document(self.kind)
+        }
+    }
+
     /// Whether the registry's facts confirm the code. A thief can pad a code until a fact no longer
     /// fits, so one with a revoked key must carry every signed fact, and its kind's exact expiry.
     pub fn is_confirmed_by(&self, facts: &[DocumentFact]) -> bool {
@@ -176,6 +186,7 @@ impl Claims {
             office: self.office.clone(),
             officer: self.officer.clone(),
             facts: facts.collect(),
+            specimen: false,
         }
     }
 }
@@ -201,6 +212,7 @@ impl KeySet {
             kind: Kind::find(&claims.kind).ok_or(Invalid::Malformed)?,
             claims,
             is_key_revoked: revoked_at.is_some(),
+            is_specimen: key.specimen,
         })
     }
 }

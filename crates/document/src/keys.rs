@@ -63,6 +63,7 @@ impl SigningKey {
             x: BASE64.encode(x),
             y: BASE64.encode(y),
             revoked_at: None,
+            specimen: false,
         }
     }
 }
@@ -77,6 +78,9 @@ pub(crate) struct PublicKey {
     y: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     revoked_at: Option<i64>,
+    /// The key belongs to a local cluster, so its documents have no legal effect.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) specimen: bool,
 }
 
 impl PublicKey {
@@ -106,12 +110,46 @@ impl KeySet {
         serde_json::to_string_pretty(self).expect("keys are strings and numbers") + "\n"
     }
 
+    /// Adds a key. The successor of a specimen key is one too.
     pub fn add(&mut self, key: &SigningKey) {
-        self.keys.push(key.public());
+        let specimen = self.is_specimen();
+        self.keys.push(PublicKey {
+            specimen,
+            ..key.public()
+        });
+    }
+
+    /// Marks every key as one that signs specimens.
+    #[doc(hidden)]
+    pub fn mark_as_specimen(&mut self) {
+        for key in self.keys.iter_mut().chain(&mut self.revoked) {
+            key.specimen = true;
+        }
+    }
+
+    /// Whether the set has keys, and all of them sign specimens.
+    #[doc(hidden)]
+    pub fn is_specimen(&self) -> bool {
+        let mut all = self.keys.iter().chain(&self.revoked).peekable();
+        all.peek().is_some() && all.all(|key| key.specimen)
+    }
+
+    /// Whether this key signs specimens.
+    #[doc(hidden)]
+    pub fn signs_specimens(&self, key: &SigningKey) -> bool {
+        self.find(&key.id()).is_some_and(|it| it.0.specimen)
     }
 
     pub fn trusts(&self, key: &SigningKey) -> bool {
-        self.find(&key.id()) == Some((&key.public(), None))
+        let specimen = self.signs_specimens(key);
+        self.find(&key.id())
+            == Some((
+                &PublicKey {
+                    specimen,
+                    ..key.public()
+                },
+                None,
+            ))
     }
 
     /// Revokes a key as of `now`, in Unix seconds. Returns whether the set knows the key.

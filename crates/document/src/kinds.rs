@@ -26,7 +26,8 @@ pub struct Kind {
     /// Days after the day of issue. `None`: until a stated fact changes.
     pub valid_days: Option<u16>,
     /// The facts in print order. `*` marks those that the code carries, and `?` those that are
-    /// left out when empty. Adding or removing a fact outdates every issued document of the kind.
+    /// left out when empty. Adding or removing a fact outdates every issued document of the kind,
+    /// unless verification also tries the facts without it.
     facts: &'static str,
 }
 
@@ -48,7 +49,8 @@ pub const KINDS: &[Kind] = &[
         valid_days: None,
         facts: "*name *pin *birth_date *sex nationalities ethnicity religion blood_group \
                 marital_status birth_registration_place native_place permanent_residence \
-                ?current_residence father mother ?spouse ?legal_representative *?under_review",
+                ?current_residence father ?father_pin mother ?mother_pin ?spouse \
+                ?legal_representative *?under_review",
     },
     Kind {
         subject: Subject::Birth,
@@ -56,7 +58,8 @@ pub const KINDS: &[Kind] = &[
         prefix: "KS",
         valid_days: None,
         facts: "*name *pin *birth_date *sex nationalities ethnicity *?life_status birth_place \
-                native_place *father *mother ?adoptive_parents birth_registration_place *source \
+                native_place *father ?father_birth_date ?father_pin *mother ?mother_birth_date \
+                ?mother_pin ?adoptive_parents birth_registration_place *source \
                 ?source_number ?recorded_date *?under_review",
     },
     Kind {
@@ -91,8 +94,8 @@ pub const KINDS: &[Kind] = &[
         valid_days: Some(30),
         facts: "*name *pin *birth_date sex ethnicity religion native_place \
                 birth_registration_place *permanent_residence *?temporary_residence \
-                ?stay_start_date ?stay_end_date ?current_residence *?under_review ?head_pin \
-                ?member",
+                *?temporary_from_date *?temporary_until_date ?current_residence *?under_review \
+                ?head_pin ?member",
     },
     Kind {
         subject: Subject::CardApplication,

@@ -115,6 +115,24 @@ fn the_longest_address_leaves_a_full_code_and_the_name_stays() {
 }
 
 #[test]
+fn a_specimen_key_and_its_successors_mark_their_documents() {
+    let mut keys = KeySet::default();
+    let first = new_key(&mut keys);
+    let is_specimen = |keys: &KeySet, key| {
+        let published = KeySet::parse(&keys.to_json()).unwrap();
+        assert!(published.trusts(key));
+        let verified = published.verify(&claims().sign(key).unwrap());
+        verified.unwrap().document().specimen
+    };
+    assert!(!is_specimen(&keys, &first) && !keys.to_json().contains("specimen"));
+    keys.mark_as_specimen();
+    assert!(is_specimen(&keys, &first));
+    keys.revoke(&first.id(), NEW_YEAR);
+    let second = new_key(&mut keys);
+    assert!(is_specimen(&keys, &second));
+}
+
+#[test]
 fn everything_has_words_in_both_languages() {
     let names = KINDS
         .iter()

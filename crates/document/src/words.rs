@@ -1,7 +1,7 @@
 //! The wording of documents, shared by the PDF, the console and the command line.
 
 use banyan_wire::text::{CodeList, ETHNICITIES, RELIGIONS, country_names};
-use banyan_wire::v1::IssuedDocument;
+use banyan_wire::v1::{DocumentFact, IssuedDocument};
 
 use crate::SLIP;
 
@@ -53,10 +53,8 @@ impl Language {
 
     /// The labels and values of a document's facts, then those of its issue.
     pub fn rows(self, document: &IssuedDocument) -> Vec<(&str, String)> {
-        let facts = document
-            .facts
-            .iter()
-            .map(|it| (it.name.as_str(), &it.value));
+        let lines = lines(&document.facts);
+        let facts = lines.iter().map(|(name, value)| (*name, value));
         let issue = [
             ("issued_date", &document.issued),
             ("expiry_date", &document.expires),
@@ -85,4 +83,19 @@ impl Language {
         })
         .collect()
     }
+}
+
+/// The facts as they are printed: a member's date of birth and PIN follow the name on its line.
+#[doc(hidden)]
+pub fn lines(facts: &[DocumentFact]) -> Vec<(&str, String)> {
+    let mut lines = Vec::<(&str, String)>::new();
+    for DocumentFact { name, value } in facts {
+        match lines.last_mut() {
+            Some((_, line)) if name.starts_with("member_") => {
+                *line = format!("{line} · {}", Language::Vietnamese.value(name, value));
+            }
+            _ => lines.push((name, value.clone())),
+        }
+    }
+    lines
 }

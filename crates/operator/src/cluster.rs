@@ -515,7 +515,7 @@ fn prepare(layout: &Layout, options: &Options, encrypted: bool) -> Result<Topolo
     // They are those of the real sites, which nobody means who starts a cluster here.
     let topology = topology.without_commands();
     layout.write_topology(&topology)?;
-    pki::create(&pki::Options {
+    pki::create_local(&pki::Options {
         directory: &layout.pki(),
         topology: &topology,
         valid_days: pki::VALID_DAYS,

@@ -71,6 +71,14 @@ pub(crate) fn update(
     })
 }
 
+/// Marks the keys of a new directory as those of a local cluster.
+pub(crate) fn mark_as_specimen(directory: &Path) -> Result<(), PkiError> {
+    let mut set = update(directory, false, &[], true)?.set;
+    set.mark_as_specimen();
+    files::replace(directory, &[(KEY_SET_FILE, &set.to_json())])?;
+    update(directory, false, &[], false).map(drop)
+}
+
 /// Copies the key set and then the key, if there is one, into a node's folder.
 pub(crate) fn copy(directory: &Path, folder: &Path) -> Result<(), PkiError> {
     for name in [KEY_SET_FILE, KEY_FILE] {

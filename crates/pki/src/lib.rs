@@ -143,6 +143,17 @@ pub fn contexts_file(pki: &Path) -> PathBuf {
     pki.join("contexts.toml")
 }
 
+/// [`create`] for a local cluster, whose documents are specimens.
+///
+/// # Errors
+/// As [`create`].
+#[doc(hidden)]
+pub fn create_local(options: &Options<'_>) -> Result<Made, PkiError> {
+    let made = create(options)?;
+    document_key::mark_as_specimen(options.directory)?;
+    Ok(made)
+}
+
 /// Makes all authorities, certificates and contexts of a topology.
 ///
 /// # Errors

@@ -71,6 +71,6 @@ pub mod internal {
     pub use crate::persons::imports::is_requested_outside_undo;
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
     pub use crate::pipeline::upstream::is_relaying;
-    pub use crate::places::place_date;
+    pub use crate::places::{office as office_name, place_date};
     pub use crate::service::reform_eves;
 }

@@ -179,7 +179,8 @@ pub fn place_date(
 }
 
 /// The office of an area, or of its successor after a reform. Without an area, the centre.
-pub(crate) fn office(units: UnitsOn<'_>, area: Option<AreaCode>) -> String {
+#[must_use]
+pub fn office(units: UnitsOn<'_>, area: Option<AreaCode>) -> String {
     let Some(area) = area else {
         return "Trung tâm dữ liệu quốc gia về dân cư".into();
     };

@@ -81,10 +81,20 @@ async fn issue(
     let name = file.publish(&issued.pdf)?;
     let document = issued.document.unwrap_or_default();
     let shape = json!({"file": name, "document": document, "code": issued.code});
-    global
-        .output()
-        .answer(&shape, || format!("{}\nWrote {name}.", describe(&document)));
+    global.output().answer(&shape, || {
+        format!(
+            "{}{}\nWrote {name}.",
+            specimen(&document),
+            describe(&document)
+        )
+    });
     Ok(Exit::Done)
+}
+
+/// A line of warning for a specimen, and otherwise nothing.
+fn specimen(document: &v1::IssuedDocument) -> String {
+    let warning = || format!("SPECIMEN. {}\n", English.label("specimen.help"));
+    document.specimen.then(warning).unwrap_or_default()
 }
 
 fn describe(document: &v1::IssuedDocument) -> String {

@@ -86,7 +86,19 @@ pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse)
         Validity::Expired => ("documents.expired", "bad"),
         Validity::Invalid | Validity::Unspecified => ("documents.invalid", "bad"),
     };
+    let is_specimen = document.is_some_and(|it| it.specimen);
+    let tone = if is_specimen && tone == "good" {
+        "warn"
+    } else {
+        tone
+    };
     html! {
+        @if is_specimen {
+            .notice.bad role="alert" {
+                h2 { (wording(language).label("specimen")) }
+                p { (wording(language).label("specimen.help")) }
+            }
+        }
         @if response.outbox_state.is_some() {
             (outbox::verdict(language, response))
             @if response.reason == "cut_off" { p.notice { (language.t("documents.authentic.help")) } }

@@ -2,6 +2,7 @@
 
 use axum::extract::Path;
 use banyan_domain::AreaCode;
+use banyan_service::internal::office_name;
 use banyan_wire::v1::{self, CardState, CardStep, ErrorDetail};
 use maud::{Markup, html};
 
@@ -65,15 +66,10 @@ pub(super) fn is_ready(card: &v1::Card) -> bool {
         )
 }
 
-/// The office that took the application, under the name that its area has today.
+/// The office that took the application, named as on the receipt.
 fn office(page: &Page, card: &v1::Card) -> String {
-    let (Ok(area), Ok(units)) = (AreaCode::parse(&card.area), page.service().units()) else {
-        return page.t("role.centre").to_owned();
-    };
-    let units = units.list();
-    let around = std::iter::successors(units.today(area), |it| units.above(*it));
-    let place = ui::join(", ", around.filter_map(|it| units.name(it)));
-    page.tf("collect.office", &[&place])
+    let (area, units) = (AreaCode::parse(&card.area).ok(), page.service().units());
+    units.map_or_else(|_| card.office.clone(), |it| office_name(it.list(), area))
 }
 
 pub(super) async fn show(page: Page) -> Reply {

@@ -101,7 +101,7 @@ test("a card and its holder", async (t) => {
     await decide("card produce --signer signers/ds.pem --out packages");
     await office.goto("/console/cards?queue=deliver");
     await showsSoon(office, /Awaiting delivery/);
-    await showsSoon(citizen, /ready to collect[^]*Registration office, Hà Nội/);
+    await showsSoon(citizen, /ready to collect[^]*Cơ quan đăng ký [^]*Hà Nội/);
     await inspectBoth(citizen, "portal-card-ready");
     await follow(office, "Card file 1");
     await follow(office, "Deliver the card");

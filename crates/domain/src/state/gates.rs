@@ -110,6 +110,8 @@ features! {
     Reversals: RELEASE_0_4, Enabled;
     /// Undoing an import keeps a record with a stay, an open move, an answered request or an alias.
     UndoAsksAllRegisters: RELEASE_0_4, Enabled;
+    /// Documents state the parents' and members' PINs and dates of birth, and the term of a stay.
+    DocumentDetails: RELEASE_0_4, Enabled;
     /// Open work is indexed by locality and queue.
     WorkIndex: RELEASE_0_4, Enabled;
     /// Writes index audit records by officer, and imports and enrollments by area. Reads wait for

@@ -98,6 +98,57 @@ fn a_marital_status_is_confirmed_only_while_known_and_undisputed() {
 }
 
 #[test]
+fn a_document_without_the_details_of_relatives_and_stays_still_verifies() {
+    let api = Api::start(1, "");
+    let mother = adult(&api, "An", "female", json!({}));
+    let named = json!({"mother": {"name": name("An"), "pin": mother}});
+    let son = api.person(with(data("Ba", "2012-03-04", "male", &vinh()), named));
+    let members = json!([{"pin": son, "relation": "child"}]);
+    let home = with(vinh(), json!({"detail": "1 Thử"}));
+    let household = json!({"pin": mother, "place": home, "date": day(-9), "consented": true, "members": members});
+    api.accepts(CENTRE, "register_household", household);
+    let away = with(ha_noi(), json!({"detail": "2 Thử"}));
+    let stay = json!({"pin": mother, "place": away, "from": day(-1), "until": day(90)});
+    api.accepts(CENTRE, "register_stay", stay);
+
+    let read = |file| std::fs::read_to_string(api.cluster.tls_dir(0).join(file)).unwrap();
+    let (key, keys) = (read(KEY_FILE), read(KEY_SET_FILE));
+    let (key, keys) = (
+        SigningKey::parse(&key).unwrap(),
+        KeySet::parse(&keys).unwrap(),
+    );
+    for (kind, pin, detail, value) in [
+        ("birth-extract", &son, "mother_birth_date", "1990-02-03"),
+        ("pin-notice", &son, "mother_pin", &mother),
+        ("residence", &son, "member_pin", &mother),
+        ("residence", &mother, "temporary_until_date", &day(90)),
+    ] {
+        let issued = issue(&api, kind, pin);
+        assert_eq!(fact(&issued, detail), Some(value));
+        assert_eq!(validity(&api, &issued), "valid");
+
+        // Sign what release 0.3.0 printed.
+        let is_old = |name: &str| {
+            let added = ["mother_", "member_", "temporary_from", "temporary_until"];
+            !added.iter().any(|it| name.starts_with(it))
+        };
+        let mut facts: Vec<banyan_wire::v1::DocumentFact> =
+            serde_json::from_value(issued["document"]["facts"].clone()).unwrap();
+        facts.retain(|it| is_old(&it.name));
+        let mut claims = keys
+            .verify(issued["code"].as_str().unwrap())
+            .unwrap()
+            .claims;
+        claims.facts.retain(|name, _| is_old(name));
+        claims.digest = banyan_document::digest(&claims.jti, &facts);
+        assert_eq!(
+            validity(&api, &json!({"code": claims.sign(&key).unwrap()})),
+            "valid"
+        );
+    }
+}
+
+#[test]
 fn a_correction_death_merge_or_voiding_outdates_a_document() {
     let api = Api::start(1, "");
     let pins = ["An", "Ba", "Ca", "Da", "Da"].map(|given| adult(&api, given, "male", json!({})));

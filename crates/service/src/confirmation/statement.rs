@@ -3,7 +3,7 @@
 use banyan_domain::drafts::DraftView as _;
 use banyan_domain::internal::read;
 use banyan_domain::{
-    CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
+    BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::json::{date, word};
@@ -42,6 +42,8 @@ pub(crate) struct Statement {
     pub(crate) content: ResidenceStatement,
     /// The persons it names, for the access record.
     pub(crate) persons: Vec<PersonId>,
+    /// The date of birth and PIN of each of the content's members.
+    pub(crate) members: Vec<(BirthDate, String)>,
     /// Only forms say that the person belongs to the household.
     is_household_stated: bool,
 }
@@ -68,11 +70,15 @@ impl Statement {
             _ => None,
         };
         let (mut members, mut persons) = (Vec::new(), vec![person.person]);
+        let mut details = Vec::new();
         for member in household.iter().flat_map(|household| household.living()) {
-            members.extend(view.version(member.person)?.map(|record| StatedMember {
-                name: record.data.name.full(),
-                relation: member.to_head.relation().code(),
-            }));
+            if let Some(record) = view.version(member.person)? {
+                members.push(StatedMember {
+                    name: record.data.name.full(),
+                    relation: member.to_head.relation().code(),
+                });
+                details.push((record.data.birth_date, pin_to_wire(record.pin.as_ref())));
+            }
             if member.person != person.person {
                 persons.push(member.person);
             }
@@ -97,6 +103,7 @@ impl Statement {
         Ok(Some(Self {
             content,
             persons,
+            members: details,
             is_household_stated: person.has_residence_from_form(),
         }))
     }
@@ -104,6 +111,7 @@ impl Statement {
     /// The statement as it read before forms put the person into a household, if they did.
     pub(super) fn without_household(mut self) -> Option<Self> {
         self.content.members.clear();
+        self.members.clear();
         self.persons.truncate(1);
         self.is_household_stated.then_some(self)
     }

@@ -1,12 +1,61 @@
 //! Keeps a document valid when an upgrade has only added to what it states.
 
-use banyan_document::Kind;
+use banyan_document::{Kind, Subject};
 use banyan_domain::internal::UPGRADE_PRINCIPAL;
-use banyan_domain::{PersonData, PersonId, RelatedPerson, VersionNumber, ViewFault, fold};
+use banyan_domain::{
+    MaritalStatus, PersonData, PersonId, PersonVersion, RelatedPerson, VersionNumber, ViewFault,
+    fold,
+};
 use banyan_storage::ReadView;
 use banyan_wire::v1::DocumentFact;
 
+use super::facts::Stated;
+
 const OVER: &str = "divorced_or_widowed";
+
+/// Groups of facts that a document may lack without being wrong: releases before 0.4.0 printed
+/// none of them, and a parent may be registered later.
+const DETAILS: [&[&str]; 5] = [
+    &["father_birth_date"],
+    &["mother_birth_date"],
+    &["father_pin"],
+    &["mother_pin"],
+    &[
+        "member_birth_date",
+        "member_pin",
+        "temporary_from_date",
+        "temporary_until_date",
+    ],
+];
+
+/// The facts in full, and then without each combination of the groups of [`DETAILS`].
+pub(super) fn without_details(stated: Stated) -> Vec<Stated> {
+    let mut all = vec![stated];
+    for group in DETAILS {
+        let fewer = Vec::from_iter(all.iter().filter_map(|whole| {
+            let mut rest = whole.clone();
+            rest.facts.retain(|it| !group.contains(&it.name.as_str()));
+            (rest.facts.len() < whole.facts.len()).then_some(rest)
+        }));
+        all.extend(fewer);
+    }
+    all
+}
+
+/// Words a PIN notice's marital status as releases before 0.4.0 did. Returns whether it applies.
+pub(super) fn unrefine_status(
+    kind: &Kind,
+    person: &PersonVersion,
+    facts: &mut [DocumentFact],
+) -> bool {
+    let is_over = person.data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
+    let is_refined = |it: &&mut DocumentFact| {
+        it.name == "marital_status" && ["widowed", "divorced"].contains(&it.value.as_str())
+    };
+    let status = facts.iter_mut().find(is_refined);
+    let status = status.filter(|_| is_over && kind.subject == Subject::Pin);
+    status.map(|it| it.value = OVER.into()).is_some()
+}
 
 /// Takes out of `facts` the family details that an upgrade has filled in, respelled or refined.
 /// A value that it replaced was wrong, and still outdates the document.
@@ -14,7 +63,6 @@ pub(super) fn undo_additions(
     view: &ReadView,
     kind: &Kind,
     person: PersonId,
-
     facts: &mut Vec<DocumentFact>,
 ) -> Result<(), ViewFault> {
     let (mut before, mut changes) = (None, Vec::new());

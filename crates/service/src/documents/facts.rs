@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::internal::{DoubtCause, PlaceOf, Reading, read};
+use banyan_domain::internal::{DoubtCause, Feature, PlaceOf, Reading, read};
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Ethnicity, FieldValue, LifeStatus, Link, LinkEnding,
     MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance, RelationshipRole,
@@ -121,6 +121,14 @@ impl Gatherer<'_> {
             Subject::CardApplication => self.application()?,
             Subject::Intake => return Err(Refusal::NO_APPLICATION.into()),
         }
+        // A node of an earlier release would find a document with these facts outdated.
+        if Feature::DocumentDetails.is_on(self.view.features()?) {
+            self.details();
+        } else {
+            self.stated
+                .facts
+                .retain(|it| !it.name.starts_with("member_"));
+        }
         self.doubts();
         let facts = self.kind.facts().filter_map(|(name, is_optional)| {
             let (value, name) = (self.values.remove(name).unwrap_or_default(), name.into());
@@ -215,6 +223,51 @@ impl Gatherer<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Adds what identifies the parents, the term of a stay, and how a marriage ended.
+    fn details(&mut self) {
+        let (reading, data) = (self.reading, &self.reading.record.data);
+        for (field, named, [born, pin]) in [
+            (
+                PersonField::Father,
+                &data.father,
+                ["father_birth_date", "father_pin"],
+            ),
+            (
+                PersonField::Mother,
+                &data.mother,
+                ["mother_birth_date", "mother_pin"],
+            ),
+        ] {
+            if let Some(parent) = reading.linked(field) {
+                self.set(born, parent.data.birth_date);
+                self.set(pin, pin_to_wire(parent.pin.as_ref()));
+            } else if reading.relatives.iter().all(|it| it.field != field) {
+                // A number that leads to an unlinked record may be a stranger's.
+                self.set(
+                    pin,
+                    pin_to_wire(named.as_ref().and_then(|it| it.pin.as_ref())),
+                );
+            }
+        }
+        if let Some(stay) = &data.temporary_residence {
+            let term = [
+                ("temporary_from_date", stay.from()),
+                ("temporary_until_date", stay.until()),
+            ];
+            let known = term
+                .into_iter()
+                .filter_map(|(name, day)| Some((name, day?.to_string())));
+            self.values.extend(known);
+        }
+        match reading.marriage_end.as_ref().map(|it| it.how) {
+            _ if self.kind.subject != Subject::Pin => {}
+            _ if data.marital_status != Some(MaritalStatus::DivorcedOrWidowed) => {}
+            Some(LinkEnding::Death) => self.set("marital_status", "widowed"),
+            Some(LinkEnding::Divorce) => self.set("marital_status", "divorced"),
+            _ => {}
+        }
     }
 
     /// Lists the stated facts that are in doubt. A disputed marriage is listed once, as the status.
@@ -378,24 +431,27 @@ impl Gatherer<'_> {
     fn residence(&mut self) -> Result<(), Stop> {
         let statement = Statement::of(self.view, self.person, self.issued, self.today)?;
         let Statement {
-            content, persons, ..
+            content,
+            persons,
+            members,
+            ..
         } = statement.ok_or(Refusal::NO_RESIDENCE)?;
         self.set("temporary_residence", &content.temporary_residence);
-        if let Some(stay) = &self.reading.record.data.temporary_residence {
-            for (name, day) in [
-                ("stay_start_date", stay.from()),
-                ("stay_end_date", stay.until()),
-            ] {
-                self.set(name, day.map(|it| it.to_string()).unwrap_or_default());
-            }
-        }
         if let Some(id) = self.person.residence.and_then(|it| it.household())
             && let Some(head) = self.view.household(id)?.and_then(|it| it.head())
             && let Some(head) = self.view.version(head)?
         {
             self.set("head_pin", pin_to_wire(head.pin.as_ref()));
         }
-        self.stated.facts.extend(statement::members(&content));
+        for (name, (born, pin)) in statement::members(&content).zip(members) {
+            let details = [("member_birth_date", born.to_string()), ("member_pin", pin)];
+            let known = details.into_iter().filter(|it| !it.1.is_empty());
+            let details = known.map(|(name, value)| DocumentFact {
+                name: name.into(),
+                value,
+            });
+            self.stated.facts.extend([name].into_iter().chain(details));
+        }
         self.stated.named = persons;
         Ok(())
     }

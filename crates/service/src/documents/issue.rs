@@ -163,15 +163,16 @@ pub(super) fn seal(
             .map(|it| (it.name.clone(), it.value.clone()))
             .collect(),
     };
-    let mut code = claims
-        .sign(&settings.signing_key()?)
-        .map_err(|it| unusable(KEY_FILE, it))?;
+    let key = settings.signing_key()?;
+    let specimen = settings.key_set()?.signs_specimens(&key);
+    let mut code = claims.sign(&key).map_err(|it| unusable(KEY_FILE, it))?;
     if let Some(url) = &settings.public_url {
         // Browsers do not send the fragment, so the facts reach no proxy's log.
         code = format!("{url}#{code}");
     }
     let document = v1::IssuedDocument {
         facts,
+        specimen,
         ..claims.document(kind)
     };
     Ok((document, claims, code))

@@ -47,6 +47,13 @@ impl Settings {
 }
 
 impl Service {
+    /// Whether a code of release 0.2.0 is a specimen. A peer key signs it, and that comes from the
+    /// same PKI as the document keys.
+    pub(crate) fn has_specimen_keys(&self) -> bool {
+        let keys = self.documents.settings.key_set();
+        keys.is_ok_and(|it| it.is_specimen())
+    }
+
     /// The id of the signing key, then those of the keys that verify. `None` if the node has no keys.
     pub(crate) fn document_key_ids(&self) -> Option<Result<Vec<String>, String>> {
         let settings = &self.documents.settings;

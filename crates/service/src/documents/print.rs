@@ -2,6 +2,7 @@
 
 use banyan_card::sheet::{Cell, Sheet};
 use banyan_document::words::Language::{self, English, Vietnamese};
+use banyan_document::words::lines;
 use banyan_document::{Claims, SLIP};
 use banyan_domain::directory::EntryKind;
 use banyan_domain::{CalendarDate, Principal, View as _, ViewFault};
@@ -65,12 +66,18 @@ pub(crate) async fn pdf(
     code: &str,
 ) -> Result<Bytes, ErrorDetail> {
     let sheet = sheet(document, claims, code);
-    let pdf = service.read_apart(context, move || draw(&sheet));
+    let is_specimen = document.specimen;
+    let pdf = service.read_apart(context, move || draw(&sheet, is_specimen));
     pdf.await.map(Bytes::from)
 }
 
-pub(super) fn draw(sheet: &Sheet) -> Result<Vec<u8>, ErrorDetail> {
-    sheet.to_pdf().map_err(|error| {
+pub(super) fn draw(sheet: &Sheet, is_specimen: bool) -> Result<Vec<u8>, ErrorDetail> {
+    let pdf = if is_specimen {
+        sheet.to_specimen_pdf()
+    } else {
+        sheet.to_pdf()
+    };
+    pdf.map_err(|error| {
         let text = match error {
             banyan_card::ProduceError::MissingGlyph { .. } => {
                 "a name or address has a character that the document's font lacks".into()
@@ -101,10 +108,9 @@ pub(super) fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &s
         title: sentences(&[&document.kind]),
         office: document.office.clone(),
         number: document.number.clone(),
-        cells: document
-            .facts
+        cells: lines(&document.facts)
             .iter()
-            .map(|it| cell(&it.name, &it.value))
+            .map(|(name, value)| cell(name, value))
             .collect(),
         note: sentences(&[&format!("{}.note", document.kind)]),
         issue: vec![

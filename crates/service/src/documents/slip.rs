@@ -51,7 +51,10 @@ pub(crate) fn slip(
     })?;
     let now = Timestamp(service.clock.now_ms());
     let (document, claims, code) = issue::seal(service, SLIP, item.tracking.clone(), head, now)?;
-    let pdf = print::draw(&print::sheet(&document, Some(&claims), &code))?;
+    let pdf = print::draw(
+        &print::sheet(&document, Some(&claims), &code),
+        document.specimen,
+    )?;
     Ok((code, pdf))
 }
 

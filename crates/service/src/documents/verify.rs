@@ -10,7 +10,7 @@ use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, ErrorDetail};
 use tokio::time::Instant;
 
-use super::earlier::undo_additions;
+use super::earlier::{undo_additions, unrefine_status, without_details};
 use super::facts::{Stated, gather};
 use super::slip::track;
 use crate::confirmation::{statement, verify as legacy};
@@ -173,7 +173,7 @@ async fn check_slip(
             (access.checked, access.case_number) = (vec![slip.kind.name], tracking.to_string());
             v1::VerifyDocumentResponse {
                 validity: Validity::Authentic.into(),
-                document: Some(slip.claims.document(slip.kind)),
+                document: Some(slip.document()),
                 ..track(service, tracking)?
             }
         }
@@ -201,7 +201,10 @@ pub(crate) fn assess(
                 },
                 person: Some(claim.person),
                 document: statement::dated(
-                    Default::default(),
+                    v1::IssuedDocument {
+                        specimen: service.has_specimen_keys(),
+                        ..Default::default()
+                    },
                     CalendarDate::in_viet_nam(claim.issued),
                 ),
                 confirmed: found.map(|it| (it.facts(), it.persons)),
@@ -229,9 +232,15 @@ pub(crate) fn assess(
                 };
                 [now.clone(), older]
                     .into_iter()
+                    .flat_map(without_details)
                     .find_map(|it| confirming(verified, person, it))
             };
             if let Some(stated) = confirm(&now) {
+                return Ok(Some(stated));
+            }
+            if unrefine_status(kind, person, &mut now.facts)
+                && let Some(stated) = confirm(&now)
+            {
                 return Ok(Some(stated));
             }
             // An extract that names no adoptive parents is still true.
@@ -248,7 +257,7 @@ pub(crate) fn assess(
             None => Validity::Outdated,
         },
         person: person.map(|it| it.person),
-        document: claims.document(kind),
+        document: verified.document(),
         confirmed: stated.map(|it| (it.facts, it.named)),
     })
 }
@@ -256,16 +265,6 @@ pub(crate) fn assess(
 /// The current facts, if they confirm the document.
 fn confirming(verified: &Verified, person: &PersonVersion, mut stated: Stated) -> Option<Stated> {
     let (claims, kind) = (&verified.claims, verified.kind);
-    // Confirmations of earlier releases do not state the dates of a temporary residence.
-    let mut undated = stated.clone();
-    undated
-        .facts
-        .retain(|it| !["stay_start_date", "stay_end_date"].contains(&it.name.as_str()));
-    if undated.facts.len() < stated.facts.len()
-        && let Some(confirmed) = confirming(verified, person, undated)
-    {
-        return Some(confirmed);
-    }
     // Forms may put a person into a household later, which falsifies nothing that was printed.
     if !claims.states(&stated.facts)
         && kind.subject == Subject::Residence
@@ -273,7 +272,7 @@ fn confirming(verified: &Verified, person: &PersonVersion, mut stated: Stated) -
     {
         stated
             .facts
-            .retain(|it| it.name != "head_pin" && !it.name.starts_with("member."));
+            .retain(|it| it.name != "head_pin" && !it.name.starts_with("member"));
         stated.named.clear();
     }
     // A newborn's notice is printed before the first residence is registered.

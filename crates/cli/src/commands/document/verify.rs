@@ -66,7 +66,11 @@ pub(super) async fn run(global: &Global, arguments: Verify) -> Result<Exit, Fail
         "as_of": response.as_of.as_ref().map(AsOf::of),
     });
     global.output().answer(&shape, || match &response.document {
-        Some(document) => format!("{verdict}\n\n{}", super::describe(document)),
+        Some(document) => format!(
+            "{}{verdict}\n\n{}",
+            super::specimen(document),
+            super::describe(document)
+        ),
         None => verdict,
     });
     Ok(exit)
@@ -156,7 +160,7 @@ fn offline(keys: &KeySet, code: &str) -> v1::VerifyDocumentResponse {
             } else {
                 Validity::Authentic
             });
-            response.document = Some(it.claims.document(it.kind));
+            response.document = Some(it.document());
         }
         refused => {
             response.set_validity(Validity::Invalid);
