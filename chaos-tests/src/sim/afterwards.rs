@@ -441,6 +441,7 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         | Command::RequestMove(_)
         | Command::AnswerMove(_)
         | Command::CorrectionRequest(_)
+        | Command::ParentBar(_)
         | Command::ReformUnits(_)
         | Command::WithdrawReform(_)
         | Command::NotifyStay(_)

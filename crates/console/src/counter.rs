@@ -12,6 +12,7 @@ pub(crate) mod jobs;
 mod kinship;
 pub(crate) mod moves;
 pub(crate) mod newborn;
+mod parent_bars;
 mod past;
 mod person_form;
 pub(crate) mod queued;

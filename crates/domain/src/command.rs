@@ -28,6 +28,7 @@ use crate::outbox::Queued;
 use crate::persons::duplicate::{Duplicate, DuplicateStep};
 use crate::persons::link::{LinkEnding, RelationshipKind};
 use crate::persons::officer::NameOfficer;
+use crate::persons::parent_access::ParentBarCommand;
 use crate::persons::person_ref::PersonRef;
 use crate::persons::pin::Pin;
 use crate::persons::record::{Death, Ethnicity, Nationalities, PersonData, RelatedPerson};
@@ -260,6 +261,8 @@ pub enum Command {
     Duplicate(Box<Duplicate>),
     /// See [`NameOfficer`].
     NameOfficer(Box<NameOfficer>),
+    /// Bars a parent from a child's documents, or lifts the bar.
+    ParentBar(Box<ParentBarCommand>),
     /// See [`CardCommand`].
     Card(Box<CardCommand>),
     /// See [`CardSettings`].
@@ -368,6 +371,7 @@ impl Command {
             },
             Self::ReformUnits(_) => CommandName::ReformUnits,
             Self::NameOfficer(_) => CommandName::NameOfficer,
+            Self::ParentBar(command) => command.name(),
             Self::Card(command) => command.step.name(),
             Self::ConfigureCards(settings) => settings.name(),
             Self::Directory(_) | Self::DirectoryWithTerms(..) => CommandName::ChangeDirectory,
@@ -416,6 +420,7 @@ impl Command {
             | Self::DirectoryWithTerms(..)
             | Self::AnswerMove(_)
             | Self::CorrectionRequest(_)
+            | Self::ParentBar(_)
             | Self::Duplicate(_) => None,
             Self::Queued(queued) => queued.command.since(today),
             Self::RegisterBirth(command) => Some(command.birth_date),
@@ -464,6 +469,7 @@ impl Command {
             Self::RecordDeath(command) => return Some(command.whose),
             Self::AnnulDeath(command) => return Some(command.whose),
             Self::AllotPin(command) => return Some(PersonRef::Record(command.person)),
+            Self::ParentBar(command) => return Some(command.child),
             Self::Attachment(command) => return Some(command.whose),
             Self::VoidRecord(command) => return Some(command.whose),
             Self::NameForeigner(command) => command.pin,
@@ -523,6 +529,7 @@ impl Command {
             Self::LinkPersons(command) => (Some(&command.other), None),
             Self::EndLink(command) => (Some(&command.other), None),
             Self::JoinHousehold(command) => (Some(&command.with), None),
+            Self::ParentBar(command) => (Some(&command.parent), None),
             Self::Duplicate(command) => (command.other.pin(), None),
             _ => (None, None),
         };
@@ -578,6 +585,7 @@ impl Command {
             Self::ReestablishPin(command) => Some(&command.reason),
             Self::Duplicate(command) => Some(&command.reason),
             Self::NameOfficer(command) => Some(&command.reason),
+            Self::ParentBar(command) => Some(&command.reason),
             Self::VoidRecord(command) => Some(&command.reason),
             Self::RevertEvent(command) => Some(&command.reason),
             Self::WithdrawReform(command) => Some(&command.reason),

@@ -133,6 +133,9 @@ pub mod internal {
     pub use crate::persons::entered::{
         Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
     };
+    pub use crate::persons::parent_access::{
+        ParentBar, ParentBarCommand, has_parental_access, kept_record, parent_bars,
+    };
     pub use crate::persons::reading::{
         Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
     };

@@ -36,6 +36,7 @@
 //! | count residents | in the area: exact; elsewhere: rounded | yes | no |
 //! | administer the cluster, read metrics | no | no | yes |
 //! | open or resolve a correction request | record in the area | yes | no |
+//! | bar a parent from a child's documents, or lift that | child's record in the area | yes | no |
 //! | reserve a PIN | birth registration in the area | yes | no |
 //! | save a draft | its person, or else its creator, in the area | yes | no |
 //! | attach a scan | record in the area, or event registered there | yes | no |
@@ -465,6 +466,8 @@ fn may_submit(
             | CommandName::ChangePerson
             | CommandName::RequestCorrection
             | CommandName::ResolveCorrection
+            | CommandName::BarParent
+            | CommandName::LiftParentBar
             | CommandName::RequestVoid
             | CommandName::WithdrawVoid
             | CommandName::RevertEvent

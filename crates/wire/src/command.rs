@@ -3,6 +3,7 @@
 mod cards;
 mod duplicate;
 mod officer;
+mod parent_bar;
 mod queued;
 mod residence;
 mod reversal;
@@ -133,6 +134,8 @@ pub fn command_from_wire_typed(command: &v1::Command) -> Result<(CommandHead, Co
                 Kind::ReservePin(reserve) => drafts::read_reservation(reserve),
                 Kind::AttachScan(scan) => crate::attachments::read_attach(scan),
                 Kind::WithdrawScan(scan) => crate::attachments::read_withdraw(scan),
+                Kind::BarParent(bar) => parent_bar::read(true, bar),
+                Kind::LiftParentBar(bar) => parent_bar::read(false, bar),
                 Kind::NameOfficer(name) => officer::read(name),
                 Kind::RequestVoid(record) => void::read(VoidStep::Request, record),
                 Kind::ConfirmVoid(record) => void::read(VoidStep::Confirm, record),
@@ -443,6 +446,7 @@ fn kind_to_wire(command: &Command) -> Kind {
         Command::ReservePin(reserve) => {
             Kind::ReservePin(Box::new(drafts::reservation_to_wire(reserve)))
         }
+        Command::ParentBar(bar) => parent_bar::to_kind(bar),
         Command::NameOfficer(name) => officer::to_kind(name),
         Command::Queued(queued) => kind_to_wire(&queued.command),
         Command::Attachment(scan) => crate::attachments::to_kind(scan),

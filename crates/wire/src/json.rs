@@ -14,6 +14,7 @@ pub mod identification;
 pub mod imports;
 pub mod moves;
 pub mod outbox;
+pub mod parent_bars;
 pub mod residence;
 mod revision;
 pub mod statistics;

@@ -117,6 +117,14 @@ macro_rules! operations {
                 GetDocumentKeys(GetDocumentKeysRequest) -> GetDocumentKeysResponse
                     = get_document_keys in documents::keys: READ_UNITS, Reads, local, public,
                     "/documents/keys", unary, other;
+                /// Lists the children whose documents the calling citizen may obtain.
+                ListChildren(ListChildrenRequest) -> ListChildrenResponse
+                    = list_children in documents::parents: READ_RECORD, Reads, local, personal,
+                    "/documents/children", stream, other;
+                /// Lists the bars on a child's documents.
+                ListParentBars(ListParentBarsRequest) -> ListParentBarsResponse
+                    = list_parent_bars in documents::parents: OFFICES, Reads, local, personal,
+                    "/documents/bars", stream, pin;
             }
             Confirmations {
                 /// Issues a signed residence confirmation.

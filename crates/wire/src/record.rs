@@ -18,6 +18,7 @@ mod household;
 mod link;
 pub mod outbox;
 mod outcome;
+mod parent_bars;
 mod receipt;
 mod reform;
 mod rejection;

@@ -1,5 +1,6 @@
 //! `banyan document`: signed extracts, notices and confirmations.
 
+mod bars;
 mod verify;
 
 use std::io::Write as _;
@@ -7,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_document::KINDS;
 use banyan_document::words::Language::English;
-use banyan_wire::v1;
+use banyan_wire::v1::{self, command::Kind};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -27,6 +28,12 @@ pub(crate) enum Command {
     Verify(verify::Verify),
     /// Print the public keys that verify documents, as a JSON Web Key Set
     Keys,
+    /// Bar a parent from a child's documents in the portal
+    Bar(bars::Bar),
+    /// Lift a parent's bar
+    LiftBar(bars::Bar),
+    /// List the bars on a child's documents
+    Bars(bars::Bars),
 }
 
 #[derive(Debug, Args)]
@@ -48,6 +55,9 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     match command {
         Command::Issue(arguments) => issue(global, arguments).await,
         Command::Verify(arguments) => verify::run(global, arguments).await,
+        Command::Bar(bar) => bars::send(global, bar, Kind::BarParent).await,
+        Command::LiftBar(bar) => bars::send(global, bar, Kind::LiftParentBar).await,
+        Command::Bars(arguments) => bars::list(global, arguments).await,
         Command::Keys => {
             let Session { client, node, .. } = Session::open(global, Usual::Nobody)?;
             let keys = client.get_document_keys(node.as_deref(), v1::GetDocumentKeysRequest {});

@@ -67,6 +67,7 @@ pub(crate) const JOBS: &[Job] = {
         job("guardianship", Name::AppointGuardian, CivilStatusExtract, Family, Typed(kinship::guardianship), |it| it.is_active()),
         job("end-adoption", Name::EndAdoption, CourtDecision, Family, OnRecord(kinship::end_adoption), |it| it.can_end(Name::EndAdoption)),
         job("end-guardianship", Name::EndGuardianship, CivilStatusExtract, Family, OnRecord(kinship::end_guardianship), |it| it.can_end(Name::EndGuardianship)),
+        job("bar-parent", Name::BarParent, CourtDecision, Family, OnRecord(super::parent_bars::form::<true>), |it| it.can_end(Name::BarParent) && !it.is_at_least(18)),
 
         job("household", Name::RegisterHousehold, ResidenceForm, Permanent, Typed(households::household), |it| it.is_at_least(14)),
         job("join", Name::JoinHousehold, ResidenceForm, Permanent, Typed(households::join), |it| it.is_active()),
@@ -93,6 +94,7 @@ pub(crate) const JOBS: &[Job] = {
 
         job("annul-death", Name::AnnulDeath, AuthorityDecision, Undo, OnRecord(decisions::annul_death), |it| it.person.death.is_some()).above_ward(),
         job("end-parentage", Name::EndParentage, CourtDecision, Undo, OnRecord(kinship::end_parentage), |it| it.can_end(Name::EndParentage)),
+        job("lift-parent-bar", Name::LiftParentBar, CourtDecision, Undo, OnRecord(super::parent_bars::form::<false>), |it| it.can_end(Name::LiftParentBar) && !it.is_at_least(18)),
         job("withdraw-short-stay", Name::WithdrawStay, ResidenceForm, Undo, OnRecord(short_stays::amend::<true>), |it| !it.residence.short_stays.is_empty()),
         job("part", Name::PartRecords, AuthorityDecision, Undo, OnRecord(decisions::part), |it| it.can_end(Name::PartRecords)),
         job("remove-earlier-card", Name::RemoveImportedCard, Other, Undo, Typed(decisions::remove_earlier_card), |_| false),

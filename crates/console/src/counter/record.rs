@@ -21,6 +21,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     let cards = cards(&page, &subject).await;
     let mut notices = vec![jobs::next_steps(&page, &subject)];
     notices.push(Box::pin(super::reversal::notice(&page, &subject)).await?);
+    notices.push(Box::pin(super::parent_bars::notice(&page, &subject)).await?);
     if person::number(&subject) == subject.pin {
         notices.push(requests::notice(&page, &subject.pin).await);
         notices.push(moves::notice(&page, &subject.pin).await);

@@ -31,6 +31,7 @@ pub(super) fn links_ended_by(
         Name::EndParentage => &[Tie::Parent, Tie::Child],
         Name::EndAdoption => &[Tie::AdoptiveParent, Tie::AdoptedChild],
         Name::EndGuardianship => &[Tie::Guardian, Tie::Ward],
+        Name::BarParent | Name::LiftParentBar => &[Tie::Parent, Tie::AdoptiveParent],
         Name::PartRecords => &[Tie::KeptRecord, Tie::ClosedRecord],
         _ => &[],
     };

@@ -10,7 +10,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
 use super::title;
-use crate::{Failure, Page, Reply};
+use crate::{Failure, Page, Reply, ui};
 
 fn offer(page: &Page, person: u64) -> Vec<(&'static Kind, Option<ErrorDetail>)> {
     let found = page.service().documents_for(page.actor(), PersonId(person));
@@ -98,10 +98,24 @@ pub(super) async fn own(page: Page) -> Reply {
     page.require(&["citizen"])?;
     let own = page.actor().citizen().ok_or(Failure::NotFound)?.get();
     page.person(own).await?;
+    let purpose = page.purpose();
+    let children = page
+        .call(v1::ListChildrenRequest { purpose })
+        .await?
+        .children;
     let body = html! {
         .narrow {
             p.lead { (page.t("documents.own_lead")) }
-            .card { (list(&page, own, true)) }
+            section.card {
+                @if !children.is_empty() { h2 { (page.t("documents.own")) } }
+                (list(&page, own, true))
+            }
+            @for child in &children {
+                section.card {
+                    h2 { (page.tf("documents.of_child", &[&ui::name(child.name.as_ref())])) }
+                    (list(&page, child.person_id, true))
+                }
+            }
             p { (page.t("documents.own_share")) }
             p { a href="/console/verify" { (page.t("documents.verify")) } }
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::directory::EntryKind;
-use banyan_domain::{CalendarDate, Timestamp};
+use banyan_domain::{Actor, CalendarDate, Timestamp};
 use banyan_service::internal::NAMED_AS_RELATIVE;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, AccessEntry};
@@ -29,6 +29,13 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     listed
         .records
         .retain(|it| it.principal != page.actor().principal.as_str());
+    // The links of the own record name a parent who has looked.
+    let mut own = Box::<v1::PersonVersion>::default();
+    if let Some(id) = page.actor().citizen()
+        && listed.records.iter().any(|it| it.role == "citizen")
+    {
+        *own = page.person(id.get()).await?;
+    }
     let body = html! {
         .narrow {
             p.lead { (page.t("portal.accesses_lead")) }
@@ -36,7 +43,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
             @if listed.records.is_empty() {
                 p.empty { (page.t(if listed.cursor.is_empty() { "portal.no_accesses" } else { "audit.none_here" })) }
             } @else {
-                .card { ol.timeline.visits { @for reads in listed.records.chunk_by(is_same_visit) { (visit(&page, reads)) } } }
+                .card { ol.timeline.visits { @for reads in listed.records.chunk_by(is_same_visit) { (visit(&page, &own, reads)) } } }
             }
             @if !listed.cursor.is_empty() {
                 form.actions { button.button.secondary name="cursor" value=(listed.cursor) { (page.t("portal.earlier")) } }
@@ -52,7 +59,18 @@ fn is_same_visit(a: &AccessEntry, b: &AccessEntry) -> bool {
         && a.time_ms.abs_diff(b.time_ms) < VISIT_GAP_MS
 }
 
-fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
+/// Names the parent who signed in as `principal`.
+fn parent(page: &Page, own: &v1::PersonVersion, principal: &str) -> String {
+    let id = principal
+        .strip_prefix(Actor::CITIZEN_PREFIX)
+        .and_then(|it| it.parse::<u64>().ok());
+    match own.links.iter().find(|it| Some(it.person_id) == id) {
+        Some(link) => page.tf("portal.parent", &[&link.pin]),
+        None => page.label("role", "citizen").to_owned(),
+    }
+}
+
+fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Markup {
     let last = &reads[0];
     if last.operation == NAMED_AS_RELATIVE {
         let day = date_to_wire(CalendarDate::in_viet_nam(Timestamp(last.time_ms)));
@@ -66,6 +84,14 @@ fn visit(page: &Page, reads: &[AccessEntry]) -> Markup {
     }
     let title = |kind, id: &str| page.service().directory_title(kind, id);
     let role = || {
+        // No other citizen can do this.
+        if last.role == "citizen"
+            && reads
+                .iter()
+                .any(|it| ["ListChildren", "IssueDocument"].contains(&it.operation.as_str()))
+        {
+            return parent(page, own, &last.principal);
+        }
         ui::join(
             " · ",
             [page.label("role", &last.role), &page.unit_name(&last.area)],

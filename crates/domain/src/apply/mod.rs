@@ -39,6 +39,7 @@ pub(crate) mod migration;
 mod moves;
 mod notice;
 mod officer;
+mod parent_bar;
 mod plausibility;
 mod prefetch;
 pub(crate) mod queued;
@@ -273,6 +274,7 @@ fn decide_new<V: View>(
                 reversal::part(work, command)?
             }
             Command::Duplicate(command) => duplicate::decide(work, command)?,
+            Command::ParentBar(command) => parent_bar::decide(work, command)?,
             Command::NameOfficer(command) => officer::name(work, command)?,
             Command::Card(command) => cards::decide(work, command)?,
             Command::ConfigureCards(settings) => cards::configure(work, settings)?,

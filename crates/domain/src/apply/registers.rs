@@ -6,7 +6,7 @@
 pub(crate) mod open_work;
 
 use super::work::Work;
-use super::{attachments, cards, correction_request, drafts, moves, notice, officer};
+use super::{attachments, cards, correction_request, drafts, moves, notice, officer, parent_bar};
 use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::state::tables::Tables;
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
 use open_work::WorkEntry;
 
 /// The order is that of their mutations, so a new register goes last.
-fn all<'a, V: View + 'a>() -> [&'a dyn Register<V>; 7] {
+fn all<'a, V: View + 'a>() -> [&'a dyn Register<V>; 8] {
     [
         &cards::Cards,
         &correction_request::Corrections,
@@ -24,6 +24,7 @@ fn all<'a, V: View + 'a>() -> [&'a dyn Register<V>; 7] {
         &drafts::Drafts,
         &attachments::Scans,
         &officer::OfficerLinks,
+        &parent_bar::ParentBars,
     ]
 }
 

@@ -307,6 +307,7 @@ fn of_one<'a, V>(
         | Command::AllotPin(_)
         | Command::ReestablishPin(_)
         | Command::NameOfficer(_)
+        | Command::ParentBar(_)
         | Command::VoidRecord(_)
         | Command::RegisterHousehold(_)
         | Command::EndResidence(_)

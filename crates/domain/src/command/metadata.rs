@@ -298,6 +298,10 @@ commands! {
     AttachScan = 110: Directory, Offices, RELEASE_0_3, &[Basis::Collection], ANY, By(WithdrawScan);
     /// Withdraws a wrongly attached scan.
     WithdrawScan = 111: Directory, Offices, RELEASE_0_3, &[Basis::Correction], ANY, By(AttachScan);
+    /// Bars a parent from a child's documents.
+    BarParent = 112: Directory, Offices, RELEASE_0_4, CIVIL, DECISION, By(LiftParentBar);
+    /// Lifts that bar.
+    LiftParentBar = 113: Directory, Offices, RELEASE_0_4, CIVIL, DECISION, By(BarParent);
     /// Takes back an event or corrects its date. The event narrows the offices and documents.
     RevertEvent = 120: Persons, Offices, RELEASE_0_4, MISTAKE, ANY, Never(ENTER_AGAIN);
     /// Asks another officer to take back an event or correct its date.

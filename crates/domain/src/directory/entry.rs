@@ -52,6 +52,12 @@ coded! {
         DraftQuota = 11 "the caller has used today's quota for drafts; it starts anew at midnight",
         /// One officer could otherwise create both accounts of a search.
         SameSponsor = 12 "one centre officer created both accounts; another must first approve one of them",
+        /// A mistyped PIN must not bar a stranger instead of the parent.
+        NotAParent = 13 "the record links no parent or adoptive parent with this PIN",
+        /// A parent has at most one bar in force.
+        AlreadyBarred = 14 "this parent is already barred",
+        /// Only a bar in force can be lifted.
+        NotBarred = 15 "no parent with this PIN is barred",
     }
 }
 

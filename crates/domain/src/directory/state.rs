@@ -44,6 +44,8 @@ pub enum DirectoryKey {
     Attachment(AttachmentId),
     /// The scans of a record.
     Attachments(PersonId),
+    /// The bars on the documents of a child's record.
+    ParentBars(PersonId),
     /// The id of the import that began with this record, made by an office of this area.
     Import(PersonId, Option<crate::AreaCode>),
     /// The receipt of a queued command.
@@ -81,6 +83,8 @@ pub enum DirectoryValue {
     Attachment(Box<Attachment>),
     /// The scans of a record, oldest first.
     Attachments(Vec<AttachmentId>),
+    /// The bars of a record, oldest first.
+    ParentBars(Vec<crate::internal::ParentBar>),
     /// The receipt of a queued command.
     Receipt(Box<Receipt>),
 }

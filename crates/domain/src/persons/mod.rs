@@ -5,6 +5,7 @@ pub(crate) mod entered;
 pub(crate) mod fields;
 pub(crate) mod link;
 pub(crate) mod officer;
+pub(crate) mod parent_access;
 pub(crate) mod person_ref;
 pub(crate) mod pin;
 pub(crate) mod pin_page;

@@ -112,6 +112,8 @@ features! {
     UndoAsksAllRegisters: RELEASE_0_4, Enabled;
     /// Documents state the parents' and members' PINs and dates of birth, and the term of a stay.
     DocumentDetails: RELEASE_0_4, Enabled;
+    /// A parent obtains a minor child's documents, unless barred.
+    ParentBars: RELEASE_0_4, Enabled;
     /// Open work is indexed by locality and queue.
     WorkIndex: RELEASE_0_4, Enabled;
     /// Writes index audit records by officer, and imports and enrollments by area. Reads wait for

@@ -97,7 +97,9 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         CommandName::RecordDeath | CommandName::RecordUnidentifiedDeath => {
             (LegalBasis::CivilStatus, DocumentKind::DeathCertificate)
         }
-        CommandName::AnnulDeath => (LegalBasis::CivilStatus, DocumentKind::AuthorityDecision),
+        CommandName::AnnulDeath | CommandName::BarParent | CommandName::LiftParentBar => {
+            (LegalBasis::CivilStatus, DocumentKind::AuthorityDecision)
+        }
         CommandName::RegisterMarriage => {
             (LegalBasis::CivilStatus, DocumentKind::MarriageCertificate)
         }

@@ -52,6 +52,8 @@ const NOT_EVENTS: &[CommandName] = {
         SuspendMatching,
         ApproveSearch,
         UseApproval,
+        BarParent,
+        LiftParentBar,
         AttachScan,
         WithdrawScan,
     ]

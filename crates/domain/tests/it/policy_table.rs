@@ -150,7 +150,7 @@ fn every_command_is_allowed_for_its_roles_only() {
             AnnulDeath => (Resource::Annulment { data, recorded_by: None, day }, offices),
             CorrectPerson | ChangePerson | AllotPin | ChangeHead | EndResidence | DeclareAbsence
             | EndStay | EndAbsence | RequestCorrection | ResolveCorrection | SaveDraft | RequestVoid | WithdrawVoid
-            | RevertEvent | RequestRevert | WithdrawRevert => (record, offices),
+            | BarParent | LiftParentBar | RevertEvent | RequestRevert | WithdrawRevert => (record, offices),
             RegisterMarriage | RecogniseParent | RegisterAdoption | AppointGuardian | EndMarriage
             | EndParentage | EndAdoption | EndGuardianship | ReportDuplicate => (couple, offices),
             RegisterHousehold | JoinHousehold | RegisterStay =>

@@ -1,6 +1,7 @@
 //! Every register against every life-cycle operation, and the tasks that registers raise.
 
 mod office;
+mod parent_access;
 
 use banyan_domain::internal::{is_task_for, open_work, restrictions, verify_registers};
 use banyan_domain::{AreaCode, FeatureLevel, MemoryView, Mutation, Rejection, TaskKind};
@@ -149,6 +150,23 @@ const ROWS: &[Row] = &[
         undo_at_level_3: "Touched",
         restore: "officer moved to another record, named as officer lan@ward",
     },
+    Row {
+        register: "parent bars",
+        enter: "RegisterPerson; born: 1960-01-02; lives-at: 40/412/16663\n\
+                RecogniseParent; with: #3; on: 2000-01-01\nBarParent; with: #3",
+        restrict: "LiftParentBar; with: #3",
+        entered: "",
+        merge: "",
+        parting: "",
+        while_merged: "1:EventsToAssign",
+        death: "",
+        revival: "",
+        void: "",
+        reinstatement: "",
+        undo: "Touched",
+        undo_at_level_3: "NotEnabled",
+        restore: "",
+    },
 ];
 
 fn result(level: FeatureLevel, steps: &[&str]) -> String {
@@ -156,6 +174,7 @@ fn result(level: FeatureLevel, steps: &[&str]) -> String {
     match office.run(&steps.join("\n")) {
         Ok(()) => office.work(),
         Err(Rejection::VoidRefused { rule }) => format!("{rule:?}"),
+        Err(Rejection::DirectoryRefused { rule }) => format!("{rule:?}"),
         Err(Rejection::NotMergeable { obstacles }) => format!("{obstacles:?}"),
         Err(other) => panic!("{steps:?}: {other}"),
     }

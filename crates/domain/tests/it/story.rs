@@ -337,6 +337,14 @@ impl Registry {
                 let number = ReformNumber(given.get("number").unwrap().parse().unwrap());
                 Command::WithdrawReform(Box::new(WithdrawReform::new(number, reason(given))))
             }
+            CommandName::BarParent | CommandName::LiftParentBar => {
+                Command::ParentBar(Box::new(banyan_domain::internal::ParentBarCommand {
+                    child: self.pin(given).into(),
+                    parent: self.numbered(given.get("with").unwrap()),
+                    barred: name == CommandName::BarParent,
+                    reason: reason(given),
+                }))
+            }
             CommandName::RequestVoid => self.void(given, VoidStep::Request),
             CommandName::VoidRecord => self.void(given, VoidStep::Confirm),
             CommandName::WithdrawVoid => self.void(given, VoidStep::Withdraw),

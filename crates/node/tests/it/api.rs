@@ -138,7 +138,9 @@ impl Api {
             "attach_scan" | "save_draft" | "reserve_pin" | "allot_pin" => ("collection", "other"),
             "register_birth" => ("birth_registration", "birth_certificate"),
             "record_death" | "record_unidentified_death" => ("civil_status", "death_certificate"),
-            "annul_death" => ("civil_status", "authority_decision"),
+            "annul_death" | "bar_parent" | "lift_parent_bar" => {
+                ("civil_status", "authority_decision")
+            }
             "reestablish_pin" | "merge_records" | "part_records" | "merge_with_choices" => {
                 ("correction", "authority_decision")
             }

@@ -119,9 +119,14 @@ fn a_document_without_the_details_of_relatives_and_stays_still_verifies() {
     );
     for (kind, pin, detail, value) in [
         ("birth-extract", &son, "mother_birth_date", "1990-02-03"),
-        ("pin-notice", &son, "mother_pin", &mother),
-        ("residence", &son, "member_pin", &mother),
-        ("residence", &mother, "temporary_until_date", &day(90)),
+        ("pin-notice", &son, "mother_pin", mother.as_str()),
+        ("residence", &son, "member_pin", mother.as_str()),
+        (
+            "residence",
+            &mother,
+            "temporary_until_date",
+            day(90).as_str(),
+        ),
     ] {
         let issued = issue(&api, kind, pin);
         assert_eq!(fact(&issued, detail), Some(value));
@@ -132,8 +137,11 @@ fn a_document_without_the_details_of_relatives_and_stays_still_verifies() {
             let added = ["mother_", "member_", "temporary_from", "temporary_until"];
             !added.iter().any(|it| name.starts_with(it))
         };
-        let mut facts: Vec<banyan_wire::v1::DocumentFact> =
-            serde_json::from_value(issued["document"]["facts"].clone()).unwrap();
+        let facts = issued["document"]["facts"].as_array().unwrap().iter();
+        let mut facts = Vec::from_iter(facts.map(|it| banyan_wire::v1::DocumentFact {
+            name: it["name"].as_str().unwrap().into(),
+            value: it["value"].as_str().unwrap().into(),
+        }));
         facts.retain(|it| is_old(&it.name));
         let mut claims = keys
             .verify(issued["code"].as_str().unwrap())
@@ -146,6 +154,64 @@ fn a_document_without_the_details_of_relatives_and_stays_still_verifies() {
             "valid"
         );
     }
+}
+
+#[test]
+fn a_parent_gets_a_childs_documents_unless_barred_or_they_show_another_home() {
+    let [mother, father, son, stranger] = [1, 2, 3, 4].map(|it| format!("citizen-{it}/citizen/-"));
+    let api = Api::start(1, "");
+    let her = adult(&api, "An", "female", json!({}));
+    let him = adult(&api, "Ba", "male", json!({}));
+    let parents = json!({"mother": {"name": name("An"), "pin": her}, "father": {"name": name("Ba"), "pin": him}});
+    let child = api.person(with(data("Ca", &day(-3_000), "male", &vinh()), parents));
+    adult(&api, "Da", "male", json!({}));
+    let (home, members) = (
+        with(vinh(), json!({"detail": "1 Thử"})),
+        json!([{"pin": child, "relation": "child"}]),
+    );
+    let household =
+        json!({"pin": her, "place": home, "date": day(-9), "consented": true, "members": members});
+    api.accepts(CENTRE, "register_household", household);
+
+    let statuses = |who: &str| {
+        ["birth-extract", "pin-notice", "residence"].map(|kind| {
+            let request = json!({"kind": kind, "pin": child});
+            let (status, response) = api.post(who, "/documents/issue", &request);
+            assert!(who == mother || !response.to_string().contains("1 Thử"));
+            if status == 200 || status == 403 {
+                status
+            } else {
+                400
+            }
+        })
+    };
+    let children = |who: &str| api.ok(who, "/documents/children", &json!({}))["children"].take();
+    assert_eq!(statuses(&mother), [200; 3]);
+    assert_eq!(statuses(&father), [200, 400, 400]);
+    assert_eq!(statuses(&stranger), [403; 3]);
+    assert_eq!(children(&father)[0]["pin"], child);
+    assert_eq!(
+        api.post(&father, "/residence/get", &json!({"pin": child}))
+            .0,
+        403
+    );
+    eventually("the child sees the mother's access", || {
+        let filter = json!({"principal": "citizen-1", "operation": "IssueDocument"});
+        (api.accesses(&son, filter).len() == 3).then_some(())
+    });
+
+    let bar = json!({"pin": child, "other_pin": him, "reason": "Protection order"});
+    assert_eq!(api.submit(&father, "bar_parent", bar.clone()).0, 403);
+    api.accepts(WARD, "bar_parent", bar.clone());
+    assert_eq!(
+        (statuses(&father), children(&father)),
+        ([403; 3], json!([]))
+    );
+    assert_eq!(statuses(&mother), [200; 3]);
+    api.accepts(WARD, "lift_parent_bar", bar);
+    assert_eq!(statuses(&father)[0], 200);
+    let bars = api.ok(WARD, "/documents/bars", &json!({"pin": child}));
+    assert_eq!(bars["bars"][0]["lifted"]["reason"], "Protection order");
 }
 
 #[test]

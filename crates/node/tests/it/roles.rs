@@ -70,6 +70,8 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/residence/get", person(), "centre home self"),
         ("/documents/issue", json!({"kind": "pin-notice", "pin": pin}), "centre home self"),
         ("/documents/verify", json!({"code": "CODE"}), USERS),
+        ("/documents/children", none(), "self stranger"),
+        ("/documents/bars", json!({"pin": pin}), "centre home"),
         ("/documents/keys", none(), USERS),
         ("/confirmations/issue", person(), "centre home self"),
         ("/confirmations/verify", json!({"code": "CODE"}), OFFICES),

@@ -103,6 +103,8 @@ fn commands(own: &str) -> Vec<(&'static str, Value)> {
         ("card", json!({"pin": ADULT, "step": "apply", "ground": "first_issue"})),
         ("request_correction", json!({"pin": ADULT, "text": "Test"})),
         ("resolve_correction", json!({"pin": ADULT, "number": 1, "reply": "Test"})),
+        ("bar_parent", json!({"pin": CHILD, "other_pin": HUSBAND, "reason": "Test"})),
+        ("lift_parent_bar", json!({"pin": CHILD, "other_pin": HUSBAND, "reason": "Test"})),
         ("save_draft", json!({"kind": "enrollment", "id": "d", "pin": ADULT})),
         ("annul_death", step.clone()),
         ("reestablish_pin", step.clone()),

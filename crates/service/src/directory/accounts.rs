@@ -3,7 +3,8 @@
 use banyan_domain::directory::{Details, DirectoryView as _, EntryId, EntryKind, Subject};
 use banyan_domain::policy::Denial;
 use banyan_domain::{
-    Actor, FeatureLevel, PersonId, PersonRef, Pin, Principal, Role, View as _, ViewFault,
+    Actor, CalendarDate, FeatureLevel, PersonId, PersonRef, Pin, Principal, Role, Timestamp,
+    View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
@@ -13,6 +14,7 @@ use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::get_person_request::Number;
 
 use super::standing::Standing;
+use crate::documents::parents::as_parent;
 use crate::operation::Operation as _;
 use crate::pipeline::errors;
 use crate::pipeline::redaction::denied;
@@ -161,7 +163,16 @@ impl Service {
             }
             _ => return Ok(()),
         };
-        if self.read_local(|view| holder(view, asked))? != Some(own) {
+        let today = CalendarDate::in_viet_nam(Timestamp(self.clock.now_ms()));
+        let is_allowed = self.read_local(|view| match holder(view, asked)? {
+            Some(id) if id == own => Ok(true),
+            Some(id) if matches!(method, Method::IssueDocument(_)) => match view.version(id)? {
+                Some(child) => Ok(as_parent(view, actor, &child, today)?.is_some()),
+                None => Ok(false),
+            },
+            _ => Ok(false),
+        })?;
+        if !is_allowed {
             return Err(denied(actor, Denial::Role));
         }
         match method {

@@ -2,22 +2,24 @@
 
 use banyan_document::{Claims, KEY_FILE, KINDS, Kind, Subject, digest};
 use banyan_domain::internal::Fault;
-use banyan_domain::policy::{Action, Denial, Fields};
+use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{
-    Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Timestamp, UnitsOn, View as _,
+    Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Timestamp, View as _, ViewFault,
 };
+use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::facts::{Stated, gather};
 use super::keys::unusable;
+use super::parents::{as_parent, withheld};
 use super::print;
 use super::refusal::Refusal;
 use crate::confirmation::issue::sign_with_peer_key;
 use crate::confirmation::statement::Statement;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::redaction::{denied, judge};
+use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -60,10 +62,8 @@ pub(crate) async fn issue_document(
         "no person has this number",
     ));
     if let Some(person) = &person {
-        let stated = reading.read(|view| gather(view, kind, person, today, today))?;
-        if !may_issue(reading.units()?, actor, person, &stated, today) {
-            return Err(denied(actor, Denial::OutsideArea));
-        }
+        let stated = reading.read(|view| gather_for(view, actor, kind, person, today))?;
+        let stated = stated.ok_or_else(|| denied(actor, Denial::OutsideArea))?;
         found = stated.map(|it| (person, it)).map_err(Refusal::detail);
     }
     let (person, stated) = match found {
@@ -96,16 +96,29 @@ pub(crate) async fn issue_document(
         .await
 }
 
-fn may_issue(
-    units: UnitsOn<'_>,
+/// What a document would state to this caller. `None` if the caller may not ask for it.
+fn gather_for(
+    view: &ReadView,
     actor: &Actor,
+    kind: &Kind,
     person: &PersonVersion,
-    stated: &Result<Stated, Refusal>,
     today: CalendarDate,
-) -> bool {
+) -> Result<Option<Result<Stated, Refusal>>, ViewFault> {
+    let stated = gather(view, kind, person, today, today)?;
+    if let Some(parent) = as_parent(view, actor, person, today)? {
+        return Ok(Some(match withheld(kind, &parent, person, today) {
+            Some(refusal) if stated.is_ok() || refusal == Refusal::NOT_FOR_PARENTS => Err(refusal),
+            _ => stated,
+        }));
+    }
     let handled_in = stated.as_ref().ok().and_then(|it| it.handled_in);
-    handled_in.is_some_and(|area| actor.role.area() == Some(area))
-        || judge(units, actor, Action::ReadPerson, person, today) == Ok(Fields::All)
+    let (units, record) = (
+        view.units()?.on(today),
+        Resource::record(actor, person, today),
+    );
+    let is_allowed = handled_in.is_some_and(|area| actor.role.area() == Some(area))
+        || decide(units, actor, Action::ReadPerson, &record) == Ok(Fields::All);
+    Ok(is_allowed.then_some(stated))
 }
 
 async fn sign(
@@ -198,15 +211,19 @@ impl Service {
             let is_child = today.year() < person.data.birth_date.year() + MARITAL_STATUS_AGE;
             let (mut offer, mut is_allowed) = (Vec::new(), false);
             for kind in KINDS {
-                let stated = gather(view, kind, &person, today, today)?;
-                if !may_issue(view.units()?.on(today), actor, &person, &stated, today) {
+                let Some(stated) = gather_for(view, actor, kind, &person, today)? else {
                     continue;
-                }
+                };
                 is_allowed = true;
                 match stated.err() {
                     _ if is_child && kind.subject == Subject::MaritalStatus => {}
                     Some(Refusal::NO_MARRIAGE) if person.data.spouse.is_none() => {}
-                    Some(Refusal::NOT_LIVING | Refusal::NO_DEATH | Refusal::NO_APPLICATION) => {}
+                    Some(
+                        Refusal::NOT_FOR_PARENTS
+                        | Refusal::NOT_LIVING
+                        | Refusal::NO_DEATH
+                        | Refusal::NO_APPLICATION,
+                    ) => {}
                     refusal => offer.push((kind, refusal.map(Refusal::detail))),
                 }
             }

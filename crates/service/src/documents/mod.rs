@@ -8,6 +8,7 @@ mod facts;
 pub(crate) mod issue;
 pub(crate) mod keys;
 mod marriage;
+pub(crate) mod parents;
 pub(crate) mod print;
 mod public;
 mod refusal;

@@ -19,6 +19,8 @@ impl Refusal {
     pub(super) const STATUS_UNKNOWN: Self = Self("status_unknown", "the marital status is not recorded");
     pub(super) const STATUS_DISPUTED: Self = Self("status_disputed", "another record contradicts the marital status");
     pub(super) const NO_RESIDENCE: Self = Self("no_residence", "the person has no registered residence");
+    pub(super) const OTHER_HOUSEHOLD: Self = Self("other_household", "the document would show a parent the address of another household");
+    pub(super) const NOT_FOR_PARENTS: Self = Self("not_for_parents", "a parent cannot request this kind of document");
     pub(super) const NO_APPLICATION: Self = Self("no_application", "the person has no open card application");
 }
 

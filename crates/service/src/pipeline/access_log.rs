@@ -64,6 +64,8 @@ fn released_by(method: &str) -> Option<&'static str> {
         "ListMoves" => "residence",
         "ListCorrections" => "corrections",
         "ListDrafts" => "drafts",
+        "ListChildren" => "name",
+        "ListParentBars" => "parent_bars",
         "ListAccess" => "access_log",
         "ListAudit" => "audit_trail",
         "ListCustomers" => "pin",

@@ -37,6 +37,7 @@ pub fn encode_directory_value(value: &DirectoryValue) -> Vec<u8> {
         DirectoryValue::Alias(id, hidden) => drafts::encode_alias(id, *hidden),
         DirectoryValue::Attachment(it) => attachments::encode(it),
         DirectoryValue::Attachments(ids) => attachments::encode_ids(ids),
+        DirectoryValue::ParentBars(bars) => super::parent_bars::encode(bars),
         DirectoryValue::Move(it) => moves::to_stored(it).encode_to_vec(),
         DirectoryValue::Receipt(it) => super::receipt::encode_receipt(it),
         DirectoryValue::Reserved => Vec::new(),
@@ -84,6 +85,9 @@ pub fn decode_directory_value(
         DirectoryKey::Receipt(_) | DirectoryKey::DirectOutcome(_) => super::decode_receipt(bytes)
             .map(Box::new)
             .map(DirectoryValue::Receipt),
+        DirectoryKey::ParentBars(_) => {
+            super::parent_bars::decode_bars(bytes).map(DirectoryValue::ParentBars)
+        }
         DirectoryKey::Alias(_) => drafts::decode_alias(bytes),
         DirectoryKey::Reserved(_) => Ok(DirectoryValue::Reserved),
         DirectoryKey::Move(_) => decode("move request", bytes, moves::from_stored)

@@ -22,7 +22,7 @@ pub(super) fn concerns(record: &PersonVersion) -> bool {
 }
 
 /// The person's 18th birthday, if they had reached it by `day`. A year alone counts from 1 January.
-fn came_of_age(person: &PersonVersion, day: CalendarDate) -> Option<CalendarDate> {
+pub(crate) fn came_of_age(person: &PersonVersion, day: CalendarDate) -> Option<CalendarDate> {
     let birthday = person.data.birth_date.earliest().months_later(ADULT_MONTHS);
     let died_young = person.life_status() == crate::LifeStatus::Deceased
         && person

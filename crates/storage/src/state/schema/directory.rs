@@ -7,6 +7,7 @@
 //! | 0x62 | token subject | the officer's principal |
 //! | 0x63 | person 8, number 4 (0 for the latest) | `banyan.v1.Correction` |
 //! | 0x64 | person 8, whose request is open | the domicile, as `banyan.v1.Place` |
+//! | 0x66 | the child 8 | `StoredParentBars` |
 //! | 0x80 | kind 1, id | the current `StoredDraft` |
 //! | 0x81 | kind 1, id, a zero byte, version 4 | a replaced one |
 //! | 0x82 | person 8 | `id` and `hidden` of the alias, as `banyan.v1.Draft` |
@@ -33,7 +34,7 @@ pub(in crate::state) use super::tags::{
     ALIAS, ATTACHMENT, ATTACHMENTS, CORRECTION, CURRENT, DIRECT_OUTCOME, DRAFT, DRAFT_REPLACED,
     IMPORT, LISTED_MOVE, MOVE, OPEN, OPEN_MOVE, RECEIPT, REPLACED, SUBJECT,
 };
-use super::tags::{APPROVALS, ARRIVAL, DRAFT_BYTES, FIRST_USE, LAST_MOVE, REGISTERED};
+use super::tags::{APPROVALS, ARRIVAL, DRAFT_BYTES, FIRST_USE, LAST_MOVE, PARENT_BARS, REGISTERED};
 
 /// The stored form of a key.
 #[must_use]
@@ -95,6 +96,7 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
             let number = number.unwrap_or(0).to_be_bytes();
             [&[CORRECTION][..], &person.0.to_be_bytes(), &number].concat()
         }
+        DirectoryKey::ParentBars(child) => [&[PARENT_BARS][..], &child.0.to_be_bytes()].concat(),
         DirectoryKey::OpenCorrection(person) => [&[OPEN][..], &person.0.to_be_bytes()].concat(),
     }
 }

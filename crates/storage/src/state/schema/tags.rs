@@ -106,6 +106,8 @@ tags! {
     pub(crate) CORRECTION = 0x63;
     /// Tag of an open correction request.
     pub(crate) OPEN = 0x64;
+    /// Tag of the bars on a child's documents.
+    pub(crate) PARENT_BARS = 0x66;
     /// Tag of an anchor of an access chain.
     pub(crate) ANCHOR = 0x68;
     /// Tag of daily usage.

@@ -46,6 +46,14 @@ pub(super) fn command() -> BoxedStrategy<Command> {
                 Command::RevertEvent(Box::new(command))
             }
         ),
+        (pin(), pin(), any::<bool>(), text()).prop_map(|(child, parent, barred, reason)| {
+            Command::ParentBar(Box::new(banyan_domain::internal::ParentBarCommand {
+                child: child.into(),
+                parent,
+                barred,
+                reason,
+            }))
+        }),
         (1_u32.., text()).prop_map(|(number, reason)| {
             Command::WithdrawReform(Box::new(WithdrawReform::new(ReformNumber(number), reason)))
         }),
