@@ -159,11 +159,12 @@ test("an officer's desk", async (t) => {
     await visit(page, "Today", "start");
     await inspectPhone(page, "start");
     await shows(page, /Tasks due\s+1\s[^]*90 days\s+1\s+Expired\s+130\s[^]*Trần Văn Mẫu/);
-    const read = (links) => links.map((it) => [it.href, it.querySelector(".count").innerText]);
+    const read = (links) => links.map((it) => [it.href, it.querySelector(".count").textContent]);
     for (const [href, count] of await page.$$eval(".today a", read)) {
       await page.goto(href);
       assert.equal(new Set(await listed()).size, Number(count), href);
     }
+    await page.goto("/console/cards?queue=expired");
     await search(CROWD[129]);
     assert.deepEqual(await listed(), [CROWD[129]]);
     await inspectBoth(page, "queue-searched");
