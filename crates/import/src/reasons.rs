@@ -2,8 +2,6 @@
 //!
 //! The rows named `IN_…` contain another message, and come last because they are the least specific.
 
-pub(crate) use banyan_domain::reasons::fill;
-
 banyan_domain::reason_table! {
     in "import";
     HEADER_UNREAD = "cannot read the header";
@@ -108,6 +106,8 @@ banyan_domain::reason_table! {
     JSON_UNKNOWN = "object has a member that is not a known column";
     JSON_TWICE = "appears more than once in the object";
     JSON_STRING = "must be a string";
+    JSON_END = "JSON ends inside the object, after character {}";
+    JSON_OBJECT = "row must be a JSON object";
     JSON_SYNTAX = "JSON syntax error at character {}";
     REFORM_CODE = "must be a code of 2, 3 or 5 digits";
     REFORM_ZEROS = "must be a code of 2, 3 or 5 digits; {*}";

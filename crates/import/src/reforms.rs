@@ -3,11 +3,12 @@
 use std::io::{self, BufRead};
 
 use banyan_domain::AreaCode;
+use banyan_domain::internal::{FaultReason, Release};
 use banyan_wire::v1;
 
-use crate::forms::{HeaderFault, OpenError};
+use crate::forms::{HeaderFault, OpenError, OpenFault, RowFault};
 use crate::pipeline::Fault;
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use crate::table::{Options, Table};
 use crate::values::{ZEROS_LOST, is_digits, is_one_of, same_words};
 
@@ -39,22 +40,63 @@ pub enum ReadError {
     Rows(Vec<Fault>),
 }
 
+/// A [`ReadError`] with its reasons.
+#[doc(hidden)]
+#[derive(Debug)]
+pub enum ReadFault {
+    Io(io::Error),
+    Open(OpenFault),
+    Empty,
+    /// Each fault with its line.
+    Rows(Vec<(u64, RowFault)>),
+}
+
+impl Release for ReadFault {
+    type Released = ReadError;
+
+    fn release(self) -> ReadError {
+        let release = |(line, fault): (u64, RowFault)| Fault {
+            field: format!("line {line}, {}", fault.column),
+            message: fault.reason.to_string(),
+        };
+        match self {
+            Self::Io(error) => ReadError::Io(error),
+            Self::Open(fault) => ReadError::Open(fault.release()),
+            Self::Empty => ReadError::Empty,
+            Self::Rows(faults) => ReadError::Rows(faults.into_iter().map(release).collect()),
+        }
+    }
+}
+
 /// Returns the decisions in the order of their first rows, without their effective date.
 ///
 /// # Errors
 /// One invalid row refuses the whole file, because decisions depend on each other.
 pub fn read(input: impl BufRead, options: &Options) -> Result<Vec<v1::ReformUnits>, ReadError> {
-    let mut table = Table::open(input, options)?;
+    read_typed(input, options).map_err(Release::release)
+}
+
+/// [`read`] with the reasons of its error.
+///
+/// # Errors
+/// As [`read`].
+#[doc(hidden)]
+pub fn read_typed(
+    input: impl BufRead,
+    options: &Options,
+) -> Result<Vec<v1::ReformUnits>, ReadFault> {
+    let mut table = Table::open(input, options).map_err(ReadFault::Open)?;
     let positions = match table.read_header(|name| column_of(name).is_some()) {
-        Err(OpenError::Empty) => return Err(ReadError::Empty),
-        header => positions_of(&header?)?,
+        Err(OpenFault::Empty) => return Err(ReadFault::Empty),
+        header => header
+            .and_then(|it| positions_of(&it))
+            .map_err(ReadFault::Open)?,
     };
     let mut decisions: Vec<(String, v1::ReformUnits)> = Vec::new();
     let mut faults = Vec::new();
-    while faults.len() < FAULTS_MAX && table.advance()? {
-        let mut refuse = |column: &str, message: String| {
-            let field = format!("line {}, {column}", table.record.line);
-            faults.push(Fault { field, message });
+    while faults.len() < FAULTS_MAX && table.advance().map_err(ReadFault::Io)? {
+        let mut refuse = |column: &str, reason: FaultReason| {
+            faults.push((table.record.line, RowFault::named(column, reason)));
         };
         let Ok(cells) = table.cells().map_err(|cause| refuse("row", cause)) else {
             continue;
@@ -64,9 +106,7 @@ pub fn read(input: impl BufRead, options: &Options) -> Result<Vec<v1::ReformUnit
         let [reform, unit, name, above, heir_of, part_of] = cells;
         let ends = name.trim().is_empty();
         for ((column, _), cell) in COLUMNS.into_iter().zip(cells) {
-            let checked = table
-                .check_cell(cell, column == "reform")
-                .map_err(str::to_owned);
+            let checked = table.check_cell(cell, column == "reform");
             if let Err(cause) = checked.and_then(|()| check(column, cell.trim(), ends)) {
                 refuse(column, cause);
             }
@@ -92,10 +132,10 @@ pub fn read(input: impl BufRead, options: &Options) -> Result<Vec<v1::ReformUnit
         }
     }
     if !faults.is_empty() {
-        return Err(ReadError::Rows(faults));
+        return Err(ReadFault::Rows(faults));
     }
     if decisions.is_empty() {
-        return Err(ReadError::Empty);
+        return Err(ReadFault::Empty);
     }
     Ok(decisions
         .into_iter()
@@ -111,7 +151,7 @@ fn column_of(name: &str) -> Option<&'static str> {
 }
 
 /// All six columns are required, so other columns can safely be ignored.
-fn positions_of(header: &[String]) -> Result<[usize; 6], OpenError> {
+fn positions_of(header: &[String]) -> Result<[usize; 6], OpenFault> {
     let mut fault = HeaderFault::default();
     let positions = COLUMNS.map(|(column, _)| {
         let has_exact = header.iter().any(|name| name == column);
@@ -127,30 +167,29 @@ fn positions_of(header: &[String]) -> Result<[usize; 6], OpenError> {
     if fault == HeaderFault::default() {
         Ok(positions)
     } else {
-        Err(OpenError::Header(fault))
+        Err(OpenFault::Header(fault, Vec::new()))
     }
 }
 
-fn check(column: &str, cell: &str, ends: bool) -> Result<(), String> {
+fn check(column: &str, cell: &str, ends: bool) -> Result<(), FaultReason> {
     match column {
         "reform" | "name" => Ok(()),
         "unit" => check_code(cell),
         _ if cell.is_empty() => Ok(()),
-        _ if ends => Err(reasons::REFORM_ENDS.into()),
+        _ if ends => Err(reasons::REFORM_ENDS),
         "above" => check_code(cell),
         _ => codes(cell).try_for_each(check_code),
     }
 }
 
 /// Codes are never padded here, because only the width tells a ward from a province.
-fn check_code(code: &str) -> Result<(), String> {
-    let rule = reasons::REFORM_CODE;
+fn check_code(code: &str) -> Result<(), FaultReason> {
     match AreaCode::parse(code) {
         Ok(_) => Ok(()),
         Err(_) if is_digits(code) && code.len() < 5 => {
-            Err(reasons::fill(reasons::REFORM_ZEROS, &[&ZEROS_LOST]))
+            Err(reasons::REFORM_ZEROS.with(&[&ZEROS_LOST]))
         }
-        Err(_) => Err(rule.to_owned()),
+        Err(_) => Err(reasons::REFORM_CODE),
     }
 }
 

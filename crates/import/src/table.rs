@@ -19,8 +19,10 @@ use std::cmp::Reverse;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
-use crate::forms::{LINE_BYTES_MAX, OpenError};
-use crate::reasons;
+use banyan_domain::internal::FaultReason;
+
+use crate::forms::{LINE_BYTES_MAX, OpenFault};
+use crate::reasons::typed as reasons;
 pub use child::isolate_workbooks;
 use sheet::Marks;
 use splitter::Splitter;
@@ -84,11 +86,11 @@ pub(crate) struct Table<R> {
 }
 
 impl<R: BufRead> Table<R> {
-    pub(crate) fn open(input: R, options: &Options) -> Result<Self, OpenError> {
+    pub(crate) fn open(input: R, options: &Options) -> Result<Self, OpenFault> {
         match <[Self; 1]>::try_from(Self::open_all(input, options, &|| false)?) {
             Ok([table]) => Ok(table),
-            Err(tables) if tables.is_empty() => Err(OpenError::Empty),
-            Err(_) => Err(OpenError::Malformed(reasons::ONE_SHEET.into())),
+            Err(tables) if tables.is_empty() => Err(OpenFault::Empty),
+            Err(_) => Err(OpenFault::Malformed(reasons::ONE_SHEET)),
         }
     }
 
@@ -97,7 +99,7 @@ impl<R: BufRead> Table<R> {
         input: R,
         options: &Options,
         stop: &dyn Fn() -> bool,
-    ) -> Result<Vec<Self>, OpenError> {
+    ) -> Result<Vec<Self>, OpenFault> {
         let mut window = Window::new(input);
         let Some(sheets) = window.detect(options, stop)? else {
             return Ok(vec![Self::new(window, None)]);
@@ -142,23 +144,22 @@ impl<R: BufRead> Table<R> {
     pub(crate) fn read_header(
         &mut self,
         is_name: impl Fn(&str) -> bool,
-    ) -> Result<Vec<String>, OpenError> {
+    ) -> Result<Vec<String>, OpenFault> {
         let (separator, line) =
-            find_header(self.window.ahead(), &is_name, self.names_min)?.ok_or(OpenError::Empty)?;
+            find_header(self.window.ahead(), &is_name, self.names_min)?.ok_or(OpenFault::Empty)?;
         self.splitter = Some(Splitter::new(separator));
         while self.advance()? && self.record.line < line {
             let cells = self.splitter.iter().flat_map(Splitter::cells);
             let numbers = cells.filter(|cell| cell.bytes().any(|byte| byte.is_ascii_digit()));
             if numbers.count() >= 3 {
-                return Err(OpenError::Malformed(reasons::fill(
-                    reasons::ABOVE_HEADER,
-                    &[&self.record.line, &line],
-                )));
+                return Err(OpenFault::Malformed(
+                    reasons::ABOVE_HEADER.with(&[&self.record.line, &line]),
+                ));
             }
             self.titles.push(self.owned_cells());
         }
         self.header.push(self.owned_cells());
-        let names = self.cells().map_err(OpenError::Malformed)?;
+        let names = self.cells().map_err(OpenFault::Malformed)?;
         let names: Vec<String> = names.map(|name| name.trim().to_owned()).collect();
         (self.width, self.next_ordinal, self.blank_rows) = (names.len(), 0, 0);
         self.window.fill()?;
@@ -254,23 +255,23 @@ impl<R: BufRead> Table<R> {
     }
 
     /// The record as text, or why it is unreadable.
-    pub(crate) fn text(&self) -> Result<&str, String> {
+    pub(crate) fn text(&self) -> Result<&str, FaultReason> {
         if self.record.too_long {
-            return Err(reasons::fill(reasons::LINE_LONG, &[&LINE_BYTES_MAX]));
+            return Err(reasons::LINE_LONG.with(&[&LINE_BYTES_MAX]));
         }
         std::str::from_utf8(&self.record.raw)
-            .map_err(|error| reasons::fill(reasons::NOT_UTF8, &[&(error.valid_up_to() + 1)]))
+            .map_err(|error| reasons::NOT_UTF8.with(&[&(error.valid_up_to() + 1)]))
     }
 
     /// One cell for each column of the header, or why the record is unreadable.
-    pub(crate) fn cells(&self) -> Result<impl Iterator<Item = &str>, String> {
+    pub(crate) fn cells(&self) -> Result<impl Iterator<Item = &str>, FaultReason> {
         self.text()?;
         let splitter = self.splitter.as_ref().filter(|splitter| splitter.count > 0);
         let splitter = splitter.ok_or(reasons::QUOTE)?;
         let (found, width) = (splitter.count, self.width);
         // A workbook omits trailing empty cells. In text, another width may mean shifted cells.
         if width > 0 && (found > width || (found < width && self.sheet.is_none())) {
-            return Err(reasons::fill(reasons::WIDTH, &[&found, &width]));
+            return Err(reasons::WIDTH.with(&[&found, &width]));
         }
         Ok(splitter
             .cells()
@@ -278,7 +279,7 @@ impl<R: BufRead> Table<R> {
     }
 
     /// Refuses a workbook cell that no longer holds what was typed into it.
-    pub(crate) fn check_cell(&self, cell: &str, takes_date: bool) -> Result<(), &'static str> {
+    pub(crate) fn check_cell(&self, cell: &str, takes_date: bool) -> Result<(), FaultReason> {
         if self.sheet.is_none() {
             return Ok(());
         }

@@ -1,6 +1,8 @@
 //! Parsers for the cells of files: those of [`banyan_wire::text`], and what only files need.
 
-use crate::reasons;
+use banyan_domain::internal::FaultReason;
+
+use crate::reasons::typed as reasons;
 
 mod address;
 mod date_order;
@@ -24,14 +26,14 @@ pub(crate) const ZEROS_LOST: &str =
 
 /// Compacts a personal number of `width` digits. It is never padded: a digit missing elsewhere
 /// would turn it into another person's number.
-pub(crate) fn personal_number(text: &str, width: usize) -> Result<String, String> {
+pub(crate) fn personal_number(text: &str, width: usize) -> Result<String, FaultReason> {
     let number = compact(text);
     if is_digits(&number) && !number.starts_with('0') && (width - 2..width).contains(&number.len())
     {
-        return Err(reasons::fill(reasons::ZEROS, &[&width, &ZEROS_LOST]));
+        return Err(reasons::ZEROS.with(&[&width, &ZEROS_LOST]));
     }
     if number.contains("E+") || number.contains("e+") {
-        return Err(reasons::ROUNDED.into());
+        return Err(reasons::ROUNDED);
     }
     Ok(number)
 }

@@ -3,7 +3,7 @@
 use axum::extract::{Multipart, State};
 use axum::response::Response;
 use banyan_domain::{CommandName, IdempotencyKey};
-use banyan_import::reforms::{self, JULY_2025, ReadError};
+use banyan_import::reforms::{self, JULY_2025, ReadFault};
 use banyan_import::table::Options;
 use banyan_io::internal::expansion;
 use banyan_service::pipeline::panics::contain;
@@ -73,20 +73,21 @@ pub(super) async fn choose(page: Page) -> Reply {
     Ok(chooser(&page, &[]))
 }
 
-fn problems(page: &Page, error: ReadError) -> Vec<String> {
+fn problems(page: &Page, error: ReadFault) -> Vec<String> {
     match error {
-        ReadError::Empty => vec![page.t("admin.file_missing").into()],
-        ReadError::Rows(faults) => faults
+        ReadFault::Empty => vec![page.t("admin.file_missing").into()],
+        ReadFault::Rows(faults) => faults
             .iter()
-            .map(|it| {
-                let place = it.field.trim_start_matches("line ");
+            .map(|(line, fault)| {
+                let place = format!("{line}, {}", fault.column);
                 page.tf(
                     "admin.file_line",
-                    &[&place, &page.language.parser_text(&it.message)],
+                    &[&place, &page.language.reason_text(&fault.reason)],
                 )
             })
             .collect(),
-        other => vec![page.language.parser_text(&other.to_string())],
+        ReadFault::Open(fault) => vec![page.language.reason_text(&fault.reason())],
+        ReadFault::Io(_) => vec![page.t(Code::InvalidFields.name()).into()],
     }
 }
 
@@ -104,7 +105,7 @@ pub(super) async fn upload(State(console): State<Console>, page: Page, parts: Mu
     let permit = console.parser.acquire_owned().await;
     let reading = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        contain(|| reforms::read(&*file, &Options::default()))
+        contain(|| reforms::read_typed(&*file, &Options::default()))
     });
     let read = reading
         .await

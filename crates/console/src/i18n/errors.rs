@@ -3,7 +3,6 @@
 use std::fmt::Display;
 
 use banyan_domain::internal::{Argument, FaultReason};
-use banyan_domain::reasons;
 use banyan_wire::errors::Code;
 use banyan_wire::text::{
     BLOOD_GROUPS, DEATH_KINDS, MARITAL_STATUSES, RELATIONS, SEXES, in_vietnamese,
@@ -79,18 +78,6 @@ impl Language {
         self.find(&key).map(|_| self.tf(&key, &texts))
     }
 
-    /// Describes a message of a released type, which holds no code.
-    pub(crate) fn parser_text(self, message: &str) -> String {
-        self.parsed(message)
-            .unwrap_or_else(|| self.t(Code::InvalidFields.name()).to_owned())
-    }
-
-    fn parsed(self, message: &str) -> Option<String> {
-        let cause = Cause::decode_from("fault", reasons::ALL, message)
-            .or_else(|| Cause::decode_from("import", banyan_import::reasons::ALL, message))?;
-        self.cause_text(&cause)
-    }
-
     fn cause_text(self, cause: &Cause) -> Option<String> {
         let key = format!("cause.{}", cause.reason);
         let text = self.find(&key)?;
@@ -124,22 +111,11 @@ impl Language {
     }
 
     fn argument(self, reason: (&str, &str), text: &str) -> String {
-        let column = |name: &str| {
-            self.parsed(name)
-                .unwrap_or_else(|| crate::import::column_label(self, name))
-        };
         match reason {
             _ if text.parse::<u64>().is_ok() => text.to_owned(),
             ("entry", "event") if let Some(name) = self.find(&format!("command.{text}")) => {
                 name.to_owned()
             }
-            ("import", "header_faults") => {
-                ui::join(" ", text.split("; ").filter_map(|it| self.parsed(it)))
-            }
-            ("import", name) if name.starts_with("columns_") => {
-                ui::join(", ", text.split(", ").map(column))
-            }
-            ("import", name) if name.starts_with("in_") => self.parsed(text).unwrap_or_default(),
             _ => banyan_wire::text::iso_date(text)
                 .map_or_else(|| text.to_owned(), |it| ui::date(Some(&it))),
         }

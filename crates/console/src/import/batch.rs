@@ -8,6 +8,7 @@ use axum::response::{Html, IntoResponse as _};
 use banyan_domain::policy::Denial;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
+use banyan_import::internal::RowFault;
 use banyan_import::pipeline::import_id;
 use banyan_io::internal::expansion;
 use banyan_service::pipeline::panics::contain;
@@ -79,8 +80,8 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     if let Some(reasons) = files.remove("reasons") {
         let write = move |stop: Stop<'_>| {
             expansion::check_json(&reasons, expansion::JSON_BYTES_MAX)
-                .map_err(|it| source.explain(it))?;
-            let reasons = serde_json::from_slice(&reasons).map_err(|it| source.explain(it))?;
+                .map_err(|_| source.invalid())?;
+            let reasons = serde_json::from_slice(&reasons).map_err(|_| source.invalid())?;
             workbooks::rejects(&source, reasons, stop)
         };
         return match parse(console, write).await? {
@@ -111,13 +112,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     // The preview fixes the keys' timestamp for all batches and their retries.
     let made = Timestamp(input.get("made").parse().unwrap_or_else(|_| page.now_ms()));
     let id = import_id(&upload.hash, made);
-    let verdicts = submit(
-        &page,
-        &upload.rows,
-        (made, id),
-        input.get("step") != "import",
-    )
-    .await?;
+    let verdicts = submit(&page, &upload, (made, id), input.get("step") != "import").await?;
     fragment(html! {
         (ui::hidden("made", &made.get().to_string()))
         @if is_preview {
@@ -132,7 +127,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
 /// Fails unless every row has a definite answer; the batch is then sent again.
 async fn submit(
     page: &Page,
-    rows: &[Row],
+    Upload { rows, faults, .. }: &Upload,
     (made, id): (Timestamp, ImportId),
     dry_run: bool,
 ) -> Result<Vec<Verdict>, ErrorDetail> {
@@ -164,13 +159,13 @@ async fn submit(
             .answers
             .into_iter();
     }
-    let verdict = |row: &Row| {
-        if let Err(faults) = &row.content {
+    let verdict = |(row, faults): (&Row, &Vec<RowFault>)| {
+        if row.content.is_err() {
             return Ok((
                 Status::Rejected,
                 faults
                     .iter()
-                    .map(|it| in_column(page, &it.column, page.language.parser_text(&it.message)))
+                    .map(|it| in_column(page, &it.column, page.language.reason_text(&it.reason)))
                     .collect(),
             ));
         }
@@ -193,7 +188,7 @@ async fn submit(
             Ok(accepted) => Ok(entered(page, &accepted, &report)),
         }
     };
-    rows.iter().map(verdict).collect()
+    rows.iter().zip(faults).map(verdict).collect()
 }
 
 fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verdict {
@@ -307,7 +302,7 @@ fn preview(page: &Page, upload: &Upload, verdicts: &[Verdict]) -> Markup {
     };
     html! {
         h2 { (title) }
-        @if !upload.notes.is_empty() { .notice.warn { ul { @for note in &upload.notes { li { (page.language.parser_text(note)) } } } } }
+        @if !upload.notes.is_empty() { .notice.warn { ul { @for note in &upload.notes { li { (page.language.reason_text(note)) } } } } }
         (ui::table(&title, &heads.map(|key| page.t(key)), rows))
         .actions {
             button.button name="step" value="import" { (page.t("import.start")) }

@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use axum::body::Bytes;
-use banyan_import::forms::{Column, EthnicCodes, Format, OpenError, Reader, Row, Settings};
-use banyan_import::internal::List;
+use banyan_domain::internal::FaultReason;
+use banyan_import::forms::{Column, EthnicCodes, Format, Reader, Row, Settings};
+use banyan_import::internal::{List, OpenFault, RowFault};
 use banyan_import::table::Options;
+use banyan_wire::errors::Code;
 use banyan_wire::v1;
 
 use super::columns::{Header, assigned};
@@ -43,8 +45,10 @@ pub(super) struct Source {
 #[derive(Default)]
 pub(super) struct Upload {
     pub(super) header: Header,
-    pub(super) notes: Vec<String>,
+    pub(super) notes: Vec<FaultReason>,
     pub(super) rows: Vec<Row>,
+    /// Why each row cannot be read; empty for one that can.
+    pub(super) faults: Vec<Vec<RowFault>>,
     /// Each row's name as written, which a row that cannot be parsed has too.
     pub(super) names: Vec<String>,
     /// Rows in the whole file.
@@ -95,8 +99,9 @@ impl Source {
         Ok(settings)
     }
 
-    pub(super) fn explain(&self, error: impl ToString) -> String {
-        self.language.parser_text(&error.to_string())
+    /// The text for a request that the page itself would not have sent.
+    pub(super) fn invalid(&self) -> String {
+        self.language.t(Code::InvalidFields.name()).to_owned()
     }
 
     /// Fails once the client has left or the time is up.
@@ -108,11 +113,11 @@ impl Source {
     }
 
     pub(super) fn open(&self, stop: Stop<'_>) -> Result<Reader<&[u8]>, String> {
-        let mut settings = self.settings().map_err(|it| self.explain(it))?;
+        let mut settings = self.settings().map_err(|_| self.invalid())?;
         let open = |it: &Settings| {
-            Reader::open_as(&self.file[..], self.format(), &self.options(), it, stop)
+            Reader::open_typed(&self.file[..], self.format(), &self.options(), it, stop)
         };
-        let lacks = |error: &OpenError, column: Column| matches!(error, OpenError::Header(it) if it.missing.contains(&column.name()));
+        let lacks = |error: &OpenFault, column: Column| matches!(error, OpenFault::Header(it, _) if it.missing.contains(&column.name()));
         let mut opened = open(&settings);
         if opened.as_ref().is_err_and(|it| lacks(it, Column::Office)) {
             settings
@@ -125,7 +130,10 @@ impl Source {
                 lacks(&error, Column::FormNumber).then(|| self.language.t("import.number_needed"));
             ui::join(
                 " ",
-                [self.explain(error).as_str(), advice.unwrap_or_default()],
+                [
+                    self.language.reason_text(&error.reason()).as_str(),
+                    advice.unwrap_or_default(),
+                ],
             )
         })
     }
@@ -143,7 +151,7 @@ impl Source {
     /// Keeps `count` rows after those that are done.
     pub(super) fn read(&self, count: usize, stop: Stop<'_>) -> Result<Upload, String> {
         let (mut reader, skip) = (self.open(stop)?, self.input.number::<u64>("done"));
-        let settings = self.settings().map_err(|it| self.explain(it))?;
+        let settings = self.settings().map_err(|_| self.invalid())?;
         let update = self
             .input
             .checked("update")
@@ -163,7 +171,7 @@ impl Source {
         };
         while let Some(row) = list.next(&mut reader) {
             self.check(stop)?;
-            let row = row.map_err(|it| self.explain(it))?;
+            let row = row.map_err(|_| self.invalid())?;
             upload.total += 1;
             if upload.total > ROWS_MAX {
                 return Err(self.language.t("import.too_large").to_owned());
@@ -171,13 +179,14 @@ impl Source {
             if upload.total > skip && upload.rows.len() < count {
                 let cells = reader.cells_at(row.line).unwrap_or_default();
                 upload.names.push(written_name(&upload.header, &cells));
+                upload.faults.push(reader.faults().to_vec());
                 upload.rows.push(row);
             }
         }
         if upload.total == 0 {
             return Err(self.language.t("import.no_rows").to_owned());
         }
-        upload.notes = reader.notes();
+        upload.notes = reader.notes_typed();
         Ok(upload)
     }
 }

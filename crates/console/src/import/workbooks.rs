@@ -87,7 +87,7 @@ pub(super) fn rejects(
     let mut rows = Vec::new();
     for line in reasons.keys() {
         source.check(stop)?;
-        rows.push(reader.copy_at(*line).map_err(|it| source.explain(it))?);
+        rows.push(reader.copy_at(*line).map_err(|_| source.invalid())?);
     }
     let mut header = Vec::new();
     for (position, (name, target)) in (1..).zip(reader.columns()) {
@@ -117,7 +117,7 @@ pub(super) fn rejects(
         ));
     }
     header.push(refusal);
-    write_workbook(&header, &rows).map_err(|it| source.explain(it))
+    write_workbook(&header, &rows).map_err(|_| source.invalid())
 }
 
 pub(super) async fn download(page: &Page, name: &str, workbook: Vec<u8>) -> Reply {

@@ -8,12 +8,13 @@ mod tests;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
+use banyan_domain::internal::{FaultReason, Release};
 use banyan_wire::v1;
 use columns::Field;
 pub use columns::Mapping;
 
 use super::reader::{HIDDEN, suggests_month_first};
-use super::{FormFault, Format, OpenError, footer, json, repair, sheets};
+use super::{FormFault, Format, OpenError, RowFault, faults, footer, json, repair, sheets};
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
 
@@ -62,7 +63,8 @@ impl<R: BufRead> Reader<R> {
     /// # Errors
     /// The file is unreadable, or its header lacks a required column or has an unknown one.
     pub fn open(input: R, format: Format, settings: &Settings) -> Result<Self, OpenError> {
-        let mut tables = Table::open_all(input, &settings.table, &|| false)?;
+        let mut tables =
+            Table::open_all(input, &settings.table, &|| false).map_err(Release::release)?;
         for table in &mut tables {
             table.names_min = columns::REQUIRED.len();
             if table.sheet.is_none() && table.ahead().trim_ascii_start().starts_with(b"<") {
@@ -75,8 +77,12 @@ impl<R: BufRead> Reader<R> {
         let (mut tables, names, mut notes) = match format {
             Format::Csv => {
                 let is_name = |name: &str| columns::field_of(name, &settings.map).is_some();
-                let sheets = sheets::read(tables, &is_name, font)?;
-                (sheets.tables, sheets.names, sheets.notes)
+                let sheets = sheets::read(tables, &is_name, font).map_err(Release::release)?;
+                (
+                    sheets.tables,
+                    sheets.names,
+                    sheets.notes.iter().map(ToString::to_string).collect(),
+                )
             }
             Format::JsonLines if settings.map.is_empty() => {
                 let names = columns::READ.map(|(field, _)| field.name().to_owned());
@@ -151,7 +157,7 @@ impl<R: BufRead> Reader<R> {
                 if self.format != Format::Csv || !footer::starts(&mut self.table, self.font)? {
                     return Ok(true);
                 }
-                self.notes.push(footer::skip(&mut self.table)?);
+                self.notes.push(footer::skip(&mut self.table)?.to_string());
             }
             let Some(next) = self.later_sheets.pop_front() else {
                 return Ok(false);
@@ -163,8 +169,10 @@ impl<R: BufRead> Reader<R> {
     }
 
     /// The cells of the record as they are displayed.
-    fn cells(&self) -> Result<Vec<String>, Vec<FormFault>> {
-        let (table, unreadable) = (&self.table, |cause: String| vec![FormFault::of_row(cause)]);
+    fn cells(&self) -> Result<Vec<String>, Vec<RowFault>> {
+        let (table, unreadable) = (&self.table, |cause: FaultReason| {
+            vec![RowFault::of_row(cause)]
+        });
         if self.format == Format::JsonLines {
             let text = table
                 .text()
@@ -193,7 +201,7 @@ impl<R: BufRead> Reader<R> {
     }
 
     /// The cell in Unicode, unless it may not hold what was meant.
-    fn text(&self, field: Field, cell: &str) -> Result<String, &'static str> {
+    fn text(&self, field: Field, cell: &str) -> Result<String, FaultReason> {
         if field.is_read() {
             self.table.check_cell(cell, field.takes_date())?;
         }
@@ -211,9 +219,9 @@ impl<R: BufRead> Reader<R> {
         Ok(converted.as_deref().unwrap_or(cell).trim().to_owned())
     }
 
-    fn command(&self, cells: &[String]) -> Result<v1::CardCommand, Vec<FormFault>> {
+    fn command(&self, cells: &[String]) -> Result<v1::CardCommand, Vec<RowFault>> {
         if self.table.is_hidden() && !self.settings.include_hidden {
-            return Err(vec![FormFault::of_row(HIDDEN)]);
+            return Err(vec![RowFault::of_row(HIDDEN)]);
         }
         let cells = self.fields.iter().zip(cells);
         row::command(
@@ -236,7 +244,7 @@ impl<R: BufRead> Reader<R> {
             line: self.table.line(),
             end_offset: self.table.offset(),
             cells,
-            content,
+            content: content.map_err(|it| faults::release(&it)),
         }
     }
 }

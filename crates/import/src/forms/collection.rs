@@ -2,14 +2,15 @@
 
 use std::io::{self, BufRead};
 
+use banyan_domain::internal::Release as _;
 use banyan_qcvn::NAMESPACE;
 use banyan_qcvn::xml::{self, Element};
 use banyan_wire::{text, v1};
 
 use super::reader::key_bits;
 use super::tally::Tally;
-use super::{Column, EthnicCodes, Form, FormFault, Row, placeholder, repair};
-use crate::reasons;
+use super::{Column, EthnicCodes, Form, Row, RowFault, placeholder, repair};
+use crate::reasons::typed as reasons;
 use crate::table::{Options, Window};
 use crate::values::{self, RELATIONS};
 
@@ -35,7 +36,7 @@ impl<R: BufRead> Collection<R> {
         let mut window = Window::new(input);
         window
             .detect(options, &|| false)
-            .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+            .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.release()))?;
         let (xml, root) = xml::Reader::open(window)?;
         if !root.is(NAMESPACE, "CongdanCollection") {
             return Err(xml.invalid(&format!(
@@ -86,8 +87,12 @@ impl<R: BufRead> Collection<R> {
     /// What the reader assumes, and what it has reinterpreted so far.
     #[must_use]
     pub fn notes(&self) -> Vec<String> {
-        let assumed = reasons::NOTE_XML_NATIONALITY.to_owned();
-        [assumed].into_iter().chain(self.tally.notes()).collect()
+        let assumed = reasons::NOTE_XML_NATIONALITY;
+        [assumed]
+            .into_iter()
+            .chain(self.tally.notes())
+            .map(|it| it.to_string())
+            .collect()
     }
 
     /// Skips up to `count` rows, checking only their XML.
@@ -133,10 +138,7 @@ impl<R: BufRead> Collection<R> {
         values.sort_by_key(|(path, _)| path.ends_with("/TenGoi"));
         for (path, text) in values {
             if let Err(message) = fill(&mut form, &path, text) {
-                faults.push(FormFault {
-                    column: format!("CongDan/{path}"),
-                    message: message.into(),
-                });
+                faults.push(RowFault::named(format!("CongDan/{path}"), message));
             }
         }
         complete(&mut form);
@@ -157,7 +159,8 @@ impl<R: BufRead> Collection<R> {
                 repair::command_of(form)
             } else {
                 Err(faults)
-            },
+            }
+            .map_err(|it| super::faults::release(&it)),
         }
     }
 }

@@ -3,32 +3,34 @@
 use std::sync::LazyLock;
 
 use banyan_domain::FIELDS;
+use banyan_domain::internal::FaultReason;
 use banyan_wire::person::{Slot, slot};
-use banyan_wire::v1;
+use banyan_wire::{text, v1};
 use v1::command::Kind;
 
-use super::{COLUMNS, Column, Form, FormFault};
-use crate::reasons;
+use super::{COLUMNS, Column, Form, FormFault, RowFault, faults};
+use crate::reasons::typed as reasons;
 use crate::values::{self, DEATH_KINDS, RELATIONS};
 
 /// The command that a form asks for: registration from a collected form (DC01).
 ///
 /// # Errors
 /// Every fault of the form at once: values that cannot be read, and values that break a rule of the registry.
-pub fn command_of(mut form: Form) -> Result<v1::Command, Vec<FormFault>> {
+pub fn command_of(form: Form) -> Result<v1::Command, Vec<FormFault>> {
+    command_of_typed(form).map_err(|it| faults::release(&it))
+}
+
+pub(super) fn command_of_typed(mut form: Form) -> Result<v1::Command, Vec<RowFault>> {
     let mut faults = Vec::new();
     let command = assemble(&mut form, &mut faults);
     let unread = faults.len();
-    if let Err(found) = banyan_wire::command::command_from_wire(&command) {
+    if let Err(found) = banyan_wire::command::command_from_wire_typed(&command) {
         for fault in found {
             let column =
                 column_of(&fault.field).map_or(fault.field, |column| column.name().to_owned());
             // A value that could not be read is missing from the command: one fault for it is enough.
             if !faults[..unread].iter().any(|known| known.column == column) {
-                faults.push(FormFault {
-                    column,
-                    message: fault.message,
-                });
+                faults.push(RowFault::named(column, fault.reason));
             }
         }
     }
@@ -69,7 +71,7 @@ pub fn column_of(path: &str) -> Option<Column> {
         .copied()
 }
 
-fn assemble(form: &mut Form, faults: &mut Vec<FormFault>) -> v1::Command {
+fn assemble(form: &mut Form, faults: &mut Vec<RowFault>) -> v1::Command {
     let document = v1::SourceDocument {
         kind: v1::DocumentKind::CollectionForm.into(),
         number: form.take(Column::FormNumber),
@@ -99,7 +101,7 @@ static FIRST_COLUMNS: LazyLock<Vec<Column>> = LazyLock::new(|| {
 });
 
 /// Takes text as written. [`super::repair`] normalises it if that gives an invalid command.
-fn data(form: &mut Form, faults: &mut Vec<FormFault>) -> v1::PersonData {
+fn data(form: &mut Form, faults: &mut Vec<RowFault>) -> v1::PersonData {
     let mut data = v1::PersonData::default();
     for (info, &first) in FIELDS.iter().zip(&*FIRST_COLUMNS) {
         match slot(&mut data, info.field) {
@@ -129,25 +131,25 @@ fn contact(form: &mut Form) -> Option<v1::Contact> {
 }
 
 /// Parses a cell unless it is empty, and records any fault.
-fn parsed<T, E: Into<String>>(
+fn parsed<T, E: Into<FaultReason>>(
     form: &Form,
     column: Column,
-    faults: &mut Vec<FormFault>,
+    faults: &mut Vec<RowFault>,
     parse: impl Fn(&str) -> Result<T, E>,
 ) -> Option<T> {
     let value = Some(form.get(column).trim()).filter(|value| !value.is_empty())?;
     parse(value)
-        .map_err(|cause| faults.push(FormFault::of(column, cause)))
+        .map_err(|cause| faults.push(RowFault::of(column, cause)))
         .ok()
 }
 
 /// The protocol number of a word; zero (unspecified) for an empty cell.
-fn word(form: &Form, column: Column, words: &[(&str, i32)], faults: &mut Vec<FormFault>) -> i32 {
-    parsed(form, column, faults, |text| values::word(text, words)).unwrap_or(0)
+fn word(form: &Form, column: Column, words: &[(&str, i32)], faults: &mut Vec<RowFault>) -> i32 {
+    parsed(form, column, faults, |text| text::word_typed(text, words)).unwrap_or(0)
 }
 
-fn date(form: &Form, column: Column, faults: &mut Vec<FormFault>) -> Option<v1::Date> {
-    parsed(form, column, faults, values::date)
+fn date(form: &Form, column: Column, faults: &mut Vec<RowFault>) -> Option<v1::Date> {
+    parsed(form, column, faults, text::date_typed)
 }
 
 /// [`values::date`] without the cause of a failure.
@@ -188,7 +190,7 @@ fn place(form: &mut Form, province: Column) -> Option<v1::Place> {
 fn stay(
     form: &mut Form,
     province: Column,
-    faults: &mut Vec<FormFault>,
+    faults: &mut Vec<RowFault>,
 ) -> Option<v1::TemporaryStay> {
     let stay = v1::TemporaryStay {
         from: date(form, province.offset(5), faults),
@@ -224,7 +226,7 @@ fn countries(form: &Form, column: Column) -> Vec<String> {
         .collect()
 }
 
-fn household(form: &mut Form, faults: &mut Vec<FormFault>) -> Option<v1::Household> {
+fn household(form: &mut Form, faults: &mut Vec<RowFault>) -> Option<v1::Household> {
     let household = v1::Household {
         number: form.take(Column::HouseholdNumber),
         relation: word(form, Column::HouseholdRelation, &RELATIONS, faults),
@@ -241,7 +243,7 @@ fn household(form: &mut Form, faults: &mut Vec<FormFault>) -> Option<v1::Househo
 }
 
 /// Members of the household, separated by semicolons; each is `family|middle|given|pin|cmnd|nationality`.
-fn members(form: &Form, faults: &mut Vec<FormFault>) -> Vec<v1::RelatedPerson> {
+fn members(form: &Form, faults: &mut Vec<RowFault>) -> Vec<v1::RelatedPerson> {
     let mut members = Vec::new();
     for entry in form
         .get(Column::HouseholdMembers)
@@ -251,7 +253,7 @@ fn members(form: &Form, faults: &mut Vec<FormFault>) -> Vec<v1::RelatedPerson> {
         let parts: Vec<&str> = entry.split('|').map(str::trim).collect();
         let [family, middle, given, pin, cmnd, nationality] = parts.as_slice() else {
             let message = reasons::MEMBERS;
-            faults.push(FormFault::of(Column::HouseholdMembers, message));
+            faults.push(RowFault::of(Column::HouseholdMembers, message));
             return Vec::new();
         };
         members.push(v1::RelatedPerson {
@@ -268,7 +270,7 @@ fn members(form: &Form, faults: &mut Vec<FormFault>) -> Vec<v1::RelatedPerson> {
     members
 }
 
-fn death(form: &mut Form, faults: &mut Vec<FormFault>) -> Option<v1::Death> {
+fn death(form: &mut Form, faults: &mut Vec<RowFault>) -> Option<v1::Death> {
     let death = v1::Death {
         kind: word(form, Column::DeathKind, &DEATH_KINDS, faults),
         date: date(form, Column::DeathDate, faults),

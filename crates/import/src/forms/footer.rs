@@ -2,9 +2,10 @@
 
 use std::io::{self, BufRead};
 
+use banyan_domain::internal::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use crate::table::Table;
 use crate::values::{self, Font, SEXES};
 
@@ -42,12 +43,12 @@ pub(super) fn starts<R: BufRead>(table: &mut Table<R>, font: Option<Font>) -> io
 }
 
 /// Skips the footer that the record opens, and returns a note about it.
-pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<String> {
+pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<FaultReason> {
     let (line, mut count) = (table.line(), 1);
     while table.advance()? {
         count += 1;
     }
-    Ok(reasons::fill(reasons::NOTE_FOOTER, &[&line, &count]))
+    Ok(reasons::NOTE_FOOTER.with(&[&line, &count]))
 }
 
 fn is_opening<R: BufRead>(table: &Table<R>, font: Option<Font>) -> bool {

@@ -2,9 +2,11 @@
 
 use std::str::FromStr;
 
+use banyan_domain::internal::FaultReason;
+
 use super::names::Target;
-use super::{COLUMNS, Column, OpenError, Settings};
-use crate::reasons;
+use super::{COLUMNS, Column, OpenFault, Settings};
+use crate::reasons::typed as reasons;
 use crate::table::HEADER_NAMES_MIN;
 use crate::values::same_words;
 
@@ -20,10 +22,10 @@ impl FromStr for Mapping {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (source, target) = text.rsplit_once('=').ok_or(reasons::MAP_NOTATION)?;
+        let (source, target) = text.rsplit_once('=').ok_or(crate::reasons::MAP_NOTATION)?;
         let target = match target.trim() {
             "-" => Target::Ignored,
-            name => Target::of_name(name).ok_or(reasons::MAP_TARGET)?,
+            name => Target::of_name(name).ok_or(crate::reasons::MAP_TARGET)?,
         };
         Ok(Self {
             source: source.trim().to_owned(),
@@ -60,6 +62,20 @@ pub struct HeaderFault {
 }
 
 impl HeaderFault {
+    /// A reason for each kind of fault, given the labels of the unknown columns.
+    pub(super) fn reasons(&self, unknown: Vec<FaultReason>) -> impl Iterator<Item = FaultReason> {
+        let repeated = self.repeated.iter().map(|it| it.as_str().into());
+        let missing = self.missing.iter().map(|it| (*it).into());
+        [
+            (reasons::COLUMNS_UNKNOWN, unknown),
+            (reasons::COLUMNS_TWICE, repeated.collect()),
+            (reasons::COLUMNS_MISSING, missing.collect()),
+        ]
+        .into_iter()
+        .filter(|(_, columns)| !columns.is_empty())
+        .map(|(reason, columns)| reason.with_reasons(columns, ", "))
+    }
+
     fn is_empty(&self) -> bool {
         self.unknown.is_empty() && self.repeated.is_empty() && self.missing.is_empty()
     }
@@ -67,25 +83,8 @@ impl HeaderFault {
 
 impl std::fmt::Display for HeaderFault {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let mut parts = Vec::new();
-        if !self.unknown.is_empty() {
-            parts.push(reasons::fill(
-                reasons::COLUMNS_UNKNOWN,
-                &[&self.unknown.join(", ")],
-            ));
-        }
-        if !self.repeated.is_empty() {
-            parts.push(reasons::fill(
-                reasons::COLUMNS_TWICE,
-                &[&self.repeated.join(", ")],
-            ));
-        }
-        if !self.missing.is_empty() {
-            parts.push(reasons::fill(
-                reasons::COLUMNS_MISSING,
-                &[&self.missing.join(", ")],
-            ));
-        }
+        let unknown = self.unknown.iter().map(|it| it.as_str().into()).collect();
+        let parts = Vec::from_iter(self.reasons(unknown).map(|it| it.to_string()));
         formatter.write_str(&parts.join("; "))
     }
 }
@@ -95,7 +94,7 @@ impl std::fmt::Display for HeaderFault {
 pub(super) fn targets_of(
     names: &mut Vec<String>,
     settings: &Settings,
-) -> Result<(Vec<Target>, Vec<usize>), OpenError> {
+) -> Result<(Vec<Target>, Vec<usize>), OpenFault> {
     let mut targets: Vec<_> = names
         .iter()
         .map(|name| target_of(name, &settings.map))
@@ -170,7 +169,7 @@ fn apply(
     map: &[Mapping],
     names: &[String],
     targets: &mut [Option<Target>],
-) -> Result<(), OpenError> {
+) -> Result<(), OpenFault> {
     for mapping in map {
         match mapping.position() {
             Some(position) if (1..=names.len()).contains(&position) => {
@@ -178,10 +177,9 @@ fn apply(
             }
             None if names.iter().any(|name| same_words(&mapping.source, name)) => {}
             _ => {
-                return Err(OpenError::Malformed(reasons::fill(
-                    reasons::MAP_SOURCE,
-                    &[&mapping.source],
-                )));
+                return Err(OpenFault::Malformed(
+                    reasons::MAP_SOURCE.with(&[&mapping.source]),
+                ));
             }
         }
     }
@@ -204,10 +202,9 @@ fn apply(
             }
             _ => continue,
         };
-        return Err(OpenError::Malformed(reasons::fill(
-            reasons::IN_COLUMN,
-            &[&(index + 1), &cause],
-        )));
+        return Err(OpenFault::Malformed(
+            reasons::IN_COLUMN.with(&[&(index + 1)]).with_reason(cause),
+        ));
     }
     Ok(())
 }
@@ -216,13 +213,13 @@ fn check(
     names: &[String],
     mut targets: Vec<Option<Target>>,
     is_header: bool,
-) -> Result<Vec<Target>, OpenError> {
+) -> Result<Vec<Target>, OpenFault> {
     let mut fault = HeaderFault::default();
     let mut unpaired: Vec<Target> = Vec::new();
-    let mut columns = Vec::new();
+    let (mut columns, mut unknown) = (Vec::new(), Vec::new());
     for (position, (name, target)) in (1..).zip(names.iter().zip(&mut targets)) {
         if target.is_none() && !name.is_empty() {
-            fault.unknown.push(label(position, name, is_header));
+            unknown.push(label(position, name, is_header));
         }
         let target = *target.get_or_insert(Target::Unnamed);
         if let Some(at) = unpaired.iter().position(|it| it.partner() == Some(target)) {
@@ -237,13 +234,14 @@ fn check(
             columns.push(*column);
         }
     }
+    fault.unknown = unknown.iter().map(ToString::to_string).collect();
     let count = |target| targets.iter().filter(|it| **it == Some(target)).count();
     if count(Target::Hamlet) > 1 {
         fault.repeated.push(Target::Hamlet.name());
     }
     let parts = [0, 1, 2].map(|part| count(Target::BirthPart(part)));
     if fault.is_empty() && parts != [0; 3] && parts != [1; 3] {
-        return Err(OpenError::Malformed(reasons::DATE_PARTS.into()));
+        return Err(OpenFault::Malformed(reasons::DATE_PARTS));
     }
     // A PIN starts with the province of birth registration.
     if columns.contains(&Column::Pin) {
@@ -255,7 +253,7 @@ fn check(
         }
     }
     if !fault.is_empty() {
-        return Err(OpenError::Header(fault));
+        return Err(OpenFault::Header(fault, unknown));
     }
     // With mappings by position, a first row of data could otherwise pass for the header.
     let is_data = |(name, target): (&String, &Option<Target>)| {
@@ -263,22 +261,22 @@ fn check(
             && crate::values::date(name).is_ok()
     };
     if names.iter().zip(&targets).any(is_data) {
-        return Err(OpenError::Malformed(reasons::NO_HEADER.into()));
+        return Err(OpenFault::Malformed(reasons::NO_HEADER));
     }
     Ok(targets.into_iter().flatten().collect())
 }
 
 /// Names a column in an error, without printing the first person of a file that has no header.
-pub(super) fn label(position: usize, name: &str, is_header: bool) -> String {
+pub(super) fn label(position: usize, name: &str, is_header: bool) -> FaultReason {
     if name.len() <= 40
         && name
             .bytes()
             .all(|byte| byte.is_ascii_lowercase() || byte == b'_')
     {
-        name.to_owned()
+        name.into()
     } else if is_header {
-        reasons::fill(reasons::COLUMN, &[&position, &format!("{name:.40}")])
+        reasons::COLUMN.with(&[&position, &format!("{name:.40}")])
     } else {
-        reasons::fill(reasons::COLUMN_NUMBER, &[&position])
+        reasons::COLUMN_NUMBER.with(&[&position])
     }
 }

@@ -3,8 +3,8 @@
 use std::io::BufRead;
 
 use super::names::{CONTINUED, Target};
-use super::{Column, OpenError};
-use crate::reasons;
+use super::{Column, OpenFault};
+use crate::reasons::typed as reasons;
 use crate::table::Table;
 use crate::values::Font;
 
@@ -18,7 +18,7 @@ pub(super) fn read<R: BufRead>(
     table: &mut Table<R>,
     is_name: &dyn Fn(&str) -> bool,
     font: Option<Font>,
-) -> Result<Heading, OpenError> {
+) -> Result<Heading, OpenFault> {
     let font_of = |name: &str| {
         Font::ALL
             .into_iter()
@@ -39,10 +39,9 @@ pub(super) fn read<R: BufRead>(
         .filter(|name| !is_name(name))
         .find_map(|name| font_of(name).filter(|it| Font::detect(name) == Some(*it)))
     {
-        return Err(OpenError::Malformed(reasons::fill(
-            reasons::IN_HEADER,
-            &[&needed.advice()],
-        )));
+        return Err(OpenFault::Malformed(
+            reasons::IN_HEADER.with_reason(needed.advice()),
+        ));
     }
     let (first_line, mut spans) = (table.record.line, Vec::from_iter(table.spans()));
     let mut ahead = table.peek()?.0;

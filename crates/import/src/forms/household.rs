@@ -3,18 +3,18 @@
 use std::collections::HashMap;
 use std::io;
 
-use banyan_domain::internal::{GENERATED_HOUSEHOLD, addresses_agree};
+use banyan_domain::internal::{FaultReason, GENERATED_HOUSEHOLD, addresses_agree};
 use banyan_wire::v1::Relation;
 
 use super::layout::Layout;
 use super::tally::Tally;
-use super::{Column, Form, FormFault, places, repair};
-use crate::reasons;
+use super::{Column, Form, RowFault, places, repair};
+use crate::reasons::typed as reasons;
 use crate::values::{self, RELATIONS, same_words, units_of};
 
 /// Bounds the memory for a long file.
 const HEADS_MAX: usize = 100_000;
-const NO_HEAD: &str = reasons::NO_HEAD;
+const NO_HEAD: FaultReason = reasons::NO_HEAD;
 
 /// What members take from their head.
 #[derive(Clone)]
@@ -28,7 +28,7 @@ pub(super) struct Head {
 
 impl Head {
     /// `None` if a fault touches the whole row, or a cell that members would take.
-    pub(super) fn of(form: &Form, faults: &[FormFault]) -> Option<Self> {
+    pub(super) fn of(form: &Form, faults: &[RowFault]) -> Option<Self> {
         let is_taken = |name: &str| {
             [
                 "row",
@@ -139,10 +139,10 @@ impl Households {
     pub(super) fn complete(
         &mut self,
         form: &mut Form,
-        faults: &[FormFault],
+        faults: &[RowFault],
         below: impl FnOnce(&str, bool) -> io::Result<Option<Head>>,
         tally: &mut Tally,
-    ) -> io::Result<Option<FormFault>> {
+    ) -> io::Result<Option<RowFault>> {
         match is_head(form.get(Column::HouseholdRelation)) {
             None => self.interrupt(),
             Some(true) => self.add_head(form, faults, tally),
@@ -160,7 +160,7 @@ impl Households {
         Ok(None)
     }
 
-    fn add_head(&mut self, form: &mut Form, faults: &[FormFault], tally: &mut Tally) {
+    fn add_head(&mut self, form: &mut Form, faults: &[RowFault], tally: &mut Tally) {
         if self.is_by_position
             && is_blank(form, Column::Pin, 1)
             && is_blank(form, Column::HouseholdNumber, 1)
@@ -198,7 +198,7 @@ impl Households {
         form: &mut Form,
         below: impl FnOnce(&str, bool) -> io::Result<Option<Head>>,
         tally: &mut Tally,
-    ) -> io::Result<Option<FormFault>> {
+    ) -> io::Result<Option<RowFault>> {
         let number = form.get(Column::HouseholdNumber).trim().to_owned();
         self.current
             .take_if(|head| !number.is_empty() && head.number != number);
@@ -213,7 +213,7 @@ impl Households {
                 .take_if(|head| head.lives_apart(form))
                 .is_some()
         {
-            return Ok(Some(FormFault::of(
+            return Ok(Some(RowFault::of(
                 Column::HeadFamilyName,
                 reasons::HEAD_ELSEWHERE,
             )));
@@ -243,7 +243,7 @@ impl Households {
             {
                 tally.count(reasons::COUNT_NO_ADDRESS);
             }
-            return Ok(lacks_head.then(|| FormFault::of(Column::HeadFamilyName, NO_HEAD)));
+            return Ok(lacks_head.then(|| RowFault::of(Column::HeadFamilyName, NO_HEAD)));
         };
         let own: [String; 5] = block(form, Column::PermanentProvince);
         let agrees = own

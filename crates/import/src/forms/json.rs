@@ -1,17 +1,17 @@
 //! One line of JSON Lines as a form.
 
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use banyan_io::internal::expansion;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;
 
-use super::{COLUMNS, Column, Form, FormFault};
+use super::{COLUMNS, Column, Form, RowFault};
 
 /// The members of an object, in order and with repetitions.
 struct Parsed(Vec<(String, Member)>);
 
 /// Reads one object. A syntax error is one fault of the row; otherwise every member's fault is gathered.
-pub(super) fn form_of(line: &str) -> Result<Form, Vec<FormFault>> {
+pub(super) fn form_of(line: &str) -> Result<Form, Vec<RowFault>> {
     let mut form = Form::new();
     let position = |name: &str| Column::of_name(name).map(Column::position);
     for (column, cell) in COLUMNS.iter().zip(cells_of(line, COLUMNS.len(), position)?) {
@@ -25,18 +25,15 @@ pub(super) fn cells_of(
     line: &str,
     width: usize,
     position: impl Fn(&str) -> Option<usize>,
-) -> Result<Vec<String>, Vec<FormFault>> {
+) -> Result<Vec<String>, Vec<RowFault>> {
     let (mut cells, mut seen) = (vec![String::new(); width], vec![false; width]);
     let mut faults = Vec::new();
     for (name, member) in members(line)? {
         let Some(at) = position(&name) else {
-            faults.push(FormFault::of_row(reasons::JSON_UNKNOWN));
+            faults.push(RowFault::of_row(reasons::JSON_UNKNOWN));
             continue;
         };
-        let fault = |message: &str| FormFault {
-            column: name.clone(),
-            message: message.to_owned(),
-        };
+        let fault = |reason| RowFault::named(&name, reason);
         if std::mem::replace(&mut seen[at], true) {
             faults.push(fault(reasons::JSON_TWICE));
         }
@@ -52,24 +49,19 @@ pub(super) fn cells_of(
     }
 }
 
-fn members(line: &str) -> Result<Vec<(String, Member)>, Vec<FormFault>> {
+fn members(line: &str) -> Result<Vec<(String, Member)>, Vec<RowFault>> {
     expansion::check_json(line.as_bytes(), expansion::JSON_BYTES_MAX)
-        .map_err(|cause| vec![FormFault::of_row(cause.to_string())])?;
+        .map_err(|cause| vec![RowFault::of_row(cause.to_string())])?;
     match serde_json::from_str::<Parsed>(line) {
         Ok(parsed) => Ok(parsed.0),
         Err(error) => {
             // The library's own text may quote the value, which is personal data.
             let message = match error.classify() {
-                Category::Eof => format!(
-                    "JSON ends inside the object, after character {}",
-                    error.column()
-                ),
-                Category::Data => "row must be a JSON object".to_owned(),
-                Category::Syntax | Category::Io => {
-                    reasons::fill(reasons::JSON_SYNTAX, &[&error.column()])
-                }
+                Category::Eof => reasons::JSON_END.with(&[&error.column()]),
+                Category::Data => reasons::JSON_OBJECT,
+                Category::Syntax | Category::Io => reasons::JSON_SYNTAX.with(&[&error.column()]),
             };
-            Err(vec![FormFault::of_row(message)])
+            Err(vec![RowFault::of_row(message)])
         }
     }
 }

@@ -3,14 +3,15 @@
 use std::borrow::Cow;
 use std::io::BufRead;
 
+use banyan_domain::internal::FaultReason;
 use unicode_normalization::char::is_combining_mark;
 
 use super::names::{REFUSAL, Target};
 use super::placeholder::{DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark};
 use super::places::{self, Place};
 use super::tally::Tally;
-use super::{Column, Form, FormFault, OpenError, Settings, header, repair};
-use crate::reasons;
+use super::{Column, Form, OpenFault, RowFault, Settings, header, repair};
+use crate::reasons::typed as reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font, hamlet};
 
@@ -39,7 +40,7 @@ pub(super) struct Layout {
 /// A form in the making.
 struct Filling<'a> {
     form: Form,
-    faults: Vec<FormFault>,
+    faults: Vec<RowFault>,
     /// The previous row, for ditto marks.
     above: Option<&'a Form>,
     /// The cell in the hamlet column; at first, that of the previous row.
@@ -52,7 +53,7 @@ impl Layout {
         mut names: Vec<String>,
         options: &Options,
         settings: &Settings,
-    ) -> Result<Self, OpenError> {
+    ) -> Result<Self, OpenFault> {
         let width = names.len();
         let (targets, positions) = header::targets_of(&mut names, settings)?;
         let has = |column| targets.iter().any(|it| it.columns().contains(&column));
@@ -107,7 +108,7 @@ impl Layout {
         &self,
         table: &'a Table<R>,
         with_places: bool,
-    ) -> Result<Vec<Cow<'a, str>>, String> {
+    ) -> Result<Vec<Cow<'a, str>>, FaultReason> {
         let displayed = |(index, stored): (usize, &'a str)| {
             let (Some(shown), Some(column)) = (table.shown(index), self.targets[index].column())
             else {
@@ -157,7 +158,7 @@ impl Layout {
     pub(super) fn supply_places<R: BufRead>(
         &self,
         table: &Table<R>,
-        (form, faults): (&mut Form, &[FormFault]),
+        (form, faults): (&mut Form, &[RowFault]),
         heading: Option<&str>,
         tally: &mut Tally,
     ) {
@@ -196,7 +197,10 @@ impl Layout {
     }
 
     /// Reads a row of a canonical text file, and says whether it may have placeholders.
-    pub(super) fn plain_form<R: BufRead>(&self, table: &Table<R>) -> Result<(Form, bool), String> {
+    pub(super) fn plain_form<R: BufRead>(
+        &self,
+        table: &Table<R>,
+    ) -> Result<(Form, bool), FaultReason> {
         let (mut form, mut has_marks) = (Form::new(), false);
         for (index, cell) in table.cells()?.enumerate() {
             if !cell.is_empty()
@@ -215,7 +219,7 @@ impl Layout {
         table: &Table<R>,
         (above, hamlet): (Option<&Form>, &mut String),
         tally: &mut Tally,
-    ) -> Result<(Form, Vec<FormFault>), String> {
+    ) -> Result<(Form, Vec<RowFault>), FaultReason> {
         let mut cells = self.cells(table, false)?;
         let mut filling = Filling {
             form: Form::new(),
@@ -260,7 +264,7 @@ impl Layout {
                     None => filling.fill(target, column, cell),
                 });
                 if let Err(cause) = filled {
-                    filling.faults.push(FormFault::of(column, cause));
+                    filling.faults.push(RowFault::of(column, cause));
                 }
             } else if target == Target::Unnamed && !cell.trim().is_empty() {
                 filling.faults.push(self.unnamed(index));
@@ -315,7 +319,10 @@ impl Layout {
         table: &Table<R>,
         form: &Form,
         tally: &mut Tally,
-    ) -> Option<FormFault> {
+    ) -> Option<RowFault> {
+        if !self.targets.contains(&Target::Remark) {
+            return None;
+        }
         let mut cells = self.targets.iter().zip(table.cells().ok()?);
         let index = cells.position(|(target, cell)| {
             *target == Target::Remark
@@ -326,19 +333,17 @@ impl Layout {
             tally.count(reasons::COUNT_DEATH_REMARKS);
             return None;
         }
-        Some(FormFault {
-            column: Target::Remark.name(),
-            message: reasons::fill(reasons::REMARK, &[&(index + 1)]),
-        })
+        Some(RowFault::named(
+            Target::Remark.name(),
+            reasons::REMARK.with(&[&(index + 1)]),
+        ))
     }
 
-    fn unnamed(&self, index: usize) -> FormFault {
+    fn unnamed(&self, index: usize) -> RowFault {
         let position = index + 1;
-        FormFault::of_row(match self.targets[..index].last() {
-            Some(Target::FullName(_)) => {
-                reasons::fill(reasons::UNNAMED_AFTER_NAME, &[&position, &position])
-            }
-            _ => reasons::fill(reasons::UNNAMED, &[&position, &position]),
+        RowFault::of_row(match self.targets[..index].last() {
+            Some(Target::FullName(_)) => reasons::UNNAMED_AFTER_NAME.with(&[&position, &position]),
+            _ => reasons::UNNAMED.with(&[&position, &position]),
         })
     }
 
@@ -386,7 +391,7 @@ impl Layout {
                     filling.tally.count(reasons::COUNT_FONT);
                     *cell = text.into();
                 }
-                Err(cause) => filling.faults.push(FormFault::of(column, cause)),
+                Err(cause) => filling.faults.push(RowFault::of(column, cause)),
             }
         }
     }
@@ -430,7 +435,7 @@ impl Filling<'_> {
         first: Column,
         cell: &str,
         supplied: &Place,
-    ) -> Result<(), &'static str> {
+    ) -> Result<(), FaultReason> {
         let detail = first.offset(3);
         if target == Target::Hamlet {
             return self.fill_hamlet(cell, supplied);
@@ -456,7 +461,7 @@ impl Filling<'_> {
         places::read(&mut self.form, first, cell, supplied, self.tally)
     }
 
-    fn fill_hamlet(&mut self, cell: &str, supplied: &Place) -> Result<(), &'static str> {
+    fn fill_hamlet(&mut self, cell: &str, supplied: &Place) -> Result<(), FaultReason> {
         let (first, detail) = (Column::PermanentProvince, Column::PermanentDetail);
         if !is_ditto(cell) {
             let name = if is_placeholder(detail, cell) {
@@ -480,7 +485,7 @@ impl Filling<'_> {
         Ok(())
     }
 
-    fn fill(&mut self, target: Target, column: Column, cell: &str) -> Result<(), &'static str> {
+    fn fill(&mut self, target: Target, column: Column, cell: &str) -> Result<(), FaultReason> {
         if is_ditto(cell) {
             return self.repeat(target, column);
         }
@@ -525,7 +530,7 @@ impl Filling<'_> {
     }
 
     /// Resolves a ditto mark. What identifies a person is never repeated.
-    fn repeat(&mut self, target: Target, column: Column) -> Result<(), &'static str> {
+    fn repeat(&mut self, target: Target, column: Column) -> Result<(), FaultReason> {
         let is_own = [
             Column::FormNumber,
             Column::Pin,

@@ -10,8 +10,8 @@ use banyan_domain::{PersonField, PersonName, fold};
 use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, RowKey, command::Kind};
 
-use super::{Column, FormFault, Reader, Row, Settings};
-use crate::reasons;
+use super::{Column, Reader, Row, RowFault, Settings};
+use crate::reasons::typed as reasons;
 
 /// The column of an export that holds each record's version.
 pub(super) const VERSION_COLUMN: &str = "record_version";
@@ -77,7 +77,10 @@ impl List {
                 match cells.get(at).map_or("", |it| it.trim()) {
                     "" => {}
                     text if let Ok(number) = text.parse() => version = number,
-                    _ => row.content = Err(vec![FormFault::of_row(reasons::RECORD_VERSION)]),
+                    _ => {
+                        let fault = RowFault::of_row(reasons::RECORD_VERSION);
+                        row.content = Err(reader.refuse(vec![fault]));
+                    }
                 }
             }
             self.describe(&mut row, version);

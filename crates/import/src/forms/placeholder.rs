@@ -1,12 +1,13 @@
 //! Words and signs that stand for no value, or for the value above.
 
-use crate::reasons;
+use crate::reasons::typed as reasons;
+use banyan_domain::internal::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use super::tally::Tally;
 use super::title::drop_title;
-use super::{COLUMNS, Column, Form, FormFault};
+use super::{COLUMNS, Column, Form, RowFault};
 
 /// These are compared with their diacritics, because "Khổng" and "Na" are names.
 const NOTHING: &str = "không|không có|khong co|ko|ko có|k có|kg có|chưa có|chua co|n/a|#n/a|null|none|\
@@ -115,8 +116,8 @@ pub(super) fn is_placeholder(column: Column, text: &str) -> bool {
 }
 
 /// Empties the placeholders of a form, and refuses the ditto marks that remain in it.
-pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFault>) {
-    const CLEARED: &str = reasons::COUNT_CLEARED;
+pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<RowFault>) {
+    const CLEARED: FaultReason = reasons::COUNT_CLEARED;
     for family in RELATIVES {
         drop_title(form, family, tally);
         drop_remark(form, family, tally);
@@ -124,7 +125,7 @@ pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFau
     drop_title(form, Column::FamilyName, tally);
     if before_remark(form, Column::FamilyName).is_some() {
         let cause = reasons::NAME_REMARK;
-        faults.push(FormFault::of(Column::GivenName, cause));
+        faults.push(RowFault::of(Column::GivenName, cause));
     }
     for family in [Column::FamilyName].into_iter().chain(RELATIVES) {
         let parts = [0, 1, 2].map(|part| form.get(family.offset(part)).trim());
@@ -154,7 +155,7 @@ pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<FormFau
         // Within a name, "Không" can be a word of it.
         let is_name = column.path().contains(".name.") && simplified(text) == "không";
         if is_ditto(text) {
-            faults.push(FormFault::of(*column, DITTO_REFUSED));
+            faults.push(RowFault::of(*column, DITTO_REFUSED));
         } else if !is_name && is_placeholder(*column, text) {
             tally.count(CLEARED);
             form.set(*column, "");
@@ -214,7 +215,7 @@ fn drop_remark(form: &mut Form, family: Column, tally: &mut Tally) {
     }
 }
 
-pub(super) const DITTO_REFUSED: &str = reasons::DITTO;
+pub(super) const DITTO_REFUSED: FaultReason = reasons::DITTO;
 
 #[cfg(test)]
 mod tests {

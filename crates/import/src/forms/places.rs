@@ -1,9 +1,11 @@
 //! Fills the places of a form: from its own cells first, then from flags and headings.
 
+use banyan_domain::internal::FaultReason;
+
 use super::placeholder::is_placeholder;
 use super::tally::Tally;
 use super::{COLUMNS, Column, Form, repair};
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use crate::values::{self, hamlet, units_of};
 
 /// A province, a district, a ward, the rest of the address and a country.
@@ -53,7 +55,7 @@ pub(super) fn read(
     text: &str,
     supplied: &Place,
     tally: &mut Tally,
-) -> Result<(), &'static str> {
+) -> Result<(), FaultReason> {
     let (lookup, own) = (repair::lookup(form, first), get(form, first));
     let has_own = has_units(form, first);
     let given = units_of(if has_own { &own } else { supplied });

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
+use banyan_domain::internal::{FaultReason, Release};
 use banyan_wire::v1;
 
 use super::corrections::Copy;
@@ -14,32 +15,32 @@ use super::sections::{self, Divider};
 use super::sheets::{self, Sheets};
 use super::tally::Tally;
 use super::{
-    COLUMNS, Column, Form, FormFault, Format, HeaderFault, Mapping, Settings, command, footer,
-    header, json, placeholder, repair,
+    COLUMNS, Column, Form, FormFault, Format, HeaderFault, Mapping, OpenFault, RowFault, Settings,
+    command, faults, footer, header, json, placeholder, repair,
 };
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
 
 /// Longest line that is read, in bytes. A longer one is refused and skipped without being held in memory.
 pub const LINE_BYTES_MAX: usize = 64 * 1024;
 
-pub(super) const HIDDEN: &str = reasons::HIDDEN;
+pub(super) const HIDDEN: FaultReason = reasons::HIDDEN;
 
 /// Why a file cannot be read as forms at all.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The input failed.
-    #[error("{}", reasons::HEADER_UNREAD)]
+    #[error("{}", crate::reasons::HEADER_UNREAD)]
     Io(#[from] io::Error),
     /// The file holds nothing.
-    #[error("{}", reasons::FILE_EMPTY)]
+    #[error("{}", crate::reasons::FILE_EMPTY)]
     Empty,
     /// The file or its header is unreadable, or does not fit the options.
-    #[error("{}", reasons::fill(reasons::IN_FILE, &[.0]))]
+    #[error("{}", reasons::IN_FILE.with(&[.0]))]
     Malformed(String),
     /// The header's names do not fit.
-    #[error("{}", reasons::fill(reasons::HEADER_FAULTS, &[.0]))]
+    #[error("{}", reasons::HEADER_FAULTS.with(&[.0]))]
     Header(HeaderFault),
 }
 
@@ -69,7 +70,9 @@ pub struct Reader<R: BufRead> {
     settings: Settings,
     /// `None` for JSON and canonical CSV, whose rows are read alone.
     context: Option<Context>,
-    notes: Vec<String>,
+    notes: Vec<FaultReason>,
+    /// The faults of the row that was read last.
+    faults: Vec<RowFault>,
     tally: Tally,
     has_tall_header: bool,
     earlier_blank_rows: u64,
@@ -121,7 +124,7 @@ impl Context {
 }
 
 /// A form with the faults found in reading it.
-type Reading = (Form, Vec<FormFault>);
+type Reading = (Form, Vec<RowFault>);
 
 impl<R: BufRead> std::fmt::Debug for Reader<R> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -185,6 +188,21 @@ impl<R: BufRead> Reader<R> {
         settings: &Settings,
         stop: &dyn Fn() -> bool,
     ) -> Result<Self, OpenError> {
+        Self::open_typed(input, format, options, settings, stop).map_err(Release::release)
+    }
+
+    /// [`Self::open_as`] with the reason of its error.
+    ///
+    /// # Errors
+    /// As [`Self::open_until`].
+    #[doc(hidden)]
+    pub fn open_typed(
+        input: R,
+        format: Format,
+        options: &Options,
+        settings: &Settings,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Self, OpenFault> {
         let tables = Table::open_all(input, options, stop)?;
         let font = options.encoding.as_deref().and_then(Font::of_label);
         let is_name = |name: &str| header::target_of(name, &settings.map).is_some();
@@ -201,10 +219,10 @@ impl<R: BufRead> Reader<R> {
                 }
             }
             Format::JsonLines => {
-                return Err(OpenError::Malformed(reasons::MAP_JSON.into()));
+                return Err(OpenFault::Malformed(reasons::MAP_JSON));
             }
         };
-        let table = sheets.tables.pop_front().ok_or(OpenError::Empty)?;
+        let table = sheets.tables.pop_front().ok_or(OpenFault::Empty)?;
         let layout = Layout::new(sheets.names, options, settings)?;
         let is_list = format == Format::Csv && (table.sheet.is_some() || !layout.is_canonical());
         Ok(Self {
@@ -216,6 +234,7 @@ impl<R: BufRead> Reader<R> {
             settings: settings.clone(),
             layout,
             notes: sheets.notes,
+            faults: Vec::new(),
             tally: Tally::default(),
             has_tall_header: sheets.has_tall_header,
             earlier_blank_rows: 0,
@@ -236,7 +255,9 @@ impl<R: BufRead> Reader<R> {
     ) -> Result<Vec<(String, Option<String>)>, OpenError> {
         let font = options.encoding.as_deref().and_then(Font::of_label);
         let is_name = |name: &str| Target::of_name(name).is_some();
-        let names = sheets::read(Table::open_all(input, options, stop)?, &is_name, font)?.names;
+        let sheets =
+            Table::open_all(input, options, stop).and_then(|it| sheets::read(it, &is_name, font));
+        let names = sheets.map_err(Release::release)?.names;
         Ok(names
             .iter()
             .map(|it| (it.clone(), Target::of_name(it).map(Target::name)))
@@ -274,24 +295,42 @@ impl<R: BufRead> Reader<R> {
     /// What the reader assumes in this file, and what it has skipped or reinterpreted so far.
     #[must_use]
     pub fn notes(&self) -> Vec<String> {
+        self.notes_typed().iter().map(ToString::to_string).collect()
+    }
+
+    /// The faults of the row that was read last, with their reasons.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn faults(&self) -> &[RowFault] {
+        &self.faults
+    }
+
+    /// Refuses the row that was read last.
+    pub(super) fn refuse(&mut self, faults: Vec<RowFault>) -> Vec<FormFault> {
+        self.faults = faults;
+        faults::release(&self.faults)
+    }
+
+    /// [`Self::notes`] as codes with values.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn notes_typed(&self) -> Vec<FaultReason> {
         let (mut notes, layout) = (self.notes.clone(), &self.layout);
         for (position, (name, target)) in (1..).zip(layout.names.iter().zip(&layout.targets)) {
             match target {
-                Target::Ignored => {
-                    notes.push(reasons::fill(reasons::NOTE_IGNORED, &[&position, &name]))
-                }
-                Target::NameEnd => notes.push(reasons::fill(reasons::NOTE_CONTINUES, &[&position])),
+                Target::Ignored => notes.push(reasons::NOTE_IGNORED.with(&[&position, &name])),
+                Target::NameEnd => notes.push(reasons::NOTE_CONTINUES.with(&[&position])),
                 _ => {}
             }
         }
         if layout.lacks_nationality {
-            notes.push(reasons::NOTE_NATIONALITY.to_owned());
+            notes.push(reasons::NOTE_NATIONALITY);
         }
         if layout.takes_province_from_pin {
-            notes.push(reasons::NOTE_PROVINCE.to_owned());
+            notes.push(reasons::NOTE_PROVINCE);
         }
         if self.context.is_some() && layout.position(Column::Ethnicity).is_some() {
-            notes.push(self.settings.ethnic_codes.note().to_owned());
+            notes.push(self.settings.ethnic_codes.reason());
         }
         let has = |column| layout.position(column).is_some();
         if has(Column::HouseholdRelation)
@@ -299,7 +338,7 @@ impl<R: BufRead> Reader<R> {
                 .into_iter()
                 .any(has)
         {
-            notes.push(reasons::NOTE_RELATIONS.to_owned());
+            notes.push(reasons::NOTE_RELATIONS);
         }
         notes.extend(self.tally.notes());
         notes
@@ -436,8 +475,8 @@ impl<R: BufRead> Reader<R> {
     }
 
     /// A row that stands alone, and whether it may have placeholders.
-    fn plain_form(&self) -> Result<(Form, bool), Vec<FormFault>> {
-        let unreadable = |message| vec![FormFault::of_row(message)];
+    fn plain_form(&self) -> Result<(Form, bool), Vec<RowFault>> {
+        let unreadable = |cause: FaultReason| vec![RowFault::of_row(cause)];
         if self.format == Format::Csv {
             return self.layout.plain_form(&self.table).map_err(unreadable);
         }
@@ -478,21 +517,21 @@ impl<R: BufRead> Reader<R> {
     fn list_form(&mut self, context: &mut Context, tally: &mut Tally) -> io::Result<Reading> {
         let (table, layout) = (&mut self.table, &self.layout);
         if let Some(line) = context.other_header {
-            let cause = reasons::fill(reasons::OTHER_HEADER, &[&line]);
-            return Ok((Form::new(), vec![FormFault::of_row(cause)]));
+            let cause = reasons::OTHER_HEADER.with(&[&line]);
+            return Ok((Form::new(), vec![RowFault::of_row(cause)]));
         }
         if layout.is_corrections {
             context.above = None;
         }
         let (mut form, mut faults) = layout
             .form(table, (context.above.as_ref(), &mut context.hamlet), tally)
-            .unwrap_or_else(|cause| (Form::new(), vec![FormFault::of_row(cause)]));
+            .unwrap_or_else(|cause| (Form::new(), vec![RowFault::of_row(cause)]));
         placeholder::clear(&mut form, tally, &mut faults);
         if table.is_hidden() && self.settings.include_hidden {
             tally.count(reasons::COUNT_INCLUDED);
         } else if table.is_hidden() {
             tally.count(reasons::COUNT_REFUSED);
-            faults.push(FormFault::of_row(HIDDEN));
+            faults.push(RowFault::of_row(HIDDEN));
         }
         if std::mem::replace(&mut context.blank_rows, table.blank_rows) != table.blank_rows
             && [Column::HouseholdNumber, Column::HeadGivenName]
@@ -541,7 +580,7 @@ impl<R: BufRead> Reader<R> {
             // A row that stands alone is read again if needed, which spares valid rows the copy.
             let copy = self.context.is_some().then(|| form.clone());
             // A valid row is sent exactly as written: its key must always carry the same command.
-            match (command::command_of(form), copy) {
+            match (command::command_of_typed(form), copy) {
                 (Ok(command), _) => Ok(command),
                 (Err(_), Some(form)) => repair::command_of(form),
                 (Err(_), None) => repair::command_of(self.read_counting(&mut Tally::default())?.0),
@@ -549,13 +588,15 @@ impl<R: BufRead> Reader<R> {
         } else {
             Err(faults)
         };
-        let record = &self.table.record;
         if let Err(faults) = &mut content
-            && record.lacks_line_end
+            && self.table.record.lacks_line_end
             && faults.iter().any(|fault| fault.column == "row")
         {
-            faults.push(FormFault::of_row(reasons::CUT_OFF));
+            faults.push(RowFault::of_row(reasons::CUT_OFF));
         }
+        self.faults.clear();
+        let content = content.map_err(|faults| self.refuse(faults));
+        let record = &self.table.record;
         Ok(Row {
             line: self.table.line(),
             ordinal: record.ordinal,

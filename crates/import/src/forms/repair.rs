@@ -1,20 +1,21 @@
 //! The second reading of a form that is invalid as written: spaces, names for codes, lost zeros.
 
+use banyan_domain::internal::FaultReason;
 use banyan_wire::{text, v1};
 
-use super::{COLUMNS, Column, Form, FormFault, command};
-use crate::reasons;
+use super::{COLUMNS, Column, Form, RowFault, command};
+use crate::reasons::typed as reasons;
 use crate::values;
 
-pub(super) const AMBIGUOUS: &str = reasons::DATE_ORDER;
+pub(super) const AMBIGUOUS: FaultReason = reasons::DATE_ORDER;
 
 /// Normalises every cell and builds the command.
-pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<FormFault>> {
+pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<RowFault>> {
     let mut faults = Vec::new();
     for column in COLUMNS {
         match normalise(&form, *column) {
             Ok(value) => *form.value_mut(*column) = value,
-            Err(cause) => faults.push(FormFault::of(*column, cause)),
+            Err(cause) => faults.push(RowFault::of(*column, cause)),
         }
     }
     let mut unresolved = Vec::new();
@@ -25,13 +26,13 @@ pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<FormFault>> 
                 .zip(codes)
                 .for_each(|(level, code)| form.set(province.offset(level), code)),
             Err((level, cause)) => {
-                faults.push(FormFault::of(province.offset(level), cause));
+                faults.push(RowFault::of(province.offset(level), cause.reason()));
                 unresolved.extend((0..3).map(|level| province.offset(level).name()));
             }
         }
     }
     keep_relation_text(&mut form);
-    let command = command::command_of(form);
+    let command = command::command_of_typed(form);
     if faults.is_empty() {
         return command;
     }
@@ -67,11 +68,11 @@ fn keep_relation_text(form: &mut Form) {
 }
 
 /// Refuses ambiguous dates, for a file that seems to put the month first.
-pub(super) fn check_date_order(form: &Form) -> Result<(), Vec<FormFault>> {
+pub(super) fn check_date_order(form: &Form) -> Result<(), Vec<RowFault>> {
     let faults: Vec<_> = COLUMNS
         .iter()
         .filter(|column| column.takes_date() && values::depends_on_order(form.get(**column)))
-        .map(|column| FormFault::of(*column, AMBIGUOUS))
+        .map(|column| RowFault::of(*column, AMBIGUOUS))
         .collect();
     if faults.is_empty() {
         Ok(())
@@ -80,7 +81,7 @@ pub(super) fn check_date_order(form: &Form) -> Result<(), Vec<FormFault>> {
     }
 }
 
-fn normalise(form: &Form, column: Column) -> Result<String, String> {
+fn normalise(form: &Form, column: Column) -> Result<String, FaultReason> {
     let text = form.get(column).trim();
     if text.is_empty() {
         return Ok(String::new());
@@ -91,6 +92,8 @@ fn normalise(form: &Form, column: Column) -> Result<String, String> {
         "cmnd" => values::personal_number(text, 9)?,
         "mobile" => values::personal_number(text, 10)?,
         "nationalities" => text::countries(text).join(";"),
+        "ethnicity" => text::ETHNICITIES.code_typed(text)?,
+        "religion" => text::RELIGIONS.code_typed(text)?,
         _ => text::normalise(name, text)?,
     })
 }

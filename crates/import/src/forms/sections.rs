@@ -2,11 +2,13 @@
 
 use std::io::BufRead;
 
+use banyan_domain::internal::FaultReason;
+
 use super::Column;
 use super::heading::is_numbering;
 use super::layout::Layout;
 use super::names::Target;
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use crate::table::{HEADER_NAMES_MIN, Table};
 use crate::values::{self, SEXES, YEARS, hamlet, same_words};
 
@@ -26,7 +28,7 @@ pub(super) enum Divider {
 
 impl Divider {
     /// The note that counts such rows; `None` if they are not skipped.
-    pub(super) fn note(&self) -> Option<&'static str> {
+    pub(super) fn note(&self) -> Option<FaultReason> {
         match self {
             Self::Hamlet(_) => Some(reasons::COUNT_HEADINGS),
             Self::Total { .. } => Some(reasons::COUNT_TOTALS),

@@ -2,7 +2,8 @@
 
 use std::str::FromStr;
 
-use crate::reasons;
+use crate::reasons::typed as reasons;
+use banyan_domain::internal::FaultReason;
 use banyan_wire::text::ethnicity_of_1979;
 
 use super::names::Target;
@@ -76,6 +77,10 @@ impl EthnicCodes {
     /// A note that says which numbering this is.
     #[must_use]
     pub fn note(self) -> &'static str {
+        self.reason().template()
+    }
+
+    pub(super) fn reason(self) -> FaultReason {
         match self {
             Self::Qcvn => reasons::NOTE_QCVN,
             Self::List1979 => reasons::NOTE_1979,

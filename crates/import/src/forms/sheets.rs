@@ -3,10 +3,12 @@
 use std::collections::VecDeque;
 use std::io::BufRead;
 
+use banyan_domain::internal::FaultReason;
+
 use super::heading::{self, Heading, is_numbering};
 use super::names::Target;
-use super::{OpenError, sections};
-use crate::reasons;
+use super::{OpenFault, sections};
+use crate::reasons::typed as reasons;
 use crate::table::Table;
 use crate::values::{Font, same_words};
 
@@ -14,7 +16,7 @@ use crate::values::{Font, same_words};
 pub(super) struct Sheets<R> {
     pub(super) tables: VecDeque<Table<R>>,
     pub(super) names: Vec<String>,
-    pub(super) notes: Vec<String>,
+    pub(super) notes: Vec<FaultReason>,
     pub(super) has_tall_header: bool,
 }
 
@@ -22,7 +24,7 @@ pub(super) fn read<R: BufRead>(
     tables: Vec<Table<R>>,
     is_name: &dyn Fn(&str) -> bool,
     font: Option<Font>,
-) -> Result<Sheets<R>, OpenError> {
+) -> Result<Sheets<R>, OpenFault> {
     let mut sheets = Sheets {
         tables: VecDeque::new(),
         names: Vec::new(),
@@ -36,19 +38,18 @@ pub(super) fn read<R: BufRead>(
         if let Some(count @ 1..) = table.sheet.as_ref().map(|it| it.skipped_sheets) {
             sheets
                 .notes
-                .push(reasons::fill(reasons::NOTE_HIDDEN_SHEETS, &[&count]));
+                .push(reasons::NOTE_HIDDEN_SHEETS.with(&[&count]));
         }
         let Heading {
             names,
             lines: (first, last),
         } = match heading::read(&mut table, is_name, font) {
-            Err(OpenError::Malformed(cause)) if !is_alone => {
-                return Err(OpenError::Malformed(reasons::fill(
-                    reasons::IN_SHEET,
-                    &[&number, &cause],
-                )));
+            Err(OpenFault::Malformed(cause)) if !is_alone => {
+                return Err(OpenFault::Malformed(
+                    reasons::IN_SHEET.with(&[&number]).with_reason(cause),
+                ));
             }
-            Err(OpenError::Empty) => continue,
+            Err(OpenFault::Empty) => continue,
             heading => heading?,
         };
         let is_telling =
@@ -68,33 +69,31 @@ pub(super) fn read<R: BufRead>(
                 .zip(&sheets.names)
                 .all(|(one, other)| same_words(one, other))
         {
-            return Err(OpenError::Malformed(reasons::fill(
-                reasons::OTHER_COLUMNS,
-                &[&number],
-            )));
+            return Err(OpenFault::Malformed(
+                reasons::OTHER_COLUMNS.with(&[&number]),
+            ));
         }
         let base = table.line_base;
         if !is_alone {
             sheets
                 .notes
-                .push(reasons::fill(reasons::NOTE_LINE, &[&number, &(base + 1)]));
+                .push(reasons::NOTE_LINE.with(&[&number, &(base + 1)]));
         }
         if first > 1 {
             sheets
                 .notes
-                .push(reasons::fill(reasons::NOTE_HEADER, &[&(base + first)]));
+                .push(reasons::NOTE_HEADER.with(&[&(base + first)]));
         }
         if last > first {
             sheets.has_tall_header = true;
-            sheets.notes.push(reasons::fill(
-                reasons::NOTE_HEADERS,
-                &[&(base + first), &(base + last)],
-            ));
+            sheets
+                .notes
+                .push(reasons::NOTE_HEADERS.with(&[&(base + first), &(base + last)]));
         }
         sheets.tables.push_back(table);
     }
     if sheets.tables.is_empty() && !is_alone && !is_empty {
-        return Err(OpenError::Malformed(reasons::NO_KNOWN_HEADER.into()));
+        return Err(OpenFault::Malformed(reasons::NO_KNOWN_HEADER));
     }
     Ok(sheets)
 }
@@ -110,7 +109,7 @@ enum Content {
 }
 
 /// Looks through a sheet, and returns to its header, which ends on the line `last`.
-fn content<R: BufRead>(table: &mut Table<R>, last: u64) -> Result<Content, OpenError> {
+fn content<R: BufRead>(table: &mut Table<R>, last: u64) -> Result<Content, OpenFault> {
     let (titles, header) = (table.titles.clone(), table.header.clone());
     let (mut content, mut has_header) = (Content::Other, false);
     table.rewind();
@@ -141,21 +140,22 @@ impl<R: BufRead> Sheets<R> {
         mut table: Table<R>,
         number: u64,
         content: Content,
-    ) -> Result<(), OpenError> {
+    ) -> Result<(), OpenFault> {
         if content == Content::Other {
-            self.notes
-                .push(reasons::fill(reasons::NOTE_SHEET, &[&number]));
+            self.notes.push(reasons::NOTE_SHEET.with(&[&number]));
             return Ok(());
         }
         let Some(before) = self.tables.back() else {
-            let cause = reasons::fill(reasons::IN_SHEET, &[&number, &reasons::NO_HEADER]);
-            return Err(OpenError::Malformed(cause));
+            let cause = reasons::IN_SHEET
+                .with(&[&number])
+                .with_reason(reasons::NO_HEADER);
+            return Err(OpenFault::Malformed(cause));
         };
         table.header.clone_from(&before.header);
         table.widen(self.names.len());
         self.notes.extend([
-            reasons::fill(reasons::NOTE_CONTINUED, &[&number]),
-            reasons::fill(reasons::NOTE_LINE, &[&number, &(table.line_base + 1)]),
+            reasons::NOTE_CONTINUED.with(&[&number]),
+            reasons::NOTE_LINE.with(&[&number, &(table.line_base + 1)]),
         ]);
         self.tables.push_back(table);
         Ok(())

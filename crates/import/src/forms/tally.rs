@@ -1,20 +1,26 @@
 //! Counts what the reader skips or reinterprets, for its notes.
 
-use crate::reasons;
+use banyan_domain::internal::FaultReason;
 
-use std::collections::BTreeMap;
+use crate::reasons::typed as reasons;
 
 #[derive(Default)]
-pub(super) struct Tally(BTreeMap<&'static str, u64>);
+pub(super) struct Tally(Vec<(FaultReason, u64)>);
 
 impl Tally {
-    pub(super) fn count(&mut self, what: &'static str) {
-        *self.0.entry(what).or_default() += 1;
+    pub(super) fn count(&mut self, what: FaultReason) {
+        match self
+            .0
+            .binary_search_by_key(&what.template(), |it| it.0.template())
+        {
+            Ok(at) => self.0[at].1 += 1,
+            Err(at) => self.0.insert(at, (what, 1)),
+        }
     }
 
-    pub(super) fn notes(&self) -> impl Iterator<Item = String> {
+    pub(super) fn notes(&self) -> impl Iterator<Item = FaultReason> {
         self.0
             .iter()
-            .map(|(what, count)| reasons::fill(reasons::IN_COUNT, &[&what, &count]))
+            .map(|(what, count)| reasons::IN_COUNT.with_reason(what.clone()).with(&[count]))
     }
 }

@@ -25,7 +25,7 @@ static JOB: Job = Job {
 static ENABLED: AtomicBool = AtomicBool::new(false);
 
 /// The marks of each sheet, or the refusal.
-type Outcome = Result<Vec<Marks>, String>;
+type Outcome = Result<Vec<Marks>, ReadError>;
 
 /// Makes this program read every workbook in a child process with memory and time limits.
 ///
@@ -53,11 +53,11 @@ pub(super) fn read(
         CallError::MemoryLimit => ReadError::OutOfMemory,
         CallError::CpuLimit | CallError::Abandoned => ReadError::TooSlow,
         CallError::ReplyLimit => ReadError::TooLarge,
-        CallError::Process(error) => ReadError::Process(error),
+        CallError::Process(error) => error.into(),
     })?;
     let outcome: Outcome =
         serde_json::from_slice(&reply.pop().unwrap_or_default()).map_err(io::Error::from)?;
-    let sheets = reply.into_iter().zip(outcome.map_err(ReadError::Refused)?);
+    let sheets = reply.into_iter().zip(outcome?);
     Ok(sheets.map(|(csv, marks)| Sheet { csv, marks }).collect())
 }
 
@@ -69,7 +69,7 @@ fn answer(request: Message, limits: &Limits) -> io::Result<Message> {
                 let (texts, marks) = sheets.into_iter().map(|it| (it.csv, it.marks)).unzip();
                 (texts, Ok(marks))
             }
-            Err(error) => (Vec::new(), Err(error.to_string())),
+            Err(error) => (Vec::new(), Err(error)),
         };
     reply.push(serde_json::to_vec(&outcome)?);
     Ok(reply)

@@ -5,8 +5,8 @@ use std::io::{self, BufRead};
 use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 use super::sheet::Sheet;
-use super::{LINE_BYTES_MAX, OpenError, Options, child, workbook};
-use crate::reasons;
+use super::{LINE_BYTES_MAX, OpenFault, Options, child, workbook};
+use crate::reasons::typed as reasons;
 use crate::values::Font;
 
 /// Enough for the longest line and its line end.
@@ -52,8 +52,8 @@ impl<R: BufRead> Window<R> {
         &mut self,
         options: &Options,
         stop: &dyn Fn() -> bool,
-    ) -> Result<Option<Vec<Sheet>>, OpenError> {
-        let malformed = |message: &str| OpenError::Malformed(message.to_owned());
+    ) -> Result<Option<Vec<Sheet>>, OpenFault> {
+        let malformed = OpenFault::Malformed;
         self.fill()?;
         if [workbook::ZIP_SIGNATURE, workbook::XLS_SIGNATURE]
             .iter()
@@ -65,9 +65,7 @@ impl<R: BufRead> Window<R> {
                 options.sheet.as_deref(),
                 stop,
             );
-            return sheets
-                .map(Some)
-                .map_err(|error| malformed(&error.to_string()));
+            return sheets.map(Some).map_err(|error| malformed(error.reason()));
         }
         let label = options.encoding.as_deref().unwrap_or("utf-8");
         let encoding = match self.buffer[..] {

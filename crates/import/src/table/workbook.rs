@@ -2,7 +2,8 @@
 
 use std::io::{self, Cursor, Read as _};
 
-use crate::reasons;
+use crate::reasons::typed as reasons;
+use banyan_domain::internal::FaultReason;
 use calamine::{Reader as _, SheetType, SheetVisible, Xlsx};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
 
@@ -20,31 +21,41 @@ pub(super) const XLS_SIGNATURE: &[u8] = b"\xd0\xcf\x11\xe0";
 const COPY_VALUES: &str = "paste only its values into a new workbook, or save it as CSV";
 
 /// Library errors are left out because they can quote cells.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
 pub(super) enum ReadError {
-    #[error("{}", reasons::DAMAGED)]
     Damaged,
-    #[error("{}", reasons::ENCRYPTED)]
     Unsupported,
-    #[error("{}", reasons::fill(reasons::SHEETS_MAX, &[&SHEETS_MAX]))]
     TooManySheets,
-    #[error("{}", reasons::fill(reasons::UNPACKED, &[&(BYTES_MAX >> 20)]))]
     TooLarge,
-    #[error("{}", reasons::SEVERAL_SHEETS)]
     SeveralSheets,
-    #[error("{}", reasons::NO_SHEET)]
     NoSuchSheet,
-    #[error("{}", reasons::fill(reasons::UNREADABLE, &[&COPY_VALUES]))]
     Unreadable,
-    #[error("{}", reasons::fill(reasons::MEMORY, &[&COPY_VALUES]))]
     OutOfMemory,
-    #[error("{}", reasons::fill(reasons::SLOW, &[&COPY_VALUES]))]
     TooSlow,
-    #[error("{}", reasons::fill(reasons::PROCESS, &[.0]))]
-    Process(#[from] io::Error),
-    /// One of the other errors, as the child process worded it.
-    #[error("{0}")]
-    Refused(String),
+    Process(String),
+}
+
+impl From<io::Error> for ReadError {
+    fn from(error: io::Error) -> Self {
+        Self::Process(error.to_string())
+    }
+}
+
+impl ReadError {
+    pub(super) fn reason(&self) -> FaultReason {
+        match self {
+            Self::Damaged => reasons::DAMAGED,
+            Self::Unsupported => reasons::ENCRYPTED,
+            Self::TooManySheets => reasons::SHEETS_MAX.with(&[&SHEETS_MAX]),
+            Self::TooLarge => reasons::UNPACKED.with(&[&(BYTES_MAX >> 20)]),
+            Self::SeveralSheets => reasons::SEVERAL_SHEETS,
+            Self::NoSuchSheet => reasons::NO_SHEET,
+            Self::Unreadable => reasons::UNREADABLE.with(&[&COPY_VALUES]),
+            Self::OutOfMemory => reasons::MEMORY.with(&[&COPY_VALUES]),
+            Self::TooSlow => reasons::SLOW.with(&[&COPY_VALUES]),
+            Self::Process(error) => reasons::PROCESS.with(&[error]),
+        }
+    }
 }
 
 pub(super) enum Book<'a> {

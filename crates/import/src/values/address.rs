@@ -1,10 +1,12 @@
 //! Reads an address in one cell beside the units that other cells or flags give.
 
+use banyan_domain::internal::FaultReason;
+
 use super::hamlet::{is_below_ward, is_house, precedes_local_name, runs_into_ward, words};
 use super::place::{Lookup, split_address};
-use super::unit::{AFTER, BEFORE, UNKNOWN, has_kind, overlap};
+use super::unit::{AFTER, BEFORE, Miss, has_kind, overlap};
 use super::{country, is_digits};
-use crate::reasons;
+use crate::reasons::typed as reasons;
 
 /// A province, a district and a ward, each a name, a code or empty.
 pub(crate) type Units<'a> = [&'a str; 3];
@@ -41,7 +43,7 @@ impl Lookup {
         self,
         text: &str,
         given: Units<'_>,
-    ) -> Result<Option<[String; 5]>, &'static str> {
+    ) -> Result<Option<[String; 5]>, FaultReason> {
         let Some(parts) = split_address(text, self) else {
             return self.read_without_province(text, given);
         };
@@ -67,7 +69,7 @@ impl Lookup {
         self,
         text: &str,
         given: Units<'_>,
-    ) -> Result<Option<[String; 5]>, &'static str> {
+    ) -> Result<Option<[String; 5]>, FaultReason> {
         if given == [""; 3]
             || text.trim_end().ends_with(|it: char| it.is_ascii_digit()) && !text.contains(',')
         {
@@ -138,8 +140,8 @@ impl Lookup {
         };
         // The district may have been in a province that was merged into the one named.
         let merged = |_| {
-            let [.., code] = self.codes([province, "", ward]).or(Err(UNKNOWN))?;
-            within(BEFORE.province_name(&code).ok_or(UNKNOWN)?)
+            let [.., code] = self.codes([province, "", ward]).or(Err(Miss::Unknown))?;
+            within(BEFORE.province_name(&code).ok_or(Miss::Unknown)?)
         };
         within(province).or_else(merged).ok()
     }

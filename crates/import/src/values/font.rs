@@ -3,7 +3,8 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use crate::reasons;
+use crate::reasons::typed as reasons;
+use banyan_domain::internal::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Each word is the stored characters followed by the letter shown. UniKey and Bamboo agree on both
@@ -57,7 +58,7 @@ impl Font {
             .find(|font| is_vietnamese(&font.convert(text)))
     }
 
-    pub(crate) fn advice(self) -> &'static str {
+    pub(crate) fn advice(self) -> FaultReason {
         match self {
             Self::Tcvn3 => reasons::TCVN3,
             Self::Vni => reasons::VNI,
@@ -66,11 +67,7 @@ impl Font {
 
     /// Converts a cell, or returns `None` if it is Unicode already. "Vò" is Vietnamese with and
     /// without conversion, so it is refused in a row that `has_unicode`.
-    pub(crate) fn read(
-        self,
-        text: &str,
-        has_unicode: bool,
-    ) -> Result<Option<String>, &'static str> {
+    pub(crate) fn read(self, text: &str, has_unicode: bool) -> Result<Option<String>, FaultReason> {
         if !may_be_legacy(text) {
             return Ok(None);
         }

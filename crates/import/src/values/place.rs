@@ -1,18 +1,15 @@
 //! Resolves the units of a place on the date of its form, and splits an address in one cell.
 
-use crate::reasons;
 use banyan_wire::v1;
 
-use super::unit::{AFTER, BEFORE, List, SEVERAL, UNKNOWN, has_kind, is_unchanged};
+use super::unit::{AFTER, BEFORE, List, Miss, has_kind, is_unchanged};
 use super::{country, is_digits, units_of};
 
 /// Digits in the code of a province, a district and a ward.
 const WIDTHS: [usize; 3] = [2, 3, 5];
-const ENDED: &str = reasons::UNIT_CHANGED;
-const UNDATED: &str = reasons::UNIT_UNDATED;
 
 /// The codes of a province, a district and a ward, or the level at fault and the cause.
-type Codes = Result<[String; 3], (usize, &'static str)>;
+type Codes = Result<[String; 3], (usize, Miss)>;
 
 /// What decides the list in which the names of a place are looked up.
 #[derive(Clone, Copy)]
@@ -45,15 +42,15 @@ impl Lookup {
             .is_some_and(|day| (day.year, day.month) != (2025, 0));
         match (before, codes_in(&AFTER, texts)) {
             (Ok(before), Ok(after)) if !is_dated && before != after => {
-                Err((if before[0] == after[0] { 2 } else { 0 }, UNDATED))
+                Err((if before[0] == after[0] { 2 } else { 0 }, Miss::Undated))
             }
-            (Err((level, SEVERAL)), Ok(_)) if !is_dated => Err((level, UNDATED)),
+            (Err((level, Miss::Several)), Ok(_)) if !is_dated => Err((level, Miss::Undated)),
             (_, Ok(after)) => Ok(after),
-            (_, Err(fault @ (_, SEVERAL))) => Err(fault),
+            (_, Err(fault @ (_, Miss::Several))) => Err(fault),
             (Ok(mut codes), Err(_)) => {
                 match (0..3).rfind(|at| is_name[*at] && !is_unchanged(&codes[*at])) {
                     None => Ok(codes),
-                    Some(level) if !self.is_past => Err((level, ENDED)),
+                    Some(level) if !self.is_past => Err((level, Miss::Ended)),
                     Some(_) => {
                         // The district tells the former ward from the one that has its code today.
                         codes[1] = BEFORE.above(&codes[2]).unwrap_or_default().to_owned();
@@ -133,8 +130,7 @@ fn split_at_commas(text: &str, lookup: Lookup) -> Option<[String; 5]> {
         .filter(|it| !it.is_empty())
         .collect();
     let is_unit = |texts: [&str; 3]| {
-        let is_known =
-            |list: &List| !matches!(codes_in(list, texts), Err((_, cause)) if cause != SEVERAL);
+        let is_known = |list: &List| !matches!(codes_in(list, texts), Err((_, cause)) if cause != Miss::Several);
         !texts.iter().any(|it| is_digits(it)) && (is_known(&BEFORE) || is_known(&AFTER))
     };
     let mut last = parts.pop()?;
@@ -153,7 +149,7 @@ fn split_at_commas(text: &str, lookup: Lookup) -> Option<[String; 5]> {
         [one] => (one, ""),
         [] => ("", ""),
     };
-    let resolves = |texts| !matches!(lookup.codes(texts), Err((_, UNKNOWN)));
+    let resolves = |texts| !matches!(lookup.codes(texts), Err((_, Miss::Unknown)));
     let is_district = !one.is_empty() && is_unit([last, one, ""]);
     let is_ward = !one.is_empty() && is_unit([last, "", one]);
     let is_early = lookup
@@ -207,8 +203,8 @@ mod tests {
         let province = |date, name| on(date).codes([name, "", ""]).map(|[code, ..]| code);
         assert_eq!(province("2025-06-30", "Bắc Ninh").unwrap(), "27");
         assert_eq!(province("2025-07-01", "Bắc Ninh").unwrap(), "24");
-        assert_eq!(province("", "Bắc Ninh"), Err((0, UNDATED)));
-        assert_eq!(province("2026-01-01", "Nam Định"), Err((0, ENDED)));
+        assert_eq!(province("", "Bắc Ninh"), Err((0, Miss::Undated)));
+        assert_eq!(province("2026-01-01", "Nam Định"), Err((0, Miss::Ended)));
     }
 
     #[test]

@@ -3,11 +3,12 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::LazyLock;
 
+use banyan_domain::internal::FaultReason;
 use banyan_domain::{AreaCode, Units};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::{is_digits, letters, same_words};
-use crate::reasons;
+use crate::reasons::typed as reasons;
 use crate::{reforms, table};
 
 /// The kinds of unit and their abbreviations.
@@ -28,8 +29,29 @@ const OTHER_NAMES: [(&str, &str); 4] = [
     ("79", "HCM"),
 ];
 
-pub(super) const UNKNOWN: &str = reasons::UNIT_UNKNOWN;
-pub(super) const SEVERAL: &str = reasons::UNIT_SEVERAL;
+/// Why a text names no unit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Miss {
+    Unknown,
+    Several,
+    Number,
+    Notation,
+    Ended,
+    Undated,
+}
+
+impl Miss {
+    pub(crate) fn reason(self) -> FaultReason {
+        match self {
+            Self::Unknown => reasons::UNIT_UNKNOWN,
+            Self::Several => reasons::UNIT_SEVERAL,
+            Self::Number => reasons::UNIT_NUMBER,
+            Self::Notation => reasons::UNIT_NOTATION,
+            Self::Ended => reasons::UNIT_CHANGED,
+            Self::Undated => reasons::UNIT_UNDATED,
+        }
+    }
+}
 
 /// The units in force at one time.
 #[derive(Default)]
@@ -131,23 +153,18 @@ impl List {
     }
 
     /// Returns the code of `width` digits for a name or number, inside `parent` unless it is empty.
-    pub(super) fn code(
-        &self,
-        text: &str,
-        width: usize,
-        parent: &str,
-    ) -> Result<String, &'static str> {
+    pub(super) fn code(&self, text: &str, width: usize, parent: &str) -> Result<String, Miss> {
         if is_digits(text) {
             let code = format!("{text:0>width$}");
             // "4" is ward 00004 in Hà Nội, but means Phường 4 or Quận 4 elsewhere.
             let is_short = width > 2 && text.len() < width.min(4);
             if is_short && (parent.is_empty() || !self.is_within(&code, parent)) {
-                return Err(reasons::UNIT_NUMBER);
+                return Err(Miss::Number);
             }
             return Ok(code);
         }
         if !text.starts_with(char::is_alphabetic) {
-            return Err(reasons::UNIT_NOTATION);
+            return Err(Miss::Notation);
         }
         let named = self.by_name.get(&letters(text).collect::<String>());
         let mut found: Vec<_> = named.into_iter().flatten().collect();
@@ -163,9 +180,9 @@ impl List {
         if found.iter().any(|(_, name)| is_exact(name)) {
             found.retain(|(_, name)| is_exact(name));
         }
-        let (code, _) = found.first().ok_or(UNKNOWN)?;
+        let (code, _) = found.first().ok_or(Miss::Unknown)?;
         if found.iter().any(|(other, _)| other != code) {
-            return Err(SEVERAL);
+            return Err(Miss::Several);
         }
         Ok(code.clone())
     }

@@ -2,15 +2,18 @@
 //!
 //! The registry knows a card by its PIN and issue date, so a repeated run needs no saved progress.
 
+use std::collections::HashSet;
 use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::anyhow;
 use banyan_client::{Submission, SubmitOptions, new_key};
 use banyan_domain::cards::CardRule;
 use banyan_import::forms::{Format, OpenError, cards};
+use banyan_import::internal::run_with_outcomes;
 use banyan_import::pipeline::{self, Fault, ImportError, Reject, Row};
 use banyan_import::table::write_workbook;
 use banyan_issuance::requests;
@@ -155,15 +158,18 @@ struct Shape {
     corrections_file: Option<String>,
 }
 
+/// Whether a refusal only says that the step has been taken before.
+fn is_done(causes: &[v1::Cause]) -> bool {
+    let done = [CardRule::AlreadyImported, CardRule::NotImported]
+        .map(|it| v1::Cause::of("card", &it).reason);
+    causes.iter().any(|it| done.contains(&it.reason))
+}
+
 impl Shape {
-    /// Counts the refusals of whole rows, and returns those that are not mere repetitions.
-    fn count(&mut self, rejects: &[Reject]) -> Vec<Reject> {
-        let is_done = |it: &Reject| {
-            [CardRule::AlreadyImported, CardRule::NotImported]
-                .iter()
-                .any(|rule| it.reason.contains(rule.message()))
-        };
-        let (done, faults): (Vec<_>, Vec<_>) = rejects.iter().cloned().partition(is_done);
+    /// Counts the refusals of whole rows, and returns those that are not on the `done` lines.
+    fn count(&mut self, rejects: &[Reject], done: &HashSet<u64>) -> Vec<Reject> {
+        let faults = rejects.iter().filter(|it| !done.contains(&it.line));
+        let faults = Vec::from_iter(faults.cloned());
         self.unchanged += done.len() as u64;
         self.rejected += faults.chunk_by(|one, next| one.line == next.line).count() as u64;
         let listed = faults.iter().take(DRY_RUN_LISTED_MAX - self.rejects.len());
@@ -245,7 +251,8 @@ pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failur
     if import.dry_run {
         while !batch.is_empty() {
             shape.rows += batch.len() as u64;
-            shape.count(&check(&session, batch).await?);
+            let (rejects, done) = check(&session, batch).await?;
+            shape.count(&rejects, &done);
             batch = next_batch(&mut rows)?;
         }
     } else {
@@ -305,11 +312,11 @@ async fn try_first(session: &Session, command: v1::Command) -> Result<(), Failur
     Ok(())
 }
 
-/// What a dry run refuses. The registry judges each row alone.
-async fn check(session: &Session, batch: Vec<Row>) -> Result<Vec<Reject>, Failure> {
+/// What a dry run refuses, and the lines that are done. The registry judges each row alone.
+async fn check(session: &Session, batch: Vec<Row>) -> Result<(Vec<Reject>, HashSet<u64>), Failure> {
     let commands = Vec::from_iter(batch.iter().filter_map(|it| it.content.clone().ok()));
     let mut answers = undo::submit(session, true, commands).await?.into_iter();
-    let mut rejects = Vec::new();
+    let (mut rejects, mut done) = (Vec::new(), HashSet::new());
     for Row {
         line,
         form,
@@ -325,12 +332,12 @@ async fn check(session: &Session, batch: Vec<Row>) -> Result<Vec<Reject>, Failur
             reason,
         };
         match content {
-            Ok(_) => rejects.extend(
-                answers
-                    .next()
-                    .flatten()
-                    .map(|it| reject(String::new(), it.code, it.message)),
-            ),
+            Ok(_) => match answers.next().flatten() {
+                Some(it) if is_done(&it.causes) => _ = done.insert(line),
+                refusal => {
+                    rejects.extend(refusal.map(|it| reject(String::new(), it.code, it.message)))
+                }
+            },
             Err(faults) => rejects.extend(
                 faults
                     .into_iter()
@@ -338,7 +345,7 @@ async fn check(session: &Session, batch: Vec<Row>) -> Result<Vec<Reject>, Failur
             ),
         }
     }
-    Ok(rejects)
+    Ok((rejects, done))
 }
 
 async fn send(
@@ -376,13 +383,15 @@ async fn send(
         first: session.node,
         ..Default::default()
     };
-    let ended = pipeline::run(
+    let done = Mutex::new(HashSet::new());
+    let done = || done.lock().unwrap_or_else(PoisonError::into_inner);
+    let ended = run_with_outcomes(
         &[session.client],
         rows,
         &options,
         &mut |progress, rejects| {
             shape.rows = progress.settled;
-            let faults = shape.count(rejects);
+            let faults = shape.count(rejects, &std::mem::take(&mut *done()));
             let shown = pipeline::Progress {
                 imported: shape.rows - shape.rejected,
                 rejected: shape.rejected,
@@ -393,6 +402,13 @@ async fn send(
                 &shown,
             );
             file.append(&faults)
+        },
+        &mut |line, outcome| {
+            if let Some(v1::outcome::Result::Rejected(rejected)) = &outcome.result
+                && is_done(&rejected.causes)
+            {
+                done().insert(line);
+            }
         },
     )
     .await;

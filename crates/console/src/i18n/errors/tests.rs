@@ -6,7 +6,7 @@ use std::path::Path;
 use banyan_domain::policy::Denial;
 use banyan_domain::{
     MergeObstacle, Rejection, Text, UnitProblem, VoidRule, attachments, cards, directory, law,
-    moves,
+    moves, reasons,
 };
 use banyan_wire::errors::{Kind, rejected_to_wire};
 
@@ -129,8 +129,7 @@ fn nested_messages_of_a_list_are_translated_throughout() {
     use banyan_import::reasons::typed::{IN_FILE, IN_SHEET, NO_HEADER};
     let reason = IN_FILE.with_reason(IN_SHEET.with(&[&2]).with_reason(NO_HEADER));
     let text = Language::Vietnamese.reason_text(&reason);
-    assert_eq!(text, Language::Vietnamese.parser_text(&reason.to_string()));
     assert!(text.contains("Trang tính 2: Dòng đầu là dữ liệu"), "{text}");
-    let sex = reasons::fill(reasons::ONE_OF, &[&"male, female, unknown"]);
-    assert!(Language::Vietnamese.parser_text(&sex).contains("nam, nữ"));
+    let sex = reasons::typed::ONE_OF.with(&[&"male, female, unknown"]);
+    assert!(Language::Vietnamese.reason_text(&sex).contains("nam, nữ"));
 }

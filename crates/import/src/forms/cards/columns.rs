@@ -148,7 +148,9 @@ pub(super) fn resolve(names: &[String], map: &[Mapping]) -> Result<Vec<Field>, O
     let (mut fields, mut fault) = (Vec::new(), HeaderFault::default());
     for (position, (name, field)) in (1..).zip(names.iter().zip(known)) {
         match field {
-            None if !name.is_empty() => fault.unknown.push(label(position, name, is_header)),
+            None if !name.is_empty() => fault
+                .unknown
+                .push(label(position, name, is_header).to_string()),
             Some(Field::Name(2)) => {}
             Some(field) if field.is_read() && fields.contains(&field) => {
                 fault.repeated.push(field.name().to_owned())

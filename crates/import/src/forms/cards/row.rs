@@ -1,12 +1,13 @@
 //! Turns the cells of a row into the step that imports its card.
 
+use banyan_domain::internal::FaultReason;
 use banyan_domain::{CalendarDate, FieldFault, Pin};
 use banyan_wire::person::{birth_date_from_wire, date_from_wire, name_from_wire};
 use banyan_wire::v1::{self, CardState};
 
 use super::columns::{Field, REQUIRED};
 use crate::forms::placeholder::is_placeholder;
-use crate::forms::{Column, FormFault};
+use crate::forms::{Column, RowFault};
 use crate::values::{self, is_one_of};
 
 #[rustfmt::skip]
@@ -23,8 +24,8 @@ const NEVER: &str = "never|no expiry|không thời hạn|vô thời hạn|31/12/
 
 /// The cells come with their columns, as text or as the reason why they have none.
 pub(super) fn command(
-    mut cells: Vec<(Field, Result<String, &'static str>)>,
-) -> Result<v1::CardCommand, Vec<FormFault>> {
+    mut cells: Vec<(Field, Result<String, FaultReason>)>,
+) -> Result<v1::CardCommand, Vec<RowFault>> {
     // A state needs the expiry, a remark needs the state, and a name its parts in order.
     cells.sort_by_key(|(field, _)| match field {
         Field::Name(rank) => *rank,
@@ -33,19 +34,12 @@ pub(super) fn command(
         _ => 0,
     });
     let (mut row, mut faults) = (Values::default(), Vec::new());
-    let mut note = |field: Field, result: Result<(), String>| {
+    let mut note = |field: Field, result: Result<(), FaultReason>| {
         let column = if field.is_read() { field.name() } else { "row" };
-        faults.extend(result.err().map(|message| FormFault {
-            column: column.to_owned(),
-            message,
-        }));
+        faults.extend(result.err().map(|it| RowFault::named(column, it)));
     };
     for (field, cell) in cells {
-        note(
-            field,
-            cell.map_err(str::to_owned)
-                .and_then(|text| row.set(field, &text)),
-        );
+        note(field, cell.and_then(|text| row.set(field, &text)));
     }
     row.card.name = values::split_name(&row.name);
     if let Some(name) = &row.card.name {
@@ -73,7 +67,7 @@ struct Values {
 }
 
 impl Values {
-    fn set(&mut self, field: Field, text: &str) -> Result<(), String> {
+    fn set(&mut self, field: Field, text: &str) -> Result<(), FaultReason> {
         let card = &mut self.card;
         match field {
             _ if text.is_empty() && REQUIRED.contains(&field) => return Err("is required".into()),
@@ -105,11 +99,13 @@ impl Values {
     }
 }
 
-fn cause(faults: Vec<FieldFault>) -> String {
-    Vec::from_iter(faults.into_iter().map(|it| it.message)).join("; ")
+fn cause(faults: Vec<FieldFault>) -> FaultReason {
+    Vec::from_iter(faults.into_iter().map(|it| it.message))
+        .join("; ")
+        .into()
 }
 
-fn day(text: &str) -> Result<v1::Date, String> {
+fn day(text: &str) -> Result<v1::Date, FaultReason> {
     let date = values::date(text)?;
     if date.month == 0 {
         return Err("must have a day and a month".into());
