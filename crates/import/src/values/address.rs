@@ -2,7 +2,9 @@
 
 use banyan_domain::internal::FaultReason;
 
-use super::hamlet::{is_below_ward, is_house, precedes_local_name, runs_into_ward, words};
+use super::hamlet::{
+    is_below_ward, is_house, is_numbered, precedes_local_name, runs_into_ward, words,
+};
 use super::place::{Lookup, split_address};
 use super::unit::{AFTER, BEFORE, Miss, has_kind, overlap};
 use super::{country, is_digits};
@@ -44,6 +46,14 @@ impl Lookup {
         text: &str,
         given: Units<'_>,
     ) -> Result<Option<[String; 5]>, FaultReason> {
+        // Most cells end with a house or a hamlet, and need no search among the units.
+        let last = text
+            .rsplit([',', ';', '-', '–', '\n'])
+            .next()
+            .unwrap_or_default();
+        if is_numbered(last) && !self.ends_elsewhere(last, given) {
+            return Ok(None);
+        }
         let Some(parts) = split_address(text, self) else {
             return self.read_without_province(text, given);
         };
@@ -70,9 +80,7 @@ impl Lookup {
         text: &str,
         given: Units<'_>,
     ) -> Result<Option<[String; 5]>, FaultReason> {
-        if given == [""; 3]
-            || text.trim_end().ends_with(|it: char| it.is_ascii_digit()) && !text.contains(',')
-        {
+        if given == [""; 3] {
             return Ok(None);
         }
         let parts = self

@@ -44,6 +44,15 @@ pub(super) fn is_house(text: &str) -> bool {
     !words.is_empty() && words.iter().all(|it| is_number(it) || is_in(STREETS, it))
 }
 
+/// Whether a part of an address is a numbered house or hamlet, with no word that starts a unit.
+pub(super) fn is_numbered(part: &str) -> bool {
+    const UNITS: &str = "xã|phường|trấn|đặc|quận|huyện|tỉnh|thành|x|p|tt|đk|q|h|tx|tp";
+    let words = words(part);
+    words.first().is_some_and(|it| precedes_local_name(it))
+        && words.iter().any(|it| is_number(it))
+        && !words.iter().any(|it| is_in(UNITS, it))
+}
+
 /// Whether a text goes on from a hamlet to a ward, as in "Thôn Đông xã Kim Liên".
 pub(super) fn runs_into_ward(text: &str) -> bool {
     let mut rest = words(text).into_iter().skip_while(|it| !is_hamlet(it));

@@ -134,7 +134,7 @@ fn split_at_commas(text: &str, lookup: Lookup) -> Option<[String; 5]> {
         !texts.iter().any(|it| is_digits(it)) && (is_known(&BEFORE) || is_known(&AFTER))
     };
     let mut last = parts.pop()?;
-    if country(last) == "VN" {
+    if !is_unit([last, "", ""]) && country(last) == "VN" {
         last = parts.pop()?;
     }
     if !is_unit([last, "", ""]) {
