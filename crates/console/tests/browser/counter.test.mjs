@@ -87,7 +87,7 @@ test("the counter", async (t) => {
     await page.getByText("Processing has stopped").waitFor();
     await page.click("button[value=import]");
     await page.getByText("Import finished").waitFor();
-    await shows(page, /5\s+Imported\s+499\s+Imported earlier\s+1\s+Rejected/);
+    await shows(page, /504\s+Imported\s+0\s+Already registered\s+1\s+Rejected/);
     await shows(page, /DC-2\s.*another record\s+6\s+Vũ Văn Sai\s+DC-4\s+Rejected Date of birth/);
     await inspectBoth(page, "import");
   });

@@ -129,4 +129,25 @@ test("an office's papers", async (t) => {
     await follow(centre, "Confirm and save");
     await shows(centre, /1\s+In force\s+0\s+Awaiting voiding\s+1\s+Voided/);
   });
+
+  await t.test("the edited list is imported again, and then corrects a record", async () => {
+    const edited = `Họ và tên;Ngày sinh;Giới tính;Số định danh;Tôn giáo
+LÊ THỊ HÒA;21/11/1990;Nữ;001190930002;Không
+Trần Văn Mẫu;09/03/1988;Nam;001088930001;Phật giáo
+`;
+    await page.goto("/console/import?lang=en");
+    await page.setInputFiles("#file", file("edited.csv", edited));
+    await page.click("#import-options summary");
+    await fill(page, { list: "DS-1", local: true });
+    await press("preview", "First 2 of 2 rows");
+    await press("import", "Import finished");
+    await shows(page, /1\s+Imported\s+0\s+Already[^]*Trần Văn Mẫu.*differs in: Religion/);
+    await fill(page, { update: true, reason: "Rà soát" });
+    await press("preview", "Has new values");
+    await shows(page, /Already registered[^]*Religion: Catholicism → Buddhism/);
+    await inspect(page, "import-update");
+    await press("import", "Import finished");
+    await shows(page, /1\s+Corrected\s+1\s+Already registered\s+0\s+Rejected/);
+    await inspectPhone(page, "import-updated");
+  });
 });
