@@ -127,8 +127,8 @@ pub mod internal {
     pub use crate::indexes::name_forms::NameForm;
     pub use crate::indexes::search::search_entries;
     pub use crate::lists::{
-        Classifier, GENERATED_HOUSEHOLD, RowClass, RowContext, RowDoubt, RowKey, RowTerms,
-        RowVerdict, correction_key,
+        Classifier, GENERATED_HOUSEHOLD, RIVALS_MAX, RowClass, RowContext, RowDoubt, RowKey,
+        RowTerms, RowVerdict, correction_key,
     };
     pub use crate::persons::entered::{
         Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,

@@ -29,6 +29,9 @@ use overlay::Overlay;
 /// Starts the number that the reader gives to a household which has none.
 pub const GENERATED_HOUSEHOLD: &str = "L-";
 
+/// The rivals of one row that are compared.
+pub const RIVALS_MAX: usize = 8;
+
 coded! {
     /// What ties a row to a record, or to another row.
     RowKey {
@@ -56,6 +59,8 @@ pub struct RowTerms {
     pub head_birth_date: Option<BirthDate>,
     /// What the row shares with an earlier row of the list.
     pub repeats: Option<RowKey>,
+    /// The names and birth dates of other rows that a record of this row's person could describe.
+    pub rivals: Vec<(PersonName, BirthDate)>,
     /// An officer has confirmed that a row which only resembles a record is another person.
     pub is_distinct: bool,
     /// The reason for corrections. `None` if the row may only register.
@@ -78,11 +83,16 @@ pub enum RowDoubt {
     )]
     Twin,
     #[error(
-        "resembles a registered person: give that person's PIN, or confirm with --distinct that \
-         this is somebody else"
+        "resembles a registered person: look the name up with `banyan person find`, and give that \
+         person's PIN, or confirm with --distinct that this is somebody else"
     )]
     Similar,
-    #[error("is of a voided record")]
+    #[error(
+        "is not the PIN of the registered person with this name and birth date: remove it, or \
+         import the row with --distinct and merge the two records"
+    )]
+    OtherPin,
+    #[error("is of a voided record: delete the row, or take that back with `banyan person revert`")]
     Voided,
     #[error("was merged into another or replaced: give the person's current PIN")]
     Replaced,
@@ -125,8 +135,10 @@ pub struct RowVerdict {
     pub record: Option<PersonVersion>,
     /// That record, if the caller may not.
     pub stranger: Option<PersonId>,
-    /// The version that an earlier attempt of this very request made.
-    pub made: Option<VersionNumber>,
+    /// An earlier attempt of this very request has registered the person.
+    pub is_replay: bool,
+    /// The correction that enters the row's new values, unless this run has already entered them.
+    pub correction: Option<CorrectPerson>,
     /// The fields with new values.
     pub changed: Vec<&'static str>,
     /// The fields whose values are skipped as out of date.
@@ -140,25 +152,11 @@ impl RowVerdict {
             key,
             record: None,
             stranger: None,
-            made: None,
+            is_replay: false,
+            correction: None,
             changed: Vec::new(),
             outdated: Vec::new(),
         }
-    }
-
-    /// The correction that enters a changed row.
-    #[must_use]
-    pub fn correction(&self, reason: &Reason) -> Option<CorrectPerson> {
-        let (RowClass::Changed(data), Some(record)) = (&self.class, &self.record) else {
-            return None;
-        };
-        Some(CorrectPerson {
-            whose: record.whose(),
-            expected_version: record.version,
-            since: None,
-            data: Arc::clone(data),
-            reason: reason.clone(),
-        })
     }
 }
 
@@ -204,9 +202,21 @@ struct Row<'a> {
     is_numbered_by_position: bool,
 }
 
-/// A record that a row may describe.
+impl Row<'_> {
+    /// Whether the row's run made a version. All keys of a run have one time.
+    fn has_made(&self, version: &PersonVersion) -> bool {
+        version.provenance.actor.principal == self.sent.actor.principal
+            && version.key.made() == self.sent.key.made()
+    }
+}
+
+/// A record that a row may describe, as it was before the row's run changed it.
 struct Record {
     newest: PersonVersion,
+    /// The newest version, if the run has made any.
+    latest: Option<PersonVersion>,
+    /// The readable data of the records that were merged into this one.
+    merged: Vec<Arc<PersonData>>,
     /// The first version.
     first: PersonVersion,
     /// The versions that the caller may read, oldest first.
@@ -225,14 +235,15 @@ impl Record {
 
     /// Whether another row of the same run made the record, or this row did.
     fn is_from_run(&self, row: &Row<'_>) -> bool {
-        let (first, sent) = (&self.first, row.sent);
-        match row.import.zip(ImportId::of(&first.provenance)) {
+        match row.import.zip(ImportId::of(&self.first.provenance)) {
             Some((one, other)) => one == other,
-            None => {
-                first.provenance.actor.principal == sent.actor.principal
-                    && first.key.made() == sent.key.made()
-            }
+            None => row.has_made(&self.first),
         }
+    }
+
+    /// Whether an earlier attempt of this very request made the record.
+    fn is_from_row(&self, row: &Row<'_>) -> bool {
+        row.has_made(&self.first) && self.first.key == row.sent.key && !self.newest.is_voided()
     }
 
     fn verdict(self, class: RowClass, key: RowKey) -> RowVerdict {
@@ -309,30 +320,54 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
             (None, None) => None,
         };
         match holder {
-            Some((person, key)) => self.by_number(&row, self.record(person)?, key),
+            Some((person, key)) => self.by_number(&row, self.record(&row, person)?, key),
             None => self.by_content(&row),
         }
         .map(Some)
     }
 
-    fn record(&self, person: PersonId) -> Result<Record, ViewFault> {
-        let missing = || ViewFault::Unreadable(format!("record {person} lacks a version"));
-        let newest = self.view.version(person)?.ok_or_else(missing)?;
+    /// All versions of a record, oldest first.
+    fn history(&self, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
+        let newest = self.view.version(person)?;
+        let mut versions = Vec::new();
+        for number in 1..newest.as_ref().map_or(0, |it| it.version.get()) {
+            versions.extend(self.view.version_at(person, VersionNumber(number))?);
+        }
+        versions.extend(newest);
+        Ok(versions)
+    }
+
+    fn record(&self, row: &Row<'_>, person: PersonId) -> Result<Record, ViewFault> {
+        let mut all = self.history(person)?;
+        let of_run = all.iter().skip(1).rev().take_while(|it| row.has_made(it));
+        let latest = all.drain(all.len() - of_run.count()..).next_back();
+        let (Some(first), Some(newest)) = (all.first().cloned(), all.last().cloned()) else {
+            return Err(ViewFault::Unreadable(format!(
+                "record {person} has no version"
+            )));
+        };
         let is_readable = self.context.may_read(&newest)?;
-        let (mut first, mut versions) = (None, Vec::new());
-        for number in 1..newest.version.get() {
-            let version = self.view.version_at(person, VersionNumber(number))?;
-            let version = version.ok_or_else(missing)?;
-            first.get_or_insert_with(|| version.clone());
-            if is_readable || self.context.may_read(&version)? {
-                versions.push(version);
+        let readable = |all: Vec<PersonVersion>| {
+            let mut versions = Vec::new();
+            for version in all {
+                if is_readable || self.context.may_read(&version)? {
+                    versions.push(version);
+                }
+            }
+            Ok::<_, ViewFault>(versions)
+        };
+        let mut merged = Vec::new();
+        for link in newest.closed_records() {
+            for version in readable(self.history(link.person)?)? {
+                merged.extend([as_entered(&version), version.data]);
             }
         }
-        versions.extend(is_readable.then(|| newest.clone()));
         Ok(Record {
-            first: first.unwrap_or_else(|| newest.clone()),
+            versions: readable(all)?,
+            first,
             newest,
-            versions,
+            latest,
+            merged,
             is_readable,
         })
     }
@@ -344,19 +379,27 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
         record: Record,
         key: RowKey,
     ) -> Result<RowVerdict, ViewFault> {
-        let fits = |it: &PersonVersion| likeness::may_hold_number(&it.data, &row.form.data);
+        let fits = |it: &Arc<PersonData>| likeness::may_hold_number(it, &row.form.data);
+        let known = || {
+            record
+                .versions
+                .iter()
+                .map(|it| &it.data)
+                .chain(&record.merged)
+        };
+        let is_released = record.is_undone() && record.newest.revision.releases_pin;
         let is_update = row.terms.update.is_some();
         let is_replaced = record.newest.merged_into().is_some()
             || key == RowKey::Pin && record.newest.pin.as_ref() != row.form.number.issued();
-        let doubt = if record.is_undone() && !is_update {
+        let doubt = if is_released && !is_update {
             return self.by_content(row);
         } else if record.newest.is_voided() {
             RowDoubt::Voided
-        } else if record.versions.is_empty() || is_update && !record.is_readable {
+        } else if known().next().is_none() || is_update && !record.is_readable {
             RowDoubt::OutsideArea
         } else if is_replaced && is_update {
             RowDoubt::Replaced
-        } else if !record.versions.iter().any(fits) {
+        } else if !known().any(fits) {
             RowDoubt::OtherPerson
         } else {
             return self.compare(row, record, key);
@@ -366,9 +409,9 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
 
     /// Compares a row with the record of its person.
     fn compare(&self, row: &Row<'_>, record: Record, key: RowKey) -> Result<RowVerdict, ViewFault> {
-        if let Some(made) = Self::made_by(row, &record) {
+        if record.is_from_row(row) {
             return Ok(RowVerdict {
-                made: Some(made),
+                is_replay: true,
                 ..record.verdict(RowClass::Same, key)
             });
         }
@@ -392,6 +435,9 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
                 false => doubt = Some((RowDoubt::Death, Some("death.date"))),
             }
         }
+        let correction = self
+            .correction(row, &record, &data)
+            .filter(|_| doubt.is_none());
         let class = match doubt {
             Some((doubt, field)) => RowClass::Ambiguous(doubt, field),
             None if !changed.is_empty() => RowClass::Changed(Arc::new(data)),
@@ -399,22 +445,40 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
             None => RowClass::Same,
         };
         Ok(RowVerdict {
+            correction,
             changed,
             outdated,
             ..record.verdict(class, key)
         })
     }
 
-    fn made_by(row: &Row<'_>, record: &Record) -> Option<VersionNumber> {
-        let is_made = |it: &&PersonVersion| {
-            let key = match it.version.get() {
-                0 | 1 => row.sent.key,
-                later => correction_key(row.sent.key, VersionNumber(later - 1)),
-            };
-            it.key == key && it.provenance.actor.principal == row.sent.actor.principal
-        };
-        let made = record.versions.iter().find(is_made)?;
-        (!record.newest.is_voided()).then_some(made.version)
+    /// Other rows of the run may have changed the record, and even entered this row's values.
+    fn correction(
+        &self,
+        row: &Row<'_>,
+        record: &Record,
+        data: &PersonData,
+    ) -> Option<CorrectPerson> {
+        let reason = row.terms.update.clone()?;
+        let latest = record.latest.as_ref().unwrap_or(&record.newest);
+        let (overlay, mut new) = (
+            Overlay::new(self.units, &row.form.data),
+            PersonData::clone(&latest.data),
+        );
+        for item in Item::all().filter(|it| it.value(data) != it.value(&record.newest.data)) {
+            if item.value(&latest.data) == item.value(&record.newest.data) {
+                item.copy(data, &mut new);
+            } else if let Some(merged) = overlay.apply(item, &latest.data) {
+                item.copy(&merged, &mut new);
+            }
+        }
+        (new != *latest.data).then(|| CorrectPerson {
+            whose: latest.whose(),
+            expected_version: latest.version,
+            since: None,
+            data: Arc::new(new),
+            reason,
+        })
     }
 
     /// Returns the record's data with the row's new values, their fields, and the outdated fields.

@@ -1,7 +1,7 @@
 //! Rows of a list and the registry's verdicts on them, between the wire and the domain.
 
 use banyan_domain::internal::{Fault, FaultReason};
-use banyan_domain::internal::{RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
+use banyan_domain::internal::{RIVALS_MAX, RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
 use banyan_domain::{BirthDate, PersonField, Text, VersionNumber};
 
 use crate::errors::Code;
@@ -36,12 +36,19 @@ pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
     let update = row
         .update
         .then(|| gather.value("row.reason", Text::new_typed(&row.reason)));
+    let rival = |it: &v1::RivalRow| {
+        let born = it.birth_date?;
+        let born = BirthDate::from_parts(born.year, born.month, born.day).ok()?;
+        Some((crate::person::read_name(it.name.as_ref()?).ok()?, born))
+    };
+    let rivals = row.rivals.iter().take(RIVALS_MAX).filter_map(rival);
     gather.finish(assumed.map(|assumed| RowTerms {
         is_numbered_by_position: row.numbered_by_position,
         exported_version: (row.exported_version > 0).then_some(VersionNumber(row.exported_version)),
         assumed,
         head_birth_date: born,
         repeats,
+        rivals: rivals.collect(),
         is_distinct: row.distinct,
         update: update.flatten(),
     }))

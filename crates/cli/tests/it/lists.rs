@@ -167,11 +167,12 @@ impl Office<'_> {
                         && it["data"]["birth_date"] == born
                 };
                 let found = persons.iter().find(is_row).unwrap();
-                if at > 0 && !household[0].newer.contains_key("/life_status") {
-                    assert_eq!(
-                        found["data"]["household"]["head"]["pin"], household[0].pin,
-                        "{found}"
-                    );
+                if at > 0 {
+                    let pin = found["pin"].as_str().unwrap();
+                    let get =
+                        format!("{CENTRE} residence get {pin} --consistency linearizable --json");
+                    let home = self.desk.types(&get).ends_with(0).out;
+                    assert!(home.contains(&household[0].pin), "{home}");
                 }
                 found["pin"]
                     .as_str()
@@ -306,6 +307,17 @@ fn doubt_goes_to_an_officer(desk: &Desk) {
     assert_eq!(
         import(&format!("{other}\n{known}"), "--distinct"),
         [0, 2, 0]
+    );
+
+    // Beside the record's own row, a similar one is another person. A row that fits too is in doubt.
+    assert_eq!(
+        import(&format!("Mạc Văn Quỳ,19/03/1945,Nam\n{known}"), ""),
+        [1, 1, 0]
+    );
+    assert_eq!(import("Vi Thi Thuy,13/03/2003,Nữ", ""), [1, 0, 0]);
+    assert_eq!(
+        import("Vi Thị Thủy,13/03/2003,Nữ\nVi Thị Thúy,13/03/2003,Nữ", ""),
+        [0, 0, 2]
     );
 
     // Two officers import one list at once, under different numbers.

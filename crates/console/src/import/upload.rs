@@ -5,7 +5,7 @@ use std::path::Path;
 use axum::body::Bytes;
 use banyan_domain::internal::FaultReason;
 use banyan_import::forms::{Column, EthnicCodes, Format, Reader, Row, Settings};
-use banyan_import::internal::{List, OpenFault, RowFault};
+use banyan_import::internal::{List, OpenFault, Rivals, RowFault};
 use banyan_import::table::Options;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
@@ -161,6 +161,7 @@ impl Source {
         }
         let mut list = List::new(&settings, update, self.input.checked("distinct"));
         list.open(&mut reader);
+        let mut rivals = Rivals::default();
         let mut upload = Upload {
             header: reader
                 .columns()
@@ -172,6 +173,7 @@ impl Source {
         while let Some(row) = list.next(&mut reader) {
             self.check(stop)?;
             let row = row.map_err(|_| self.invalid())?;
+            rivals.learn(&row);
             upload.total += 1;
             if upload.total > ROWS_MAX {
                 return Err(self.language.t("import.too_large").to_owned());
@@ -186,6 +188,7 @@ impl Source {
         if upload.total == 0 {
             return Err(self.language.t("import.no_rows").to_owned());
         }
+        upload.rows.iter_mut().for_each(|it| rivals.tell(it));
         upload.notes = reader.notes_typed();
         Ok(upload)
     }

@@ -7,7 +7,7 @@ use super::{Record, Row};
 use crate::apply::is_upgrade;
 use crate::internal::as_entered;
 use crate::persons::timeline::Item;
-use crate::{CalendarDate, CommandName, DocumentKind, PersonVersion, Provenance};
+use crate::{CalendarDate, CommandName, DocumentKind, PersonRef, PersonVersion, Provenance};
 
 /// Whether some change to an item takes precedence over the row.
 pub(super) fn is_outdated(
@@ -17,7 +17,14 @@ pub(super) fn is_outdated(
     overlay: &Overlay<'_>,
 ) -> bool {
     let exported = row.terms.exported_version;
-    let exported = exported.filter(|it| *it <= record.newest.version);
+    // An export numbers each row after its record, which may have been merged into this one.
+    let number = row.sent.head.document.number.as_str();
+    let is_own =
+        PersonRef::parse(number).is_ok_and(|it| it == PersonRef::Record(record.newest.person));
+    let exported = exported.filter(|it| is_own && *it <= record.newest.version);
+    if exported.is_none() && record.merged.iter().any(|it| overlay.repeats(item, it)) {
+        return true;
+    }
     record.versions.windows(2).any(|pair| {
         let (before, after) = (&pair[0], &pair[1]);
         let (old, new) = (as_entered(before), as_entered(after));

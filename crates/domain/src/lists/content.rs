@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::age::is_from_list;
+use super::age::{is_from_list, is_outdated};
 use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
 use super::overlay::{Overlay, is_stated, real_number};
 use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
@@ -37,7 +37,44 @@ enum Agreement {
     /// The row states more.
     Adds,
     Differs,
-    OtherParents,
+    /// Other parents, or in a list without form numbers, another head.
+    OtherFamily,
+}
+
+/// What a record is to a row that has no number of it.
+enum Fit {
+    Certain,
+    /// The same person, with other distinguishing values.
+    Probable,
+    Doubtful,
+    None,
+}
+
+/// Whether another row of the list has a version's name and birth date.
+fn has_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
+    let (stored, mut rivals) = (&version.data, row.terms.rivals.iter());
+    rivals.any(|(name, born)| *born == stored.birth_date && is_same_name(name, &stored.name))
+}
+
+fn head(data: &PersonData) -> Option<&RelatedPerson> {
+    data.household.as_ref()?.head()
+}
+
+fn is_other_relative((one, other): (&RelatedPerson, &RelatedPerson)) -> bool {
+    (one.pin.is_none() || one.pin != other.pin) && one.name.folded() != other.name.folded()
+}
+
+/// Whether two persons have one name in one family, or one telephone.
+fn is_namesake_at_home(stored: &PersonData, row: &PersonData) -> bool {
+    let pairs = [
+        head(stored).zip(head(row)),
+        stored.father.as_ref().zip(row.father.as_ref()),
+        stored.mother.as_ref().zip(row.mother.as_ref()),
+    ];
+    let mobile = &stored.contact.mobile;
+    stored.name.folded() == row.name.folded()
+        && (pairs.into_iter().flatten().any(|it| !is_other_relative(it))
+            || mobile.is_some() && *mobile == row.contact.mobile)
 }
 
 fn home(data: &PersonData) -> Place {
@@ -45,13 +82,10 @@ fn home(data: &PersonData) -> Place {
 }
 
 fn has_other_parents(stored: &PersonData, row: &PersonData) -> bool {
-    let differs = |(one, other): (&RelatedPerson, &RelatedPerson)| {
-        (one.pin.is_none() || one.pin != other.pin) && one.name.folded() != other.name.folded()
-    };
     let fathers = stored.father.iter().zip(&row.father);
     fathers
         .chain(stored.mother.iter().zip(&row.mother))
-        .any(differs)
+        .any(is_other_relative)
 }
 
 impl<V: View, C: RowContext> Classifier<'_, V, C> {
@@ -62,7 +96,7 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         if has_pin && !row.is_numbered_by_position {
             return self.new_person(row, false);
         }
-        let holders = self.records(self.form_holders(row, &row.sent.head)?)?;
+        let holders = self.records(row, self.form_holders(row, &row.sent.head)?)?;
         let is_taken = holders.iter().any(|it| !it.newest.is_voided());
         let mut hints = Vec::new();
         // Twins may have swapped their numbers, so the given name must agree.
@@ -74,6 +108,10 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             if !row.is_numbered_by_position
                 && !holder.is_undone()
                 && holder.versions.iter().any(fits)
+                && holder
+                    .versions
+                    .last()
+                    .is_some_and(|it| is_identical(&it.data, data) || !has_rival(row, it))
             {
                 return self.compare(row, holder, RowKey::FormNumber);
             }
@@ -82,11 +120,11 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         let is_thorough = row.is_numbered_by_position && !has_pin;
         hints.extend(self.namesakes(data, is_thorough)?);
         let mut records = Vec::new();
-        for record in self.records(hints)? {
+        for record in self.records(row, hints)? {
             if record.is_from_run(row) {
                 // After a restart, the reader no longer knows the rows that it has sent.
                 let is_repeat = is_thorough && as_entered(&record.first) == row.form.data;
-                if is_repeat || Self::made_by(row, &record).is_some() {
+                if is_repeat || record.is_from_row(row) {
                     return self.compare(row, record, RowKey::Content);
                 }
             } else if !record.is_undone() {
@@ -99,38 +137,78 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         }
     }
 
+    fn fit(&self, row: &Row<'_>, record: &Record) -> Fit {
+        let (data, is_listed) = (&*row.form.data, row.is_numbered_by_position);
+        let (is_precise, has_pin) = (has_day(data.birth_date), row.form.number.issued().is_some());
+        let is_same_list = is_from_list(&record.first.provenance, row);
+        let near = || {
+            let versions = record.versions.iter();
+            versions.filter(|it| is_same_list || self.is_same_home(&it.data, data))
+        };
+        let identical = near().filter(|it| is_identical(&it.data, data));
+        let Some(agreement) = identical
+            .map(|it| self.agreement(it, data, is_listed))
+            .min()
+        else {
+            // The record's own row is elsewhere in the list, so this is another person.
+            let is_other =
+                !is_listed || has_pin || record.versions.iter().any(|it| has_rival(row, it));
+            let has_position =
+                record.first.provenance.document.number == row.sent.head.document.number;
+            let resembles = |it: &PersonVersion| {
+                !has_other_parents(&it.data, data)
+                    && (is_similar(&it.data, data)
+                        || is_namesake_at_home(&it.data, data)
+                        || has_position && it.data.name.folded() == data.name.folded())
+            };
+            return if !is_other && near().any(resembles) {
+                Fit::Doubtful
+            } else {
+                Fit::None
+            };
+        };
+        // Of two rows that fit one record, only one that adds nothing is its own.
+        let rivalled = record.versions.last().filter(|it| has_rival(row, it));
+        let is_beaten = rivalled.is_some_and(|it| {
+            agreement > Agreement::Silent
+                || it.data.birth_date != data.birth_date
+                || !is_same_text(&it.data.name.full(), &data.name.full())
+        });
+        // Another address than any that the person had cannot be an outdated one.
+        let has_moved = || {
+            let item = Item::Field(PersonField::PermanentResidence);
+            let overlay = Overlay::new(self.units, data);
+            let is_known = record
+                .versions
+                .iter()
+                .any(|it| overlay.repeats(item, &it.data));
+            !is_known && (!record.is_readable || is_outdated(row, record, item, &overlay))
+        };
+        match agreement {
+            Agreement::OtherFamily if !is_listed => Fit::None,
+            Agreement::Differs if !is_listed && !is_precise => Fit::None,
+            _ if has_pin || is_beaten => Fit::Doubtful,
+            Agreement::Confirmed => Fit::Certain,
+            // A name and a year are common in one ward.
+            Agreement::Silent if is_precise || is_same_list => Fit::Certain,
+            Agreement::Adds if is_precise || is_same_list && !row.terms.is_distinct => {
+                Fit::Probable
+            }
+            Agreement::Differs if is_precise && !has_moved() => Fit::Probable,
+            _ => Fit::Doubtful,
+        }
+    }
+
     /// Decides between the records that have the row's name and birth date, or nearly.
     fn choose(&self, row: &Row<'_>, records: Vec<Record>) -> Result<Option<RowVerdict>, ViewFault> {
-        let (data, terms) = (&*row.form.data, row.terms);
-        let (is_listed, is_precise) = (row.is_numbered_by_position, has_day(data.birth_date));
-        let has_pin = row.form.number.issued().is_some();
+        let terms = row.terms;
         let (mut certain, mut possible, mut similar) = (Vec::new(), Vec::new(), None);
         for record in records {
-            let is_same_list = is_from_list(&record.first.provenance, row);
-            let near = || {
-                let versions = record.versions.iter();
-                versions.filter(|it| is_same_list || self.is_same_home(&it.data, data))
-            };
-            let identical = near().filter(|it| is_identical(&it.data, data));
-            let agreement = identical.map(|it| self.agreement(it, data)).min();
-            let resembles = || {
-                near().any(|it| is_similar(&it.data, data) && !has_other_parents(&it.data, data))
-            };
-            // A name and a year are common in one ward.
-            let is_backed = is_precise || is_same_list;
-            match agreement {
-                // The row has a PIN that this record lacks.
-                Some(_) if has_pin => similar = Some(record),
-                Some(Agreement::Confirmed) => certain.push(record),
-                Some(Agreement::Silent) if is_backed => certain.push(record),
-                Some(Agreement::Adds) if is_precise || is_same_list && !terms.is_distinct => {
-                    possible.push(record);
-                }
-                Some(Agreement::Differs) if is_precise => possible.push(record),
-                Some(Agreement::Differs | Agreement::OtherParents) if !is_listed => {}
-                Some(_) => similar = Some(record),
-                None if is_listed && !has_pin && resembles() => similar = Some(record),
-                None => {}
+            match self.fit(row, &record) {
+                Fit::Certain => certain.push(record),
+                Fit::Probable => possible.push(record),
+                Fit::Doubtful => similar = Some(record),
+                Fit::None => {}
             }
         }
         let is_certain = !certain.is_empty();
@@ -139,7 +217,11 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             found.retain(|it| !it.newest.is_closed());
         }
         let doubt = |record: Record| {
-            (!terms.is_distinct).then(|| record.doubt(RowDoubt::Similar, RowKey::Content))
+            let class = match row.form.number.issued() {
+                Some(_) => RowClass::Ambiguous(RowDoubt::OtherPin, Some("pin")),
+                None => RowClass::Ambiguous(RowDoubt::Similar, None),
+            };
+            (!terms.is_distinct).then(|| record.verdict(class, RowKey::Content))
         };
         let is_alone = found.len() == 1;
         let mut verdicts = Vec::new();
@@ -179,10 +261,14 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             || has_parents && !has_other_parents(stored, row)
     }
 
-    fn agreement(&self, version: &PersonVersion, row: &PersonData) -> Agreement {
+    fn agreement(&self, version: &PersonVersion, row: &PersonData, is_listed: bool) -> Agreement {
         let (overlay, entered) = (Overlay::new(self.units, row), as_entered(version));
-        if has_other_parents(&version.data, row) && has_other_parents(&entered, row) {
-            return Agreement::OtherParents;
+        let is_other = |it: &PersonData| {
+            has_other_parents(it, row)
+                || is_listed && head(it).zip(head(row)).is_some_and(is_other_relative)
+        };
+        if is_other(&version.data) && is_other(&entered) {
+            return Agreement::OtherFamily;
         }
         let mut is_confirmed = false;
         let mut worst = Agreement::Silent;
@@ -217,10 +303,10 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         }
     }
 
-    fn records(&self, mut persons: Vec<PersonId>) -> Result<Vec<Record>, ViewFault> {
+    fn records(&self, row: &Row<'_>, mut persons: Vec<PersonId>) -> Result<Vec<Record>, ViewFault> {
         persons.sort_unstable();
         persons.dedup();
-        persons.into_iter().map(|it| self.record(it)).collect()
+        persons.into_iter().map(|it| self.record(row, it)).collect()
     }
 
     fn by_term(&self, term: &Term, persons: &mut Vec<PersonId>) -> Result<(), ViewFault> {
@@ -328,7 +414,7 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
                 break;
             };
             head.document.number = number;
-            let holders = self.records(self.form_holders(row, &head)?)?;
+            let holders = self.records(row, self.form_holders(row, &head)?)?;
             is_taken = holders.iter().any(|it| !it.newest.is_voided());
         }
         let sent = row.sent.command.registration().unwrap_or(row.form);
@@ -363,12 +449,12 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
                 data.nationalities.clone(),
             )
         };
-        let mut records = self.records(self.namesakes(&head, true)?)?;
+        let mut records = self.records(row, self.namesakes(&head, true)?)?;
         records.retain(|record| {
             let fits = |it: &PersonVersion| {
                 is_identical(&it.data, &head)
                     && self.is_same_home(&it.data, &head)
-                    && self.agreement(it, &head) < Agreement::Differs
+                    && self.agreement(it, &head, true) < Agreement::Differs
             };
             record.is_readable
                 && !record.newest.is_closed()

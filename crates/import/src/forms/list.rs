@@ -105,14 +105,15 @@ impl List {
         let number = row.form_number.as_str();
         let by_position = self.prefix.iter().any(|it| number.starts_with(it));
         let head_birth_date = form.data.as_ref().and_then(|it| self.head_birth_date(it));
+        // Corrections may share one paper, and a row of an export may be a retyped copy.
+        let has_number = !by_position && !self.terms.update && self.version_column.is_none();
         let cmnd = form.data.as_ref().map_or("", |it| &it.cmnd);
         let keys = [
             (RowKey::Pin, (!form.pin.is_empty()).then(|| hash(&form.pin))),
             (RowKey::Cmnd, (!cmnd.is_empty()).then(|| hash(cmnd))),
-            // Corrections may share one paper.
             (
                 RowKey::FormNumber,
-                (!by_position && !self.terms.update).then(|| hash((&command.office, number))),
+                has_number.then(|| hash((&command.office, number))),
             ),
             (
                 RowKey::Content,

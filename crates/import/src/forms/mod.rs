@@ -24,6 +24,7 @@ mod placeholder;
 mod places;
 mod reader;
 mod repair;
+pub(crate) mod rivals;
 mod sections;
 mod settings;
 mod sheets;

@@ -8,6 +8,7 @@ use std::io;
 
 use banyan_consensus::Member;
 use banyan_consensus::loading::{self, LoadError};
+use banyan_domain::internal::{RowDoubt, RowKey};
 use banyan_domain::policy::Authorised;
 use banyan_domain::{Actor, Envelope, NodeId, Position, Principal, Role, Timestamp, Units};
 use banyan_domain::{CalendarDate, View as _};
@@ -23,7 +24,7 @@ use banyan_storage::{
 };
 use banyan_topology::Node;
 use banyan_wire::errors::Code;
-use banyan_wire::internal::{row_of, terms_from_wire};
+use banyan_wire::internal::{doubt_to_wire, row_of, terms_from_wire};
 use banyan_wire::outcome::outcome_to_wire;
 use banyan_wire::record::{EncodedData, encode_data};
 use banyan_wire::v1::batch_answer::Answer;
@@ -223,6 +224,10 @@ impl Loading {
                     let text = "an offline import cannot be validated without being applied";
                     let detail = ErrorDetail::new(Code::ConsistencyNotServed, text);
                     batch.answer(Answer::Error(detail));
+                }
+                Ok(_) if let Some(key) = row.and_then(|it| RowKey::from_code(it.repeats)) => {
+                    let refusal = doubt_to_wire(RowDoubt::Repeated, key, None);
+                    batch.answer(Answer::Error(ErrorDetail::rejected(refusal)));
                 }
                 Ok(prepared) => match planner.as_mut().zip(row) {
                     None => batch.propose(prepared.envelope),

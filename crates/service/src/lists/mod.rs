@@ -36,8 +36,6 @@ struct Open {
     at: usize,
     sent: Envelope,
     terms: RowTerms,
-    /// The report of a correction that met a version conflict.
-    planned: Option<Box<v1::RowReport>>,
 }
 
 /// A row's command.
@@ -123,7 +121,6 @@ impl Run<'_> {
                     at,
                     sent,
                     terms: terms.map_err(|it| ErrorDetail::of_faults(&it))?,
-                    planned: None,
                 })
             });
             match parsed {
@@ -197,16 +194,14 @@ impl Run<'_> {
                 if matches!(outcome.result, Err(Rejection::VersionConflict { .. }))
                     && round < ROUNDS_MAX
                 {
-                    let planned = row.planned.or(Some(report));
-                    rows.push(Open { planned, ..row });
+                    rows.push(row);
                     continue;
                 }
                 let outcome =
                     outcome_with_token(service, outcome, &self.request.submissions[row.at]);
-                let report = row.planned.or(Some(report));
                 let answer = |outcome| {
                     Answer::Outcome(v1::Outcome {
-                        row: report,
+                        row: Some(report),
                         ..outcome
                     })
                 };
@@ -237,19 +232,7 @@ impl Run<'_> {
                         envelope: *envelope,
                         report,
                     }),
-                    Step::Answer(mut answer) => {
-                        // Another row of the batch has made this row's change.
-                        if let Answer::Outcome(outcome) = &mut answer
-                            && row.planned.is_some()
-                            && outcome
-                                .row
-                                .iter()
-                                .any(|it| it.class() == v1::RowClass::Same)
-                        {
-                            outcome.row = row.planned;
-                        }
-                        self.answers[row.at] = Some(answer);
-                    }
+                    Step::Answer(answer) => self.answers[row.at] = Some(answer),
                 }
             }
             self.subjects

@@ -2,13 +2,11 @@
 
 use std::sync::Arc;
 
-use banyan_domain::internal::{
-    Classifier, RowClass, RowContext, RowTerms, RowVerdict, correction_key,
-};
+use banyan_domain::internal::{Classifier, RowClass, RowContext, RowTerms, correction_key};
 use banyan_domain::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::{
-    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonId, PersonName,
-    PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
+    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
+    PersonVersion, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::{NameQuery, ReadView};
 use banyan_wire::internal::{change_refused, doubt_to_wire, report_to_wire, update_refused};
@@ -94,9 +92,9 @@ fn present(record: Option<&PersonVersion>) -> outcome::Result {
     }))
 }
 
-fn change(before: &PersonVersion, after: &PersonVersion) -> v1::RecordEffect {
+fn change(before: &PersonVersion, data: Arc<PersonData>) -> v1::RecordEffect {
     let after = PersonVersion {
-        data: Arc::clone(&after.data),
+        data,
         ..before.clone()
     };
     v1::RecordEffect {
@@ -141,20 +139,17 @@ impl<'a> Planner<'a> {
         self.seen.extend(verdict.record.iter().map(|it| it.person));
         self.strangers.extend(verdict.stranger);
         let mut report = report_to_wire(&verdict);
-        if let Some(made) = verdict.made {
-            return self.replay(&verdict, made, report);
+        if verdict.is_replay {
+            report.set_class(v1::RowClass::New);
         }
-        let correction = terms.update.as_ref().and_then(|it| verdict.correction(it));
-        let refusal = match (
-            correction.zip(verdict.record.as_ref()),
-            verdict.class.clone(),
-        ) {
-            (Some((correction, record)), _) => {
-                let mut after = record.clone();
-                after.data = Arc::clone(&correction.data);
-                report.change = Some(change(record, &after));
+        let refusal = match (verdict.record.as_ref(), verdict.class.clone()) {
+            (Some(record), RowClass::Changed(data)) if terms.update.is_some() => {
+                report.change = Some(change(record, data));
+                let Some(correction) = verdict.correction else {
+                    return Ok(outcome(present(Some(record)), report));
+                };
                 let envelope = Envelope {
-                    key: correction_key(sent.key, record.version),
+                    key: correction_key(sent.key, correction.expected_version),
                     command: Command::CorrectPerson(Box::new(correction)),
                     ..sent.clone()
                 };
@@ -187,28 +182,5 @@ impl<'a> Planner<'a> {
             Ok(envelope) => Step::Submit(Box::new(envelope), Box::new(report)),
             Err(detail) => Step::Answer(Answer::Error(detail)),
         }
-    }
-
-    /// Reports what an earlier attempt of the same request did.
-    fn replay(
-        &self,
-        verdict: &RowVerdict,
-        made: VersionNumber,
-        mut report: v1::RowReport,
-    ) -> Result<Step, ViewFault> {
-        report.set_class(v1::RowClass::New);
-        if made.get() > 1 {
-            report.set_class(v1::RowClass::Changed);
-            let read = |number| match &verdict.record {
-                Some(it) => self
-                    .caller
-                    .view
-                    .version_at(it.person, VersionNumber(number)),
-                None => Ok(None),
-            };
-            let versions = read(made.get() - 1)?.zip(read(made.get())?);
-            report.change = versions.map(|(before, after)| change(&before, &after));
-        }
-        Ok(outcome(present(verdict.record.as_ref()), report))
     }
 }

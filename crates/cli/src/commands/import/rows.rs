@@ -1,18 +1,26 @@
 //! The rows of an import, from a table or from QCVN 109 XML.
 
+use std::collections::VecDeque;
 use std::io::{self, BufRead as _};
 
 use banyan_import::forms::{self, Collection, Format, Reader, Row, Settings};
 
-use banyan_import::internal::List;
+use banyan_import::internal::{List, Rivals};
 
 use super::{Import, Input};
 use crate::exit::Exit;
 use crate::failure::Failure;
 
+/// Rows that are read ahead to find the rivals of a row.
+const AHEAD_ROWS: usize = 10_000;
+
 pub(super) struct Rows {
     source: Source,
     list: List,
+    /// `None` for forms in the template's columns, each of which is a paper of its own.
+    rivals: Option<Rivals>,
+    ahead: VecDeque<io::Result<Row>>,
+    is_read: bool,
 }
 
 enum Source {
@@ -80,7 +88,19 @@ impl Rows {
             Source::Xml(collection) if import.update => collection.for_update(),
             Source::Xml(_) => {}
         }
-        Ok(Self { source, list })
+        let is_list = match &source {
+            Source::Table(it) => {
+                !settings.supplied.is_empty() || it.columns().any(|it| it.0 != it.1)
+            }
+            Source::Xml(_) => true,
+        };
+        Ok(Self {
+            source,
+            list,
+            rivals: is_list.then(Rivals::default),
+            ahead: VecDeque::new(),
+            is_read: false,
+        })
     }
 
     pub(super) fn table(&self) -> Option<&Reader<Input>> {
@@ -125,13 +145,38 @@ impl Iterator for Rows {
     type Item = io::Result<Row>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        match &mut self.source {
+        let wanted = self.rivals.as_ref().map_or(1, |_| AHEAD_ROWS);
+        while self.ahead.len() < wanted
+            && self.ahead.back().is_none_or(Result::is_ok)
+            && let Some(row) = self.read()
+        {
+            if let (Some(rivals), Ok(row)) = (&mut self.rivals, &row) {
+                rivals.learn(row);
+            }
+            self.ahead.push_back(row);
+        }
+        let mut row = self.ahead.pop_front()?;
+        if let (Some(rivals), Ok(row)) = (&self.rivals, &mut row) {
+            rivals.tell(row);
+        }
+        Some(row)
+    }
+}
+
+impl Rows {
+    fn read(&mut self) -> Option<io::Result<Row>> {
+        if self.is_read {
+            return None;
+        }
+        let row = match &mut self.source {
             Source::Table(reader) => self.list.next(reader),
             Source::Xml(collection) => Some(collection.next()?.map(|mut row| {
                 self.list.describe(&mut row, 0);
                 row
             })),
-        }
+        };
+        self.is_read = row.is_none();
+        row
     }
 }
 

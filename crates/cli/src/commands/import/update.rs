@@ -143,6 +143,9 @@ fn text(shape: &Shape) -> String {
     for Outdated { line, field } in &shape.outdated {
         text += &format!("\nline {line}: {field}: skipped, because a later entry replaced it");
     }
+    if !shape.outdated.is_empty() {
+        text += "\nTo enter a skipped value, edit a new export, or use `banyan person correct`.";
+    }
     for reject in &shape.rejects {
         text += &format!(
             "\nline {}: {}: {}",
