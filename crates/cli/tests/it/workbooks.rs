@@ -63,8 +63,11 @@ fn forms(count: usize) -> String {
         let cell = |text| format!(r#"<c t="inlineStr"><is><t>{text}</t></is></c>"#);
         line.split(',').map(cell).collect::<Vec<_>>().concat()
     };
-    let row = format!(r#"<row>{}<c t="s"><v>0</v></c></row>"#, cells(PERSON));
-    format!("<row>{}</row>{}", cells(HEADER), row.repeat(count))
+    let rows = (0..count).map(|at| {
+        let cells = cells(&format!("{at}{PERSON}"));
+        format!(r#"<row>{cells}<c t="s"><v>0</v></c></row>"#)
+    });
+    format!("<row>{}</row>{}", cells(HEADER), String::from_iter(rows))
 }
 
 fn write_samples(folder: &Path) {
