@@ -29,9 +29,9 @@ pub(crate) struct State {
     /// Whether the numbers were left to a campaign: rows that are sent again must ask for the same.
     #[serde(default)]
     pub(crate) pin_later: bool,
-    /// False in files of releases that counted each empty row or continued line as a refused row.
+    /// False in files of releases that counted empty rows, headings or subtotals as refused rows.
     #[serde(default)]
-    counts_records: bool,
+    counts_persons: bool,
     pub(crate) rows: u64,
     pub(crate) imported: u64,
     pub(crate) replayed: u64,
@@ -88,7 +88,7 @@ impl State {
             registry,
             keys_made_ms: keys_made.get(),
             pin_later,
-            counts_records: true,
+            counts_persons: true,
             rows: 0,
             imported: 0,
             replayed: 0,
@@ -125,7 +125,7 @@ impl State {
             registry: self.registry.clone(),
             keys_made_ms: self.keys_made_ms,
             pin_later: self.pin_later,
-            counts_records: true,
+            counts_persons: true,
             rows: self.rows + progress.settled,
             imported: self.imported + progress.imported,
             replayed: self.replayed + progress.replayed,
@@ -183,8 +183,8 @@ impl Checkpoint {
             Ok(state) if state.registry != registry && state.rows == 0 => Ok(None),
             // Rows that another one has would be missing here, and nobody would know.
             Ok(state) if state.registry != registry => Err(CheckpointError::OtherRegistry { path }),
-            // Skipping that many rows could skip too far. Rows that are sent again are replayed.
-            Ok(state) if !state.counts_records && state.rejected > 0 => Ok(Some(state.rewound())),
+            // Skipping that many rows could skip too far. The registry recognises those it has.
+            Ok(state) if !state.counts_persons && state.rejected > 0 => Ok(None),
             Ok(state) => Ok(Some(state)),
             Err(_) => Err(CheckpointError::Malformed { path }),
         }
@@ -232,15 +232,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_that_may_have_counted_empty_rows_restarts_with_the_same_keys() {
+    fn progress_that_may_have_counted_other_rows_is_dropped() {
         let folder = tempfile::tempdir().unwrap();
         let mut checkpoint = Checkpoint::new(folder.path().join("progress.json"));
-        for (counts_records, rejected, resumed) in [(false, 1, 0), (false, 0, 9), (true, 1, 9)] {
+        for (counts_persons, rejected, resumed) in
+            [(false, 1, None), (false, 0, Some(9)), (true, 1, Some(9))]
+        {
             let start = State::start("c".into(), "r".into(), Timestamp(7), false);
             checkpoint
                 .save(
                     &State {
-                        counts_records,
+                        counts_persons,
                         rejected,
                         rows: 9,
                         ..start
@@ -248,8 +250,8 @@ mod tests {
                     true,
                 )
                 .unwrap();
-            let state = checkpoint.load("c", "r").unwrap().unwrap();
-            assert_eq!((state.rows, state.keys_made()), (resumed, Timestamp(7)));
+            let state = checkpoint.load("c", "r").unwrap();
+            assert_eq!(state.map(|it| it.rows), resumed);
         }
     }
 

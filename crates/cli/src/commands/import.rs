@@ -400,6 +400,13 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
     let rows = reader.by_ref().map(|row| {
         let mut row = importable(row?, made);
         apply_pin_flags(import, &mut row);
+        // The loader compares only rows without a number of their own.
+        if import.offline.is_some()
+            && let Ok(Some(Kind::RegisterPerson(form))) =
+                row.content.as_mut().map(|it| &mut it.kind)
+        {
+            form.row.take_if(|it| !it.numbered_by_position);
+        }
         Ok(row)
     });
     let ended = import::run(

@@ -314,7 +314,7 @@ codes! {
         => "Check the person's files with `banyan card get`; the error page lists every rule.";
     DirectoryRefused 339 "BNY-0339" "DIRECTORY_REFUSED" Rejection FailedPrecondition 409
         "a rule of the directory forbids this change"
-        => "Create purposes first, then organisations, then officers.";
+        => "Follow the rule in the message; create purposes before organisations, and those before officers.";
     CorrectionPending 340 "BNY-0340" "CORRECTION_PENDING" Rejection FailedPrecondition 409
         "a correction request for this person is already open"
         => "Wait for the office to resolve the open request.";

@@ -164,6 +164,7 @@ impl Iterator for Rows {
 }
 
 impl Rows {
+    /// Reads one more row from the file.
     fn read(&mut self) -> Option<io::Result<Row>> {
         if self.is_read {
             return None;
