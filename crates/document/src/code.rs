@@ -89,15 +89,14 @@ pub struct Verified {
     /// The key was revoked after the stated time of issue. A thief can state any time, so only the
     /// registry can still confirm such a document.
     pub is_key_revoked: bool,
-    /// The key belongs to a local cluster.
-    pub is_specimen: bool,
 }
 
 impl Verified {
-    /// The document with the facts that the code carries, marked if it is a specimen.
-    pub fn document(&self) -> IssuedDocument {
+    /// The document with the facts that the code carries. [`KeySet::is_specimen`] gives the mark.
+    #[doc(hidden)]
+    pub fn document(&self, specimen: bool) -> IssuedDocument {
         IssuedDocument {
-            specimen: self.is_specimen,
+            specimen,
             ..self.claims.document(self.kind)
         }
     }
@@ -212,7 +211,6 @@ impl KeySet {
             kind: Kind::find(&claims.kind).ok_or(Invalid::Malformed)?,
             claims,
             is_key_revoked: revoked_at.is_some(),
-            is_specimen: key.specimen,
         })
     }
 }

@@ -122,7 +122,7 @@ fn a_specimen_key_and_its_successors_mark_their_documents() {
         let published = KeySet::parse(&keys.to_json()).unwrap();
         assert!(published.trusts(key));
         let verified = published.verify(&claims().sign(key).unwrap());
-        verified.unwrap().document().specimen
+        verified.unwrap().document(published.is_specimen()).specimen
     };
     assert!(!is_specimen(&keys, &first) && !keys.to_json().contains("specimen"));
     keys.mark_as_specimen();

@@ -47,8 +47,8 @@ impl Settings {
 }
 
 impl Service {
-    /// Whether a code of release 0.2.0 is a specimen. A peer key signs it, and that comes from the
-    /// same PKI as the document keys.
+    /// Whether this cluster's documents are specimens. That includes codes of release 0.2.0, whose
+    /// peer key comes from the same PKI as the document keys.
     pub(crate) fn has_specimen_keys(&self) -> bool {
         let keys = self.documents.settings.key_set();
         keys.is_ok_and(|it| it.is_specimen())

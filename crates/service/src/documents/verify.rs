@@ -173,7 +173,7 @@ async fn check_slip(
             (access.checked, access.case_number) = (vec![slip.kind.name], tracking.to_string());
             v1::VerifyDocumentResponse {
                 validity: Validity::Authentic.into(),
-                document: Some(slip.document()),
+                document: Some(slip.document(service.has_specimen_keys())),
                 ..track(service, tracking)?
             }
         }
@@ -257,7 +257,7 @@ pub(crate) fn assess(
             None => Validity::Outdated,
         },
         person: person.map(|it| it.person),
-        document: verified.document(),
+        document: verified.document(service.has_specimen_keys()),
         confirmed: stated.map(|it| (it.facts, it.named)),
     })
 }

@@ -21,6 +21,10 @@ use crate::pipeline::redaction::{is_successor, with_fields};
 const NAMESAKES_MAX: usize = 500;
 
 /// What to do with a row.
+#[expect(
+    clippy::large_enum_variant,
+    reason = "a step is matched at once, and never stored"
+)]
 pub enum Step {
     /// Nothing is written.
     Answer(Answer),

@@ -1,59 +1,71 @@
-//! Drafts through restarts, key rotation and damage.
+//! The integrity check of drafts.
 
-use std::fs;
+use banyan_domain::directory::{DirectoryKey, DirectoryValue, EntryId};
+use banyan_domain::drafts::{Draft, DraftKind, DraftVersion};
+use banyan_domain::{Pin, VersionNumber};
+use banyan_storage::{Invariant, StateView, schema};
+use banyan_wire::record::encode_directory_value;
 
-use banyan_storage::Stores;
-use banyan_storage::internal::{DraftChanges, draft_store};
-use tempfile::tempdir;
-
-use crate::encryption::{close, contents, convert, encrypted, states};
-use crate::fixture::{open_with, options};
-
-const SECRET: &[u8] = b"Xuqzvwkjy";
-
-fn write(stores: &Stores, key: &str, value: Option<&[u8]>) {
-    let changes = DraftChanges::from([(key.to_owned(), value.map(Vec::from))]);
-    draft_store(stores).unwrap().write(&changes).unwrap();
-}
-
-fn read(stores: &Stores) -> Vec<Box<[u8]>> {
-    draft_store(stores).unwrap().read().unwrap()
-}
+use crate::histories::somebody;
+use crate::memory::Memory;
+use crate::workload::Workload;
 
 #[test]
-fn drafts_are_encrypted_and_outlast_a_restart_and_a_new_key() {
-    let (root, options) = (tempdir().unwrap(), encrypted());
-    let stores = open_with(root.path(), &options).unwrap();
-    write(&stores, "kept", Some(SECRET));
-    write(&stores, "discarded", Some(b"other"));
-    write(&stores, "discarded", None);
-    stores.encryption().unwrap().rotate_data_key().unwrap();
-    convert(&stores);
-    assert_eq!(states(&stores), "active");
-    close(stores);
-    for bytes in contents(&root.path().join("drafts")).values() {
-        assert!(bytes.windows(SECRET.len()).all(|it| it != SECRET));
+fn the_integrity_check_finds_a_missing_version_alias_or_reservation() {
+    let memory = Memory::after(vec![Workload::import(1).entry(3).0]);
+    let person = somebody(&StateView::over(memory.clone()), |_| true).unwrap();
+    let (id, pin) = (EntryId::new("a").unwrap(), "001099999999");
+    let draft = |kind, version, at: Option<u32>| {
+        let draft = Draft {
+            kind,
+            id: id.clone(),
+            version: VersionNumber(version),
+            pin: person.pin,
+            hidden: false,
+            content: format!("\"{pin}\""),
+        };
+        let provenance = person.provenance.clone();
+        let stored = DraftVersion {
+            draft,
+            person: Some(person.person),
+            creator: provenance.actor.clone(),
+            provenance,
+        };
+        (
+            DirectoryKey::Draft(kind, id.clone(), at.map(VersionNumber)),
+            DirectoryValue::Draft(Box::new(stored)),
+        )
+    };
+    let entries = [
+        draft(DraftKind::Person, 1, Some(1)),
+        draft(DraftKind::Person, 2, None),
+        (
+            DirectoryKey::Alias(person.person),
+            DirectoryValue::Alias(id.clone(), false),
+        ),
+        (
+            DirectoryKey::Reserved(Pin::parse(pin).unwrap()),
+            DirectoryValue::Reserved,
+        ),
+        draft(DraftKind::Pin, 1, None),
+    ];
+    for missing in (0..4).map(Some).chain([None]) {
+        let mut state = memory.clone();
+        for (_, (key, value)) in entries
+            .iter()
+            .enumerate()
+            .filter(|it| Some(it.0) != missing)
+        {
+            state.put(&schema::directory::key(key), &encode_directory_value(value));
+        }
+        let breaches = StateView::over(state)
+            .examine(1, |_| true)
+            .unwrap()
+            .breaches;
+        assert_eq!(
+            breaches.first().map(|it| it.promise),
+            missing.map(|_| Invariant::DirectoryIsIndexed),
+            "{missing:?}"
+        );
     }
-    let stores = open_with(root.path(), &options).unwrap();
-    assert_eq!(read(&stores), [Box::from(SECRET)]);
-}
-
-#[test]
-fn damaged_drafts_are_discarded_and_do_not_stop_the_node() {
-    let (root, options) = (tempdir().unwrap(), encrypted());
-    let stores = open_with(root.path(), &options).unwrap();
-    write(&stores, "lost", Some(b"lost"));
-    close(stores);
-    fs::write(root.path().join("drafts/CURRENT"), "damaged").unwrap();
-    let stores = open_with(root.path(), &options).unwrap();
-    assert!(draft_store(&stores).unwrap().read().is_err());
-    write(&stores, "new", Some(SECRET));
-    assert_eq!(read(&stores), [Box::from(SECRET)]);
-    stores.fault().check().unwrap();
-}
-
-#[test]
-fn a_node_without_encryption_stores_no_drafts() {
-    let root = tempdir().unwrap();
-    assert!(draft_store(&open_with(root.path(), &options()).unwrap()).is_none());
 }

@@ -160,7 +160,7 @@ fn offline(keys: &KeySet, code: &str) -> v1::VerifyDocumentResponse {
             } else {
                 Validity::Authentic
             });
-            response.document = Some(it.document());
+            response.document = Some(it.document(keys.is_specimen()));
         }
         refused => {
             response.set_validity(Validity::Invalid);
