@@ -107,8 +107,12 @@ fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Markup 
     let seen: BTreeSet<_> = reads
         .iter()
         .map(|it| {
+            let operation = match it.operation.as_str() {
+                "IssueDocument" if it.released.is_empty() => "RefusedDocument",
+                operation => operation,
+            };
             page.language
-                .find(&format!("read_of.{}", it.operation))
+                .find(&format!("read_of.{operation}"))
                 .unwrap_or(page.t("read_of.GetPerson"))
         })
         .collect();
