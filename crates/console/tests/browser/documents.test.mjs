@@ -165,7 +165,7 @@ test("documents", async (t) => {
     const as = ["--as", "registrar@central", "document"];
     await cluster.banyan(...as, "issue", "pin-notice", pin, "--out", "new.pdf");
     assert.equal(await offline("new.pdf"), "0 authentic");
-    assert.match(await cluster.banyan(...as, "verify", "new.pdf"), /^The document is valid/);
+    assert.match(await cluster.banyan(...as, "verify", "new.pdf"), /^SPECIMEN.*\nThe document is valid/);
     const published = await readFile(join(pki, "document-keys.json"), "utf8");
     assert.equal(await cluster.banyan(...as, "keys"), published);
   });

@@ -104,7 +104,7 @@ test("a cut-off province queues applications", async (t) => {
     assert.match(slip.text, new RegExp(`not a registration.*Lê Thị Một.*${items.first}`));
     assert.doesNotMatch(slip.text, /\d{12}|Valid until/);
     assert.match(await verify(), /NOT a registration[^]*Lê Thị Một/);
-    await assert.rejects(verify("--as", "registrar@nghe-an"), { code: 10, stdout: /^Waiting/ });
+    await assert.rejects(verify("--as", "registrar@nghe-an"), { code: 10, stdout: /^SPECIMEN.*\nWaiting/ });
     await check(slip.code, "No outcome yet");
     await inspect(family, "outbox-public-waiting");
     await check(slip.code.replace(".eyJp", ".eyJq"), "Not valid");
