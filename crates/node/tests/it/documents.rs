@@ -212,6 +212,15 @@ fn a_parent_gets_a_childs_documents_unless_barred_or_they_show_another_home() {
     assert_eq!(statuses(&father)[0], 200);
     let bars = api.ok(WARD, "/documents/bars", &json!({"pin": child}));
     assert_eq!(bars["bars"][0]["lifted"]["reason"], "Protection order");
+
+    // A child without a household was born at the mother's home, which is spelt another way.
+    let born_at = with(vinh(), json!({"detail": "Tại nhà, số 1 thử"}));
+    let named = json!({"mother": {"name": name("An"), "pin": her}, "father": {"name": name("Ba"), "pin": him}, "birth_place": born_at});
+    let baby = api.person(with(data("Em", &day(-20), "male", &vinh()), named));
+    let request = json!({"kind": "birth-extract", "pin": baby});
+    let status = |who: &str| api.post(who, "/documents/issue", &request).0;
+    assert_eq!(status(&mother), 200);
+    assert_ne!(status(&father), 200);
 }
 
 #[test]

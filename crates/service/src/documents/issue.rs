@@ -106,7 +106,7 @@ fn gather_for(
 ) -> Result<Option<Result<Stated, Refusal>>, ViewFault> {
     let stated = gather(view, kind, person, today, today)?;
     if let Some(parent) = as_parent(view, actor, person, today)? {
-        return Ok(Some(match withheld(kind, &parent, person, today) {
+        return Ok(Some(match withheld(view, kind, &parent, person, today)? {
             Some(refusal) if stated.is_ok() || refusal == Refusal::NOT_FOR_PARENTS => Err(refusal),
             _ => stated,
         }));

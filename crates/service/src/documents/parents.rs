@@ -1,7 +1,7 @@
 //! What a parent may obtain of a minor child's documents, and the lists of children and bars.
 
 use banyan_document::{Kind, Subject};
-use banyan_domain::internal::{has_parental_access, kept_record, parent_bars};
+use banyan_domain::internal::{addresses_agree, has_parental_access, kept_record, parent_bars};
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{
     Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Place, RelationshipRole as Tie,
@@ -45,20 +45,38 @@ fn homes(person: &PersonVersion, day: CalendarDate) -> Vec<&Place> {
 
 /// Why a parent does not get this kind of document, if there is a reason.
 pub(super) fn withheld(
+    view: &ReadView,
     kind: &Kind,
     parent: &PersonVersion,
     child: &PersonVersion,
     day: CalendarDate,
-) -> Option<Refusal> {
+) -> Result<Option<Refusal>, ViewFault> {
     let (data, household) = (&child.data, |it: &PersonVersion| it.residence?.household());
     let is_together = household(child).is_some() && household(child) == household(parent);
     let (known, mut other) = (homes(parent, day), homes(child, day));
     other.retain(|it| !(known.contains(it) || is_together && **it == data.permanent_residence));
-    // The place of an event matters only if it is the street address of such a home.
-    let is_other = |place: &Place| place.detail.is_some() && other.contains(&place);
+    // The place of an event may be such a home, or that of the child's other parent or guardian.
+    let mut carers = Vec::new();
+    for link in &child.links {
+        if matches!(link.tie, Tie::Parent | Tie::AdoptiveParent | Tie::Guardian) && !link.is_void()
+        {
+            carers.extend(kept_record(view, link.person)?);
+        }
+    }
+    let mut hidden = Vec::from_iter(carers.iter().flat_map(|it| homes(it, day)));
+    hidden.retain(|it| !known.contains(it));
+    hidden.extend(&other);
+    let units = view.units()?.on(day);
+    let is_other = |place: &Place| {
+        hidden.iter().any(|home| {
+            let mut streets = place.detail.iter().zip(&home.detail);
+            streets.any(|(one, other)| addresses_agree(one.as_str(), other.as_str()))
+                && (place.ward.is_none() || units.is_same_commune(place, home))
+        })
+    };
     let reveals = match kind.subject {
         Subject::Marriage | Subject::MaritalStatus | Subject::Intake => {
-            return Some(Refusal::NOT_FOR_PARENTS);
+            return Ok(Some(Refusal::NOT_FOR_PARENTS));
         }
         Subject::Birth => [
             &data.birth_place,
@@ -71,7 +89,7 @@ pub(super) fn withheld(
         Subject::Residence => !other.is_empty() || household(child).is_some() && !is_together,
         Subject::Pin | Subject::CardApplication => !other.is_empty(),
     };
-    reveals.then_some(Refusal::OTHER_HOUSEHOLD)
+    Ok(reveals.then_some(Refusal::OTHER_HOUSEHOLD))
 }
 
 pub(crate) async fn list_children(
