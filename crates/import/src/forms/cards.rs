@@ -157,7 +157,11 @@ impl<R: BufRead> Reader<R> {
                 if self.format != Format::Csv || !footer::starts(&mut self.table, self.font)? {
                     return Ok(true);
                 }
-                self.notes.push(footer::skip(&mut self.table)?.to_string());
+                self.notes.extend(
+                    footer::skip(&mut self.table)?
+                        .iter()
+                        .map(ToString::to_string),
+                );
             }
             let Some(next) = self.later_sheets.pop_front() else {
                 return Ok(false);

@@ -42,13 +42,22 @@ pub(super) fn starts<R: BufRead>(table: &mut Table<R>, font: Option<Font>) -> io
     Ok(false)
 }
 
-/// Skips the footer that the record opens, and returns a note about it.
-pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<FaultReason> {
-    let (line, mut count) = (table.line(), 1);
-    while table.advance()? {
+/// Skips the footer that the record opens, and returns the notes about it.
+pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<Vec<FaultReason>> {
+    let (line, mut count, mut notes) = (table.line(), 0, Vec::new());
+    loop {
         count += 1;
+        if table
+            .loose_cells()
+            .any(super::placeholder::tells_of_departure)
+        {
+            notes.push(reasons::NOTE_FOOTER_REMARK.with(&[&table.line()]));
+        }
+        if !table.advance()? {
+            notes.insert(0, reasons::NOTE_FOOTER.with(&[&line, &count]));
+            return Ok(notes);
+        }
     }
-    Ok(reasons::NOTE_FOOTER.with(&[&line, &count]))
 }
 
 fn is_opening<R: BufRead>(table: &Table<R>, font: Option<Font>) -> bool {

@@ -20,6 +20,9 @@ const NO_NAME: &str = "x|xx|xxx|vô danh|khuyết danh|không tên|da mat";
 /// Written after a name, or in its place.
 const REMARKS: &str = "đã chết|đã mất|đã qua đời|đã hy sinh|đã ly hôn|da chet|liệt sĩ|liệt sỹ|\
     mất tích|chết|mất";
+/// Found anywhere in a text. "Định cư" is missing, because it is part of many addresses.
+const DEPARTURES: &str = "đã chết|đã mất|từ trần|qua đời|mất tích|chuyển đi|đã chuyển|cắt khẩu|\
+    xóa khẩu|xoá khẩu|xóa thường trú|xoá thường trú|bỏ đi|đi khỏi";
 const DITTO: &str = "nt|n.t|n/t|như trên|nhu tren|giống trên|\"|''|“|”|〃|//|ditto";
 /// Longer cells are not looked at.
 const BYTES_MAX: usize = 40;
@@ -160,6 +163,19 @@ pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<RowFaul
             tally.count(CLEARED);
             form.set(*column, "");
         }
+    }
+}
+
+/// Whether an address, a heading or a footer says that somebody has died or left.
+pub(super) fn tells_of_departure(text: &str) -> bool {
+    !text.is_ascii() && {
+        let words = format!(" {} ", crate::values::hamlet::words(text).join(" "));
+        DEPARTURES.split('|').any(|it| {
+            let mut found = words.match_indices(it);
+            found.any(|(at, _)| {
+                words[..at].ends_with(' ') && words[at + it.len()..].starts_with(' ')
+            })
+        })
     }
 }
 

@@ -93,6 +93,8 @@ struct Context {
     heading: Option<String>,
     /// The line of a header with other columns, below which no row can be read.
     other_header: Option<u64>,
+    /// The line of a heading which says that the persons below it have died or left.
+    departed: Option<u64>,
     households: Households,
     /// The sheet's blank rows above the previous row.
     blank_rows: u64,
@@ -105,6 +107,7 @@ impl Context {
             hamlet: String::new(),
             heading: sections::title_hamlet(table, layout),
             other_header: None,
+            departed: None,
             households: Households::new(layout),
             blank_rows: 0,
         }
@@ -116,6 +119,8 @@ impl Context {
             // A household can go on over the page.
             Divider::Header => return,
             Divider::OtherHeader => self.other_header = Some(line),
+            Divider::Departed => self.departed = Some(line),
+            Divider::Hamlet(_) => self.departed = None,
             _ => {}
         }
         self.above = None;
@@ -459,7 +464,7 @@ impl<R: BufRead> Reader<R> {
                     self.tally.count(note);
                     continue;
                 }
-                self.notes.push(footer::skip(&mut self.table)?);
+                self.notes.extend(footer::skip(&mut self.table)?);
             }
             let Some(next) = self.later_sheets.pop_front() else {
                 return Ok(false);
@@ -567,6 +572,15 @@ impl<R: BufRead> Reader<R> {
         faults.extend(fault);
         context.above = faults.is_empty().then(|| form.clone());
         faults.extend(layout.check_remarks(table, &form, tally));
+        if form.get(Column::DeathDate).trim().is_empty() {
+            let below = context
+                .departed
+                .map(|it| reasons::DEPARTED_HEADING.with(&[&it]));
+            faults.extend(below.map(RowFault::of_row));
+            let homes = [Column::PermanentDetail, Column::CurrentDetail].into_iter();
+            let remarked = homes.filter(|it| placeholder::tells_of_departure(form.get(*it)));
+            faults.extend(remarked.map(|it| RowFault::of(it, reasons::ADDRESS_REMARK)));
+        }
         Ok((form, faults))
     }
 

@@ -8,6 +8,7 @@ use super::Column;
 use super::heading::is_numbering;
 use super::layout::Layout;
 use super::names::Target;
+use super::placeholder::tells_of_departure;
 use crate::reasons::typed as reasons;
 use crate::table::{HEADER_NAMES_MIN, Table};
 use crate::values::{self, SEXES, YEARS, hamlet, same_words};
@@ -22,6 +23,8 @@ pub(super) enum Divider {
     Serial,
     /// Text that may be a heading of another kind. It is refused.
     Text,
+    /// A heading such as "Đã chết". It is refused, and so are the rows up to the next hamlet.
+    Departed,
     /// The header of a table with other columns. It is refused, and so are the rows below it.
     OtherHeader,
 }
@@ -34,7 +37,7 @@ impl Divider {
             Self::Total { .. } => Some(reasons::COUNT_TOTALS),
             Self::Header => Some(reasons::COUNT_HEADERS),
             Self::Serial => Some(reasons::COUNT_SERIALS),
-            Self::Text | Self::OtherHeader => None,
+            Self::Text | Self::Departed | Self::OtherHeader => None,
         }
     }
 
@@ -42,7 +45,9 @@ impl Divider {
     pub(super) fn change_hamlet(&self, hamlet: &mut Option<String>) {
         match self {
             Self::Hamlet(name) => *hamlet = Some(name.clone()),
-            Self::Total { of_hamlet: true } | Self::Text | Self::OtherHeader => *hamlet = None,
+            Self::Total { of_hamlet: true } | Self::Text | Self::Departed | Self::OtherHeader => {
+                *hamlet = None
+            }
             Self::Total { .. } | Self::Header | Self::Serial => {}
         }
     }
@@ -115,6 +120,9 @@ pub(super) fn divider<R: BufRead>(table: &Table<R>, layout: &Layout) -> Option<D
     let names = texts.iter().filter(|it| Target::of_name(&it.1).is_some());
     if names.count() >= HEADER_NAMES_MIN {
         return Some(Divider::OtherHeader);
+    }
+    if texts.len() == 1 && tells_of_departure(first) {
+        return Some(Divider::Departed);
     }
     if texts.len() == 1
         && let Some(name) = hamlet::heading(first, false)

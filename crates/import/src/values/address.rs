@@ -83,6 +83,9 @@ impl Lookup {
         if given == [""; 3] {
             return Ok(None);
         }
+        if is_distant(last_part(text)) {
+            return Err(reasons::OTHER_PLACE);
+        }
         let parts = self
             .province_name(given)
             .and_then(|province| split_address(&format!("{text}, {province}"), self));
@@ -153,6 +156,36 @@ impl Lookup {
         };
         within(province).or_else(merged).ok()
     }
+}
+
+/// Whether a text is the everyday name of a city, or a bare foreign name such as Seoul.
+fn is_distant(text: &str) -> bool {
+    const CITIES: [&str; 8] = [
+        "sài gòn",
+        "sai gon",
+        "sg",
+        "hcm",
+        "tphcm",
+        "bắc kinh",
+        "thượng hải",
+        "đài bắc",
+    ];
+    let words = words(text);
+    let is_foreign = |word: &String| {
+        word.len() > 3 && word.bytes().all(|it| it.is_ascii_alphabetic()) && !is_syllable(word)
+    };
+    !is_below_ward(text)
+        && (CITIES.contains(&words.join(" ").as_str())
+            || text.is_ascii() && words.iter().any(is_foreign))
+}
+
+/// Whether a word without diacritics has one run of vowels, and ends as Vietnamese words can.
+fn is_syllable(word: &str) -> bool {
+    let is_vowel = |it: char| "aeiouy".contains(it);
+    let end = word
+        .trim_start_matches(|it| !is_vowel(it))
+        .trim_start_matches(is_vowel);
+    ["", "c", "ch", "m", "n", "ng", "nh", "p", "t"].contains(&end)
 }
 
 fn last_part(text: &str) -> &str {

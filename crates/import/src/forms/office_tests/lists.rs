@@ -317,3 +317,17 @@ fn what_a_row_took_is_not_converted_from_a_legacy_font_twice() {
     };
     read(corrections(text.as_bytes(), &flags, &[4]), &flags).has(value, &["Lê|Thị|Lan ///Xóm 3"]);
 }
+
+#[test]
+fn a_distant_city_or_a_departure_is_no_street_of_the_ward() {
+    let (doubt, gone) = ("!outside the ward", "!died or left");
+    let cases = [
+        ("Seoul", doubt),
+        ("Sài Gòn", doubt),
+        ("Số 3 (từ trần 2024)", gone),
+        ("Xóm 2 - đã chuyển đi", gone),
+        ("Buôn Krong Ana", "40//16681/Buôn Krong Ana"),
+        ("Khu tái định cư số 2", "40//16681/Khu tái định cư số 2"),
+    ];
+    homes("Thường trú", &WARD, &cases);
+}
