@@ -302,6 +302,17 @@ fn doubt_goes_to_an_officer(desk: &Desk) {
     ] {
         assert_eq!(import(&format!("\n\n{typo}"), ""), [0, 0, 1], "{typo}");
     }
+    // The same person in another ward and list, as when an earlier release misread the address.
+    let moved = flags.replace("16681", "16690").replace("DS-9", "DS-8");
+    std::fs::write(
+        desk.folder.join("moved.csv"),
+        format!("Họ và tên,Ngày sinh,Giới tính\n{known}\n"),
+    )
+    .unwrap();
+    let moved = desk
+        .types(&format!("{CENTRE} import moved.csv {moved}"))
+        .ends_with(8);
+    assert_eq!(moved.answer("import")["classes"]["ambiguous"], 1);
     let other = "Mạc Văn Quý,09/03/1945,Nam";
     assert_eq!(import(other, "--distinct"), [1, 0, 0]);
     assert_eq!(

@@ -9,6 +9,7 @@ use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, Row
 use crate::indexes::Term;
 use crate::internal::{Area, as_entered, household_number};
 use crate::persons::timeline::Item;
+use crate::values::address::streets_agree;
 use crate::{
     AreaCode, CommandHead, DocumentKind, FormKey, Household, Locality, PersonData, PersonField,
     PersonId, PersonName, PersonVersion, Place, RegisterPerson, RelatedPerson, Sex, Text, View,
@@ -161,7 +162,14 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
                         || is_namesake_at_home(&it.data, data)
                         || has_position && it.data.name.folded() == data.name.folded())
             };
-            return if !is_other && near().any(resembles) {
+            // The office's address for the person has changed, or is now read differently.
+            let is_elsewhere = is_precise
+                && record.first.provenance.office == row.sent.head.office
+                && record
+                    .versions
+                    .iter()
+                    .any(|it| is_identical(&it.data, data) && !has_other_parents(&it.data, data));
+            return if !is_other && (is_elsewhere || near().any(resembles)) {
                 Fit::Doubtful
             } else {
                 Fit::None
@@ -283,7 +291,9 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             let agrees = |it: &PersonData| overlay.apply(item, it).is_none();
             let has_value = match field {
                 PersonField::PermanentResidence => {
-                    is_telling(&entered) || !self.units.is_same_commune(&home(&entered), &home(row))
+                    let (old, new) = (&entered.permanent_residence, &row.permanent_residence);
+                    !streets_agree(old, new)
+                        || !self.units.is_same_commune(&home(&entered), &home(row))
                 }
                 _ => is_stated(item, &entered),
             };
@@ -350,7 +360,12 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         }
         let home = home(data);
         let (name, born) = (&data.name, Some(data.birth_date));
-        if let Some(province) = self.units.province_of(&home) {
+        let [lives, registered] =
+            [&home, &data.birth_registration_place].map(|it| self.units.province_of(it));
+        for province in lives
+            .into_iter()
+            .chain(registered.filter(|it| Some(*it) != lives))
+        {
             persons.extend(
                 self.context
                     .search(name, born, AreaCode::Province(province))?,
