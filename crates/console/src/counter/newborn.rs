@@ -88,7 +88,12 @@ pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Markup, Er
             input.set("joined.problem", no_parent);
         } else if let Some(home) = home(page, parents).await? {
             let chosen = input.get("joins.relation").parse().ok();
-            match chosen.or(home.relation.map(i32::from)) {
+            let is_possible = |it: &i32| {
+                ![Relation::Spouse, Relation::Parent]
+                    .map(i32::from)
+                    .contains(it)
+            };
+            match chosen.or(home.relation.map(i32::from)).filter(is_possible) {
                 Some(relation) => input.set("joined.relation", relation.to_string()),
                 None => input.set("joined.problem", no_relation),
             }

@@ -65,7 +65,7 @@ test("documents", async (t) => {
   });
   await submit("identity_card", "other", { card: { pin, step: "apply", ground: "first_issue" } });
 
-  const verdict = () => outsider.innerText("[role=alert] h2");
+  const verdict = () => outsider.innerText(".document-verdict h2");
   const scan = async (code) => {
     await outsider.goto("about:blank");
     await outsider.goto(code);
@@ -115,7 +115,7 @@ test("documents", async (t) => {
   await t.test("an office verifies a PDF and sees all of it", async () => {
     await office.goto("/console/verify");
     await office.setInputFiles("#verify [type=file]", papers.residence.file);
-    assert.equal(await office.innerText("[role=alert] h2"), "Valid");
+    assert.equal(await office.innerText(".document-verdict h2"), "Valid");
     await shows(office, /Lô Văn Mẫu/);
     await inspectBoth(office, "verify-office");
     await office.fill("#code", papers.residence.code.slice(0, -9));
