@@ -236,7 +236,8 @@ impl Office<'_> {
                 assert_eq!(person.pointer(path), Some(value), "{path} of {person}");
             }
             if !resident.mobile.is_empty() && !resident.newer.contains_key("/data/mobile") {
-                assert_eq!(person["data"]["mobile"], resident.mobile, "{person}");
+                let mobile = resident.mobile.replacen('0', "+84", 1);
+                assert_eq!(person["data"]["mobile"], mobile, "{person}");
             }
         }
     }

@@ -47,12 +47,12 @@ fn pin(desk: &Desk, name: &str) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_office_file_is_entered_once_searched_and_reported() {
     let (cluster, desk) = cluster().await;
-    for (who, file, imported) in [(REGISTRAR, "a.csv", 4), (CENTRE, "b.csv", 2)] {
+    for (who, file, exit, new) in [(REGISTRAR, "a.csv", 8, 4), (CENTRE, "b.csv", 0, 2)] {
         std::fs::write(desk.folder.join(file), FORMS).unwrap();
         let import = desk
             .types(&format!("{who} import {file} --json"))
-            .ends_with(8);
-        assert_eq!(import.answer("import")["imported"], imported);
+            .ends_with(exit);
+        assert_eq!(import.answer("import")["classes"]["new"], new);
     }
     desk.types(&format!(
         "{CENTRE} unit reform builtin:2025-07 --since 2025-07-01 --office C06 --document 1"

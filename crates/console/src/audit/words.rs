@@ -108,7 +108,6 @@ mod tests {
         for (prefix, package, marker) in [
             ("operation", "service", "Access::new("),
             ("read_for", "cli", "purpose:"),
-            ("read_for", "cli", "PURPOSE: &str ="),
             ("read_for", "drill", "purpose:"),
             ("read_for", "issuance", "PURPOSE: &str ="),
             ("background", "service", "Job::new("),

@@ -69,6 +69,8 @@ fn every_method_is_open_to_its_audience_and_closed_to_others() {
                     Access::Policy([Action::QueryPerson]) => false,
                     Access::Policy([_, Action::ReadMetrics]) => true,
                     Access::Policy(_) if row.name == "ListBiometricReviews" => who == "centre",
+                    // Only a citizen has children to list.
+                    Access::Policy(_) if row.name == "ListChildren" => false,
                     Access::Policy(_) => open[1],
                 };
                 // These two change the node; the refusals are what matters here.
