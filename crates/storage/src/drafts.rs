@@ -95,7 +95,11 @@ impl DraftStore {
                 Ok(result)
             }
             Err(error) => {
-                if error.kind() == ErrorKind::Corruption {
+                // RocksDB reports an unreadable CURRENT file as a fault of the options.
+                if matches!(
+                    error.kind(),
+                    ErrorKind::Corruption | ErrorKind::InvalidArgument
+                ) {
                     files::remove_directory(&self.0.path)?;
                 }
                 Err(io::Error::other(error))
