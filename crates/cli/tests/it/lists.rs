@@ -314,6 +314,16 @@ fn doubt_goes_to_an_officer(desk: &Desk) {
         .types(&format!("{CENTRE} import moved.csv {moved}"))
         .ends_with(8);
     assert_eq!(moved.answer("import")["classes"]["ambiguous"], 1);
+    let misread = "form_number,office,family_name,given_name,birth_date,sex,birth_registration_province,\
+                   permanent_province,permanent_ward,permanent_detail\n\
+                   M1,CA.40,Âu,Em,1950,female,40,40,16702,Xóm 3 làng Sen\n";
+    std::fs::write(desk.folder.join("misread.csv"), misread).unwrap();
+    desk.types(&format!("{CENTRE} import misread.csv"))
+        .ends_with(0);
+    assert_eq!(
+        import("Âu Em,1950,Nữ", "--set 'permanent_detail=Xóm 3'"),
+        [0, 0, 1]
+    );
     let other = "Mạc Văn Quý,09/03/1945,Nam";
     assert_eq!(import(other, "--distinct"), [1, 0, 0]);
     assert_eq!(

@@ -163,12 +163,18 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
                         || has_position && it.data.name.folded() == data.name.folded())
             };
             // The office's address for the person has changed, or is now read differently.
-            let is_elsewhere = is_precise
-                && record.first.provenance.office == row.sent.head.office
-                && record
-                    .versions
-                    .iter()
-                    .any(|it| is_identical(&it.data, data) && !has_other_parents(&it.data, data));
+            let is_misread = |it: &PersonData| {
+                let (old, new) = (&it.permanent_residence, &data.permanent_residence);
+                let mut streets = old.detail.iter().zip(&new.detail);
+                streets.any(|(old, new)| old.as_str().len() > new.as_str().len())
+                    && streets_agree(old, new)
+            };
+            let is_elsewhere = record.first.provenance.office == row.sent.head.office
+                && record.versions.iter().any(|it| {
+                    is_identical(&it.data, data)
+                        && (is_precise || is_misread(&it.data))
+                        && !has_other_parents(&it.data, data)
+                });
             return if !is_other && (is_elsewhere || near().any(resembles)) {
                 Fit::Doubtful
             } else {
