@@ -45,13 +45,15 @@ impl Office<'_> {
         self.serial
     }
 
-    /// No two birth dates are a typing error apart, so nobody resembles anybody else.
+    /// Only twins share their middle names, so nobody resembles anybody else.
     fn resident(&mut self, given: &str, year: u32) -> Resident {
         let serial = self.next();
         let family = ["Tạ", "Lý", "Hồ", "Đỗ"].choose(&mut self.rng).unwrap();
         let (middle, sex) = [("Văn", "Nam"), ("Thị", "Nữ")][usize::from(given != "Cường")];
+        let words = ["Bảo", "Diệu", "Gia", "Kim", "Minh"];
+        let [first, second] = [serial / 5, serial].map(|it| words[it as usize % 5]);
         Resident {
-            name: format!("{family} {middle} {given}"),
+            name: format!("{family} {middle} {first} {second} {given}"),
             born: format!(
                 "{}/{}/{}",
                 13 + serial % 13,
@@ -108,8 +110,8 @@ impl Office<'_> {
             );
             std::fs::write(self.desk.folder.join(&file), text).unwrap();
             files.push(format!(
-                "{file} --office CA.40 --document DS-{list} --set permanent_province=40 \
-                 --set permanent_ward={} --set birth_registration_province=40",
+                "{file} --office CA.{0} --document DS-{list} --set permanent_province=40 \
+                 --set permanent_ward={0} --set birth_registration_province=40",
                 self.ward
             ));
         }
@@ -333,8 +335,8 @@ fn doubt_goes_to_an_officer(desk: &Desk) {
 
     // Beside the record's own row, a similar one is another person. A row that fits too is in doubt.
     assert_eq!(
-        import(&format!("Mạc Văn Quỳ,19/03/1945,Nam\n{known}"), ""),
-        [1, 1, 0]
+        import(&format!("Mạc Văn Quỳ,19/03/1945,Nam\n{known}\n{other}"), ""),
+        [1, 2, 0]
     );
     assert_eq!(import("Vi Thi Thuy,13/03/2003,Nữ", ""), [1, 0, 0]);
     assert_eq!(
