@@ -3,10 +3,10 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use banyan_domain::cards::{CardStep, CardView as _};
+use banyan_domain::internal::document_key;
 use banyan_domain::{
-    Accepted, CalendarDate, Command, Envelope, FormKey, IdempotencyKey, Link, NodeId,
-    PersonVersion, Position, Residence, RevertStep, TemporaryStay, Units, View as _, ViewFault,
-    VoidStep,
+    Accepted, CalendarDate, Command, Envelope, IdempotencyKey, Link, NodeId, PersonVersion,
+    Position, Residence, RevertStep, TemporaryStay, View as _, ViewFault, VoidStep,
 };
 use banyan_storage::{Invariant as Stored, Violation};
 use openraft_rt::AsyncRuntime as _;
@@ -290,7 +290,10 @@ fn check_kept(
             observer.violated(Invariant::AcknowledgedIsKept, what);
         }
         if let Command::RegisterBirth(_) = envelope.command
-            && view.person_by_form(&form_key(view.units()?, envelope))? != Some(accepted.person)
+            && let Some(first) = &version
+            && let level = view.features()?.index_level(first.person)
+            && view.person_by_form(&document_key(first, view.units()?, level))?
+                != Some(accepted.person)
         {
             let what = format!("the document of {} leads elsewhere", outcome.position);
             observer.violated(Invariant::IndexesAgree, what);
@@ -314,11 +317,6 @@ fn check_kept(
         }
     }
     Ok(())
-}
-
-fn form_key(units: &Units, envelope: &Envelope) -> FormKey {
-    let head = &envelope.head;
-    FormKey::of(units, &envelope.actor.role, &head.office, &head.document)
 }
 
 /// What of a version is not as it was asked for; what it says, and not under which name it is stored.
