@@ -10,7 +10,7 @@ use banyan_domain::{
 };
 use banyan_storage::{NameQuery, ReadView};
 use banyan_wire::internal::{change_refused, doubt_to_wire, report_to_wire, update_refused};
-use banyan_wire::person::pin_to_wire;
+use banyan_wire::person::{finding_to_wire, pin_to_wire};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{self, outcome};
 
@@ -173,7 +173,14 @@ impl<'a> Planner<'a> {
                 return Ok(self.submit(envelope, report));
             }
             (_, RowClass::Same | RowClass::Stale) => {
-                return Ok(outcome(present(verdict.record.as_ref()), report));
+                let mut result = present(verdict.record.as_ref());
+                // The first answer may have been lost, and its findings with it.
+                if let outcome::Result::Accepted(it) = &mut result
+                    && let Some(record) = verdict.record.filter(|_| verdict.is_replay)
+                {
+                    it.findings = record.findings.iter().map(finding_to_wire).collect();
+                }
+                return Ok(outcome(result, report));
             }
             (_, RowClass::Changed(_)) => change_refused(&verdict),
             (_, RowClass::Ambiguous(doubt, field)) => doubt_to_wire(doubt, verdict.key, field),
