@@ -107,7 +107,7 @@ pub(crate) fn heading(text: &str, is_title: bool) -> Option<String> {
 pub(crate) fn with_hamlet(detail: &str, hamlet: &str) -> Option<String> {
     let (own, added) = (words(detail), words(hamlet));
     let kind = added.first().filter(|it| is_hamlet(it));
-    // A bare number may be that of the house.
+    // A number alone may be a house number.
     let is_named = added.iter().any(|it| !is_number(it)) || names_hamlet(detail);
     if own.is_empty() {
         Some(hamlet.to_owned())

@@ -289,11 +289,11 @@ fn a_corrected_row_reads_as_it_would_have_in_its_list() {
             .into_iter()
             .filter(|it| it.content.is_err());
         let lines = Vec::from_iter(refused.map(|it| it.line));
-        let mended = [flags, &["map ghi chú=-"]].concat();
-        let mut expected = read(&text, &mended).rows;
+        let adjusted = [flags, &["map ghi chú=-"]].concat();
+        let mut expected = read(&text, &adjusted).rows;
         expected.retain(|it| lines.contains(&it.line));
         let file = corrections(text.as_bytes(), flags, &lines);
-        for flags in [&mended[..], &["map ghi chú=-"]] {
+        for flags in [&adjusted[..], &["map ghi chú=-"]] {
             let rows = read(&file, flags).rows;
             assert_eq!(rows.len(), expected.len());
             for (row, expected) in rows.iter().zip(&expected) {
