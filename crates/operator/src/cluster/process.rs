@@ -42,8 +42,7 @@ impl ProcessMark {
 
     /// Whether this very process still runs. One that ended and was not reaped does not run.
     pub(super) fn runs(self) -> bool {
-        stat(self.pid)
-            .is_ok_and(|(state, ticks)| ticks == self.started_ticks && !matches!(state, 'Z' | 'X'))
+        stat(self.pid).is_ok_and(|(runs, ticks)| runs && ticks == self.started_ticks)
     }
 
     /// Sends a signal, unless the process is gone: then `false`.
@@ -59,21 +58,19 @@ impl ProcessMark {
     }
 }
 
-/// State letter and start time. The command's name may hold anything, so fields are counted from its closing bracket.
-fn stat(pid: i32) -> io::Result<(char, u64)> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat"))?;
-    let malformed = || io::Error::new(io::ErrorKind::InvalidData, "unexpected /proc/<pid>/stat");
-    let (_, fields) = text.rsplit_once(')').ok_or_else(malformed)?;
-    let fields: Vec<&str> = fields.split_whitespace().collect();
-    let state = fields
-        .first()
-        .and_then(|field| field.chars().next())
-        .ok_or_else(malformed)?;
-    let ticks = fields
-        .get(19)
-        .and_then(|field| field.parse().ok())
-        .ok_or_else(malformed)?;
-    Ok((state, ticks))
+/// Returns whether a process runs, and its start time.
+fn stat(pid: i32) -> io::Result<(bool, u64)> {
+    parse_stat(&fs::read_to_string(format!("/proc/{pid}/stat"))?)
+        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "unexpected /proc/<pid>/stat"))
+}
+
+/// The command's name may hold anything, so fields are counted from its closing bracket.
+fn parse_stat(text: &str) -> Option<(bool, u64)> {
+    let fields = Vec::from_iter(text.rsplit_once(')')?.1.split_whitespace());
+    let number = |at: usize| fields.get(at)?.parse::<u64>().ok();
+    // The state is the main thread's. Ports and locks stay in use until the last thread has ended.
+    let runs = !matches!(*fields.first()?, "Z" | "X") || number(17)? > 1;
+    Some((runs, number(19)?))
 }
 
 /// A node's process.
@@ -253,6 +250,14 @@ mod tests {
         assert!(!later.runs());
         // Goes nowhere: this test goes on.
         assert!(!later.signal(Signal::SIGKILL).unwrap());
+    }
+
+    #[test]
+    fn a_killed_process_runs_until_its_last_thread_has_ended() {
+        for (state, threads, runs) in [("S", 9, true), ("Z", 2, true), ("Z", 1, false)] {
+            let text = format!("7 (a) b) {state} {}{threads} 0 42 0", "0 ".repeat(16));
+            assert_eq!(parse_stat(&text), Some((runs, 42)), "{text}");
+        }
     }
 
     #[test]
