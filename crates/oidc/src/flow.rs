@@ -94,6 +94,9 @@ impl Provider {
         {
             return Err(ProviderError::Invalid("it belongs to another sign-in"));
         }
+        if let Some(error) = parameter("error") {
+            transport::log_refusal(None, &error, parameter("error_description").as_deref());
+        }
         let code = parameter("code").ok_or(ProviderError::Invalid(
             "the sign-in was refused or cancelled",
         ))?;

@@ -74,17 +74,13 @@ pub(crate) async fn json<T: DeserializeOwned>(request: RequestBuilder) -> Result
     let mut response = request.send().await.map_err(unreachable)?;
     let status = response.status();
     if !status.is_success() {
-        // Only the code of RFC 6749, section 5.2: a description can name the user.
         let body = response.chunk().await.ok().flatten().unwrap_or_default();
         let body: serde_json::Value = parse(&body).unwrap_or_default();
-        if let Some(error) = body["error"]
-            .as_str()
-            .and_then(banyan_wire::text::member_name)
-        {
-            tracing::warn!(
-                status = status.as_u16(),
+        if let Some(error) = body["error"].as_str() {
+            log_refusal(
+                Some(status.as_u16()),
                 error,
-                "the identity provider refused a request"
+                body["error_description"].as_str(),
             );
         }
         return Err(ProviderError::Status(status));
@@ -99,10 +95,59 @@ pub(crate) async fn json<T: DeserializeOwned>(request: RequestBuilder) -> Result
     parse(&body)
 }
 
+/// Logs an error response of RFC 6749. A description can name the user, so only its words from a
+/// fixed vocabulary are kept.
+pub(crate) fn log_refusal(status: Option<u16>, error: &str, description: Option<&str>) {
+    tracing::warn!(
+        status,
+        error = banyan_wire::text::member_name(error),
+        error_description = description.map(masked),
+        "the identity provider refused a request"
+    );
+}
+
+/// The words of the protocol and of its usual errors. None is a Vietnamese name.
+const VOCABULARY: &str = "access account active allowed already and audience authenticated \
+    authentication authorization cancelled challenge client code configured consent credentials \
+    denied disabled does enabled error expired failed for found grant id in inactive incorrect \
+    invalid is issuer locked login match method mismatch missing no not of or parameter password \
+    pkce policy redirect refresh refused registered request required resource response revoked \
+    scope scopes secret server session state temporarily token type unauthorized unavailable \
+    unknown unsupported uri used user valid verification verifier was";
+
+fn masked(description: &str) -> String {
+    let is_known = |word: &str| {
+        VOCABULARY
+            .split(' ')
+            .any(|it| it.eq_ignore_ascii_case(word))
+    };
+    let words = description.split_whitespace().take(40).map(|it| {
+        let word = it.trim_matches(['.', ',', ':', ';', '\'', '"']);
+        if word.split('_').all(is_known) {
+            word
+        } else {
+            "*"
+        }
+    });
+    Vec::from_iter(words).join(" ")
+}
+
 fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProviderError> {
     expansion::check_json(body, expansion::JSON_BYTES_MAX)
         .map_err(|_| ProviderError::Invalid("it has too many values"))?;
     // The parser's message could quote a token.
     serde_json::from_slice(body)
         .map_err(|_| ProviderError::Invalid("it is not JSON with the required fields"))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_description_keeps_its_cause_and_names_nobody() {
+        let text = "Invalid redirect_uri for user lan@example.vn (Lò Thị Lan, 040190012345).";
+        assert_eq!(
+            super::masked(text),
+            "Invalid redirect_uri for user * * * * *"
+        );
+    }
 }
