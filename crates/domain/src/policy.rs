@@ -547,7 +547,15 @@ fn may_submit(
             if resides && concerns_abroad && is_ward && !law.foreign_element {
                 return Err(Denial::OfficeLevel);
             }
-            resides
+            if concerns_abroad && Jurisdiction::is_for_childs_province(features, command, *abroad) {
+                let is_home = is_at_home(units, one, area, *day);
+                if is_home && !matches!(area, AreaCode::Province(_)) {
+                    return Err(Denial::OfficeLevel);
+                }
+                is_home
+            } else {
+                resides
+            }
         }
         (
             CommandName::RegisterHousehold | CommandName::JoinHousehold | CommandName::RegisterStay,

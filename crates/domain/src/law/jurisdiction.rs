@@ -61,4 +61,16 @@ impl Jurisdiction {
         let period = PERIODS.iter().find(|(from, _)| *from <= day);
         period.map_or(Self::HOME_ONLY, |(_, rule)| *rule)
     }
+
+    /// Whether only the province of the child's home may enter the command if it involves a
+    /// foreigner (Law on Adoption 2010 Art. 9(2)).
+    pub(crate) fn is_for_childs_province(
+        features: Features,
+        command: CommandName,
+        abroad: bool,
+    ) -> bool {
+        Feature::DatedJurisdiction.is_on(features)
+            && command == CommandName::RegisterAdoption
+            && !abroad
+    }
 }

@@ -35,6 +35,18 @@ fn a_ward_registers_foreign_events_from_july_2025_but_no_foreign_adoption() {
 }
 
 #[test]
+fn only_the_childs_province_registers_an_adoption_by_a_foreigner() {
+    enter(
+        &mut Registry::default(),
+        "RegisterPerson; pin: $wife; name: Kim Su A; born: 1962-03-02; nationality: KR; lives-at: 01/001/00004
+        RegisterPerson; name: Hồ Thị Bé; born: 2024-01-02; lives-at: 40/412/16663
+        RegisterAdoption; pin: of person 2; with: $wife; as: registrar 412 => above ward level
+        RegisterAdoption; pin: of person 2; with: $wife; as: registrar 01 => outside
+        RegisterAdoption; pin: of person 2; with: $wife; as: registrar 40",
+    );
+}
+
+#[test]
 fn a_ward_registers_the_events_of_temporary_residents_while_they_stay() {
     from_level_four(
         "RegisterPerson; pin: $other; name: Hồ Văn Bính; born: 1961-02-01; sex: MALE; $away
