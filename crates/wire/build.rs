@@ -132,6 +132,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         "FeedGrant",
         "Terms",
         "ChangeCustomersResponse",
+        "CustomerResult",
+        "ChangeFollowerResponse",
         "Webhook",
         "Subscription",
         "ListSubscriptionsResponse",

@@ -329,15 +329,17 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         return Some("day");
     }
     match &envelope.command {
-        Command::RegisterBirth(birth) => same("name", data.name == birth.name)
-            .or(same("sex", data.sex == birth.sex))
-            .or(same(
-                "place of birth",
-                data.birth_registration_place == birth.birth_registration_place,
-            ))
-            .or(same("ethnicity", data.ethnicity == birth.ethnicity))
-            .or(same("father", data.father == birth.father))
-            .or(same("mother", data.mother == birth.mother)),
+        Command::RegisterBirth(birth) | Command::BirthWithPin(birth, _) => {
+            same("name", data.name == birth.name)
+                .or(same("sex", data.sex == birth.sex))
+                .or(same(
+                    "place of birth",
+                    data.birth_registration_place == birth.birth_registration_place,
+                ))
+                .or(same("ethnicity", data.ethnicity == birth.ethnicity))
+                .or(same("father", data.father == birth.father))
+                .or(same("mother", data.mother == birth.mother))
+        }
         // The offices account for these.
         Command::Queued(_) => None,
         Command::CorrectPerson(correction) => same(

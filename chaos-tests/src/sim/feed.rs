@@ -1,4 +1,4 @@
-//! Subscriptions, topics and delivery progress that race with commands, crashes and snapshots.
+//! Subscriptions, topics, customers and progress that race with commands, crashes and snapshots.
 //!
 //! Every entry is proposed twice. The integrity check fails if a message is stored twice, or if
 //! progress reaches a later subscription with the same name.
@@ -8,8 +8,8 @@ use std::time::Duration;
 use banyan_domain::View as _;
 use banyan_domain::internal::Feature;
 use banyan_wire::internal_v1::{
-    FeedName, FeedProgress, FeedUpdate, StoredSubscription, Succession, TopicMessage,
-    feed_update::Change,
+    CustomerChange, FeedName, FeedProgress, FeedUpdate, StoredSubscription, Succession,
+    TopicMessage, feed_update::Change,
 };
 use rand::Rng as _;
 use rand_chacha::ChaCha8Rng;
@@ -85,6 +85,24 @@ pub(super) fn propose(nation: &Nation, rng: &mut ChaCha8Rng) {
             ..Default::default()
         });
     }
+    // The second copy of an end must not make a second event.
+    let person = vec![head % 3 + 1];
+    let mut customers = CustomerChange {
+        list: Some(name),
+        time_ms: 1,
+        ..Default::default()
+    };
+    *match head % 5 {
+        0 => &mut customers.expire,
+        1 => &mut customers.refuse,
+        2 => &mut customers.allow,
+        _ => &mut customers.add,
+    } = person;
+    entries.push(FeedUpdate {
+        revision: entries[0].revision + 1,
+        change: Some(Change::Customers(customers)),
+        ..Default::default()
+    });
     leader.spawn(async move {
         for entry in entries.clone().into_iter().chain(entries) {
             let _ = registry.update_feed(entry, Duration::from_secs(2)).await;

@@ -42,6 +42,9 @@ pub(crate) fn released(
     units: &Named,
 ) -> String {
     let mut rows = items(person, units);
+    if let Some(date) = &response.death_date {
+        rows.row("died", &banyan_wire::json::date(date));
+    }
     if response.replaced {
         rows.row(
             "REPLACED",

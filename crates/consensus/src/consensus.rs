@@ -429,6 +429,13 @@ where
         self.inner.raft.server_metrics().borrow_watched().state == openraft::ServerState::Leader
     }
 
+    /// The current term. Unlike [`Consensus::status`], this does not copy the membership.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn term(&self) -> u64 {
+        self.inner.raft.metrics().borrow_watched().current_term
+    }
+
     /// Whether this node is a member that does not lead, does not vote and is not meant to. Unlike
     /// [`Consensus::status`], this does not copy the membership.
     #[must_use]

@@ -301,6 +301,8 @@ pub enum Command {
     RevertEvent(Box<RevertEvent>),
     /// See [`WithdrawReform`].
     WithdrawReform(Box<WithdrawReform>),
+    /// A birth under a PIN that [`ReservePin`] gave.
+    BirthWithPin(Box<RegisterBirth>, Pin),
 }
 
 impl Command {
@@ -327,7 +329,7 @@ impl Command {
             Self::WithdrawReform(_) => CommandName::WithdrawReform,
             Self::RecordUnidentifiedDeath(_) => CommandName::RecordUnidentifiedDeath,
             Self::Queued(queued) => queued.command.name(),
-            Self::RegisterBirth(_) => CommandName::RegisterBirth,
+            Self::RegisterBirth(_) | Self::BirthWithPin(..) => CommandName::RegisterBirth,
             Self::CorrectPerson(command) => match command.since {
                 None => CommandName::CorrectPerson,
                 Some(_) => CommandName::ChangePerson,
@@ -423,7 +425,9 @@ impl Command {
             | Self::ParentBar(_)
             | Self::Duplicate(_) => None,
             Self::Queued(queued) => queued.command.since(today),
-            Self::RegisterBirth(command) => Some(command.birth_date),
+            Self::RegisterBirth(command) | Self::BirthWithPin(command, _) => {
+                Some(command.birth_date)
+            }
             Self::CorrectPerson(command) => command.since,
             Self::RecordDeath(command) => Some(command.death.date.latest_by(today)),
             Self::AllotPin(_)
@@ -456,6 +460,7 @@ impl Command {
             | Self::ImportPerson(..)
             | Self::RecordUnidentifiedDeath(_)
             | Self::RegisterBirth(_)
+            | Self::BirthWithPin(..)
             | Self::Approval(_)
             | Self::ReservePin(_)
             | Self::ReformUnits(_)
@@ -525,7 +530,9 @@ impl Command {
             person.as_ref()?.pin.as_ref()
         }
         let (one, two) = match self.plain() {
-            Self::RegisterBirth(birth) => (named(&birth.father), named(&birth.mother)),
+            Self::RegisterBirth(birth) | Self::BirthWithPin(birth, _) => {
+                (named(&birth.father), named(&birth.mother))
+            }
             Self::LinkPersons(command) => (Some(&command.other), None),
             Self::EndLink(command) => (Some(&command.other), None),
             Self::JoinHousehold(command) => (Some(&command.with), None),
@@ -554,7 +561,32 @@ impl Command {
             Self::Duplicate(two) if !two.take.is_empty() || !two.keep.is_empty() => {
                 FeatureLevel::RELEASE_0_3
             }
+            Self::BirthWithPin(..) => FeatureLevel::RELEASE_0_4,
             _ => self.name().metadata().level,
+        }
+    }
+
+    /// [`Self::feature_level`], with the settings that a `const fn` cannot read.
+    pub(crate) fn required_level(&self) -> FeatureLevel {
+        let is_new = match self.plain() {
+            Self::Directory(it) => it.needs_level_4(None),
+            Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
+            Self::BirthWithPin(..) => true,
+            _ => false,
+        };
+        match is_new {
+            true => FeatureLevel::RELEASE_0_4,
+            false => self.feature_level(),
+        }
+    }
+
+    /// The birth that this registers, with a new or a reserved PIN.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn birth(&self) -> Option<&RegisterBirth> {
+        match self {
+            Self::RegisterBirth(command) | Self::BirthWithPin(command, _) => Some(command),
+            _ => None,
         }
     }
 
@@ -622,11 +654,14 @@ impl Envelope {
     /// The level that a cluster must have before this may enter its log.
     #[must_use]
     pub fn feature_level(&self) -> FeatureLevel {
-        match &self.command {
-            _ if !self.key.is_dated() => FeatureLevel::RELEASE_0_3,
+        let level = match &self.command {
             Command::Card(command) => command.step.feature_level(),
             Command::ConfigureCards(settings) => settings.feature_level(),
-            command => command.feature_level(),
+            command => command.required_level(),
+        };
+        match self.key.is_dated() {
+            true => level,
+            false => level.max(FeatureLevel::RELEASE_0_3),
         }
     }
 }

@@ -16,6 +16,7 @@ mod command;
 mod compat;
 pub mod directory;
 pub mod drafts;
+mod feed;
 pub mod indexes;
 pub mod law;
 pub mod limits;
@@ -123,6 +124,7 @@ pub mod internal {
         kept_captures,
     };
     pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
+    pub use crate::feed::{Coverage, EventLog, Notice, Step, Subscriber};
     pub use crate::indexes::book::{book_year, document_key};
     pub use crate::indexes::name_forms::NameForm;
     pub use crate::indexes::search::search_entries;
@@ -147,6 +149,7 @@ pub mod internal {
     pub use crate::state::gates::Feature;
     pub use crate::state::tables::Tables;
     pub use crate::statistics::census::Census;
+    pub use crate::units::editions::{area_differs, edition_of, list_of_edition};
     pub use crate::units::withdrawal::replay_reform;
     pub use crate::units::{Area, NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
     pub use crate::values::address::addresses_agree;

@@ -685,7 +685,9 @@ fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denia
                 pin: command.number.issued(),
             }
         }
-        Command::RegisterBirth(command) => of_birth(envelope, &command.birth_registration_place),
+        Command::RegisterBirth(command) | Command::BirthWithPin(command, _) => {
+            of_birth(envelope, &command.birth_registration_place)
+        }
         Command::RecordUnidentifiedDeath(command) => Resource::BirthPlace(&command.place),
         Command::NotifyStay(command) => Resource::ShortStay {
             place: &command.place,

@@ -32,6 +32,7 @@ pub(crate) fn required(message: &str) -> &'static str {
         "ApproveIdentification" => "idempotency_key officer search",
         "ChangeSubscription" => "action id",
         "ChangeTopic" => "action topic",
+        "ChangeFollower" => "action organisation purpose",
         "Webhook" => "url",
         "RegisterPerson" => "data",
         "RegisterBirth" => "name birth_date sex birth_registration_place",
@@ -127,6 +128,13 @@ pub(crate) const CHOICES: &[(&str, &str, &str)] = &[
         "state",
         "active failing paused held gone unconfirmed",
     ),
+    ("FeedEvent", "coverage", "entered left outside"),
+    ("FeedEvent", "cause", "reform expiry citizen"),
+    (
+        "CustomerResult",
+        "outcome",
+        "listed renewed already_listed unmatched ended_by_citizen removed not_listed invalid limit",
+    ),
     ("Correction", "state", "open upheld declined"),
     (
         "Caller",
@@ -196,6 +204,7 @@ pub(crate) fn example(operation: &str) -> String {
             .into(),
         "ChangeTopic" => r#""action": "create", "topic": "notices""#.into(),
         "ChangeCustomers" => format!(r#""purpose": "bank", "add": [{{{who}}}]"#),
+        "ChangeFollower" => r#""action": "end", "organisation": "bank", "purpose": "bank""#.into(),
         "ListCustomers" => r#""purpose": "bank""#.into(),
         _ => String::new(),
     };

@@ -2,7 +2,8 @@
 
 use std::sync::LazyLock;
 
-use banyan_domain::{Actor, AreaCode, EventKind, NodeId, Principal, Role};
+use banyan_domain::internal::Notice;
+use banyan_domain::{Actor, AreaCode, NodeId, Principal, Role};
 use banyan_service::Authenticated;
 use banyan_wire::bounded::ELEMENTS_MAX;
 use banyan_wire::json::feed::FeedEvent;
@@ -168,7 +169,8 @@ fn webhook(event: &schemars::Schema) -> Value {
         "operationId": "ReceiveEvent",
         "summary": "Receives one event of a subscription.",
         "description": "Events arrive in order and at least once, signed as in Standard Webhooks.",
-        "tags": ["subscriptions"],
+        // A generator would put this operation's class in place of another with the same tag.
+        "tags": ["webhook"],
         "security": [],
         "parameters": [
             header("webhook-id", "The same in every attempt. Ignore an id that you have processed."),
@@ -208,11 +210,7 @@ fn add_enums(schemas: &mut Map<String, Value>) {
     for (owners, member, words) in contract::CHOICES {
         list(owners, member, words.split(' ').collect());
     }
-    list(
-        "FeedEvent",
-        "kind",
-        EventKind::ALL.iter().map(|it| it.label()).collect(),
-    );
+    list("FeedEvent", "kind", Notice::kinds().collect());
 }
 
 fn allow_null(schema: &mut Value) {

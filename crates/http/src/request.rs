@@ -11,7 +11,9 @@ use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;
 use banyan_wire::internal::relation::other_words;
 use banyan_wire::text;
-use banyan_wire::v1::{ErrorDetail, PutAttachmentRequest, PutCardImagesRequest};
+use banyan_wire::v1::{
+    ChangeCustomersRequest, ErrorDetail, PutAttachmentRequest, PutCardImagesRequest,
+};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::encoding::{bytes, uint64};
@@ -25,6 +27,7 @@ const TYPED_BYTES_MAX: usize = 128;
 
 pub(crate) fn parse<M: Message + Name + Default>(json: &[u8]) -> Result<M, ErrorDetail> {
     let (mut state, mut encoded) = (State::default(), Vec::new());
+    state.has_rows = M::NAME == ChangeCustomersRequest::NAME;
     let mut reader = serde_json::Deserializer::from_slice(json);
     let kind = &Kind::Object(M::NAME.to_owned());
     let root = Value {
@@ -64,6 +67,8 @@ struct State {
     path: String,
     parts: u32,
     fault: Option<ErrorDetail>,
+    /// The service answers row by row, so a bad date is passed on as an empty one.
+    has_rows: bool,
     /// The words of the relation just read, if it is one like "con dâu".
     relation_words: Option<String>,
 }
@@ -208,7 +213,9 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
             Some(Kind::Uuid) => uuid::Uuid::parse_str(text)
                 .ok()
                 .map(|id| id.as_bytes().into()),
-            Some(Kind::Date) => text::iso_date(text).map(|date| date.encode_to_vec()),
+            Some(Kind::Date) => text::iso_date(text)
+                .map(|date| date.encode_to_vec())
+                .or(self.state.has_rows.then(Vec::new)),
             _ => None,
         };
         bytes::encode(

@@ -6,6 +6,7 @@ use banyan_wire::json::access;
 use banyan_wire::json::attachments::{Attachment, Attachments};
 use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::directory;
+use banyan_wire::json::feed;
 use banyan_wire::json::identification;
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::json::moves::MovePage;
@@ -128,7 +129,7 @@ shapes! {
     ListBiometricReviewsResponse as ReviewPage = Ok(Self::Shape::of(&it));
     GetMatchingStatusResponse as MatchingStatus = Ok(Self::Shape::of(&it));
     CountCardsResponse as cards::Stats = Ok(Self::Shape::of(&it));
-    ReadEventsResponse as banyan_wire::json::feed::FeedPage = Ok(Self::Shape::of(it));
+    ReadEventsResponse as feed::FeedPage = Ok(Self::Shape::of(it));
     ListSubscriptionsResponse as v1::ListSubscriptionsResponse = Ok(it);
     ChangeSubscriptionResponse as v1::ChangeSubscriptionResponse = Ok(it);
     ChangeTopicResponse as v1::ChangeTopicResponse = Ok(it);
@@ -137,6 +138,8 @@ shapes! {
     QueryPersonResponse as directory::Released = Ok(Self::Shape::of(it));
     VerifyBiometricsResponse as identification::BiometricMatch = Ok(Self::Shape::of(it));
     ChangeCustomersResponse as v1::ChangeCustomersResponse = Ok(it);
+    ListFollowersResponse as feed::Followers = Ok(Self::Shape::of(it));
+    ChangeFollowerResponse as v1::ChangeFollowerResponse = Ok(it);
     ApproveIdentificationResponse as identification::SearchApproved = Ok(Self::Shape::of(it));
     IdentifyResponse as identification::Identification = Ok(Self::Shape::of(it));
     ListAttachmentsResponse as Attachments = Ok(Self::Shape::of(&it));
@@ -254,6 +257,7 @@ shapes! {
     }
     ListCustomersResponse => CustomerPage {
         pins: Vec<String> = it.pins,
+        listings: Vec<feed::Listing> = each(&it.listings, feed::Listing::of),
         cursor: Option<String> = given(it.cursor),
     }
     ListImportsResponse => ImportPage {

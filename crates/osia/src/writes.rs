@@ -1,6 +1,6 @@
 //! Commands. A request consists of named steps, and a retry skips those that were accepted.
 
-use banyan_domain::{FindingCode, IdempotencyKey, Timestamp};
+use banyan_domain::{FindingCode, IdempotencyKey, Pin, Timestamp};
 use banyan_service::commands::derived_keys::Progress;
 use banyan_wire::errors::Code;
 use banyan_wire::person::{Entry, take_birth};
@@ -81,6 +81,15 @@ impl Request {
         if !is_birth || given.contains_key("nationality") {
             attributes::require(given, &["nationality"])?;
         }
+        if is_birth && data.birth_registration_place.is_none() {
+            // A reserved PIN opens with the province that `generateUIN` was given.
+            data.birth_registration_place = Pin::parse(&pin).ok().and_then(|it| {
+                Some(v1::Place {
+                    province: it.bucket().province()?.as_str().into(),
+                    ..Default::default()
+                })
+            });
+        }
         if pin.is_empty() && data.birth_registration_place.is_none() {
             return Err(Error::invalid(
                 "birthRegistrationPlace.province",
@@ -102,9 +111,13 @@ impl Request {
             return self.command(LegalBasis::Collection, Kind::RegisterPerson(Box::new(form)));
         }
         Entry::fill_birth_defaults(&mut data, |entry| attributes::states(given, entry));
-        let birth = take_birth(&mut data);
-        if !pin.is_empty() || data != v1::PersonData::default() {
-            let rule = "a birth has no uin, cmnd, residence, religion, blood group, marital status or spouse";
+        let birth = v1::RegisterBirth {
+            pin,
+            ..take_birth(&mut data)
+        };
+        if data != v1::PersonData::default() {
+            let rule =
+                "a birth has no cmnd, residence, religion, blood group, marital status or spouse";
             return Err(Error::invalid("biographicData", rule));
         }
         self.command(

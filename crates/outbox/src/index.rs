@@ -23,7 +23,7 @@ impl Event {
     fn of(item: &Item) -> Self {
         let head = &item.envelope.head;
         match &item.envelope.command {
-            Command::RegisterBirth(_) => {
+            Command::RegisterBirth(_) | Command::BirthWithPin(..) => {
                 let year = book_year(
                     &head.document,
                     CalendarDate::in_viet_nam(item.queued.intake),

@@ -157,7 +157,9 @@ impl Item {
         let outcome = outcome.filter(|it| !rejection(it).is_some_and(is_hold));
         v1::OutboxItem {
             person_name: match &self.envelope.command {
-                Command::RegisterBirth(birth) => birth.name.full(),
+                Command::RegisterBirth(birth) | Command::BirthWithPin(birth, _) => {
+                    birth.name.full()
+                }
                 _ => String::new(),
             },
             outcome,

@@ -3,7 +3,7 @@
 //! They differ after a restore or a recovery, or if another node queued the same request.
 
 use banyan_domain::outbox::Hold;
-use banyan_domain::{Command, Timestamp, View, ViewFault};
+use banyan_domain::{Timestamp, View, ViewFault};
 use banyan_wire::internal_v1::VouchResult;
 use banyan_wire::v1::{self, OutboxReason, OutboxState};
 
@@ -61,7 +61,7 @@ fn correct(item: &mut Item, view: &impl View, now: Timestamp) -> Result<bool, Vi
             item.stored.withdrawal_pending = true;
         }
         (None, _) => {
-            if let Command::RegisterBirth(_) = item.envelope.command
+            if item.envelope.command.birth().is_some()
                 && let Some(outcome) = item.stored.outcome.take()
                 && let Some(v1::outcome::Result::Accepted(lost)) = outcome.result
             {

@@ -141,7 +141,9 @@ impl Request {
         // The access record lists what the query returns, so ask only for what the response holds.
         let shown = SharedField::ALL.iter().filter(|it| match it {
             SharedField::LifeStatus => true,
-            SharedField::TemporaryResidence | SharedField::BirthPlace => false,
+            SharedField::TemporaryResidence | SharedField::BirthPlace | SharedField::DeathDate => {
+                false
+            }
             _ => !is_verification,
         });
         Ok(Self {

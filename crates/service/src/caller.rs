@@ -56,6 +56,8 @@ pub struct CallContext {
     pub(crate) office: Option<Arc<str>>,
     /// See [`AsRelatives`](crate::internal::AsRelatives).
     pub(crate) reads_relatives: bool,
+    /// The PIN by which the request names its subject.
+    pub(crate) named_pin: Option<banyan_domain::Pin>,
 }
 
 /// Moves a call's deadline by the time that its request took to arrive.

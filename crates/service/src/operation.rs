@@ -5,6 +5,7 @@ pub mod access;
 pub mod compat;
 
 pub use access::{Access, Effect, Row};
+use banyan_domain::Pin;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
@@ -111,6 +112,18 @@ macro_rules! release {
     };
 }
 
+macro_rules! releases {
+    (nothing) => {
+        None
+    };
+    (varies) => {
+        None
+    };
+    ($kind:literal) => {
+        Some($kind)
+    };
+}
+
 macro_rules! row {
     ($service:ident, $name:ident, $access:ident, $effect:ident) => {
         Row {
@@ -128,7 +141,7 @@ macro_rules! implement {
             #[$doc:meta] $name:ident($request:ident) -> $response:ident
                 = $handler:ident in $($module:ident)::+:
                 $access:ident, $effect:ident, $route:ident, $data:ident,
-                $path:literal, $client:ident, $subject:ident;
+                $path:literal, $client:ident, $subject:ident, $releases:tt;
         )+ })+ }
         administration { $($admin:ident { $(
             $a_name:ident($a_request:ident) -> $a_response:ident
@@ -142,10 +155,18 @@ macro_rules! implement {
         ];
 
         #[cfg(test)]
-        const RESPONSES: &[(&str, &str)] = &[
-            $($((stringify!($response), stringify!($data)),)+)+
-            $($((stringify!($a_response), "public"),)+)+
+        const RESPONSES: &[(&str, &str, &str)] = &[
+            $($((stringify!($response), stringify!($data), stringify!($releases)),)+)+
+            $($((stringify!($a_response), "public", "nothing"),)+)+
         ];
+
+        /// The kind of data that an operation releases, unless its handler names that.
+        pub(crate) fn released_by(operation: &str) -> Option<&'static str> {
+            match operation {
+                $($(stringify!($name) => releases!($releases),)+)+
+                _ => None,
+            }
+        }
 
         pub(crate) fn route_of(method: &Method) -> Route {
             match method {
@@ -242,7 +263,7 @@ macro_rules! implement {
     };
 }
 
-banyan_wire::operations!(implement);
+banyan_wire::operation_rows!(implement);
 
 /// An async body is compiled in each crate that polls it. Returning a boxed future from a function
 /// that is neither generic nor inlined compiles the handlers once, here, instead of in each adapter.
@@ -265,6 +286,7 @@ fn execute_routed(
         if let Some(office) = &context.office {
             fill_office(&mut method, office);
         }
+        context.named_pin = subject_of(&method).and_then(|it| Pin::parse_typed(it.0).ok());
         match routing::serve(service, &context, method).await {
             Answer::Error(detail) => Err(detail),
             answer if context.actor().citizen().is_some() => Ok(for_citizen(answer)),
@@ -312,7 +334,9 @@ mod tests {
     fn no_response_with_personal_data_is_declared_public() {
         let set = FileDescriptorSet::decode(banyan_wire::FILE_DESCRIPTOR_SET).unwrap();
         assert!(is_personal(&set, "GetPersonsResponse"));
-        for (response, data) in super::RESPONSES {
+        for (response, data, releases) in super::RESPONSES {
+            assert!(*data != "personal" || *releases != "nothing", "{response}");
+            assert!(*data != "public" || *releases == "nothing", "{response}");
             assert!(
                 *data != "public" || !is_personal(&set, response),
                 "{response}"

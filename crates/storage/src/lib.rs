@@ -113,7 +113,8 @@ pub mod internal {
     pub use crate::shadow::Shadow;
     pub use crate::staging::{mark_resumable, replaced_in, resume_staging, suspend_staging};
     pub use crate::state::changed::{
-        captured_from, expired_since, first_where_not, persons_changed_from, visit_audit,
+        captured_from, expired_since, first_index_since, first_where_not, persons_changed_from,
+        visit_audit,
     };
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
     pub use crate::state::{Likeness, search_names};

@@ -93,6 +93,7 @@ fn command(dice: &mut Dice, seed: u64, index: u64, on: CalendarDate, province: u
     // Certificates have it since the law of 2023 is in force.
     let has_birth_place = (on.year(), on.month()) >= (2024, 7);
     let registration = v1::RegisterBirth {
+        pin: String::new(),
         name: Some(wire_name(name)),
         birth_date: Some(date),
         sex: if gender == Gender::Male {

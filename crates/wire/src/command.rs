@@ -209,8 +209,9 @@ fn read_register_birth(register: &v1::RegisterBirth) -> Result<Command, Faults> 
         register.legal_representative.as_ref(),
         read_related,
     );
+    let pin = gather.optional("pin", &register.pin, Pin::parse_typed);
     let whole = move || {
-        Some(Command::RegisterBirth(Box::new(RegisterBirth {
+        let birth = Box::new(RegisterBirth {
             name: name?,
             birth_date: birth_date?,
             sex: sex?,
@@ -222,7 +223,11 @@ fn read_register_birth(register: &v1::RegisterBirth) -> Result<Command, Faults> 
             father,
             mother,
             legal_representative,
-        })))
+        });
+        Some(match pin {
+            Some(pin) => Command::BirthWithPin(birth, pin),
+            None => Command::RegisterBirth(birth),
+        })
     };
     gather.finish(whole())
 }
@@ -384,19 +389,25 @@ fn kind_to_wire(command: &Command) -> Kind {
                 row: None,
             }))
         }
-        Command::RegisterBirth(register) => Kind::RegisterBirth(Box::new(v1::RegisterBirth {
-            name: Some(name_to_wire(&register.name)),
-            birth_date: Some(date_to_wire(register.birth_date)),
-            sex: register.sex.code(),
-            birth_registration_place: place_to_wire(&register.birth_registration_place),
-            birth_place: place_to_wire(&register.birth_place),
-            native_place: place_to_wire(&register.native_place),
-            ethnicity: register.ethnicity.map(Ethnicity::text).unwrap_or_default(),
-            nationalities: nationalities_to_wire(&register.nationalities),
-            father: register.father.as_ref().map(related_to_wire),
-            mother: register.mother.as_ref().map(related_to_wire),
-            legal_representative: register.legal_representative.as_ref().map(related_to_wire),
-        })),
+        Command::RegisterBirth(register) | Command::BirthWithPin(register, _) => {
+            Kind::RegisterBirth(Box::new(v1::RegisterBirth {
+                pin: match command {
+                    Command::BirthWithPin(_, pin) => pin.as_str().into(),
+                    _ => String::new(),
+                },
+                name: Some(name_to_wire(&register.name)),
+                birth_date: Some(date_to_wire(register.birth_date)),
+                sex: register.sex.code(),
+                birth_registration_place: place_to_wire(&register.birth_registration_place),
+                birth_place: place_to_wire(&register.birth_place),
+                native_place: place_to_wire(&register.native_place),
+                ethnicity: register.ethnicity.map(Ethnicity::text).unwrap_or_default(),
+                nationalities: nationalities_to_wire(&register.nationalities),
+                father: register.father.as_ref().map(related_to_wire),
+                mother: register.mother.as_ref().map(related_to_wire),
+                legal_representative: register.legal_representative.as_ref().map(related_to_wire),
+            }))
+        }
         Command::CorrectPerson(correct) => Kind::CorrectPerson(Box::new(v1::CorrectPerson {
             pin: correct.whose.text(),
             expected_version: correct.expected_version.get(),

@@ -20,6 +20,7 @@ type Faults = Vec<Fault>;
 
 const LIST_MAX: usize = 100;
 const DELAY_DAYS_MAX: u32 = 365;
+const LISTING_DAYS_MAX: u32 = 36_500;
 
 /// Parses the name of an entry.
 ///
@@ -56,6 +57,11 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     terms.by_cmnd = given.by_cmnd;
     terms.fold_names = given.fold_names;
     terms.customers_only = given.customers_only;
+    terms.citizens_may_end = given.citizens_may_end;
+    terms.listing_days = u16::try_from(given.listing_days).ok().filter(|it| *it > 0);
+    if given.listing_days > LISTING_DAYS_MAX {
+        gather.add("listing_days", reasons::AT_MOST.with(&[&LISTING_DAYS_MAX]));
+    }
     if entry.purpose.is_none() && terms != Terms::default() {
         gather.add("", reasons::PURPOSES_ONLY);
     }
@@ -73,6 +79,8 @@ fn terms_to_wire(terms: &Terms) -> v1::Terms {
         by_cmnd: terms.by_cmnd,
         fold_names: terms.fold_names,
         customers_only: terms.customers_only,
+        listing_days: terms.listing_days.map_or(0, u32::from),
+        citizens_may_end: terms.citizens_may_end,
     }
 }
 
@@ -248,6 +256,7 @@ pub fn version_to_wire(version: &EntryVersion) -> v1::DirectoryVersion {
         }),
         pending: version.pending.as_ref().map(officer_to_wire),
         sponsor: version.sponsor.as_ref().map_or("", EntryId::as_str).into(),
+        grantor: version.grantor.as_ref().map_or("", EntryId::as_str).into(),
         version: version.version.get(),
         provenance: Some(provenance_to_wire(&version.provenance)),
     }

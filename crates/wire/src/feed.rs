@@ -9,7 +9,9 @@ use banyan_domain::{AreaCode, EventKind};
 
 use crate::directory::read_set;
 use crate::gather::Gather;
-use crate::internal_v1::{FeedName, StoredSubscription};
+use crate::internal_v1::{
+    FeedName, FeedProgress, FeedUnits, ListingEnd, StoredListing, StoredSubscription,
+};
 use crate::v1;
 
 const ANYWHERE: &str = "all";
@@ -88,16 +90,63 @@ impl StoredSubscription {
         })
     }
 
+    /// Takes over progress that is further than its own, and returns whether it was.
+    #[doc(hidden)]
+    pub fn advance(&mut self, to: &FeedProgress) -> bool {
+        let order = |it: Option<FeedUnits>| it.map(|it| (it.from, it.to, it.person));
+        let is_further = (self.salt, self.rewound_ms) == (to.salt, to.rewound_ms)
+            && (self.delivered, order(self.units)) < (to.delivered, order(to.units));
+        if is_further {
+            (self.delivered, self.units) = (to.delivered, to.units);
+        }
+        is_further
+    }
+
+    /// Its progress, without its name.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn progress(&self) -> FeedProgress {
+        FeedProgress {
+            name: None,
+            salt: self.salt,
+            delivered: self.delivered,
+            rewound_ms: self.rewound_ms,
+            units: self.units,
+        }
+    }
+
     /// Whether both are equal, apart from their progress and the events that were set aside.
     #[must_use]
     pub fn has_settings_of(&self, other: &Self) -> bool {
         *self
             == Self {
                 delivered: self.delivered,
+                units: self.units,
                 parked: self.parked.clone(),
                 retrying: self.retrying.clone(),
                 skipped: self.skipped,
                 ..other.clone()
             }
+    }
+}
+
+#[doc(hidden)]
+impl StoredListing {
+    /// Whether it has not ended.
+    #[must_use]
+    pub fn is_in_force(&self) -> bool {
+        self.end() == ListingEnd::Unspecified
+    }
+
+    /// This listing and the record's earlier ones.
+    pub fn all(&self) -> impl Iterator<Item = &Self> {
+        self.earlier.iter().chain([self])
+    }
+
+    /// Whether the record was listed when an event was made.
+    #[must_use]
+    pub fn covers(&self, sequence: u64) -> bool {
+        self.all()
+            .any(|it| it.after < sequence && (it.is_in_force() || sequence <= it.until))
     }
 }

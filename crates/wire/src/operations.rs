@@ -11,7 +11,7 @@ use crate::v1::call_answer::Answer;
 /// /// Summary.
 /// Name(Request) -> Response
 ///     = handler in module: ACCESS, Effect, route, data,
-///     "/http/path", client, subject;
+///     "/http/path", client, subject, releases;
 /// ```
 ///
 /// | Column | Values |
@@ -23,10 +23,12 @@ use crate::v1::call_answer::Answer;
 /// | `data` | `personal`: the handler must log the access. `audited`: apply writes an audit record. `own`: the caller's identity. `public`. |
 /// | `client` | `stream`: on the shared stream. `unary`: alone, for large messages. `slow`: alone, without a time limit per attempt. `custom`: the method is written by hand. |
 /// | `subject` | `pin`: a refusal is logged under the request's `pin` and `purpose`. `other`. |
+/// | `releases` | The kind of data that access records name, such as `"record"`. `varies`: the handler names it, by the purpose or document. `nothing`. |
 ///
 /// Administration is local and public, has no HTTP path, and has hand-written client methods.
+#[doc(hidden)]
 #[macro_export]
-macro_rules! operations {
+macro_rules! operation_rows {
     ($then:path $(, $argument:tt)*) => { $then! {
         $($argument)*
         routed {
@@ -34,255 +36,263 @@ macro_rules! operations {
                 /// Submits one command.
                 Submit(SubmitRequest) -> SubmitResponse
                     = submit in commands::submit: SUBMIT, Writes, submit, audited,
-                    "/commands", custom, other;
+                    "/commands", custom, other, "record";
                 /// Submits up to 1,000 commands, each with its own outcome.
                 SubmitBatch(SubmitBatchRequest) -> SubmitBatchResponse
                     = submit_batch in commands::submit: OFFICES, Writes, batch, audited,
-                    "/commands/batch", custom, other;
+                    "/commands/batch", custom, other, "record";
                 /// Returns one person by number.
                 GetPerson(GetPersonRequest) -> GetPersonResponse
                     = get_person in persons::lookup: READ_RECORD, Reads, read, personal,
-                    "/persons/get", custom, other;
+                    "/persons/get", custom, other, "record";
                 /// Returns up to 1,000 persons by PIN.
                 GetPersons(GetPersonsRequest) -> GetPersonsResponse
                     = get_persons in persons::batch_get: READ_PERSON, Reads, read, personal,
-                    "/persons/batch-get", custom, other;
+                    "/persons/batch-get", custom, other, "record";
                 /// Counts an office's work queues, and lists one of them.
                 ListWork(ListWorkRequest) -> ListWorkResponse
                     = list_work in work: OFFICES, Reads, read, personal,
-                    "/queues/list", unary, other;
+                    "/queues/list", unary, other, "record";
                 /// Finds persons by number, name and birth date.
                 FindPersons(FindPersonsRequest) -> FindPersonsResponse
                     = find_persons in persons::find: FIND_PERSONS, Reads, read, personal,
-                    "/persons/find", custom, pin;
+                    "/persons/find", custom, pin, "record";
                 /// Returns the versions of a person's record, oldest first.
                 GetHistory(GetHistoryRequest) -> GetHistoryResponse
                     = get_history in persons::lookup: READ_HISTORY, Reads, read, personal,
-                    "/persons/history", custom, pin;
+                    "/persons/history", custom, pin, "history";
                 /// Lists the persons of an area or a household, paginated.
                 ScanPersons(ScanPersonsRequest) -> ScanPersonsResponse
                     = scan_persons in persons::scan: SCAN_PERSONS, Reads, local, personal,
-                    "/persons/scan", custom, other;
+                    "/persons/scan", custom, other, "record";
                 /// Returns where a person lives, since when and with whom.
                 GetResidence(GetResidenceRequest) -> GetResidenceResponse
                     = get_residence in residence::lookup: READ_RECORD, Reads, read, personal,
-                    "/residence/get", stream, pin;
+                    "/residence/get", stream, pin, "residence";
                 /// Returns one move request, or a list of those that concern the caller's area.
                 ListMoves(ListMovesRequest) -> ListMovesResponse
                     = list_moves in residence::moves: OFFICES, Reads, read, personal,
-                    "/moves/list", unary, pin;
+                    "/moves/list", unary, pin, "residence";
                 /// Counts the residents of a unit and of each of its parts.
                 CountResidents(CountResidentsRequest) -> CountResidentsResponse
                     = count_residents in residence::counts: COUNT_RESIDENTS, Reads, read, public,
-                    "/units/count", stream, other;
+                    "/units/count", stream, other, nothing;
                 /// Describes administrative units, and resolves places to them.
                 GetUnits(GetUnitsRequest) -> GetUnitsResponse
                     = get_units in units: READ_UNITS, Reads, read, public,
-                    "/units/get", unary, other;
+                    "/units/get", unary, other, nothing;
                 /// Lists the decisions that changed administrative units, paginated.
                 ListReforms(ListReformsRequest) -> ListReformsResponse
                     = list_reforms in units: READ_UNITS, Reads, read, public,
-                    "/units/reforms", unary, other;
+                    "/units/reforms", unary, other, nothing;
                 /// Lists the imports that offices in the caller's area made, newest first.
                 ListImports(ListImportsRequest) -> ListImportsResponse
                     = list_imports in persons::imports: OFFICES, Reads, read, public,
-                    "/imports/list", unary, other;
+                    "/imports/list", unary, other, nothing;
                 /// Lists the commands that this node has queued, paginated.
                 ListOutbox(ListOutboxRequest) -> ListOutboxResponse
                     = list_outbox in outbox::read: READ_OUTBOX, Reads, local, personal,
-                    "/outbox/list", unary, other;
+                    "/outbox/list", unary, other, "record";
                 /// Returns a queued command by tracking number. Any node knows one that is decided.
                 GetOutboxItem(GetOutboxItemRequest) -> GetOutboxItemResponse
                     = get_outbox_item in outbox::read: READ_OUTBOX, Reads, local, personal,
-                    "/outbox/get", unary, other;
+                    "/outbox/get", unary, other, "record";
                 /// Queues an item that needs review again, under the caller's name.
                 RetryOutboxItem(RetryOutboxItemRequest) -> RetryOutboxItemResponse
                     = retry_outbox_item in outbox::review: OFFICES, Writes, local, personal,
-                    "/outbox/retry", unary, other;
+                    "/outbox/retry", unary, other, "record";
                 /// Withdraws an item that has not taken effect. Safe to repeat.
                 WithdrawOutboxItem(WithdrawOutboxItemRequest) -> WithdrawOutboxItemResponse
                     = withdraw_outbox_item in outbox::review: OFFICES, Writes, local, personal,
-                    "/outbox/withdraw", unary, other;
+                    "/outbox/withdraw", unary, other, "record";
             }
             Documents {
                 /// Issues a signed document as a PDF.
                 IssueDocument(IssueDocumentRequest) -> IssueDocumentResponse
                     = issue_document in documents::issue: READ_RECORD, Reads, local, personal,
-                    "/documents/issue", unary, pin;
+                    "/documents/issue", unary, pin, varies;
                 /// Checks the code of a document against the registry.
                 VerifyDocument(VerifyDocumentRequest) -> VerifyDocumentResponse
                     = verify_document in documents::verify: READ_UNITS, Reads, local, personal,
-                    "/documents/verify", unary, other;
+                    "/documents/verify", unary, other, varies;
                 /// Returns the public keys that verify documents.
                 GetDocumentKeys(GetDocumentKeysRequest) -> GetDocumentKeysResponse
                     = get_document_keys in documents::keys: READ_UNITS, Reads, local, public,
-                    "/documents/keys", unary, other;
+                    "/documents/keys", unary, other, nothing;
                 /// Lists the children whose documents the calling citizen may obtain.
                 ListChildren(ListChildrenRequest) -> ListChildrenResponse
                     = list_children in documents::parents: READ_RECORD, Reads, local, personal,
-                    "/documents/children", stream, other;
+                    "/documents/children", stream, other, "name";
                 /// Lists the bars on a child's documents.
                 ListParentBars(ListParentBarsRequest) -> ListParentBarsResponse
                     = list_parent_bars in documents::parents: OFFICES, Reads, local, personal,
-                    "/documents/bars", stream, pin;
+                    "/documents/bars", stream, pin, "parent_bars";
             }
             Confirmations {
                 /// Issues a signed residence confirmation.
                 IssueConfirmation(IssueConfirmationRequest) -> IssueConfirmationResponse
                     = issue_confirmation in confirmation::issue: READ_RECORD, Reads, read, personal,
-                    "/confirmations/issue", unary, other;
+                    "/confirmations/issue", unary, other, "residence";
                 /// Checks the code of a residence confirmation.
                 VerifyConfirmation(VerifyConfirmationRequest) -> VerifyConfirmationResponse
                     = verify_confirmation in confirmation::verify: FIND_PERSONS, Reads, read, personal,
-                    "/confirmations/verify", unary, other;
+                    "/confirmations/verify", unary, other, "residence";
             }
             ClusterOverview {
                 /// Returns a node's status, certificates, backups, drills and jobs.
                 GetOverview(GetOverviewRequest) -> GetOverviewResponse
                     = get_overview in cluster::overview: ADMINISTER, Reads, chosen, public,
-                    "/cluster/overview", unary, other;
+                    "/cluster/overview", unary, other, nothing;
             }
             AccessLog {
                 /// Lists access records, newest first.
                 ListAccess(ListAccessRequest) -> ListAccessResponse
                     = list_access in access::list: READ_ACCESS_LOG, Reads, leader, personal,
-                    "/access/list", unary, pin;
+                    "/access/list", unary, pin, "access_log";
                 /// Lists decided commands, newest first.
                 ListAudit(ListAuditRequest) -> ListAuditResponse
                     = list_audit in access::audit: AUDIT, Reads, leader, personal,
-                    "/audit/list", unary, other;
+                    "/audit/list", unary, other, "audit_trail";
                 /// Checks one page of the access log against its hashes and anchors.
                 VerifyAccess(VerifyAccessRequest) -> VerifyAccessResponse
                     = verify_access in access::verify: AUDIT, Reads, leader_or_local, public,
-                    "/access/verify", unary, other;
+                    "/access/verify", unary, other, nothing;
             }
             Cards {
                 /// Returns a person's card files, newest first, or one file by number.
                 GetCards(GetCardsRequest) -> GetCardsResponse
                     = get_cards in cards::lookup: READ_RECORD, Reads, read, personal,
-                    "/cards/get", stream, pin;
+                    "/cards/get", stream, pin, "cards";
                 /// Reports whether a card is valid. Open to every registrar.
                 GetCardStatus(GetCardStatusRequest) -> GetCardStatusResponse
                     = get_card_status in cards::lookup: READ_PERSON, Reads, read, personal,
-                    "/cards/status", stream, pin;
+                    "/cards/status", stream, pin, "card_status";
                 /// Lists a work queue, paginated, by deadline or expiry.
                 ListCards(ListCardsRequest) -> ListCardsResponse
                     = list_cards in cards::queues: SCAN_PERSONS, Reads, read, personal,
-                    "/cards/list", unary, other;
+                    "/cards/list", unary, other, "cards";
                 /// Counts files by province and state, with campaign targets and holidays.
                 CountCards(CountCardsRequest) -> CountCardsResponse
                     = count_cards in cards::queues: COUNT_RESIDENTS, Reads, read, public,
-                    "/cards/stats", stream, other;
+                    "/cards/stats", stream, other, nothing;
                 /// Validates images and stores them, encrypted, at two sites. Safe to repeat.
                 PutCardImages(PutCardImagesRequest) -> PutCardImagesResponse
                     = put_card_images in cards::images: OFFICES, Reads, leader, public,
-                    "/cards/images/put", unary, other;
+                    "/cards/images/put", unary, other, nothing;
                 /// Returns captured images.
                 GetCardImages(GetCardImagesRequest) -> GetCardImagesResponse
                     = get_card_images in cards::images: READ_PERSON, Reads, leader, personal,
-                    "/cards/images/get", unary, other;
+                    "/cards/images/get", unary, other, "images";
                 /// Deletes orphaned images and scans and restores missing copies, by page. Centre only.
                 CollectCardImages(CollectCardImagesRequest) -> CollectCardImagesResponse
                     = collect_card_images in cards::collect: OFFICES, Reads, leader, public,
-                    "/cards/images/collect", unary, other;
+                    "/cards/images/collect", unary, other, nothing;
                 /// Lists the files with open biometric findings, or one person's findings. Centre only.
                 ListBiometricReviews(ListBiometricReviewsRequest) -> ListBiometricReviewsResponse
                     = list_biometric_reviews in biometrics::reviews: OFFICES, Reads, read, personal,
-                    "/biometrics/reviews", unary, pin;
+                    "/biometrics/reviews", unary, pin, "cards";
                 /// Compares live fingers with a produced card's capture and records the result.
                 VerifyCardHolder(VerifyCardHolderRequest) -> VerifyCardHolderResponse
                     = verify_card_holder in biometrics::holder: OFFICES, Writes, leader, audited,
-                    "/cards/verify-holder", unary, other;
+                    "/cards/verify-holder", unary, other, nothing;
                 /// Reports the state of the matcher and the number of files that wait.
                 GetMatchingStatus(GetMatchingStatusRequest) -> GetMatchingStatusResponse
                     = get_matching_status in biometrics::status: MATCHING_STATUS, Reads, leader, public,
-                    "/biometrics/status", unary, other;
+                    "/biometrics/status", unary, other, nothing;
             }
             Directory {
                 /// Returns the caller as the node sees it.
                 WhoAmI(WhoAmIRequest) -> WhoAmIResponse
                     = who_am_i in directory::lookup: READ_UNITS, Reads, local, own,
-                    "/whoami", stream, other;
+                    "/whoami", stream, other, nothing;
                 /// Lists directory entries of one kind, or the versions of one entry.
                 ListDirectory(ListDirectoryRequest) -> ListDirectoryResponse
                     = list_directory in directory::lookup: AUDIT, Reads, read, public,
-                    "/directory/list", stream, other;
+                    "/directory/list", stream, other, nothing;
                 /// Returns or verifies the fields that a purpose allows.
                 QueryPerson(QueryPersonRequest) -> QueryPersonResponse
                     = query_person in directory::query: QUERY_PERSON, Reads, read, personal,
-                    "/persons/query", stream, pin;
+                    "/persons/query", stream, pin, varies;
                 /// Reports whether fingerprints are a person's.
                 VerifyBiometrics(VerifyBiometricsRequest) -> VerifyBiometricsResponse
                     = verify_biometrics in identification::verify: QUERY_PERSON, Reads, leader, personal,
-                    "/biometrics/verify", unary, pin;
+                    "/biometrics/verify", unary, pin, varies;
                 /// Approves one search. If no response arrives, repeat the call with the same key.
                 ApproveIdentification(ApproveIdentificationRequest) -> ApproveIdentificationResponse
                     = approve_identification in identification::search: QUERY_PERSON, Writes, leader, personal,
-                    "/biometrics/approve", unary, other;
+                    "/biometrics/approve", unary, other, varies;
                 /// Runs an approved search. If the response is lost, the search needs a new approval.
                 Identify(IdentifyRequest) -> IdentifyResponse
                     = identify in identification::search: QUERY_PERSON, Reads, leader, personal,
-                    "/biometrics/identify", slow, other;
+                    "/biometrics/identify", slow, other, varies;
                 /// Lists a person's correction requests, or the open ones in the caller's area.
                 ListCorrections(ListCorrectionsRequest) -> ListCorrectionsResponse
                     = list_corrections in directory::corrections: READ_RECORD, Reads, read, personal,
-                    "/corrections/list", stream, other;
+                    "/corrections/list", stream, other, "corrections";
             }
             Attachments {
                 /// Validates a scan and stores it, encrypted, at two sites. Safe to repeat.
                 PutAttachment(PutAttachmentRequest) -> PutAttachmentResponse
                     = put_attachment in attachments::upload: OFFICES, Reads, leader, public,
-                    "/attachments/put", slow, other;
+                    "/attachments/put", slow, other, nothing;
                 /// Lists the scans of a person's events, including those of merged records.
                 ListAttachments(ListAttachmentsRequest) -> ListAttachmentsResponse
                     = list_attachments in attachments::read: OFFICES, Reads, read, personal,
-                    "/attachments/list", unary, pin;
+                    "/attachments/list", unary, pin, "attachments";
                 /// Returns one scan as it was uploaded.
                 GetAttachment(GetAttachmentRequest) -> GetAttachmentResponse
                     = get_attachment in attachments::read: OFFICES, Reads, leader, personal,
-                    "/attachments/get", slow, pin;
+                    "/attachments/get", slow, pin, "scan";
             }
             Drafts {
                 /// Lists the drafts that other systems keep in the registry.
                 ListDrafts(ListDraftsRequest) -> ListDraftsResponse
                     = list_drafts in drafts: OFFICES, Reads, read, personal,
-                    "/drafts/list", unary, other;
+                    "/drafts/list", unary, other, "drafts";
             }
             Feed {
                 /// Returns the events after a cursor that a purpose allows.
                 ReadEvents(ReadEventsRequest) -> ReadEventsResponse
                     = read_events in feed::events: QUERY_PERSON, Reads, read, personal,
-                    "/events/read", unary, other;
+                    "/events/read", unary, other, varies;
                 /// Lists subscriptions with their backlog.
                 ListSubscriptions(ListSubscriptionsRequest) -> ListSubscriptionsResponse
                     = list_subscriptions in feed::status: SUBSCRIPTIONS, Reads, leader, public,
-                    "/subscriptions/list", unary, other;
+                    "/subscriptions/list", unary, other, nothing;
                 /// Changes a subscription. If no response arrives, repeat the call.
                 ChangeSubscription(ChangeSubscriptionRequest) -> ChangeSubscriptionResponse
                     = change_subscription in feed::subscriptions: SUBSCRIPTIONS, Writes, leader, public,
-                    "/subscriptions/change", unary, other;
+                    "/subscriptions/change", unary, other, nothing;
                 /// Changes a topic. If no response arrives, repeat the call.
                 ChangeTopic(ChangeTopicRequest) -> ChangeTopicResponse
                     = change_topic in feed::topics: QUERY_PERSON, Writes, leader, public,
-                    "/topics/change", unary, other;
+                    "/topics/change", unary, other, nothing;
                 /// Adds persons to a purpose's list of customers, or removes them. Safe to repeat.
                 ChangeCustomers(ChangeCustomersRequest) -> ChangeCustomersResponse
                     = change_customers in feed::customers: QUERY_PERSON, Writes, leader, personal,
-                    "/customers/change", unary, other;
+                    "/customers/change", unary, other, varies;
                 /// Lists a purpose's customers, paginated.
                 ListCustomers(ListCustomersRequest) -> ListCustomersResponse
-                    = list_customers in feed::customers: QUERY_PERSON, Reads, leader, personal,
-                    "/customers/list", unary, other;
+                    = list_customers in feed::listings: SUBSCRIPTIONS, Reads, leader, personal,
+                    "/customers/list", unary, other, "pin";
+                /// Lists the organisations that have a person among their customers.
+                ListFollowers(ListFollowersRequest) -> ListFollowersResponse
+                    = list_followers in feed::followers: READ_ACCESS_LOG, Reads, read, personal,
+                    "/followers/list", unary, pin, "followers";
+                /// Ends the calling citizen's listing, or allows a new one. Safe to repeat.
+                ChangeFollower(ChangeFollowerRequest) -> ChangeFollowerResponse
+                    = change_follower in feed::followers: CITIZENS, Writes, leader, public,
+                    "/followers/change", unary, other, nothing;
             }
             Statistics {
                 /// Returns the population figures of the country or of a unit, and of each direct subunit.
                 GetStatistics(GetStatisticsRequest) -> GetStatisticsResponse
                     = get_statistics in statistics: READ_STATISTICS, Reads, read, public,
-                    "/statistics", unary, other;
+                    "/statistics", unary, other, nothing;
                 /// Returns a month's opening count, births, deaths, moves and closing count.
                 GetMonthlyReport(GetMonthlyReportRequest) -> GetMonthlyReportResponse
                     = get_monthly_report in statistics::monthly: READ_STATISTICS, Reads, read, public,
-                    "/statistics/monthly", unary, other;
+                    "/statistics/monthly", unary, other, nothing;
             }
         }
         administration {
@@ -338,6 +348,37 @@ macro_rules! operations {
             }
         }
     } };
+}
+
+/// Passes the operation table to the macro `$then`, after any further arguments. A row reads:
+///
+/// ```text
+/// /// Summary.
+/// Name(Request) -> Response
+///     = handler in module: ACCESS, Effect, route, data,
+///     "/http/path", client, subject;
+/// ```
+///
+/// The source of this module explains the columns. Those added since release 0.3.0 are left out.
+#[macro_export]
+macro_rules! operations {
+    (@released ($then:path) ($($argument:tt)*) routed { $($service:ident { $(
+        #[$($doc:tt)+] $name:ident($request:ident) -> $response:ident
+            = $handler:ident in $($module:ident)::+:
+            $access:ident, $effect:ident, $route:ident, $data:ident,
+            $path:tt, $client:ident, $subject:ident, $releases:tt;
+    )+ })+ } administration $administration:tt) => { $then! {
+        $($argument)*
+        routed { $($service { $(
+            #[$($doc)+] $name($request) -> $response
+                = $handler in $($module)::+: $access, $effect, $route, $data,
+                $path, $client, $subject;
+        )+ })+ }
+        administration $administration
+    } };
+    ($then:path $(, $argument:tt)*) => {
+        $crate::operation_rows!($crate::operations, @, released, ($then), ($($argument)*));
+    };
 }
 
 /// The request of an operation that any node can serve or forward.

@@ -6,9 +6,7 @@ mod directory;
 
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_domain::cards::{CardKey, CardSettings, CardView as _, MatchingMode};
-use banyan_domain::directory::{
-    self as entries, DirectoryChange, DirectoryView as _, Entry, Terms,
-};
+use banyan_domain::directory::{DirectoryChange, DirectoryView as _, Entry, Terms};
 use banyan_domain::internal::{Carried, Feature, Restriction, restrictions};
 use banyan_domain::{
     Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
@@ -19,7 +17,9 @@ use banyan_storage::ReadView;
 use banyan_wire::backup::RestoredState;
 use banyan_wire::command::{command_to_wire, envelope_to_wire, fingerprint};
 use banyan_wire::internal_v1::{CommandBatch, log_payload::Kind};
-use banyan_wire::record::feed::{Change, CustomerChange, FeedName, FeedUpdate, StoredSubscription};
+use banyan_wire::record::feed::{
+    Change, CustomerChange, FeedName, FeedUpdate, StoredListing, StoredSubscription,
+};
 
 use super::Relation;
 use super::ledger::Ledger;
@@ -107,8 +107,12 @@ impl Restrictions {
         for (later, terms) in &self.entries {
             let own = view.entry(later.kind(), &later.id).map_err(local)?;
             let expected_version = own.as_ref().map_or(VersionNumber(0), |it| it.version);
+            let mut terms = terms.clone();
+            if !Feature::ListingsEnd.is_on(view.features().map_err(local)?) {
+                (terms.listing_days, terms.citizens_may_end) = (None, false);
+            }
             let terms = own.as_ref().and_then(|it| {
-                Some(it.terms.narrowed(terms)).filter(|narrowed| *narrowed != it.terms)
+                Some(it.terms.narrowed(&terms)).filter(|narrowed| *narrowed != it.terms)
             });
             let own = own.map(|it| it.entry);
             let entry = directory::narrowed(own.as_ref(), later);
@@ -172,7 +176,12 @@ impl Restrictions {
                 .push(format!("subscription {name}: {effect}"));
         }
         for change in self.former_customers {
-            let (list, count) = (change.list.clone().unwrap_or_default(), change.remove.len());
+            let count = change.remove.len() + change.expire.len() + change.refuse.len();
+            let list = change.list.clone().unwrap_or_default();
+            let change = CustomerChange {
+                time_ms: ledger.time().get(),
+                ..change
+            };
             change_feed(ledger, Change::Customers(change)).await?;
             report
                 .carried_forward
@@ -221,35 +230,49 @@ async fn submit(
     Ok(refused)
 }
 
-/// The customers that both histories had, and that `later` no longer lists.
+/// The customers that both histories had and that `later` no longer lists, and the refusals of
+/// citizens that only `later` has.
 fn former_customers(
     own: &ReadView,
     later: &ReadView,
     parting: &Parting,
 ) -> std::result::Result<Vec<CustomerChange>, ViewFault> {
-    let (mut changes, purposes) = (
-        Vec::new(),
-        directory::all(own, entries::EntryKind::Purpose)?,
-    );
-    for organisation in directory::all(own, entries::EntryKind::Organisation)? {
-        for purpose in &purposes {
-            let list = FeedName {
-                organisation: organisation.entry.id.as_str().into(),
-                id: purpose.entry.id.as_str().into(),
-            };
-            let mut remove = Vec::new();
-            for person in own.customers(&list, PersonId(0), usize::MAX)? {
-                let is_new =
-                    parting.own_goes_on && own.customer(&list, person)? >= Some(parting.event);
-                if !is_new && later.customer(&list, person)?.is_none() {
-                    remove.push(person.get());
-                }
+    let can_end = Feature::ListingsEnd.is_on(own.features()?);
+    let mut lists = own.customer_lists()?;
+    lists.extend(later.customer_lists()?);
+    lists.sort_by_key(FeedName::to_string);
+    lists.dedup();
+    let mut changes = Vec::new();
+    for list in lists {
+        let mut change = CustomerChange::default();
+        for (person, theirs) in later.listings(&list, PersonId(0), usize::MAX)? {
+            let is_lifted =
+                |it: StoredListing| it.refused || it.until >= parting.event && parting.own_goes_on;
+            if theirs.refused
+                && can_end
+                && (theirs.until == 0 || theirs.until >= parting.event)
+                && !own.listing(&list, person)?.is_some_and(is_lifted)
+                && own.version_at(person, VersionNumber(1))?
+                    == later.version_at(person, VersionNumber(1))?
+            {
+                change.refuse.push(person.get());
             }
-            changes.extend((!remove.is_empty()).then(|| CustomerChange {
-                list: Some(list),
-                add: Vec::new(),
-                remove,
-            }));
+        }
+        for person in own.customers(&list, PersonId(0), usize::MAX)? {
+            let is_new = parting.own_goes_on && own.customer(&list, person)? >= Some(parting.event);
+            if is_new || change.refuse.binary_search(&person.get()).is_ok() {
+                continue;
+            }
+            match later.listing(&list, person)? {
+                Some(it) if it.is_in_force() => {}
+                // The agency undoes the discarded events, so it must be told of this end again.
+                Some(it) if can_end && it.until > 0 => change.expire.push(person.get()),
+                _ => change.remove.push(person.get()),
+            }
+        }
+        if change != CustomerChange::default() {
+            change.list = Some(list);
+            changes.push(change);
         }
     }
     Ok(changes)
@@ -261,6 +284,33 @@ fn subscription_change(
     is_continuation: bool,
 ) -> Option<(Change, &'static str)> {
     let put = |it| Change::PutSubscription(Box::new(it));
+    // The agency may no longer control an address that it has left.
+    if let Some(moved) = new
+        .as_ref()
+        .filter(|it| it.webhook().url != old.webhook().url)
+    {
+        let at_new_url = StoredSubscription {
+            webhook: moved.webhook.clone(),
+            confirmed: moved.confirmed,
+            ..old.clone()
+        };
+        let (base, effect) = match is_continuation {
+            true => (at_new_url, "has the later URL"),
+            false => (
+                StoredSubscription {
+                    paused: true,
+                    ..old
+                },
+                "paused, because its URL is in doubt",
+            ),
+        };
+        let same_url = StoredSubscription {
+            webhook: base.webhook.clone(),
+            ..moved.clone()
+        };
+        let further = subscription_change(base.clone(), Some(same_url), is_continuation);
+        return Some((further.map_or_else(|| put(base), |it| it.0), effect));
+    }
     match new {
         None if is_continuation => {
             Some((Change::RemoveSubscription(old.name().clone()), "removed"))
@@ -325,13 +375,13 @@ fn is_applied(view: &ReadView, change: &Change) -> std::result::Result<bool, Vie
             stored.is_none_or(|it| it.has_settings_of(new))
         }
         Change::RemoveSubscription(name) => view.subscription(name)?.is_none(),
-        Change::Customers(CustomerChange {
-            list: Some(list),
-            remove,
-            ..
-        }) => {
-            let mut listed = remove.iter().map(|it| view.customer(list, PersonId(*it)));
-            listed.all(|it| it == Ok(None))
+        Change::Customers(change) => {
+            let list = change.list.clone().unwrap_or_default();
+            let listing = |it: &u64| view.listing(&list, PersonId(*it));
+            let mut ended = change.remove.iter().chain(&change.expire).map(listing);
+            let mut refused = change.refuse.iter().map(listing);
+            ended.all(|it| it.is_ok_and(|it| it.is_none_or(|it| !it.is_in_force())))
+                && refused.all(|it| it.is_ok_and(|it| it.is_some_and(|it| it.refused)))
         }
         _ => true,
     })

@@ -1,13 +1,18 @@
 //! `banyan customer`: the persons whom an organisation follows in the change feed.
 
+use banyan_wire::json::date;
+use banyan_wire::json::feed::{Followers, Listing};
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
 
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::freshness::Freshness;
 use crate::global::Global;
 use crate::input::{Faults, pin};
+use crate::output::{card_table, text_of};
 use crate::session::{Session, Usual};
+use crate::{as_of, moment};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -29,7 +34,32 @@ pub(crate) enum Command {
         /// A purpose whose feed has customers only
         #[arg(long, value_name = "ID")]
         purpose: String,
+        /// Whose list, for an auditor or the centre
+        #[arg(long, value_name = "ID")]
+        organisation: Option<String>,
     },
+    /// List the organisations that follow a person
+    Followers {
+        /// Personal identification number; `-` reads it from standard input [default: your own]
+        #[arg(value_name = "PIN")]
+        pin: Option<String>,
+        #[command(flatten)]
+        freshness: Freshness,
+    },
+    /// As a citizen, make an organisation stop following you
+    End(Follower),
+    /// As a citizen, let an organisation follow you again
+    Allow(Follower),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Follower {
+    /// The organisation, as `followers` shows it
+    #[arg(value_name = "ORGANISATION")]
+    organisation: String,
+    /// The purpose under which it follows you
+    #[arg(long, value_name = "ID")]
+    purpose: String,
 }
 
 #[derive(Debug, Args)]
@@ -45,7 +75,15 @@ pub(crate) struct Target {
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let (mut faults, mut request) = (Faults::default(), v1::ChangeCustomersRequest::default());
     match command {
-        Command::List { purpose } => return list(global, purpose).await,
+        Command::List {
+            purpose,
+            organisation,
+        } => {
+            return list(global, purpose, organisation.unwrap_or_default()).await;
+        }
+        Command::Followers { pin, freshness } => return followers(global, pin, &freshness).await,
+        Command::End(it) => return decide(global, it, v1::FollowerAction::End).await,
+        Command::Allow(it) => return decide(global, it, v1::FollowerAction::Allow).await,
         Command::Remove(target) => {
             (request.purpose, request.remove) = (target.purpose, vec![pin(&target.pin)?]);
         }
@@ -69,35 +107,124 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         .change_customers(session.node.as_deref(), request)
         .await?
         .answer;
-    if !response.unmatched.is_empty() {
-        return Err(Failure::new(Exit::NotFound, "no person matches"));
+    let result = response.results.iter().chain(&response.removals).next();
+    let result = result.cloned().unwrap_or_default();
+    match result.outcome.as_str() {
+        "ended_by_citizen" => {
+            let text = "the citizen has ended this listing, and only they can allow a new one";
+            return Err(Failure::new(Exit::Rejected, text));
+        }
+        _ if !response.unmatched.is_empty() => {
+            return Err(Failure::new(Exit::NotFound, "no person matches"));
+        }
+        _ => {}
     }
-    global.output().answer(&response, || "Done.".to_owned());
+    global.output().answer(&response, || {
+        let mut text = match result.outcome.as_str() {
+            "not_listed" => "This PIN was not on the list.".to_owned(),
+            _ => "Done.".to_owned(),
+        };
+        if !result.current_pin.is_empty() {
+            text += &format!(" The current PIN is {}.", result.current_pin);
+        }
+        if !result.life_status.is_empty() {
+            text += &format!(" The person is recorded as {}.", result.life_status);
+        }
+        text
+    });
     Ok(Exit::Done)
 }
 
-async fn list(global: &Global, purpose: String) -> Result<Exit, Failure> {
+async fn list(global: &Global, purpose: String, organisation: String) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Nobody)?;
-    let (mut pins, mut request) = (
-        Vec::new(),
-        v1::ListCustomersRequest {
-            purpose,
-            cursor: String::new(),
-        },
-    );
+    let (mut pins, mut listings) = (Vec::new(), Vec::new());
+    let mut request = v1::ListCustomersRequest {
+        purpose,
+        organisation,
+        cursor: String::new(),
+    };
     loop {
         let page = session
             .client
             .list_customers(session.node.as_deref(), request.clone());
         let page = page.await?.answer;
         pins.extend(page.pins);
+        listings.extend(page.listings.iter().map(Listing::of));
         request.cursor = page.cursor;
         if request.cursor.is_empty() {
             break;
         }
     }
+    let all = serde_json::json!({ "pins": pins, "listings": listings });
+    global.output().answer(&all, || pins.join("\n"));
+    Ok(Exit::Done)
+}
+
+async fn followers(
+    global: &Global,
+    whose: Option<String>,
+    freshness: &Freshness,
+) -> Result<Exit, Failure> {
+    let request = v1::ListFollowersRequest {
+        pin: whose.as_deref().map(pin).transpose()?.unwrap_or_default(),
+        consistency: Some(freshness.consistency(false)?),
+        ..Default::default()
+    };
+    let session = Session::open(global, Usual::Nobody)?;
+    let all = session
+        .client
+        .list_followers(session.node.as_deref(), request);
+    let all = all.await?.answer;
+    global.output().answer(&Followers::of(all.clone()), || {
+        let mut rows = card_table();
+        rows.set_header(["organisation", "purpose", "events", "listing"]);
+        for it in &all.followers {
+            let mut state = match &it.listing {
+                Some(it) => format!("since {}", moment::local(it.listed_ms)),
+                None => "ended by the citizen".to_owned(),
+            };
+            if let Some(day) = it.listing.and_then(|it| it.last_day) {
+                state += &format!("\nuntil {}", date(&day));
+            }
+            if it.may_end {
+                state += "\nthe citizen may end it";
+            }
+            rows.add_row([
+                format!("{}\n{}", it.organisation, it.organisation_title),
+                format!("{}\n{}", it.purpose, it.purpose_title),
+                it.kinds.join(", "),
+                state,
+            ]);
+        }
+        format!(
+            "{}\n{}",
+            text_of(&rows),
+            as_of::sentence(all.as_of.as_ref())
+        )
+    });
+    Ok(Exit::Done)
+}
+
+async fn decide(
+    global: &Global,
+    follower: Follower,
+    action: v1::FollowerAction,
+) -> Result<Exit, Failure> {
+    let request = v1::ChangeFollowerRequest {
+        action: action.into(),
+        organisation: follower.organisation,
+        purpose: follower.purpose,
+    };
+    let session = Session::open(global, Usual::Nobody)?;
+    let response = session
+        .client
+        .change_follower(session.node.as_deref(), request);
+    let response = response.await?.answer;
     global
         .output()
-        .answer(&serde_json::json!({ "pins": pins }), || pins.join("\n"));
+        .answer(&response, || match response.changed {
+            true => "Done.".to_owned(),
+            false => "Nothing to change; see `banyan customer followers`.".to_owned(),
+        });
     Ok(Exit::Done)
 }

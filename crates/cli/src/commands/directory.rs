@@ -223,7 +223,7 @@ fn listing(all: &v1::ListDirectoryResponse) -> String {
         }
         if !version.sponsor.is_empty() {
             approval += &format!(
-                "\nnot approved: counts as {} in two-officer steps",
+                "\nnot approved: counts as {0} in two-officer steps, and cannot use what {0} has granted",
                 version.sponsor
             );
         }
@@ -279,6 +279,16 @@ pub(super) fn describe(entry: &DirectoryEntry) -> String {
             (terms.by_cmnd, "allows: ", "look-up by CMND"),
             (terms.fold_names, "allows: ", "names without diacritics"),
             (terms.customers_only, "events of: ", "listed customers only"),
+            (
+                terms.citizens_may_end,
+                "citizens: ",
+                "may end their listing",
+            ),
+            (
+                terms.listing_days > 0,
+                "listings expire after: ",
+                &format!("{} days", terms.listing_days),
+            ),
         ] {
             line(label, if is_set { text } else { "" });
         }

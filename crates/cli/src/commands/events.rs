@@ -4,7 +4,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banyan_wire::json::{feed::FeedEvent, full_name};
+use banyan_wire::json::{date, feed::FeedEvent, full_name, word};
 use banyan_wire::v1::{self, consistency::Level};
 use clap::{Args, Subcommand};
 
@@ -118,15 +118,31 @@ fn print(global: &Global, event: v1::FeedEvent) -> io::Result<()> {
     let line = if global.output().json {
         serde_json::to_string(&FeedEvent::of(event))?
     } else {
+        let status = match event.life_status() {
+            v1::LifeStatus::Alive => String::new(),
+            other => word(other.as_str_name(), "LIFE_STATUS_"),
+        };
         let name = full_name(&event.data.and_then(|it| it.name).unwrap_or_default());
-        [
+        let labelled = |label: &str, value: String| match value.is_empty() {
+            true => value,
+            false => format!("{label} {value}"),
+        };
+        let day = |it: Option<v1::Date>| it.as_ref().map(date).unwrap_or_default();
+        let parts = [
             event.cursor,
             moment::local(event.time_ms),
             event.kind,
             event.pin,
             name,
-        ]
-        .join("  ")
+            status,
+            labelled("since", day(event.effective_date)),
+            labelled("was", event.previous_pin),
+            labelled("merged into", event.merged_into),
+            labelled("takes back", event.takes_back.join(", ")),
+            event.coverage,
+            labelled("by", event.cause),
+        ];
+        Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join("  ")
     };
     writeln!(io::stdout(), "{}", printable(line.trim_end()))
 }

@@ -63,7 +63,6 @@ pub(super) async fn run(global: &Global, query: Query) -> Result<Exit, Failure> 
             .birth_date
             .and_then(|it| faults.date("--birth-date", &it)),
         fields: query.fields,
-        only_fields: false,
         claimed: Some(Box::new(v1::PersonData {
             permanent_residence: query
                 .verify_residence
@@ -71,7 +70,7 @@ pub(super) async fn run(global: &Global, query: Query) -> Result<Exit, Failure> 
             cmnd: query.verify_cmnd.unwrap_or_default(),
             ..Default::default()
         })),
-        claimed_life_status: 0,
+        ..Default::default()
     };
     faults.check()?;
     let session = Session::open(global, Usual::Nobody)?;

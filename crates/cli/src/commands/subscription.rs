@@ -8,7 +8,7 @@ use super::events::Selection;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
-use crate::output::{card_table, text_of};
+use crate::output::{card_table, note, text_of};
 use crate::session::{Session, Usual};
 
 #[derive(Debug, Subcommand)]
@@ -28,6 +28,14 @@ pub(crate) enum Command {
     },
     /// List subscriptions with their backlog and last error
     List,
+    /// Change the URL, and keep the backlog and the secret
+    Update {
+        #[command(flatten)]
+        target: Target,
+        /// A destination on the operator's allow-list
+        #[arg(long, value_name = "URL")]
+        url: String,
+    },
     /// Stop deliveries and keep the backlog
     Pause(Target),
     /// Continue deliveries, with you as the owner
@@ -145,6 +153,13 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             sequence,
             ..target.request(Action::Skip)
         },
+        Command::Update { target, url } => Request {
+            webhook: Some(v1::Webhook {
+                url,
+                ..Default::default()
+            }),
+            ..target.request(Action::Update)
+        },
         Command::Pause(target) => target.request(Action::Pause),
         Command::Resume(target) => target.request(Action::Resume),
         Command::Remove(target) => target.request(Action::Remove),
@@ -163,6 +178,19 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         }
         response => response?.answer,
     };
+    if let Some(it) = response
+        .removed
+        .as_ref()
+        .filter(|it| it.backlog > 0 || !it.parked.is_empty())
+    {
+        let (backlog, parked) = (it.backlog, it.parked.len());
+        let mut text =
+            format!("removing drops a backlog of {backlog} events, and {parked} parked ones");
+        if !it.cursor.is_empty() {
+            text += &format!("; `--from {}` reads the backlog again", it.cursor);
+        }
+        note(&text);
+    }
     global.output().answer(&response, || {
         match (&response.subscription, dry_run, response.changed) {
             (_, true, true) => "Dry run: the change would be accepted.".into(),
@@ -203,7 +231,7 @@ fn listing(subscriptions: &[v1::Subscription]) -> String {
             format!("{}/{}\n{}", it.organisation, it.id, it.owner),
             format!("{source}\n{}", webhook.url),
             state,
-            format!("{} ({} s)", it.backlog, it.backlog_seconds),
+            format!("{} ({} s)\n{}", it.backlog, it.backlog_seconds, it.cursor),
         ]);
     }
     text_of(&rows)

@@ -36,7 +36,7 @@ async fn read(
 }
 
 /// Maps every entry of a kind.
-async fn all<T>(
+pub(super) async fn all<T>(
     page: &Page,
     kind: DirectoryKind,
     map: impl Fn(&DirectoryVersion, &v1::DirectoryEntry) -> T,

@@ -71,8 +71,7 @@ impl<'a> EntryForm<'a> {
     fn purpose(&mut self, it: &mut v1::Purpose, terms: &mut v1::Terms) {
         let page = self.page;
         let items = || SharedField::ALL.iter().map(|item| {
-            let label = page.language.find(&format!("field.{}", item.label()));
-            (item.label().to_owned(), label.unwrap_or(page.t("admin.life_status")).to_owned())
+            (item.label().to_owned(), crate::audit::words::data(page.language, item.label()).unwrap_or_default().to_owned())
         }).collect();
         self.text("entry.purpose.title", "admin.name", &mut it.title);
         self.text("entry.purpose.legal_basis", "field.legal_basis", &mut it.legal_basis);
@@ -91,11 +90,13 @@ impl<'a> EntryForm<'a> {
 
         let mut feed = it.feed.take().unwrap_or_default();
         self.fields.push(Field::heading("admin.feed"));
-        let kinds = event_choices(page, EventKind::ALL.iter().map(|kind| kind.label()));
+        let kinds = event_choices(page, EventKind::grantable().map(EventKind::label));
         self.several("entry.purpose.feed.kinds", "admin.events", kinds, &mut feed.kinds);
         self.area("entry.purpose.feed.area", "admin.feed_area", &mut feed.area).optional("admin.feed_area_hint");
         self.count("entry.purpose.feed.daily_limit", "admin.feed_limit", &mut feed.daily_limit).optional("admin.feed_limit_hint");
         self.flag("entry.terms.customers_only", "admin.customers_only", &mut terms.customers_only);
+        self.count("entry.terms.listing_days", "admin.listing_days", &mut terms.listing_days).optional("admin.listing_days_hint");
+        self.flag("entry.terms.citizens_may_end", "admin.citizens_may_end", &mut terms.citizens_may_end);
         if feed.area.is_empty() {
             feed.area = ANYWHERE.into();
         }

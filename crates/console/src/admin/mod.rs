@@ -1,6 +1,7 @@
 //! Administration: accounts and purposes, units, card settings, the PIN campaign and subscriptions.
 
 mod card_settings;
+mod customers;
 mod directory;
 mod entry_form;
 mod pin_campaign;
@@ -52,6 +53,7 @@ fn routes() -> Router<Console> {
         .route("/console/admin/{kind}", get(directory::list))
         .route("/console/admin/{kind}/entry", get(directory::show))
         .route("/console/admin/{kind}/{action}", get(directory::change).post(directory::change))
+        .route("/console/admin/customers", get(customers::show))
         .route("/console/admin/units", get(units::show))
         .route("/console/admin/units/upload", get(reform_file::choose).post(reform_file::upload))
         .route("/console/admin/units/reform", get(reform_file::enter).post(reform_file::enter))
@@ -71,6 +73,7 @@ fn tabs(page: &Page) -> Markup {
         ("organisations", OVERSEERS),
         ("purposes", OVERSEERS),
         ("subscriptions", OVERSEERS),
+        ("customers", OVERSEERS),
         ("units", CENTRE),
         ("cards", CENTRE),
         ("pins", CENTRE),

@@ -22,6 +22,7 @@ const TOPIC: &str = "topic:";
 const ACTIONS: &[(&str, Action)] = &[
     ("add", Action::Add),
     ("confirm", Action::Confirm),
+    ("update", Action::Update),
     ("pause", Action::Pause),
     ("resume", Action::Resume),
     ("retry", Action::Retry),
@@ -35,7 +36,7 @@ fn is_offered(role: Role, action: Action, it: &v1::Subscription) -> bool {
     match (role, action) {
         (Role::Centre, Action::Pause) | (Role::Agency, Action::Remove) => state != "held",
         (Role::Centre, Action::Resume) => state == "held",
-        (Role::Centre, Action::Remove) | (Role::Agency, Action::Rotate) => true,
+        (Role::Centre, Action::Remove) | (Role::Agency, Action::Rotate | Action::Update) => true,
         (Role::Agency, Action::Confirm) => state == "unconfirmed",
         (Role::Agency, Action::Pause) => matches!(state, "active" | "failing"),
         (Role::Agency, Action::Resume) => matches!(state, "paused" | "gone" | "failing"),
@@ -155,7 +156,13 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, mut input: Inpu
         .find(|it| it.id == input.get("id") && it.organisation == input.get("organisation"));
     let (fields, webhook) = match found {
         _ if action == Action::Add => webhook(&page, &mut input, &all.topics).await?,
-        Some(it) => (fields(action, it, &mut input), None),
+        Some(it) => {
+            let webhook = (action == Action::Update).then(|| v1::Webhook {
+                url: input.get("url").into(),
+                ..Default::default()
+            });
+            (fields(action, it, &mut input), webhook)
+        }
         None => return Ok(ui::redirect(PATH)),
     };
     let about = html! {
@@ -185,6 +192,7 @@ fn fields(action: Action, it: &v1::Subscription, input: &mut Input) -> Vec<Field
     let mut fields = Vec::from(["id", "organisation", "secret_version"].map(Field::hidden));
     match action {
         Action::Confirm => fields.push(Field::text("token", "admin.token")),
+        Action::Update => fields.push(Field::text("url", "admin.url").hint("admin.url_hint")),
         Action::Rotate => {
             input.suggest("secret_version", it.secret_version + 1);
             fields.push(Field::check("revoke_old_secret", "admin.revoke_secret"));

@@ -4,7 +4,7 @@ mod log;
 mod period;
 pub(crate) mod reads;
 mod verify;
-mod words;
+pub(crate) mod words;
 mod writes;
 
 use axum::Router;

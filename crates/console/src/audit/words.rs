@@ -62,7 +62,7 @@ pub(super) fn purpose(page: &Page, entry: &AccessEntry) -> String {
 }
 
 /// A field, a document or a kind of data that was released or checked.
-pub(super) fn data(language: Language, name: &str) -> Option<&'static str> {
+pub(crate) fn data(language: Language, name: &str) -> Option<&'static str> {
     let find = |prefix| language.find(&format!("{prefix}.{name}"));
     find("released")
         .or_else(|| find("field"))

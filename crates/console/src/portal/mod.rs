@@ -3,6 +3,7 @@
 mod accesses;
 mod card;
 mod corrections;
+mod followers;
 mod record;
 
 use axum::Router;
@@ -35,6 +36,11 @@ pub(crate) const GROUP: Group = Group {
             roles: CITIZENS,
         },
         Link {
+            label: "portal.followers_nav",
+            path: followers::PATH,
+            roles: CITIZENS,
+        },
+        Link {
             label: "portal.corrections",
             path: "/console/me/corrections",
             roles: CITIZENS,
@@ -52,6 +58,11 @@ fn routes() -> Router<Console> {
             get(card::report_lost).post(card::report_lost),
         )
         .route("/console/me/accesses", get(accesses::show))
+        .route("/console/me/followers", get(followers::show))
+        .route(
+            "/console/me/followers/{action}",
+            get(followers::change).post(followers::change),
+        )
         .route("/console/me/corrections", get(corrections::own))
         .route(
             "/console/me/corrections/new",

@@ -4,21 +4,44 @@ use std::sync::Arc;
 
 use super::change::Change;
 use super::work::{Decided, Work};
-use super::{link, registration};
+use super::{directory, link, registration};
+use crate::command::rejection::Rejection;
 use crate::command::{Numbering, RegisterBirth};
+use crate::directory::DirectoryRule;
+use crate::persons::pin::{Contradiction, Pin};
 use crate::persons::record::PersonData;
 use crate::policy::of_birth;
 use crate::state::event::EventKind;
 use crate::state::view::View;
 use crate::values::date::BirthDate;
 
-pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterBirth) -> Decided {
+pub(super) fn decide<V: View>(
+    work: &Work<'_, V>,
+    command: &RegisterBirth,
+    reserved: Option<Pin>,
+) -> Decided {
     if let Err(rejection) = work.allowed(&of_birth(work.sent, &command.birth_registration_place)) {
         return Ok(Err(rejection));
     }
+    if let Some(pin) = &reserved {
+        if let Err(rejection) = directory::enabled(work) {
+            return Ok(Err(rejection));
+        }
+        if !work.view.is_reserved(pin)? {
+            let rule = DirectoryRule::NotReserved;
+            return Ok(Err(Rejection::DirectoryRefused { rule }));
+        }
+        let place = &command.birth_registration_place;
+        let elsewhere = pin.bucket().province().is_some() && !work.units.is_numbered_in(pin, place);
+        let what = pin.contradicts(work.units, BirthDate::Full(command.birth_date), command.sex);
+        if let Some(what) = what.or(elsewhere.then_some(Contradiction::PlaceCode)) {
+            return Ok(Err(Rejection::PinContradictsRecord { what }));
+        }
+    }
+    let number = reserved.map_or(Numbering::Now, Numbering::Issued);
     let data = Arc::new(record(command));
     let event = EventKind::BirthRegistered;
-    let (mut child, mutations) = match registration::first(work, data, Numbering::Now, event, "")? {
+    let (mut child, mutations) = match registration::first(work, data, number, event, "")? {
         Ok(first) => first,
         Err(rejection) => return Ok(Err(rejection)),
     };

@@ -34,6 +34,7 @@ pub(super) fn decide<V: View>(
         terms: terms.cloned().unwrap_or_default(),
         pending: None,
         sponsor: None,
+        grantor: None,
     };
     let approves = |before| two_officers::approves(before, &version);
     if let Some(rule) = broken_rule(work, entry, before.as_ref().is_some_and(approves))? {
@@ -41,6 +42,9 @@ pub(super) fn decide<V: View>(
     }
     if work.has(Feature::AccountApproval) {
         two_officers::await_approval(before.as_ref(), &mut version);
+    }
+    if work.has(Feature::Grantors) {
+        version.grantor = version.next_grantor(before.as_ref());
     }
     let entry = &version.entry.clone();
     let put = |at, version| {
@@ -106,7 +110,7 @@ pub(super) fn at_own_office<V: View>(
 }
 
 pub(super) fn enabled<V>(work: &Work<'_, V>) -> Result<(), Rejection> {
-    if work.features.level < work.envelope.command.feature_level() {
+    if work.features.level < work.envelope.command.required_level() {
         let rule = DirectoryRule::NotEnabled;
         return Err(Rejection::DirectoryRefused { rule });
     }

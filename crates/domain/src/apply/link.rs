@@ -233,7 +233,7 @@ fn both<V: View>(
     Ok(allowed.map(|()| (one, other)))
 }
 
-pub(super) const fn made(bond: RelationshipKind) -> EventKind {
+pub(crate) const fn made(bond: RelationshipKind) -> EventKind {
     match bond {
         RelationshipKind::Marriage => EventKind::MarriageRegistered,
         RelationshipKind::Parentage => EventKind::ParentageRegistered,
@@ -242,7 +242,7 @@ pub(super) const fn made(bond: RelationshipKind) -> EventKind {
     }
 }
 
-pub(super) const fn ended(bond: RelationshipKind) -> EventKind {
+pub(crate) const fn ended(bond: RelationshipKind) -> EventKind {
     match bond {
         RelationshipKind::Marriage => EventKind::MarriageEnded,
         RelationshipKind::Parentage => EventKind::ParentageEnded,

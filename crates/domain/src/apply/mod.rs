@@ -31,7 +31,7 @@ mod indexer;
 pub(crate) mod kin;
 mod kinship;
 mod legacy;
-mod link;
+pub(crate) mod link;
 mod link_eligibility;
 mod merged_fields;
 mod merged_links;
@@ -66,6 +66,7 @@ pub use expiry::expire;
 pub use migration::{has_drifted, migrate, migrate_families, migrate_to};
 pub use prefetch::{LookUp, prefetch_keys};
 pub use undated_keys::dated_key;
+pub(crate) use work::history;
 
 use std::borrow::Cow;
 
@@ -248,7 +249,8 @@ fn decide_new<V: View>(
             Command::NameForeigner(command) => unregistered::name_foreigner(work, command)?,
             Command::EndNamedMarriage(command) => unregistered::end_marriage(work, command)?,
             Command::RecordUnidentifiedDeath(command) => unregistered::record_death(work, command)?,
-            Command::RegisterBirth(command) => birth::decide(work, command)?,
+            Command::RegisterBirth(command) => birth::decide(work, command, None)?,
+            Command::BirthWithPin(command, pin) => birth::decide(work, command, Some(*pin))?,
             Command::CorrectPerson(command) => correction::decide(work, command)?,
             Command::RecordDeath(command) => death::decide(work, command)?,
             Command::AnnulDeath(command) => annulment::decide(work, command)?,
@@ -531,9 +533,7 @@ fn concerned<V: View>(
         }
         None => {}
     }
-    if let (Rejection::FormAlreadyRegistered, Command::RegisterBirth(birth)) =
-        (rejection, &envelope.command)
-    {
+    if let (Rejection::FormAlreadyRegistered, Some(birth)) = (rejection, envelope.command.birth()) {
         return earlier_record::of_document(work, &birth::record(birth));
     }
     let Some(register) = envelope.command.registration() else {

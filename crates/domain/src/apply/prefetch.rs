@@ -86,6 +86,9 @@ pub fn prefetch_keys(
             let born = BirthDate::Full(register.birth_date);
             allotment(envelope, place, born, register.sex, true, &mut each);
         }
+        Command::BirthWithPin(register, _) => {
+            registration(envelope, &birth::record(register), &mut each);
+        }
         Command::AllotPin(_) => {
             if let Some(PersonVersion { data, .. }) = record {
                 let place = &data.birth_registration_place;

@@ -328,7 +328,9 @@ fn unseen_duplicates<V: View>(
     queued: &Queued,
 ) -> Result<Vec<PersonId>, ViewFault> {
     match &work.envelope.command {
-        Command::RegisterBirth(it) if !it.birth_registration_place.is_of_tests() => {
+        Command::RegisterBirth(it) | Command::BirthWithPin(it, _)
+            if !it.birth_registration_place.is_of_tests() =>
+        {
             earlier_record::matching(work, &birth::record(it), &queued.seen)
         }
         _ => Ok(Vec::new()),

@@ -284,7 +284,9 @@ fn of_one<'a, V>(
                 pin: command.number.issued(),
             }
         }
-        Command::RegisterBirth(command) => Resource::BirthPlace(&command.birth_registration_place),
+        Command::RegisterBirth(command) | Command::BirthWithPin(command, _) => {
+            Resource::BirthPlace(&command.birth_registration_place)
+        }
         Command::ReformUnits(_)
         | Command::WithdrawReform(_)
         | Command::ConfigureCards(_)

@@ -322,7 +322,7 @@ impl<'a, V: View> Work<'a, V> {
 }
 
 /// All versions of a record, newest first.
-pub(super) fn history(view: &impl View, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
+pub(crate) fn history(view: &impl View, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
     let mut versions = Vec::from_iter(view.version(person)?);
     for number in (1..versions.first().map_or(0, |newest| newest.version.get())).rev() {
         versions.extend(view.version_at(person, VersionNumber(number))?);

@@ -31,7 +31,7 @@ impl Envelope {
                 Vec::from_iter(it.death.as_mut().map(|death| &mut death.place)),
             ),
             Command::CorrectPerson(it) => (Some(&mut it.data), Vec::new()),
-            Command::RegisterBirth(it) => (
+            Command::RegisterBirth(it) | Command::BirthWithPin(it, _) => (
                 None,
                 vec![
                     &mut it.birth_registration_place,

@@ -58,6 +58,8 @@ coded! {
         AlreadyBarred = 14 "this parent is already barred",
         /// Only a bar in force can be lifted.
         NotBarred = 15 "no parent with this PIN is barred",
+        /// Nobody chooses a newborn's PIN.
+        NotReserved = 16 "a birth takes only a PIN that was reserved for it",
     }
 }
 
@@ -172,6 +174,10 @@ pub struct EntryVersion {
     pub pending: Option<Officer>,
     /// The officer who created this account's sign-in, until another one approves it.
     pub sponsor: Option<Principal>,
+    /// The officer who last granted or widened a purpose through this entry. Not part of the stable
+    /// API.
+    #[doc(hidden)]
+    pub grantor: Option<Principal>,
 }
 
 /// Further settings of an officer or a purpose.
@@ -188,6 +194,10 @@ pub struct Terms {
     pub fold_names: bool,
     /// The change feed has only the organisation's listed customers.
     pub customers_only: bool,
+    /// A listing expires so many days after it was last added.
+    pub listing_days: Option<u16>,
+    /// A citizen can end their own listing.
+    pub citizens_may_end: bool,
 }
 
 impl Terms {
@@ -200,6 +210,12 @@ impl Terms {
             by_cmnd: self.by_cmnd && other.by_cmnd,
             fold_names: self.fold_names && other.fold_names,
             customers_only: self.customers_only || other.customers_only,
+            listing_days: self
+                .listing_days
+                .into_iter()
+                .chain(other.listing_days)
+                .min(),
+            citizens_may_end: self.citizens_may_end || other.citizens_may_end,
         }
     }
 }
@@ -211,4 +227,16 @@ pub struct DirectoryChange {
     pub entry: Entry,
     /// The version that it replaces; 0 for a new entry.
     pub expected_version: VersionNumber,
+}
+
+impl DirectoryChange {
+    /// Whether the change has a setting that release 0.3 does not know.
+    pub(crate) fn needs_level_4(&self, terms: Option<&Terms>) -> bool {
+        let covers_death_date = |it: &Purpose| {
+            let mut fields = it.released.union(&it.verified);
+            fields.any(|it| *it == SharedField::DeathDate)
+        };
+        terms.is_some_and(|it| it.listing_days.is_some() || it.citizens_may_end)
+            || matches!(&self.entry.details, Details::Purpose(it) if covers_death_date(it))
+    }
 }

@@ -28,10 +28,16 @@ impl EventKind {
 
     #[doc(hidden)]
     pub fn parse_typed(label: &str) -> Result<Self, FaultReason> {
-        let found = Self::ALL.iter().find(|kind| kind.label() == label);
-        found.copied().ok_or_else(|| {
-            let labels: Vec<_> = Self::ALL.iter().map(|kind| kind.label()).collect();
+        let found = Self::grantable().find(|kind| kind.label() == label);
+        found.ok_or_else(|| {
+            let labels: Vec<_> = Self::grantable().map(Self::label).collect();
             reasons::ONE_OF.with(&[&labels.join(", ")])
         })
+    }
+
+    /// The kinds that a purpose can include.
+    #[doc(hidden)]
+    pub fn grantable() -> impl Iterator<Item = Self> {
+        Self::ALL.iter().copied().filter(|it| it.makes_version())
     }
 }

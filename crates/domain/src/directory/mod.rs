@@ -4,6 +4,7 @@ mod approval;
 mod correction;
 mod entry;
 mod feed;
+mod grantor;
 mod state;
 
 pub use approval::{Approval, ApprovalCommand};

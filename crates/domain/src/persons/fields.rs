@@ -282,6 +282,8 @@ coded! {
         Cmnd = 19 "cmnd",
         /// Whether the person is alive.
         LifeStatus = 20 "life_status",
+        /// The date of the death.
+        DeathDate = 21 "death_date",
     }
 }
 
@@ -429,7 +431,7 @@ mod tests {
             let rows = FIELDS.iter().filter(|info| info.shared == Some(*code));
             let names: Vec<_> = rows.map(|info| info.name).collect();
             match code {
-                SharedField::LifeStatus => assert!(names.is_empty()),
+                SharedField::LifeStatus | SharedField::DeathDate => assert!(names.is_empty()),
                 _ => assert_eq!(names, [code.label()]),
             }
         }

@@ -6,6 +6,7 @@
 pub(crate) mod guardianship;
 mod marriage;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::drafts::DraftView as _;
@@ -146,6 +147,27 @@ impl Reading {
     #[must_use]
     pub fn has_doubt(&self, cause: DoubtCause) -> bool {
         self.doubts.iter().any(|it| it.cause == cause)
+    }
+
+    /// Whether a field, named as in a purpose, is doubted.
+    #[must_use]
+    pub fn doubts(&self, field: &str) -> bool {
+        let field = match field {
+            "death_date" => "life_status",
+            other => other,
+        };
+        // A PIN that is due for replacement still identifies.
+        let mut doubts = self.doubts.iter();
+        doubts.any(|it| it.field == field && it.cause != DoubtCause::PinDue)
+    }
+
+    /// The doubted ones among `fields`, and `pin` if the whole record is doubted. An agency learns
+    /// no cause, and nothing about other fields.
+    #[must_use]
+    pub fn under_review(&self, fields: impl IntoIterator<Item = &'static str>) -> Vec<String> {
+        let doubted = fields.into_iter().chain(["pin"]);
+        let doubted = BTreeSet::from_iter(doubted.filter(|it| self.doubts(it)));
+        doubted.into_iter().map(String::from).collect()
     }
 
     /// The record of the linked relative whom a field names.

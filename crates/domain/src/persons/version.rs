@@ -99,6 +99,13 @@ impl PersonVersion {
         self.merged_into().is_some() || self.is_voided()
     }
 
+    /// Whether a PIN of this record resolves differently in another version of it.
+    pub(crate) fn is_numbered_unlike(&self, other: &Self) -> bool {
+        self.pin != other.pin
+            || self.merged_into() != other.merged_into()
+            || self.is_voided() != other.is_voided()
+    }
+
     /// Whether the registration was cancelled as made in error.
     #[must_use]
     pub fn is_voided(&self) -> bool {
@@ -296,6 +303,14 @@ impl PersonVersion {
     pub fn whose(&self) -> PersonRef {
         self.pin
             .map_or(PersonRef::Record(self.person), PersonRef::Pin)
+    }
+
+    /// The date of the death. A missing person has none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn death_date(&self) -> Option<crate::DeathDate> {
+        let death = self.death.as_ref().map(|it| it.date);
+        death.filter(|_| self.life_status() == LifeStatus::Deceased)
     }
 
     /// Alive, dead, missing or voided.

@@ -56,6 +56,17 @@ coded! {
         RecordsParted = 24 "RecordsParted",
         /// The person acts in the registry under another name than before, or no more.
         OfficerNamed = 25 "OfficerNamed",
+        /// The record's place on a list of customers has ended. This makes no version.
+        ListingEnded = 26 "ListingEnded",
+    }
+}
+
+impl EventKind {
+    /// Whether the event makes a version of a record. Only these kinds can be granted.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn makes_version(self) -> bool {
+        !matches!(self, Self::ListingEnded)
     }
 }
 

@@ -127,6 +127,14 @@ features! {
     Succession: RELEASE_0_4, Enabled;
     /// Rejected and withdrawn card applications lose their images after a period.
     ImageRetention: RELEASE_0_4, Enabled;
+    /// Listings of customers are dated, and can end with an event.
+    ListingsEnd: RELEASE_0_4, Enabled;
+    /// Cursors and subscriptions record the units by which a subscriber knows its area.
+    ReformsInFeed: RELEASE_0_4, Enabled;
+    /// A record gets a version when a PIN in it leads elsewhere, even without a link.
+    NamedPinsFollow: RELEASE_0_4, Enabled;
+    /// Entries record who has granted or widened a purpose.
+    Grantors: RELEASE_0_4, Enabled;
 }
 
 impl Feature {

@@ -654,7 +654,10 @@ fn a_customers_events_are_the_same_for_a_short_and_a_long_backlog() {
         Vec::from_iter(heard.iter().map(|it| &it["pin"])),
         [&json!(kept)]
     );
-    assert_eq!(read(&start)["events"], json!(heard));
+    let all = read(&start)["events"].take();
+    let kinds = Vec::from_iter(all.as_array().unwrap().iter().map(|it| &it["kind"]));
+    assert_eq!(kinds, ["RecordsMerged", "RecordsMerged", "DeathRecorded"]);
+    assert_eq!(all[2], heard[0]);
 }
 
 #[test]

@@ -453,8 +453,13 @@ fn deleted_and_voided_persons_leave_exports_queues_and_answers() {
         }
         let check = |is_listed: bool| {
             for (who, path, body) in &lists {
+                let mut answer = api.ok(who, path, body);
+                // The feed reports the voiding itself, without data.
+                if let Some(events) = answer["events"].as_array_mut() {
+                    events.retain(|it| it["life_status"] != "voided" || it["pin_only"] != true);
+                }
                 assert_eq!(
-                    api.ok(who, path, body).to_string().contains(ADULT),
+                    answer.to_string().contains(ADULT),
                     is_listed,
                     "{path} {is_voided}"
                 );

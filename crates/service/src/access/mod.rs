@@ -11,7 +11,7 @@ pub(crate) mod audit;
 mod chains;
 pub(crate) mod citizen;
 pub(crate) mod list;
-mod query;
+pub(crate) mod query;
 pub(crate) mod receiver;
 pub(crate) mod refusals;
 pub(crate) mod relatives;

@@ -80,7 +80,7 @@ pub(super) fn parse_times(
     times
 }
 
-pub(super) fn parse_person(faults: &mut Faults, pin: &str) -> Option<PersonRef> {
+pub(crate) fn parse_person(faults: &mut Faults, pin: &str) -> Option<PersonRef> {
     Some(pin)
         .filter(|pin| !pin.is_empty())
         .and_then(|pin| faults.take("pin", PersonRef::parse_typed(pin)))
@@ -93,7 +93,7 @@ pub(super) fn check_outcome(faults: &mut Faults, outcome: &str, known: &[&str]) 
     }
 }
 
-pub(super) fn not_found() -> ErrorDetail {
+pub(crate) fn not_found() -> ErrorDetail {
     ErrorDetail::new(Code::PersonNotFound, "no person has this number")
 }
 

@@ -228,6 +228,7 @@ fn subject(method: &Method) -> (&str, &str) {
         Method::ReadEvents(it) => ("", &it.purpose),
         Method::ChangeCustomers(it) => ("", &it.purpose),
         Method::ListCustomers(it) => ("", &it.purpose),
+        Method::ChangeFollower(it) => ("", &it.purpose),
         _ => subject_of(method).unwrap_or(("", search(method).map_or("", |it| &it.purpose))),
     }
 }

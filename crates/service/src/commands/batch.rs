@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::policy::{Authorised, Denial, authorise};
-use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, ImportId, UnitsOn};
+use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, FeatureLevel, ImportId, UnitsOn};
 use banyan_wire::command::{command_from_wire_typed, fingerprint, key_from_wire};
 use banyan_wire::errors::{Code, faults_to_wire};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{BatchAnswer, ErrorDetail, SubmitBatchRequest, SubmitRequest};
+
+use crate::cluster::upgrade::check_enabled;
 
 /// A command that has passed parsing and policy and may be proposed, or judged dry.
 pub struct Prepared {
@@ -28,11 +30,16 @@ pub(crate) fn check_size(request: &SubmitBatchRequest) -> Result<(), ErrorDetail
 /// Parses one submission, and refuses what the actor's role never carries. What an area has to do with it the leader says, who knows the newest units.
 pub(crate) fn check(
     units: UnitsOn<'_>,
+    level: FeatureLevel,
     actor: &Actor,
     request: &SubmitRequest,
 ) -> Result<(), ErrorDetail> {
     let envelope = parse(actor, request, 0)?;
-    let name = envelope.command.name();
+    let (name, needed) = (envelope.command.name(), envelope.feature_level());
+    // A leader of the previous release would drop a new field of a command that it knows.
+    if needed == FeatureLevel::LATEST && name.metadata().level < needed {
+        check_enabled(level, needed)?;
+    }
     match authorise([units], envelope) {
         Err(Denial::Role) => Err(refused(actor, name, Denial::Role)),
         _ => Ok(()),

@@ -1,13 +1,24 @@
 //! How many persons the registrars of one area register in a day.
 //!
 //! A number is never given twice, and a province has a million of them for each sex and year of birth. Whoever has a registrar's certificate could
-//! invent births until none is left, in a quarter of an hour (ADR 0043). Each leader counts for itself, in memory.
+//! invent births until none is left, in a quarter of an hour (ADR 0043). A leader counts in memory, starting from the day's audit records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
-use banyan_domain::{AreaCode, CalendarDate, Envelope, Timestamp};
+use banyan_domain::{
+    AreaCode, AuditRecord, CalendarDate, Command, CommandName, Decision, Envelope, IdempotencyKey,
+    Principal, Timestamp, VersionNumber, View as _, ViewFault,
+};
+use banyan_storage::ReadView;
+use banyan_storage::internal::{first_index_since, visit_audit};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::ErrorDetail;
+
+use crate::Service;
+use crate::pipeline::consistency::barrier_detail;
 
 /// By so much a leader's clock may be set back.
 const CLOCK_BACK_MS: i64 = 60_000;
@@ -21,6 +32,8 @@ pub struct RegistrationQuota {
     /// Other ones in each process: nobody can make two registrations that are counted as one.
     hashes: RandomState,
     today: Mutex<Today>,
+    /// The term in which `today` was last read from the audit records.
+    counted_in: Arc<tokio::sync::Mutex<u64>>,
 }
 
 #[derive(Default)]
@@ -53,12 +66,16 @@ impl RegistrationQuota {
             per_day,
             hashes: RandomState::new(),
             today: Mutex::default(),
+            counted_in: Arc::default(),
         }
     }
 
     pub(crate) fn registration(&self, envelope: &Envelope) -> Registration {
-        let sent = (envelope.actor.principal.as_str(), envelope.key);
-        Registration(self.hashes.hash_one(sent))
+        self.sent_by(&envelope.actor.principal, envelope.key)
+    }
+
+    fn sent_by(&self, principal: &Principal, key: IdempotencyKey) -> Registration {
+        Registration(self.hashes.hash_one((principal.as_str(), key)))
     }
 
     /// Counts registrations that are about to be proposed: all of them, or none. `province` is the one around the area.
@@ -126,6 +143,78 @@ impl RegistrationQuota {
 
     fn today(&self) -> MutexGuard<'_, Today> {
         self.today.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether a command counts towards the quota. A reserved PIN has been counted already.
+pub(crate) fn is_charged(command: &Command) -> bool {
+    registers(command.name()) && !matches!(command.plain(), Command::BirthWithPin(..))
+}
+
+/// Whether an audit record is of a birth under a reserved PIN.
+fn has_reserved_pin(view: &ReadView, it: &AuditRecord) -> Result<bool, ViewFault> {
+    let child = it
+        .person
+        .filter(|_| it.command == CommandName::RegisterBirth);
+    let first = child.map_or(Ok(None), |it| view.version_at(it, VersionNumber(1)))?;
+    first
+        .and_then(|it| it.pin)
+        .map_or(Ok(false), |pin| view.is_reserved(&pin))
+}
+
+/// Whether a command is about somebody who has no record yet.
+pub(crate) const fn registers(command: CommandName) -> bool {
+    use CommandName::{RecordUnidentifiedDeath, RegisterBirth, RegisterPerson, ReservePin};
+    matches!(
+        command,
+        RegisterPerson | RegisterBirth | RecordUnidentifiedDeath | ReservePin
+    )
+}
+
+impl Service {
+    /// Once in each term, counts what registrars have registered today under any leader.
+    pub(crate) async fn recount_registrations(&self, within: Duration) -> Result<(), ErrorDetail> {
+        let mut counted_in = Arc::clone(&self.allotments.counted_in).lock_owned().await;
+        let term = self.consensus.term();
+        if *counted_in == term {
+            return Ok(());
+        }
+        let unconfirmed = |error| barrier_detail(&error);
+        let barrier = self
+            .consensus
+            .barrier(within / 2)
+            .await
+            .map_err(unconfirmed)?;
+        self.consensus
+            .reach(barrier, within / 2)
+            .await
+            .map_err(unconfirmed)?;
+        let service = self.clone();
+        // The count goes on if the caller gives up, so that a later call finds it.
+        let count = move || {
+            let day = CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms()));
+            let mut of_provinces = BTreeMap::<_, BTreeMap<_, BTreeSet<_>>>::new();
+            service.read_local(|view| {
+                let (units, first) = (view.units()?.on(day), day.midnight_in_viet_nam());
+                visit_audit(view, first_index_since(view, first)?, |it| {
+                    if let Some(area) = it.actor.role.area()
+                        && it.decision == Decision::Accepted
+                        && registers(it.command)
+                        && has_reserved_pin(view, it) != Ok(true)
+                    {
+                        let areas = of_provinces.entry(units.province_around(area)).or_default();
+                        let sent = service.allotments.sent_by(&it.actor.principal, it.key);
+                        areas.entry(area).or_default().insert(sent);
+                    }
+                })
+            })?;
+            let day = Some(day);
+            *service.allotments.today() = Today { day, of_provinces };
+            *counted_in = term;
+            Ok(())
+        };
+        let stopped = |_| ErrorDetail::new(Code::ShuttingDown, "the node is stopping");
+        tokio::task::spawn_blocking(count).await.map_err(stopped)?
     }
 }
 

@@ -113,7 +113,10 @@ fn named(view: &ReadView, command: &Command) -> Result<Vec<PersonId>, ViewFault>
     whose.extend(issued.map(|pin| PersonRef::Pin(*pin)));
 
     let mut relatives: Vec<&RelatedPerson> = Vec::new();
-    if let Command::RegisterBirth(it) = command {
+    if let Command::BirthWithPin(_, pin) = command {
+        whose.push(PersonRef::Pin(*pin));
+    }
+    if let Some(it) = command.birth() {
         relatives.extend(
             [&it.father, &it.mother, &it.legal_representative]
                 .into_iter()

@@ -23,11 +23,12 @@ use banyan_wire::v1::{call::Method, command::Kind};
 
 use super::batch::{Batch, check, check_size, prepare, prepare_import};
 use super::derived_keys::stored_outcome;
-use super::quota::Registration;
+use super::quota::{Registration, is_charged};
 use super::{effects, strangers};
 use crate::cards::{images::require_images, printable};
 use crate::cluster::time::require_confirmed;
 use crate::cluster::upgrade::{check_enabled, require_level};
+use crate::operation::released_by;
 use crate::pipeline::access_log::Access;
 use crate::pipeline::errors;
 use crate::pipeline::routing::is_transient;
@@ -226,7 +227,10 @@ pub(crate) fn check_write(
     method: &Method,
 ) -> Result<(), ErrorDetail> {
     match method {
-        Method::Submit(request) => check(service.units()?.list(), context.actor(), request),
+        Method::Submit(request) => {
+            let level = service.read_local(|view| view.features())?.level;
+            check(service.units()?.list(), level, context.actor(), request)
+        }
         Method::SubmitBatch(request) => check_size(request),
         _ => Ok(()),
     }
@@ -249,6 +253,9 @@ pub(crate) async fn record_dry_run(
     let mut access = Access::new("DryRun", None, persons)
         .identity_of(strangers)
         .only_about(subjects);
+    access
+        .released
+        .extend(released_by("Submit").filter(|_| !known.is_empty()));
     access.checked = vec!["rules"];
     service
         .record_access(context, access, as_of)
@@ -350,8 +357,11 @@ pub(crate) async fn propose(
         record_check(service, context, strangers.concat(), subjects).await?;
     }
     let taken = match area {
-        Some(area) => take_numbers(service, area, &envelopes, context.remaining())?,
-        None => Vec::new(),
+        Some(area) if envelopes.iter().any(|it| is_charged(&it.command)) => {
+            Box::pin(service.recount_registrations(context.remaining())).await?;
+            take_numbers(service, area, &envelopes, context.remaining())?
+        }
+        _ => Vec::new(),
     };
     let mut outcomes = service
         .consensus
@@ -390,16 +400,13 @@ fn take_numbers(
     within: Duration,
 ) -> Result<Vec<(usize, Registration)>, ErrorDetail> {
     let mut taken = Vec::new();
-    if !envelopes.iter().any(|one| registers(&one.command)) {
-        return Ok(taken);
-    }
     let view = service.view()?;
     let unread = |fault| errors::view_detail(&service.stores.fault(), fault);
     let now = Timestamp(service.clock.now_ms());
     let time = view.applied().map_err(unread)?;
     let time = time.map_or(now, |applied| applied.time.max(now));
     for (at, envelope) in envelopes.iter().enumerate() {
-        if !registers(&envelope.command) || is_hopeless(&envelope.key, time, within) {
+        if !is_charged(&envelope.command) || is_hopeless(&envelope.key, time, within) {
             continue;
         }
         // One that was decided is answered with what it got then.
@@ -572,14 +579,7 @@ pub(crate) fn refuses_key(rejection: &Rejection) -> bool {
 
 /// Whether the command is about somebody who has no record yet.
 fn registers(command: &Command) -> bool {
-    matches!(
-        command.plain(),
-        Command::RegisterPerson(_)
-            | Command::ImportPerson(..)
-            | Command::RecordUnidentifiedDeath(_)
-            | Command::RegisterBirth(_)
-            | Command::ReservePin(_)
-    )
+    super::quota::registers(command.name())
 }
 
 /// Whether the command would be given a new number.

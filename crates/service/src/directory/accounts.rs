@@ -153,6 +153,7 @@ impl Service {
             Method::GetCards(request) => &request.pin,
             Method::IssueDocument(request) => &request.pin,
             Method::IssueConfirmation(request) => &request.pin,
+            Method::ListFollowers(request) if !request.pin.is_empty() => &request.pin,
             Method::ListCorrections(request) if !request.pin.is_empty() => &request.pin,
             Method::Submit(request) => {
                 match request.command.as_ref().and_then(|it| it.kind.as_ref()) {

@@ -48,6 +48,13 @@ impl Claims {
             let check: Check = Box::new(move |it, _| it.life_status().code() == status);
             checks.push((rank(FieldKind::Date), Field::LifeStatus, check));
         }
+        if let Some(date) = &request.claimed_death_date {
+            let parsed = birth_date_from_wire_typed(date, "claimed_death_date");
+            if let Some(date) = faults.take_all(parsed) {
+                let check: Check = Box::new(move |it, _| it.death_date() == Some(date));
+                checks.push((rank(FieldKind::Date), Field::DeathDate, check));
+            }
+        }
         if select(claimed, |info| info.shared.is_none()) != v1::PersonData::default() {
             let names = FIELDS.iter().filter(|info| info.shared.is_none());
             let names: Vec<_> = names.map(|info| info.name).collect();

@@ -16,7 +16,7 @@ use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
 pub(crate) struct Identity {
-    pin: Option<Pin>,
+    pub(crate) pin: Option<Pin>,
     cmnd: Option<Cmnd>,
     name: Option<PersonName>,
     born: Option<BirthDate>,
@@ -72,6 +72,15 @@ impl Identity {
             && (self.cmnd.is_none() || purpose.terms.by_cmnd)
     }
 
+    pub(crate) fn require_complete(&self, purpose: &Grant) -> Result<(), ErrorDetail> {
+        if purpose.identity_required && (self.name.is_none() || self.born.is_none()) {
+            return Err(incomplete(
+                "this purpose requires PIN, name and birth date together",
+            ));
+        }
+        Ok(())
+    }
+
     /// Returns the number's holder for the access log, and the record if it matches and is not
     /// withdrawn.
     pub(crate) fn find(
@@ -79,11 +88,7 @@ impl Identity {
         reading: &ReadSnapshot,
         purpose: &Grant,
     ) -> Result<(Vec<PersonId>, Option<PersonVersion>), ErrorDetail> {
-        if purpose.identity_required && (self.name.is_none() || self.born.is_none()) {
-            return Err(incomplete(
-                "this purpose requires PIN, name and birth date together",
-            ));
-        }
+        self.require_complete(purpose)?;
         let holder = reading.read(|view| match (&self.pin, &self.cmnd) {
             (Some(pin), _) => view.get_by_pin(pin),
             (None, cmnd) => cmnd.map_or(Ok(None), |it| view.get_by_cmnd(&it)),
@@ -99,30 +104,30 @@ impl Identity {
         Ok((vec![holder.person], matches.then_some(holder)))
     }
 
-    /// Of a person's merged records, the one that has the given PIN again after a parting.
-    pub(crate) fn own_record(
-        &self,
-        view: &impl View,
-        person: &PersonVersion,
-    ) -> Result<PersonId, ViewFault> {
-        for closed in person.closed_records() {
-            let mut number = view
-                .version(closed.person)?
-                .map_or(0, |it| it.version.get());
-            while let Some(it) = view.version_at(closed.person, VersionNumber(number))? {
-                if it.pin == self.pin {
-                    return Ok(closed.person);
-                }
-                number = number.saturating_sub(1);
-            }
-        }
-        Ok(person.person)
-    }
-
     /// The person's PIN, or an empty string if that is the one given.
     pub(crate) fn current_pin(&self, person: &PersonVersion) -> String {
         banyan_wire::person::pin_to_wire(person.pin.as_ref().filter(|_| person.pin != self.pin))
     }
+}
+
+/// Of a person's merged records, the one that has a PIN again after a parting.
+pub(crate) fn own_record(
+    view: &impl View,
+    person: &PersonVersion,
+    pin: &Pin,
+) -> Result<PersonId, ViewFault> {
+    for closed in person.closed_records() {
+        let mut number = view
+            .version(closed.person)?
+            .map_or(0, |it| it.version.get());
+        while let Some(it) = view.version_at(closed.person, VersionNumber(number))? {
+            if it.pin.as_ref() == Some(pin) {
+                return Ok(closed.person);
+            }
+            number = number.saturating_sub(1);
+        }
+    }
+    Ok(person.person)
 }
 
 /// With `fold`, a name that has no diacritics at all matches. One with wrong ones never does.

@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use banyan_domain::cards::{CardValidity, CardView as _, Serial};
 use banyan_domain::directory::SharedField;
-use banyan_domain::internal::{DoubtCause, Reading, read};
+use banyan_domain::internal::{Reading, read};
 use banyan_domain::{CalendarDate, Cmnd, PersonId, PersonVersion, Pin, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id_typed;
 use banyan_wire::errors::Code;
-use banyan_wire::person::{date_from_wire_typed, date_to_wire, person_data_to_wire, select};
+use banyan_wire::person::{
+    birth_date_to_wire, date_from_wire_typed, date_to_wire, person_data_to_wire, select,
+};
 use banyan_wire::v1::{ErrorDetail, QueryPersonRequest, QueryPersonResponse};
 
 use super::claims::{Claims, Rules, unsettled};
@@ -47,15 +49,13 @@ pub(crate) async fn query_person(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
-    let purpose = reading
-        .read(|view| granted(view, context, &request.purpose))?
-        .filter(|it| {
-            let covers = |field| it.released.contains(field) || it.verified.contains(field);
-            identity.is_allowed(it)
-                && (request.card.is_none() || it.terms.card_status)
-                && (request.only_fields || fields.is_subset(&it.released))
-                && claims.0.iter().all(|(field, _)| covers(field))
-        });
+    let purpose = granted(&reading, context, &request.purpose)?.filter(|it| {
+        let covers = |field| it.released.contains(field) || it.verified.contains(field);
+        identity.is_allowed(it)
+            && (request.card.is_none() || it.terms.card_status)
+            && (request.only_fields || fields.is_subset(&it.released))
+            && claims.0.iter().all(|(field, _)| covers(field))
+    });
     let Some(purpose) = purpose else {
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
     };
@@ -96,7 +96,7 @@ pub(crate) async fn query_person(
         fold_names: purpose.terms.fold_names,
     };
     for (field, check) in &claims.0 {
-        let is_doubted = facts.doubts.iter().any(|it| it.field == field.label());
+        let is_doubted = facts.doubts(field.label());
         if !is_doubted && check(&facts.record, rules) {
             response.matched.push(field.label().into());
         } else {
@@ -113,7 +113,7 @@ pub(crate) async fn query_person(
         (response.card, response.card_expires) = (validity.code(), expires.map(date_to_wire));
         access.released.push("card_status");
     }
-    response.under_review = under_review(&facts, &[labels(&fields), identity.checked()].concat());
+    response.under_review = facts.under_review([labels(&fields), identity.checked()].concat());
     let access = access.naming(relatives(&facts, &fields));
     let response = |as_of| QueryPersonResponse { as_of, ..response };
     service.disclose(context, reading, access, response).await
@@ -190,21 +190,6 @@ pub(crate) fn relatives(facts: &Reading, fields: &BTreeSet<SharedField>) -> Vec<
     named.map(|it| it.record.person).collect()
 }
 
-/// The doubted ones among `fields`, and `pin` if the whole record is doubted. An agency learns no
-/// cause, and nothing about other fields. A PIN that is due for replacement still identifies.
-fn under_review(facts: &Reading, fields: &[&str]) -> Vec<String> {
-    let doubts = facts
-        .doubts
-        .iter()
-        .filter(|it| it.cause != DoubtCause::PinDue);
-    let names = BTreeSet::from_iter(doubts.map(|it| it.field));
-    names
-        .into_iter()
-        .filter(|it| *it == "pin" || fields.contains(it))
-        .map(String::from)
-        .collect()
-}
-
 /// Copies the given fields only, so that a field added to the record later is withheld.
 pub(crate) fn release(facts: &Reading, fields: &BTreeSet<SharedField>) -> QueryPersonResponse {
     let person = &facts.record;
@@ -213,9 +198,13 @@ pub(crate) fn release(facts: &Reading, fields: &BTreeSet<SharedField>) -> QueryP
         info.shared.is_some_and(is_released)
     });
     let life_status = is_released(SharedField::LifeStatus).then(|| person.life_status().code());
+    let death_date = person
+        .death_date()
+        .filter(|_| is_released(SharedField::DeathDate));
     QueryPersonResponse {
         data: Some(data),
-        under_review: under_review(facts, &labels(fields)),
+        under_review: facts.under_review(labels(fields)),
+        death_date: death_date.map(birth_date_to_wire),
         life_status: life_status.unwrap_or_default(),
         ..Default::default()
     }

@@ -202,7 +202,11 @@ impl Service {
             }),
             known: Some(reading.read(|view| used_today(view, key, now))?.to_wire()),
             daily_limit: purpose.daily_limit.into(),
-            miss_limit: purpose.miss_limit.into(),
+            // The events of listed customers test no guesses.
+            miss_limit: match wanted.events > 0 && purpose.terms.customers_only {
+                true => u64::MAX,
+                false => purpose.miss_limit.into(),
+            },
             event_limit: purpose.feed.as_ref().map_or(0, |it| it.daily_limit.into()),
         };
         // A restart must renew neither the limit nor this node's share.

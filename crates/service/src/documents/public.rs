@@ -102,6 +102,7 @@ impl Service {
             organisation: None,
             office: None,
             reads_relatives: false,
+            named_pin: None,
         };
         let mut access = Access::new(METHOD, None, Vec::new());
         access.is_public = true;

@@ -1,227 +1,303 @@
-//! The persons whom an organisation follows under a purpose with `customers_only`.
+//! An agency's changes to its list of customers. Each row has its own result.
 
 use std::collections::BTreeSet;
 
-use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
-use banyan_domain::internal::Fault;
-use banyan_domain::{PersonId, PersonVersion, Pin, Text, View as _, ViewFault};
-use banyan_storage::ReadView;
+use banyan_domain::directory::SharedField;
+use banyan_domain::internal::{Fault, Feature};
+use banyan_domain::policy::is_at_home;
+use banyan_domain::{
+    CalendarDate, EventKind, LifeStatus, PersonId, PersonVersion, Pin, Text, Timestamp, View,
+};
 use banyan_wire::errors::Code;
-use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
-use banyan_wire::v1::{self, ErrorDetail};
+use banyan_wire::internal_v1::{CustomerChange, FeedName, StoredListing, feed_update::Change};
+use banyan_wire::v1::{self, CustomerResult, ErrorDetail};
 use futures::future::try_join_all;
 
-use super::update::{commit, open_at_leader};
-use crate::directory::identity::Identity;
+use super::listings::{Term, own_list};
+use super::update::{Plan, commit, open_at_leader};
+use crate::directory::identity::{Identity, own_record};
 use crate::directory::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::purposes::{Grant, granted};
+use crate::pipeline::purposes::Grant;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
 const CHANGES_MAX: usize = 100;
-const PAGE: usize = 1_000;
-
-pub(super) fn list_of(context: &CallContext, purpose: &Grant) -> Option<FeedName> {
-    purpose.terms.customers_only.then(|| FeedName {
-        organisation: context.organisation().into(),
-        id: purpose.id.as_str().into(),
-    })
-}
-
-/// The sequence after which a person is followed, through any record that was merged into theirs.
-pub(super) fn followed_after(
-    view: &ReadView,
-    list: &FeedName,
-    person: &PersonVersion,
-) -> Result<Option<u64>, ViewFault> {
-    let all = person.all_records().map(|it| view.customer(list, it));
-    Ok(all
-        .collect::<Result<Vec<_>, _>>()?
-        .into_iter()
-        .flatten()
-        .min())
-}
-
-/// Returns the listed records and those that they were merged into, or `None` if the list has more
-/// than `max` records.
-pub(super) fn followed_records(
-    view: &ReadView,
-    list: &FeedName,
-    max: usize,
-) -> Result<Option<BTreeSet<PersonId>>, ViewFault> {
-    let mut pending = view.customers(list, PersonId(0), max + 1)?;
-    if pending.len() > max {
-        return Ok(None);
-    }
-    let mut followed = BTreeSet::new();
-    while let Some(record) = pending.pop() {
-        if followed.insert(record) {
-            pending.extend(view.version(record)?.and_then(|it| it.merged_into()));
-        }
-    }
-    Ok(Some(followed))
-}
-
-async fn open(
-    service: &Service,
-    context: &CallContext,
-    purpose: &str,
-) -> Result<(ReadSnapshot, Grant, FeedName), ErrorDetail> {
-    let reading = open_at_leader(service, context).await?;
-    let purpose = reading.read(|view| granted(view, context, purpose))?;
-    let list = purpose.as_ref().and_then(|it| list_of(context, it));
-    let text = "the purpose is not granted to the organisation, or has no list of customers";
-    let (purpose, list) = purpose
-        .zip(list)
-        .ok_or_else(|| ErrorDetail::new(Code::NotAuthorised, text))?;
-    Ok((reading, purpose, list))
-}
 
 pub(crate) async fn change_customers(
     service: &Service,
     context: &CallContext,
     request: &v1::ChangeCustomersRequest,
 ) -> Result<Logged<v1::ChangeCustomersResponse>, ErrorDetail> {
-    let (identities, leaving) = parse(request)?;
-    let (reading, purpose, list) = open(service, context, &request.purpose).await?;
-    if !identities.iter().all(|it| it.is_allowed(&purpose)) {
-        let text = "the purpose does not allow a name or birth date to be checked";
-        return Err(ErrorDetail::new(Code::NotAuthorised, text));
-    }
-    let found = identities.iter().map(|it| it.find(&reading, &purpose));
-    let found = found.collect::<Result<Vec<_>, _>>()?;
-
-    let (mut add, mut unmatched, mut records, mut limit) =
-        (Vec::new(), Vec::new(), Vec::new(), None);
-    for (at, (identity, (holder, person))) in (0..).zip(identities.iter().zip(found)) {
-        // Without this check, a blocked agency could still test names against its own list.
-        let person = person.map(|it| reading.read(|view| identity.own_record(view, &it)));
-        let person = person.transpose()?;
-        let wanted = match person {
-            Some(it) if reading.read(|view| view.customer(&list, it))?.is_some() => Used::default(),
-            _ => Used::query(person.is_some()),
-        };
-        if let Err(error) = service.charge(context, &reading, &purpose, wanted).await {
-            limit = Some(error);
-            break;
-        }
-        let mut access = Access::new("AddCustomer", Text::new(&request.purpose).ok(), holder);
-        access.checked = identity.checked();
-        match person {
-            Some(_) if wanted == Used::default() => continue,
-            Some(person) => add.push(person),
-            None => {
-                access = access.refused(Code::NotReleased);
-                unmatched.push(at);
-            }
-        }
-        records.push(service.record_access(context, access, reading.as_of()));
-    }
-    try_join_all(records).await?;
-
-    let mut remove = Vec::new();
-    for pin in leaving {
-        let holder = reading.read(|view| view.get_by_pin(&pin))?;
-        remove.extend(holder.iter().flat_map(PersonVersion::all_records));
-    }
-    add.retain(|it| !remove.contains(it));
-    let plan = |reading: &ReadSnapshot| {
-        let select = |persons: &[PersonId], is_listed: bool| {
-            let mut selected = Vec::new();
-            for person in persons {
-                if reading
-                    .read(|view| view.customer(&list, *person))?
-                    .is_some()
-                    == is_listed
-                {
-                    selected.push(person.get());
-                }
-            }
-            Ok::<_, ErrorDetail>(selected)
-        };
-        let (add, remove) = (select(&add, false)?, select(&remove, true)?);
-        Ok((add.len() + remove.len() > 0).then(|| {
-            let list = Some(list.clone());
-            Change::Customers(CustomerChange { list, add, remove })
-        }))
-    };
-    commit(
-        service,
-        context,
-        ("ChangeCustomers", &request.purpose),
-        &plan,
-    )
-    .await?;
-    limit.map_or(
-        Ok(Logged::NOTHING.with(v1::ChangeCustomersResponse { unmatched })),
-        Err,
-    )
-}
-
-fn parse(request: &v1::ChangeCustomersRequest) -> Result<(Vec<Identity>, Vec<Pin>), ErrorDetail> {
-    let (mut faults, mut identities, mut pins) = (Faults::default(), Vec::new(), Vec::new());
+    let mut faults = Faults::default();
     for (field, count) in [("add", request.add.len()), ("remove", request.remove.len())] {
         let rule = || Fault::new(field, format!("must have at most {CHANGES_MAX} elements"));
         faults.0.extend((count > CHANGES_MAX).then(rule));
     }
-    for (at, it) in request.add.iter().take(CHANGES_MAX).enumerate() {
-        let mut own = Faults::default();
-        let (name, born) = (it.name.as_ref(), it.birth_date.as_ref());
-        identities.push(Identity::parse((&it.pin, ""), name, born, &mut own));
-        faults.0.extend(own.0.into_iter().map(|it| Fault {
-            field: format!("add[{at}].{}", it.field),
-            ..it
-        }));
+    faults.none(())?;
+    let rows = Vec::from_iter(request.add.iter().enumerate().map(parse));
+    let reading = open_at_leader(service, context).await?;
+    let (purpose, list) = own_list(&reading, context, &request.purpose)?;
+    if !rows.iter().flatten().all(|it| it.is_allowed(&purpose)) {
+        let text = "the purpose does not allow a name or birth date to be checked";
+        return Err(ErrorDetail::new(Code::NotAuthorised, text));
     }
-    for (at, pin) in request.remove.iter().take(CHANGES_MAX).enumerate() {
-        pins.extend(faults.take(&format!("remove[{at}]"), Pin::parse_typed(pin)));
+    let mut batch = Batch {
+        service,
+        context,
+        reading: &reading,
+        purpose,
+        list,
+        now: Timestamp(reading.as_of().commit_time_ms.max(service.clock.now_ms())),
+        add: BTreeSet::new(),
+        remove: BTreeSet::new(),
+        accesses: Vec::new(),
+    };
+    let (mut added, mut removed) = (Vec::new(), Vec::new());
+    for row in rows {
+        added.push(match row {
+            Ok(identity) => batch.add(&identity).await?,
+            Err(error) => Err(("invalid", error)),
+        });
     }
-    faults.none((identities, pins))
+    for (at, pin) in request.remove.iter().enumerate() {
+        removed.push(match Pin::parse_typed(pin) {
+            Ok(pin) => Ok(batch.remove(pin)?),
+            Err(it) => Err((
+                "invalid",
+                ErrorDetail::of_faults(&[it.at(format!("remove[{at}]"))]),
+            )),
+        });
+    }
+    // A call in which no row could be tried fails as a whole, with its status and retry hint.
+    let all = || added.iter().chain(&removed);
+    if let Some(Err((_, error))) = all().next().filter(|_| all().all(Result::is_err)) {
+        return Err(error.clone());
+    }
+    let accesses = std::mem::take(&mut batch.accesses).into_iter();
+    try_join_all(accesses.map(|it| service.record_access(context, it, reading.as_of()))).await?;
+    let subject = ("ChangeCustomers", request.purpose.as_str());
+    commit(service, context, subject, &|it| batch.plan(it)).await?;
+
+    let is_listed = |it: &Row| it.as_ref().is_ok_and(|it| it.is_listed);
+    let unlisted = (0..).zip(&added).filter(|it| !is_listed(it.1));
+    Ok(Logged::NOTHING.with(v1::ChangeCustomersResponse {
+        unmatched: unlisted.map(|it| it.0).collect(),
+        results: added.into_iter().map(result).collect(),
+        removals: removed.into_iter().map(result).collect(),
+    }))
 }
 
-pub(crate) async fn list_customers(
-    service: &Service,
-    context: &CallContext,
-    request: &v1::ListCustomersRequest,
-) -> Result<Logged<v1::ListCustomersResponse>, ErrorDetail> {
-    let (reading, _, list) = open(service, context, &request.purpose).await?;
-    let counters = reading.read(|view| view.counters())?;
-    let from = match request.cursor.as_str() {
-        "" => PersonId(0),
-        cursor => record_of_alias(&counters, cursor).ok_or_else(|| {
-            let rule = "must be the cursor of an earlier page";
-            ErrorDetail::of_faults(&[Fault::new("cursor", rule)])
-        })?,
-    };
-    let read = move || {
-        let (mut page, mut persons) = (v1::ListCustomersResponse::default(), Vec::new());
+/// A row that was tried, or the outcome and the error of one that was not.
+type Row = Result<Tried, (&'static str, ErrorDetail)>;
+
+struct Tried {
+    result: CustomerResult,
+    is_listed: bool,
+}
+
+impl Tried {
+    fn of(outcome: &str, is_listed: bool) -> Self {
+        let result = CustomerResult {
+            outcome: outcome.into(),
+            ..Default::default()
+        };
+        Self { result, is_listed }
+    }
+}
+
+fn result(row: Row) -> CustomerResult {
+    row.map_or_else(
+        |(outcome, error)| CustomerResult {
+            error: format!("{}: {}", error.code, error.message),
+            ..Tried::of(outcome, false).result
+        },
+        |it| it.result,
+    )
+}
+
+fn parse((at, row): (usize, &v1::Customer)) -> Result<Identity, ErrorDetail> {
+    let mut faults = Faults::default();
+    let (name, born) = (row.name.as_ref(), row.birth_date.as_ref());
+    let identity = Identity::parse((&row.pin, ""), name, born, &mut faults);
+    for fault in &mut faults.0 {
+        fault.field = format!("add[{at}].{}", fault.field);
+    }
+    faults.none(identity)
+}
+
+struct Batch<'a> {
+    service: &'a Service,
+    context: &'a CallContext,
+    reading: &'a ReadSnapshot,
+    purpose: Grant,
+    list: FeedName,
+    now: Timestamp,
+    add: BTreeSet<PersonId>,
+    remove: BTreeSet<PersonId>,
+    accesses: Vec<Access>,
+}
+
+impl Batch<'_> {
+    fn access(&self, method: &'static str, persons: Vec<PersonId>, pin: Option<Pin>) -> Access {
+        let mut access = Access::new(method, Text::new(&self.list.id).ok(), persons);
+        access.named_pin = pin;
+        access
+    }
+
+    fn listing(&self, record: PersonId) -> Result<Option<StoredListing>, ErrorDetail> {
+        self.reading.read(|view| view.listing(&self.list, record))
+    }
+
+    async fn add(&mut self, identity: &Identity) -> Result<Row, ErrorDetail> {
+        if let Err(error) = identity.require_complete(&self.purpose) {
+            return Ok(Err(("invalid", error)));
+        }
+        let (holder, person) = identity.find(self.reading, &self.purpose)?;
+        let found = person.as_ref().zip(identity.pin.as_ref());
+        let (record, outcome) = match found {
+            Some((person, pin)) => {
+                let record = self.reading.read(|view| own_record(view, person, pin))?;
+                (Some(record), self.outcome(person, record)?)
+            }
+            None => (None, Outcome::Unmatched),
+        };
+        // This also checks the limits for a listed customer, or a blocked agency could still test
+        // names against its own list.
+        let wanted = match outcome {
+            Outcome::AlreadyListed => Used::default(),
+            _ => Used::query(record.is_some()),
+        };
+        let charged = self
+            .service
+            .charge(self.context, self.reading, &self.purpose, wanted);
+        if let Err(error) = charged.await {
+            return Ok(Err(("limit", error)));
+        }
+        let is_listed = !matches!(outcome, Outcome::Unmatched | Outcome::EndedByCitizen);
+        let mut tried = Tried::of(outcome.label(), is_listed);
+        if let Some(person) = person.filter(|_| is_listed) {
+            tried.result.current_pin = identity.current_pin(&person);
+            tried.result.life_status = self.life_status(&person)?.into();
+        }
+        let mut access = self.access("AddCustomer", holder, identity.pin);
+        access.checked = identity.checked();
+        access
+            .released
+            .extend((!tried.result.life_status.is_empty()).then_some("life_status"));
+        match outcome {
+            Outcome::AlreadyListed if access.released.is_empty() => return Ok(Ok(tried)),
+            // This is no query, but it has told of a death.
+            Outcome::AlreadyListed => {
+                let released = access.released;
+                access = self.access("ListCustomers", record.into_iter().collect(), None);
+                access.released = released;
+            }
+            Outcome::Unmatched => access = access.refused(Code::NotReleased),
+            Outcome::EndedByCitizen => {}
+            Outcome::Listed | Outcome::Renewed => self.add.extend(record),
+        }
+        self.accesses.push(access);
+        Ok(Ok(tried))
+    }
+
+    fn outcome(&self, person: &PersonVersion, record: PersonId) -> Result<Outcome, ErrorDetail> {
+        for it in person.all_records() {
+            if self.listing(it)?.is_some_and(|it| it.refused) {
+                return Ok(Outcome::EndedByCitizen);
+            }
+        }
+        let term = self.listing(record)?.filter(StoredListing::is_in_force);
+        let term = term.map(|it| self.reading.read(|view| Term::of(view, &it, &self.purpose)));
+        let day = CalendarDate::in_viet_nam;
+        Ok(match term.transpose()? {
+            _ if self.add.contains(&record) => Outcome::AlreadyListed,
+            None => Outcome::Listed,
+            Some(it) if it.last_day.is_some() && day(it.renewed) < day(self.now) => {
+                Outcome::Renewed
+            }
+            Some(_) => Outcome::AlreadyListed,
+        })
+    }
+
+    /// A death from before the listing has no event, so the result names it.
+    fn life_status(&self, person: &PersonVersion) -> Result<&'static str, ErrorDetail> {
+        let (units, day) = (self.reading.units()?, self.reading.day());
+        let is_shown = self.purpose.feed.iter().any(|it| {
+            let may_know = it.kinds.contains(&EventKind::DeathRecorded)
+                || self.purpose.released.contains(&SharedField::LifeStatus);
+            may_know
+                && it
+                    .area
+                    .is_none_or(|area| is_at_home(units, &person.data, area, day))
+        });
+        Ok(match person.life_status() {
+            LifeStatus::Deceased if is_shown => "deceased",
+            LifeStatus::Missing if is_shown => "missing",
+            _ => "",
+        })
+    }
+
+    fn remove(&mut self, pin: Pin) -> Result<Tried, ErrorDetail> {
+        let holder = self.reading.read(|view| view.get_by_pin(&pin))?;
+        let mut listed = Vec::new();
+        for record in holder.iter().flat_map(PersonVersion::all_records) {
+            let is_listed = self.listing(record)?.is_some_and(|it| it.is_in_force());
+            listed.extend((self.add.remove(&record) || is_listed).then_some(record));
+        }
+        if listed.is_empty() {
+            return Ok(Tried::of("not_listed", false));
+        }
+        self.remove.extend(&listed);
+        self.accesses
+            .push(self.access("RemoveCustomer", listed, None));
+        Ok(Tried::of("removed", false))
+    }
+
+    fn plan(&self, reading: &ReadSnapshot) -> Plan {
+        let is_dated = Feature::ListingsEnd.is_on(reading.read(View::features)?);
+        let mut change = CustomerChange {
+            list: Some(self.list.clone()),
+            time_ms: if is_dated { self.now.get() } else { 0 },
+            delay_ms: if is_dated { self.purpose.delay_ms() } else { 0 },
+            ..Default::default()
+        };
         reading.read(|view| {
-            let records = view.customers(&list, from, PAGE + 1)?;
-            page.cursor = records
-                .get(PAGE)
-                .map_or_else(String::new, |it| default_alias(&counters, *it));
-            for record in records.into_iter().take(PAGE) {
-                // The PIN of a void record may lead to a new one, which the list does not follow.
-                let pin = view
-                    .version(record)?
-                    .filter(|it| !it.is_voided())
-                    .and_then(|it| it.pin);
-                if let Some(person) = pin.map_or(Ok(None), |pin| view.get_by_pin(&pin))?
-                    && !view.is_withdrawn(&person)?
-                    && !persons.contains(&person.person)
-                {
-                    page.pins
-                        .extend(person.pin.map(|it| it.as_str().to_owned()));
-                    persons.push(person.person);
-                }
+            for record in &self.add {
+                let is_done = view.listing(&self.list, *record)?.is_some_and(|it| {
+                    it.refused
+                        || it.is_in_force() && it.listed_ms.max(it.renewed_ms) >= change.time_ms
+                });
+                change.add.extend((!is_done).then_some(record.get()));
+            }
+            for record in &self.remove {
+                let is_listed = view.customer(&self.list, *record)?.is_some();
+                change.remove.extend(is_listed.then_some(record.get()));
             }
             Ok(())
         })?;
-        Ok((page, persons, reading))
-    };
-    let (page, persons, reading) = service.read_apart(context, read).await?;
-    let access = Access::new("ListCustomers", Text::new(&request.purpose).ok(), persons);
-    service.disclose(context, reading, access, |_| page).await
+        Ok((change.add.len() + change.remove.len() > 0).then_some(Change::Customers(change)))
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Outcome {
+    Listed,
+    Renewed,
+    AlreadyListed,
+    Unmatched,
+    EndedByCitizen,
+}
+
+impl Outcome {
+    const fn label(self) -> &'static str {
+        match self {
+            Self::Listed => "listed",
+            Self::Renewed => "renewed",
+            Self::AlreadyListed => "already_listed",
+            Self::Unmatched => "unmatched",
+            Self::EndedByCitizen => "ended_by_citizen",
+        }
+    }
 }

@@ -4,12 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use banyan_domain::internal::edition_of;
+use banyan_domain::{CalendarDate, Timestamp, View as _};
 use banyan_wire::internal_v1::{FeedProgress, FeedUpdate, StoredSubscription};
 use banyan_wire::v1::ErrorDetail;
 use futures::future::BoxFuture;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::Instant;
 
+use super::pace::Pace;
+use super::page::Cache;
 use super::status::describe;
 use super::worker;
 use crate::Service;
@@ -19,7 +24,8 @@ use crate::pipeline::errors;
 const TICK: Duration = Duration::from_millis(100);
 /// A new leader repeats the deliveries of about this long.
 pub(super) const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
-const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
+const RATE_PERIOD: Duration = Duration::from_millis(500);
+pub(super) const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const SCANS_MAX: usize = 4;
 
 /// What the feed's handlers and workers share on one node.
@@ -27,14 +33,15 @@ pub(crate) struct Shared {
     /// Serialises changes, which would otherwise compete for one revision.
     pub(super) changes: tokio::sync::Mutex<()>,
     pub(super) scans: Arc<Semaphore>,
+    pub(super) cache: Cache,
+    pub(super) pace: Pace,
     progress: Mutex<BTreeMap<u64, Progress>>,
 }
 
 #[derive(Default)]
 pub(super) struct Progress {
-    pub(super) delivered: u64,
-    /// The subscription's rewind that `delivered` follows.
-    pub(super) rewound_ms: i64,
+    /// How far the worker has come since the subscription's latest rewind.
+    pub(super) reached: FeedProgress,
     pub(super) last_error: String,
     /// The sequence of the message that is being retried, or 0.
     pub(super) failing: u64,
@@ -45,6 +52,8 @@ impl Default for Shared {
         Self {
             changes: Default::default(),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
+            cache: Cache::default(),
+            pace: Pace::default(),
             progress: Mutex::default(),
         }
     }
@@ -107,6 +116,10 @@ struct Workers {
     /// The revision that `running` reflects.
     revision: Option<u64>,
     head: Option<u64>,
+    /// The number of reforms in force, which can rise without any entry.
+    edition: u32,
+    /// When the rate of events was last measured, and the latest event then.
+    measured: Option<(Instant, u64)>,
     wake: watch::Sender<()>,
 }
 
@@ -118,9 +131,20 @@ impl Workers {
             if latest.0 != self.revision {
                 self.run_only(service, view.subscriptions()?);
             }
-            if latest != (self.revision, self.head) {
-                (self.revision, self.head) = latest;
+            let day = CalendarDate::in_viet_nam(view.applied()?.map_or(Timestamp(0), |it| it.time));
+            let edition = edition_of(view.units()?.on(day));
+            if (latest, edition) != ((self.revision, self.head), self.edition) {
+                ((self.revision, self.head), self.edition) = (latest, edition);
                 self.wake.send_replace(());
+            }
+            let now = (Instant::now(), self.head.unwrap_or(0));
+            let (since, head) = *self.measured.get_or_insert(now);
+            if now.0 - since >= RATE_PERIOD {
+                service
+                    .feed
+                    .pace
+                    .observe(now.1.saturating_sub(head), now.0 - since);
+                self.measured = Some(now);
             }
             Ok(())
         })
@@ -140,10 +164,8 @@ impl Workers {
         for (salt, mut it) in wanted.into_iter().filter(|(_, it)| !it.paused) {
             self.running.entry(salt).or_insert_with(|| {
                 let known = progress.entry(salt).or_default();
-                if std::mem::replace(&mut known.rewound_ms, it.rewound_ms) != it.rewound_ms {
-                    known.delivered = 0;
-                }
-                it.delivered = it.delivered.max(known.delivered);
+                it.advance(&known.reached);
+                known.reached = it.progress();
                 let work = worker::run(service.clone(), it.clone(), self.wake.subscribe());
                 (it, self.tasks.spawn(work))
             });
@@ -156,19 +178,15 @@ async fn checkpoint(service: &Service) -> Result<(), ErrorDetail> {
     let (mut progress, mut events, mut seconds) = (Vec::new(), 0, 0);
     service.read_local(|view| {
         for mut it in view.subscriptions()? {
-            let delivered = service
+            let reached = service
                 .feed
                 .progress()
                 .get(&it.salt)
-                .filter(|known| known.rewound_ms == it.rewound_ms)
-                .map_or(0, |it| it.delivered);
-            if delivered > it.delivered {
-                it.delivered = delivered;
+                .map(|it| it.reached.clone());
+            if reached.is_some_and(|reached| it.advance(&reached)) {
                 progress.push(FeedProgress {
                     name: it.name.clone(),
-                    salt: it.salt,
-                    delivered,
-                    rewound_ms: it.rewound_ms,
+                    ..it.progress()
                 });
             }
             if it.confirmed && !it.paused {

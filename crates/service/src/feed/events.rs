@@ -1,26 +1,17 @@
-//! Pages of events, filtered, redacted, counted and logged for one purpose.
+//! Reads of the feed: pages that are counted and logged for one purpose.
 
-use std::collections::BTreeSet;
-use std::ops::Range;
 use std::sync::Arc;
 
-use banyan_domain::directory::SharedField;
-use banyan_domain::drafts::DraftView as _;
-use banyan_domain::policy::is_at_home;
-use banyan_domain::{
-    CalendarDate, Event, EventSequence, PersonId, PersonVersion, Text, UnitsOn, VersionNumber,
-    View as _, ViewFault,
-};
-use banyan_storage::ReadView;
+use banyan_domain::internal::{EventLog as _, edition_of};
+use banyan_domain::{Text, ViewFault};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;
-use banyan_wire::person::pin_to_wire;
-use banyan_wire::v1::{ErrorDetail, FeedEvent, ReadEventsRequest, ReadEventsResponse};
+use banyan_wire::v1::{ErrorDetail, ReadEventsRequest, ReadEventsResponse};
 
-use super::cursor::{self, Cursor};
-use super::customers::{followed_after, followed_records};
+use super::cursor::{Cursor, Position};
 use super::filter::{Filter, Scope};
-use crate::directory::query::{labels, relatives, release};
+use super::page::{Page, Reader};
+use crate::directory::query::labels;
 use crate::directory::usage::Used;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
@@ -31,18 +22,6 @@ const READ: &str = "ReadEvents";
 pub(super) const DELIVER: &str = "DeliverEvents";
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 200;
-const CHUNK: usize = 64;
-/// Bounds the work for a page. An event costs 1, and reading its record `RECORD_COST` more.
-const COST_MAX: usize = 50_000;
-const RECORD_COST: usize = 25;
-
-pub(super) struct Page {
-    pub(super) events: Vec<FeedEvent>,
-    /// For each event, its source and the relatives whom it names.
-    pub(super) sources: Vec<(Event, Vec<PersonId>)>,
-    /// The sequence of the last event that was examined.
-    pub(super) end: u64,
-}
 
 /// How many events an access record counts towards a daily limit.
 pub(crate) fn events_in(record: &StoredAccess) -> u64 {
@@ -70,32 +49,56 @@ pub(crate) async fn read_events(
         reading = service.open_latest(context).await?;
     }
     let scope = filter.authorise(&reading, context)?;
-    let after = reading.read(|view| from.require(view))??;
-    let range = after + 1..u64::MAX;
-    let (reading, mut page) = scan(service, reading, scope.clone(), range, limit).await?;
+    let edition = edition_of(reading.units()?);
+    let from = reading.read(|view| from.require(view, edition))??;
+    let (reading, mut page) =
+        scan(service, reading, scope.clone(), (from, u64::MAX), limit).await?;
     let logged = page.admit(service, context, &reading, &scope, READ).await?;
+    let (cursor, more) = with_reader(service, &reading, &scope, |it| {
+        let has_later = !it.view.event_page(page.end.sequence + 1, 1)?.is_empty();
+        Ok((
+            it.cursor(page.end)?,
+            has_later || it.is_behind_units(page.end)?,
+        ))
+    })?;
     Ok(logged.with(ReadEventsResponse {
-        events: page.events,
-        cursor: reading.read(|view| cursor::at(view, page.end))?,
-        more: !reading
-            .read(|view| view.events_from(EventSequence(page.end + 1), 1))?
-            .is_empty(),
+        events: page.items.into_iter().map(|it| it.event).collect(),
+        cursor,
+        more,
         as_of: Some(service.close_reading(reading)?),
     }))
 }
 
-/// Finds up to `limit` events in a range of sequences, on a blocking thread.
+pub(super) fn with_reader<T>(
+    service: &Service,
+    reading: &ReadSnapshot,
+    scope: &Scope,
+    read: impl FnOnce(&Reader<'_>) -> Result<T, ViewFault>,
+) -> Result<T, ErrorDetail> {
+    let (cache, edition) = (&service.feed.cache, edition_of(reading.units()?));
+    reading.read(|view| {
+        read(&Reader {
+            view,
+            cache,
+            scope,
+            edition,
+        })
+    })
+}
+
+/// Finds up to `limit` events after a position and before a sequence, on a blocking thread.
 pub(super) async fn scan(
     service: &Service,
     reading: ReadSnapshot,
     scope: Scope,
-    range: Range<u64>,
+    (from, until): (Position, u64),
     limit: usize,
 ) -> Result<(ReadSnapshot, Page), ErrorDetail> {
     let permit = Arc::clone(&service.feed.scans).acquire_owned().await;
+    let service = service.clone();
     let scan = move || {
-        let (_permit, units) = (permit, reading.units()?);
-        let page = reading.read(|view| Page::fill(view, units, &scope, &range, limit))?;
+        let _permit = permit;
+        let page = with_reader(&service, &reading, &scope, |it| it.page(from, until, limit))?;
         Ok((reading, page))
     };
     let stopped = |_| ErrorDetail::new(Code::ShuttingDown, "the node is stopping");
@@ -103,57 +106,6 @@ pub(super) async fn scan(
 }
 
 impl Page {
-    fn fill(
-        view: &ReadView,
-        units: UnitsOn<'_>,
-        scope: &Scope,
-        range: &Range<u64>,
-        limit: usize,
-    ) -> Result<Self, ViewFault> {
-        let mut page = Self {
-            events: Vec::new(),
-            sources: Vec::new(),
-            end: range.start - 1,
-        };
-        // A list that is shorter than the backlog is cheaper to resolve than the events are.
-        let end = range.end.min(view.counters()?.next_event);
-        let backlog = end
-            .saturating_sub(range.start)
-            .min((COST_MAX / RECORD_COST) as u64);
-        let followed = match &scope.customers {
-            Some(list) => followed_records(view, list, backlog as usize)?,
-            None => None,
-        };
-        let mut cost = 0;
-        while cost < COST_MAX {
-            let mut chunk = view.events_from(EventSequence(page.end + 1), CHUNK)?;
-            chunk.retain(|event| event.sequence.get() < range.end);
-            for event in &chunk {
-                page.end = event.sequence.get();
-                if scope.grant.kinds.contains(&event.kind)
-                    && followed
-                        .as_ref()
-                        .is_none_or(|it| it.contains(&event.person))
-                {
-                    cost += RECORD_COST;
-                    if let Some((shown, relatives)) = show(view, units, scope, event)? {
-                        page.events.push(shown);
-                        page.sources.push((*event, relatives));
-                    }
-                }
-                if page.events.len() == limit {
-                    return Ok(page);
-                }
-            }
-            cost += if chunk.len() == CHUNK {
-                CHUNK
-            } else {
-                COST_MAX
-            };
-        }
-        Ok(page)
-    }
-
     /// Shortens the page to what today's limit allows, and writes its access record.
     pub(super) async fn admit(
         &mut self,
@@ -163,28 +115,27 @@ impl Page {
         scope: &Scope,
         method: &'static str,
     ) -> Result<Logged<()>, ErrorDetail> {
-        if self.events.is_empty() {
+        if self.items.is_empty() {
             return Ok(Logged::NOTHING);
         }
         let key = (context.organisation(), scope.purpose.id.as_str());
         let wanted = Used {
-            events: self.events.len() as u64,
+            events: self.items.len() as u64,
             ..Used::default()
         };
         let count = service
             .charge(context, reading, &scope.purpose, wanted)
             .await?
             .events as usize;
-        if let Some(withheld) = self.events.get(count) {
-            self.end = withheld.sequence - 1;
+        if let Some(withheld) = self.items.get(count) {
+            self.end = withheld.before;
         }
-        self.events.truncate(count);
-        self.sources.truncate(count);
-        let mut persons = Vec::from_iter(self.sources.iter().map(|it| it.0.person));
+        self.items.truncate(count);
+        let mut persons = Vec::from_iter(self.items.iter().map(|it| it.person));
         persons.sort_unstable();
         persons.dedup();
         let mut access = Access::new(method, Text::new(key.1).ok(), persons)
-            .naming(self.sources.iter().flat_map(|it| it.1.clone()));
+            .naming(self.items.iter().flat_map(|it| it.relatives.clone()));
         access.asked = count as u32;
         access.released = [vec!["pin"], labels(&scope.purpose.released)].concat();
         let logged = service
@@ -196,79 +147,4 @@ impl Page {
                 .refund_events(key, count as u64, service.clock.now_ms())
         })
     }
-}
-
-/// The event as the scope shows it now, and the relatives whom it names. The home before the event counts too, so that an area learns
-/// who has left it.
-pub(super) fn show(
-    view: &ReadView,
-    units: UnitsOn<'_>,
-    scope: &Scope,
-    event: &Event,
-) -> Result<Option<(FeedEvent, Vec<PersonId>)>, ViewFault> {
-    let missing =
-        || ViewFault::Unreadable(format!("event {} has no version", event.sequence.get()));
-    let newest = || view.version(event.person)?.ok_or_else(missing);
-    let mut current = None;
-    // Most events are not about a customer, so this comes before any other read.
-    if let Some(list) = &scope.customers
-        && followed_after(view, list, current.insert(newest()?))?
-            .is_none_or(|it| it >= event.sequence.get())
-    {
-        return Ok(None);
-    }
-    let after = view
-        .version_at(event.person, event.version)?
-        .ok_or_else(missing)?;
-    let before = match event.version.get() {
-        0 | 1 => None,
-        later => view.version_at(event.person, VersionNumber(later - 1))?,
-    };
-    let day = CalendarDate::in_viet_nam(event.time);
-    let is_inside = |it: &PersonVersion| {
-        [scope.grant.area, scope.narrowed_to]
-            .into_iter()
-            .flatten()
-            .all(|area| is_at_home(units, &it.data, area, day))
-    };
-    if after.pin.is_none() || !(is_inside(&after) || before.as_ref().is_some_and(is_inside)) {
-        return Ok(None);
-    }
-    let current = current.map_or_else(newest, Ok)?;
-    // Of a void record, only the voiding remains: subscribers may hold its earlier events.
-    let voids = after.is_voided() && !before.as_ref().is_some_and(PersonVersion::is_voided);
-    if view.is_withdrawn(&current)? && (!voids || view.is_hidden(event.person)?) {
-        return Ok(None);
-    }
-    let kept = after
-        .merged_into()
-        .map_or(Ok(None), |kept| view.version(kept))?;
-    let status_only = BTreeSet::from([SharedField::LifeStatus]);
-    let fields = if after.is_voided() {
-        &status_only
-    } else {
-        &scope.purpose.released
-    };
-    // No event follows on the first day of a stay.
-    let facts = banyan_domain::internal::read(view, &after, day)?.with_later_stay();
-    let released = release(&facts, fields);
-    let shown = FeedEvent {
-        cursor: cursor::after(Some(event)),
-        sequence: event.sequence.get(),
-        kind: event.kind.label().into(),
-        time_ms: event.time.get(),
-        pin: pin_to_wire(after.pin.as_ref()),
-        version: event.version.get(),
-        data: released.data,
-        under_review: released.under_review,
-        life_status: released.life_status,
-        previous_pin: pin_to_wire(
-            before
-                .and_then(|it| it.pin)
-                .filter(|pin| after.pin != Some(*pin))
-                .as_ref(),
-        ),
-        merged_into: pin_to_wire(kept.and_then(|it| it.pin).as_ref()),
-    };
-    Ok(Some((shown, relatives(&facts, fields))))
 }

@@ -36,7 +36,10 @@ pub(super) struct Scope {
     pub(super) customers: Option<FeedName>,
     /// With the kinds that were asked for.
     pub(super) grant: FeedGrant,
-    pub(super) narrowed_to: Option<AreaCode>,
+    /// The granted kinds that were not.
+    pub(super) declined: BTreeSet<EventKind>,
+    /// The grant's area and the one that was asked for.
+    pub(super) areas: Vec<AreaCode>,
 }
 
 impl Filter {
@@ -60,8 +63,7 @@ impl Filter {
         context: &CallContext,
     ) -> Result<Scope, ErrorDetail> {
         let denied = |text: &str| ErrorDetail::new(Code::NotAuthorised, text);
-        let purpose = reading.read(|view| granted(view, context, &self.purpose))?;
-        let purpose = purpose
+        let purpose = granted(reading, context, &self.purpose)?
             .ok_or_else(|| denied("the purpose is suspended or not granted to the organisation"))?;
         let mut grant = purpose
             .feed
@@ -73,9 +75,9 @@ impl Filter {
                 kind.label()
             )));
         }
-        grant
-            .kinds
-            .retain(|kind| self.kinds.is_empty() || self.kinds.contains(kind));
+        let is_asked = |kind: &EventKind| self.kinds.is_empty() || self.kinds.contains(kind);
+        let declined;
+        (grant.kinds, declined) = grant.kinds.iter().copied().partition(is_asked);
         let narrowed_to = self.area.filter(|area| grant.area != Some(*area));
         if let Some(area) = narrowed_to {
             // Asking ward by ward would reveal where each person lives.
@@ -94,10 +96,11 @@ impl Filter {
             }
         }
         Ok(Scope {
-            customers: super::customers::list_of(context, &purpose),
+            customers: super::listings::list_of(context, &purpose),
             purpose,
+            areas: grant.area.into_iter().chain(narrowed_to).collect(),
             grant,
-            narrowed_to,
+            declined,
         })
     }
 }

@@ -2,19 +2,20 @@
 
 use std::ops::Range;
 
-use banyan_domain::Event;
 use banyan_wire::internal_v1::{StoredSubscription, TopicMessage};
 use banyan_wire::json::{feed::FeedEvent, timestamp};
-use banyan_wire::v1;
 use serde_json::json;
 
+use super::cursor::Position;
+use super::page::{Item, Source};
 use super::webhooks::{Post, Secret};
 
 pub(super) struct Message {
-    /// 0 for a request to confirm the subscription, whose `text` is the token.
+    /// Its number for parking and skipping. 0 for a request to confirm the subscription, whose
+    /// `text` is the token.
     pub(super) sequence: u64,
-    /// The registry's event, if this is one.
-    pub(super) source: Option<Event>,
+    /// What the feed's event is about, if this is one, and the position before it.
+    pub(super) source: Option<(Source, Position)>,
     id: String,
     time_ms: i64,
     subject: String,
@@ -22,11 +23,19 @@ pub(super) struct Message {
 }
 
 impl Message {
-    pub(super) fn event(event: v1::FeedEvent, source: Event) -> Self {
+    pub(super) fn event(item: Item) -> Self {
+        let event = item.event;
         Self {
-            source: Some(source),
-            sequence: event.sequence,
-            id: event.cursor.clone(),
+            source: Some((item.source, item.before)),
+            sequence: match item.source {
+                Source::Event(_) => event.sequence,
+                // A reform's events share the sequence of the event before them.
+                Source::Reform(person) => {
+                    let reform = item.before.units.unwrap_or_default().to;
+                    (u64::from(reform) << 40) + person.get()
+                }
+            },
+            id: event.id.clone(),
             time_ms: event.time_ms,
             subject: event.kind.clone(),
             text: json!(FeedEvent::of(event)).to_string(),

@@ -1,6 +1,6 @@
 //! The change feed and its webhooks (ADR 0066).
 //!
-//! `events` turns the state's events into pages for one purpose. Clients pull them from any node.
+//! `page` turns the state's events into pages for one purpose. Clients pull them from any node.
 //! On the leader, the `dispatcher` runs a `worker` for each subscription, which pushes them.
 
 mod cursor;
@@ -8,7 +8,11 @@ pub(crate) mod customers;
 pub(crate) mod dispatcher;
 pub(crate) mod events;
 mod filter;
+pub(crate) mod followers;
+pub(crate) mod listings;
 mod message;
+mod pace;
+mod page;
 pub(crate) mod status;
 pub(crate) mod subscriptions;
 pub(crate) mod topics;

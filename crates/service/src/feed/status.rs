@@ -1,11 +1,11 @@
 //! The state and backlog of subscriptions.
 
-use banyan_domain::{Role, ViewFault};
+use banyan_domain::{ReformNumber, Role, View as _, ViewFault};
 use banyan_storage::{ReadView, Series};
 use banyan_wire::internal_v1::StoredSubscription;
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::cursor;
+use super::cursor::{self, Position};
 use super::update::open_at_leader;
 use crate::{CallContext, Service};
 
@@ -35,7 +35,7 @@ pub(super) fn describe(
     view: &ReadView,
     it: &StoredSubscription,
 ) -> Result<v1::Subscription, ViewFault> {
-    let (topic, next) = (it.topic(), it.delivered + 1);
+    let (topic, next, position) = (it.topic(), it.delivered + 1, Position::of(it));
     let reserved = match topic {
         Some(_) => Default::default(),
         None => view.reserved(Series::Events)?,
@@ -45,6 +45,19 @@ pub(super) fn describe(
         Some(topic) => view.topic_message(topic, next)?.map(|it| it.time_ms),
         None => cursor::event(view, reserved.at_or_after(next))?.map(|it| it.time.get()),
     };
+    // The records that have still to be compared stand for a reform's events.
+    let (mut records, mut oldest_ms) = (0, oldest_ms);
+    if let Some(units) = it.units.filter(|it| it.from != it.to) {
+        records = view
+            .counters()?
+            .next_person
+            .saturating_sub(units.person + 1);
+        let index = view.reform_index(ReformNumber(units.to))?.unwrap_or(0);
+        let entered = view.audit_from(index, 0, 1)?.pop().map(|it| it.time);
+        let since = view.units()?.reforms().get(units.to as usize - 1);
+        let began = entered.max(since.map(|it| it.midnight_in_viet_nam()));
+        oldest_ms = oldest_ms.into_iter().chain(began.map(|it| it.get())).min();
+    }
     let (last_error, failing) = service
         .feed
         .progress()
@@ -74,12 +87,17 @@ pub(super) fn describe(
         delivered: it.delivered,
         backlog: reserved
             .used_through(head)
-            .saturating_sub(reserved.used_through(it.delivered)),
+            .saturating_sub(reserved.used_through(it.delivered))
+            + records,
         backlog_seconds: oldest_ms
             .and_then(|then| u64::try_from((service.clock.now_ms() - then) / 1_000).ok())
             .unwrap_or(0),
         last_error,
         failing: if it.paused { 0 } else { failing },
         parked: it.parked.clone(),
+        cursor: match topic {
+            Some(_) => String::new(),
+            None => position.text(view, position.event(view)?.as_ref(), |_, _| Ok(true))?,
+        },
     })
 }

@@ -1,6 +1,6 @@
 //! Adds, changes and removes subscriptions. Every request is safe to repeat.
 
-use banyan_domain::internal::Fault;
+use banyan_domain::internal::{Fault, edition_of};
 use banyan_domain::policy::Denial;
 use banyan_domain::{FeatureLevel, Role, View};
 use banyan_wire::directory::entry_id_typed;
@@ -50,6 +50,7 @@ pub(crate) async fn change_subscription(
         Action::Remove => "RemoveSubscription",
         Action::Retry => "RetryEvents",
         Action::Skip => "SkipEvent",
+        Action::Update => "UpdateSubscription",
     };
     let edit = Edit {
         service,
@@ -57,25 +58,34 @@ pub(crate) async fn change_subscription(
         request,
         name: name(context, request)?,
     };
+    let mut removed = None;
+    if request.action() == Action::Remove {
+        removed = open_at_leader(service, context).await?.read(|view| {
+            let stored = view.subscription(&edit.name)?;
+            stored.map(|it| describe(service, view, &it)).transpose()
+        })?;
+    }
     if request.dry_run {
         let changed = edit
             .plan(&open_at_leader(service, context).await?)?
             .is_some();
         return Ok(ChangeSubscriptionResponse {
             changed,
+            removed,
             ..Default::default()
         });
     }
     let webhook = request
         .webhook
         .as_ref()
-        .filter(|_| request.action() == Action::Add);
+        .filter(|_| matches!(request.action(), Action::Add | Action::Update));
     let url = webhook.and_then(|it| it.url.split('?').next());
     let subject = format!("{} {}", edit.name, url.unwrap_or_default());
     let (reading, changed) =
         commit(service, context, (method, &subject), &|it| edit.plan(it)).await?;
     let mut response = ChangeSubscriptionResponse {
         changed,
+        removed,
         ..Default::default()
     };
     if let Some(stored) = reading.read(|view| view.subscription(&edit.name))? {
@@ -85,6 +95,13 @@ pub(crate) async fn change_subscription(
         response.subscription = Some(reading.read(|view| describe(service, view, &stored))?);
     }
     Ok(response)
+}
+
+fn check_form(url: &str, faults: &mut Faults) {
+    if url.len() > URL_BYTES_MAX || !url.bytes().all(|byte| byte.is_ascii_graphic()) {
+        let rule = format!("must be at most {URL_BYTES_MAX} visible ASCII characters");
+        faults.0.push(Fault::new("url", rule));
+    }
 }
 
 /// The subscription that a request is about, if the caller may change it.
@@ -163,6 +180,7 @@ impl Edit<'_> {
                 }
                 old
             }
+            (Action::Update, Some(old)) => self.with_url(old)?,
             (Action::Pause, Some(old)) => StoredSubscription {
                 paused: true,
                 held: old.held || is_centre && is_extended,
@@ -213,6 +231,27 @@ impl Edit<'_> {
         Ok((old.as_ref() != Some(&new)).then(|| Change::PutSubscription(Box::new(new))))
     }
 
+    /// Keeps the position and the secret. A subscriber that was gone may have moved there.
+    fn with_url(&self, mut it: StoredSubscription) -> Result<StoredSubscription, ErrorDetail> {
+        let url = self.request.webhook.as_ref().map_or("", |it| &it.url);
+        let mut faults = Faults::default();
+        check_form(url, &mut faults);
+        faults.none(())?;
+        self.check_allowed(url)?;
+        if it.webhook().url != url {
+            url.clone_into(&mut it.webhook.get_or_insert_default().url);
+            it.confirmed = !it.webhook().osia;
+            it.paused &= it.held || !it.gone;
+            (it.gone, it.owner) = (false, self.caller());
+        }
+        Ok(it)
+    }
+
+    fn check_allowed(&self, url: &str) -> Result<(), ErrorDetail> {
+        let checked = self.service.webhooks()?.transport.check(url);
+        checked.map_err(|rule| refused(format!("the URL {rule}")).because("subscription.url", &[]))
+    }
+
     /// Sends parked events again, or gives one up.
     fn settle(&self, mut it: StoredSubscription) -> Result<StoredSubscription, ErrorDetail> {
         let sequence = self.request.sequence;
@@ -237,7 +276,7 @@ impl Edit<'_> {
             || sequence
                 > it.delivered
                     .max(it.skipped)
-                    .max(progress.map_or(0, |it| it.delivered))
+                    .max(progress.map_or(0, |it| it.reached.delivered))
         {
             return Err(
                 refused("only a parked event, or the one that is failing, can be skipped")
@@ -285,7 +324,10 @@ impl Edit<'_> {
         } else {
             let from = Cursor::parse(&self.request.cursor)
                 .map_err(|it| ErrorDetail::of_faults(&[it.at("cursor")]))?;
-            reading.read(|view| from.require(view))??
+            let edition = edition_of(reading.units()?);
+            let from = reading.read(|view| from.require(view, edition))??;
+            new.units = from.units;
+            from.sequence
         };
         self.with_next_secret(new, false)
     }
@@ -317,12 +359,7 @@ impl Edit<'_> {
                 faults.0.push(Fault::new("on_reject", rule));
             }
         }
-        if it.url.len() > URL_BYTES_MAX || !it.url.bytes().all(|byte| byte.is_ascii_graphic()) {
-            faults.0.push(Fault::new(
-                "url",
-                format!("must be at most {URL_BYTES_MAX} visible ASCII characters"),
-            ));
-        }
+        check_form(&it.url, &mut faults);
         if it.topic.is_empty() {
             let filter = Filter::parse(&mut faults, &it.purpose, &it.kinds, &it.area);
             faults.none(&filter)?.authorise(reading, self.context)?;
@@ -346,11 +383,7 @@ impl Edit<'_> {
             }
             faults.none(())?;
         }
-        self.service
-            .webhooks()?
-            .transport
-            .check(&it.url)
-            .map_err(|rule| refused(format!("the URL {rule}")).because("subscription.url", &[]))?;
+        self.check_allowed(&it.url)?;
         Ok(it)
     }
 

@@ -12,10 +12,11 @@ use banyan_wire::v1::{self, ErrorDetail, consistency::Level};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::cursor;
-use super::events::{DELIVER, Page, scan, show};
+use super::cursor::{self, Position};
+use super::events::{DELIVER, scan, with_reader};
 use super::filter::{Filter, Scope, check_owner};
 use super::message::Message;
+use super::page::{Page, Source};
 use super::subscriptions::{PARK, SKIP};
 use super::update::{commit, refused};
 use super::webhooks::Failure;
@@ -43,7 +44,7 @@ enum Step {
 
 struct Worker {
     service: Service,
-    /// Its `delivered` is the end of the page in `queue`.
+    /// Its progress is the end of the page in `queue`.
     subscription: StoredSubscription,
     /// Messages whose access record is written, and the scope that they were made for.
     queue: VecDeque<Message>,
@@ -72,6 +73,7 @@ pub(super) async fn run(
     };
     let mut backoff = BACKOFF_MIN;
     loop {
+        worker.service.feed.pace.turn().await;
         match Box::pin(worker.step()).await {
             Ok(Step::Idle) => {
                 worker.report("", 0);
@@ -103,11 +105,6 @@ pub(super) async fn run(
             }
         }
     }
-}
-
-fn messages(page: Page) -> impl Iterator<Item = Message> {
-    let events = page.events.into_iter().zip(page.sources);
-    events.map(|(event, (source, _))| Message::event(event, source))
 }
 
 impl Worker {
@@ -143,20 +140,22 @@ impl Worker {
         if let (None, Some(sequence)) = (&self.again, stored.retrying.first()) {
             return self.load_parked(reading, &context, *sequence).await;
         }
-        let Some(message) = self.again.as_ref().or(self.queue.front()) else {
+        let is_again = self.again.is_some();
+        let Some(message) = self.again.as_mut().or(self.queue.front_mut()) else {
             return self.load(reading, &context).await;
         };
-        let (sequence, units) = (message.sequence, reading.units()?);
-        let is_set_aside = self.again.is_none()
+        let sequence = message.sequence;
+        let mut is_dropped = !is_again
             && (sequence != 0 && sequence == stored.skipped || stored.parked.contains(&sequence));
-        // The person may have been deleted, or taken off the list, while the event waited.
-        let is_withdrawn = match (&message.source, &self.scope) {
-            (Some(event), Some(scope)) => reading
-                .read(|view| show(view, units, scope, event))?
-                .is_none(),
-            _ => false,
-        };
-        if is_set_aside || is_withdrawn {
+        // The person may have been voided, or taken off the list, while the event waited.
+        if let (Some((source, before)), Some(scope)) = (message.source, &self.scope) {
+            let item = with_reader(&self.service, &reading, scope, |it| it.item(source, before))?;
+            is_dropped |= item.is_none();
+            if let Some(bare) = item.filter(|it| it.event.pin_only) {
+                *message = Message::event(bare);
+            }
+        }
+        if is_dropped {
             self.advance().await?;
             return Ok(Step::Loaded);
         }
@@ -194,11 +193,10 @@ impl Worker {
             return self.store("PauseSubscription", &stop).await.map(|_| true);
         }
         let message = self.again.as_ref().or(self.queue.front());
-        if !matches!(failure.status, Some(400 | 413 | 422))
-            || message.is_none_or(|it| it.source.is_none())
-        {
+        let source = message.and_then(|it| it.source);
+        let (Some(400 | 413 | 422), Some((source, _))) = (failure.status, source) else {
             return Ok(false);
-        }
+        };
         let park = |it: &mut StoredSubscription| {
             it.retrying.retain(|it| *it != sequence);
             if !it.parked.contains(&sequence) && it.parked.len() < PARKED_MAX {
@@ -208,6 +206,8 @@ impl Worker {
         let subscription = self.subscription.name().to_string();
         match self.subscription.webhook().on_reject.as_str() {
             SKIP => self.advance().await?,
+            // A reform's event cannot be made again from its number.
+            PARK if matches!(source, Source::Reform(_)) => return Ok(false),
             // The next step passes over it.
             PARK if self
                 .store("ParkEvent", &park)
@@ -275,11 +275,17 @@ impl Worker {
         sequence: u64,
     ) -> Result<Step, ErrorDetail> {
         if let Some(scope) = &self.scope {
-            let range = sequence..sequence + 1;
-            let (reading, mut page) = scan(&self.service, reading, scope.clone(), range, 1).await?;
+            let units = self.subscription.units.map(|it| cursor::settled(it.from));
+            let end = Position { sequence, units };
+            let item = with_reader(&self.service, &reading, scope, |it| {
+                let event = cursor::event(it.view, sequence)?;
+                event.map_or(Ok(None), |event| it.item(Source::Event(event), end))
+            })?;
+            let items = Vec::from_iter(item);
+            let mut page = Page { items, end };
             page.admit(&self.service, context, &reading, scope, DELIVER)
                 .await?;
-            self.again = messages(page).next();
+            self.again = page.items.pop().map(Message::event);
         }
         if self.again.is_none() {
             self.unpark(sequence).await?;
@@ -300,7 +306,8 @@ impl Worker {
             let scope = Some(faults.none(filter)?.authorise(reading, context)?);
             if scope != self.scope {
                 // The queue may hold fields or persons that the purpose no longer covers.
-                (self.subscription.delivered, self.scope) = (self.delivered(), scope);
+                self.move_to(self.position());
+                self.scope = scope;
                 self.queue.clear();
                 self.again = None;
             }
@@ -327,7 +334,11 @@ impl Worker {
             return Ok(Step::Loaded);
         }
         let topic = self.subscription.topic();
-        if reading.read(|view| view.feed_head(topic.as_ref()))? <= Some(after) {
+        let from = Position::of(&self.subscription);
+        let is_behind_units = self.scope.as_ref().map_or(Ok(false), |scope| {
+            with_reader(service, &reading, scope, |it| it.is_behind_units(from))
+        })?;
+        if !is_behind_units && reading.read(|view| view.feed_head(topic.as_ref()))? <= Some(after) {
             return Ok(Step::Idle);
         }
         if let Some(scope) = &self.scope {
@@ -354,12 +365,14 @@ impl Worker {
                 return Ok(Step::Loaded);
             }
             let ends = discarded.into_iter().chain(fork).map(|it| it.0.start);
-            let range = after + 1..ends.min().unwrap_or(u64::MAX);
+            let (range, start) = ((from, ends.min().unwrap_or(u64::MAX)), Instant::now());
             let (reading, mut page) = scan(service, reading, scope.clone(), range, PAGE).await?;
+            service.feed.pace.charge(start.elapsed());
             page.admit(service, context, &reading, scope, DELIVER)
                 .await?;
-            self.subscription.delivered = page.end;
-            self.queue.extend(messages(page));
+            self.move_to(page.end);
+            self.queue
+                .extend(page.items.into_iter().map(Message::event));
         } else {
             // A message is overwritten only after a leader has delivered it.
             let message =
@@ -371,10 +384,20 @@ impl Worker {
         Ok(Step::Loaded)
     }
 
-    /// Everything up to this sequence is acknowledged or does not match.
-    fn delivered(&self) -> u64 {
-        let before_queue = self.queue.front().and_then(|it| it.sequence.checked_sub(1));
-        before_queue.unwrap_or(self.subscription.delivered)
+    fn move_to(&mut self, to: Position) {
+        (self.subscription.delivered, self.subscription.units) = (to.sequence, to.units);
+    }
+
+    /// Everything up to this position is acknowledged or does not match.
+    fn position(&self) -> Position {
+        let end = Position::of(&self.subscription);
+        self.queue.front().map_or(end, |it| match it.source {
+            Some((_, before)) => before,
+            None => Position {
+                sequence: it.sequence.checked_sub(1).unwrap_or(end.sequence),
+                ..end
+            },
+        })
     }
 
     fn report(&self, error: &str, failing: u64) {
@@ -387,8 +410,9 @@ impl Worker {
             if progress.last_error.is_empty() && !error.is_empty() {
                 tracing::warn!(subscription = %self.subscription.name(), error, "a webhook is failing");
             }
-            if progress.rewound_ms == self.subscription.rewound_ms {
-                progress.delivered = progress.delivered.max(self.delivered());
+            if progress.reached.rewound_ms == self.subscription.rewound_ms {
+                let at = self.position();
+                (progress.reached.delivered, progress.reached.units) = (at.sequence, at.units);
             }
             error.clone_into(&mut progress.last_error);
             progress.failing = failing;
@@ -414,6 +438,7 @@ impl Worker {
             forwarded: false,
             office: None,
             reads_relatives: false,
+            named_pin: None,
             organisation: Some(self.subscription.name().organisation.as_str().into()),
         })
     }

@@ -48,7 +48,7 @@ impl<'a> Search<'a> {
             .none(case)?
             .ok_or_else(|| incomplete("a case number is required"))?;
         let reading = service.open_latest(context).await?;
-        let purpose = reading.read(|view| granted(view, context, &request.purpose))?;
+        let purpose = granted(&reading, context, &request.purpose)?;
         let forbidden = || {
             ErrorDetail::new(
                 Code::NotAuthorised,
@@ -170,6 +170,7 @@ pub(crate) async fn identify(
             data,
             life_status,
             under_review,
+            death_date,
             ..
         } = release(&facts, &search.purpose.released);
         candidates.push(v1::IdentifiedPerson {
@@ -178,6 +179,7 @@ pub(crate) async fn identify(
             data,
             life_status,
             under_review,
+            death_date,
         });
         persons.push(id);
         named.extend(relatives(&facts, &search.purpose.released));

@@ -30,7 +30,7 @@ pub(crate) async fn verify_biometrics(
     faults.none(())?;
 
     let reading = service.open_latest(context).await?;
-    let purpose = reading.read(|view| granted(view, context, &request.purpose))?;
+    let purpose = granted(&reading, context, &request.purpose)?;
     let Some(purpose) = purpose.filter(|it| it.biometric_verify && identity.is_allowed(it)) else {
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
     };

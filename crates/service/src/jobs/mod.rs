@@ -24,6 +24,7 @@ impl Service {
             crate::persons::scan::expiry_job(),
             crate::cluster::sites::job(),
             crate::health::links::job(),
+            crate::feed::listings::expiry_job(),
         ];
         jobs.extend(crate::health::stores::jobs(self));
         jobs.extend(crate::health::files::matcher_job(self));

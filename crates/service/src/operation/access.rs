@@ -43,11 +43,12 @@ pub const OFFICES: Access = Access::Policy(&[Action::Submit(CommandName::Registe
 /// Offices, and citizens for their own record.
 pub const READ_RECORD: Access = Access::Policy(&[Action::ReadPerson, Action::ReadOwnRecord]);
 pub const READ_ACCESS_LOG: Access = Access::Policy(&[Action::Audit, Action::ReadOwnRecord]);
+pub(crate) const CITIZENS: Access = Access::Policy(&[Action::ReadOwnRecord]);
 pub const AUDIT: Access = Access::Policy(&[Action::Audit]);
 pub const QUERY_PERSON: Access = Access::Policy(&[Action::QueryPerson]);
 /// Offices, and agencies under a purpose.
 pub const READ_OR_QUERY: Access = Access::Policy(&[Action::ReadPerson, Action::QueryPerson]);
-/// Agencies for their own subscriptions; the centre and auditors for all.
+/// Agencies for their own subscriptions and customers; the centre and auditors for all.
 pub const SUBSCRIPTIONS: Access = Access::Policy(&[Action::Audit, Action::QueryPerson]);
 /// Offices and operators.
 pub const MATCHING_STATUS: Access = Access::Policy(&[Action::ReadPerson, Action::ReadMetrics]);

@@ -127,7 +127,8 @@ async fn require_ready(
         .reach(barrier, within / 4)
         .await
         .map_err(unconfirmed)?;
-    require_enabled(service)
+    require_enabled(service)?;
+    service.recount_registrations(within / 4).await
 }
 
 /// A principal, its area and its certificate chain.
@@ -268,6 +269,7 @@ impl Batch<'_> {
             organisation: None,
             office: None,
             reads_relatives: false,
+            named_pin: None,
         };
         let is_active = self.service.look_up_account(&mut context)?;
         let standing = match self.credential(actor, item)? {

@@ -131,7 +131,8 @@ fn find(
         }
     };
     let access = Access::new("GetPerson", purpose, vec![found.person]);
-    let access = access.identity_of((fields != Fields::All).then_some(found.person));
+    let mut access = access.identity_of((fields != Fields::All).then_some(found.person));
+    access.named_pin = replaced.then_some(*pin);
     let mut response = Vec::with_capacity(person.len() + REST_BYTES);
     encoding::bytes::encode(PERSON, &person, &mut response);
     if replaced {

@@ -108,8 +108,11 @@ pub(crate) async fn get_person(
         _ => Vec::new(),
     };
     let redacted = shown.iter().filter(|it| it.1 != Fields::All);
-    let access =
+    let mut access =
         Access::new("GetPerson", purpose, persons).identity_of(redacted.map(|it| it.0.person));
+    if let (true, SearchNumber::PersonRef(whose)) = (replaced, &number) {
+        access.named_pin = whose.pin().copied();
+    }
     let known_on = (request.known_at_ms != 0).then(|| CalendarDate::in_viet_nam(then));
     let past = true_on.or(known_on);
     let day = past.unwrap_or_else(|| service.reading_day(&reading));

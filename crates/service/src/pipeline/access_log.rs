@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 
 use banyan_consensus::DiskSpace;
 use banyan_domain::limits::PURPOSE_CHARS_MAX;
-use banyan_domain::{Actor, PersonId, Text, ViewFault};
+use banyan_domain::{Actor, PersonId, Pin, Text, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;
@@ -18,6 +18,8 @@ use prost::Message as _;
 use super::consistency::ReadSnapshot;
 use super::{errors, purposes};
 use crate::access::anchors::counts_as_query;
+use crate::directory::identity::own_record;
+use crate::operation::released_by;
 use crate::{CallContext, Service};
 
 /// The principal and role in the record of a caller without an account.
@@ -44,33 +46,10 @@ pub(crate) struct Access {
     pub(crate) released: Vec<&'static str>,
     /// What was compared with the caller's input.
     pub(crate) checked: Vec<&'static str>,
+    /// The PIN by which the caller named the subject, if it may not be the current one.
+    pub(crate) named_pin: Option<Pin>,
     identity_only: Vec<PersonId>,
     relatives: Vec<PersonId>,
-}
-
-/// The kind of data that a method releases, unless a purpose selects fields.
-fn released_by(method: &str) -> Option<&'static str> {
-    Some(match method {
-        "GetPerson" | "GetPersons" | "FindPersons" | "ScanPersons" | "DryRun" => "record",
-        "ListWork" => "record",
-        "ListOutbox" | "GetOutboxItem" | "RetryOutboxItem" | "WithdrawOutboxItem" => "record",
-        "GetHistory" => "history",
-        "GetResidence" | "IssueConfirmation" | "VerifyConfirmation" => "residence",
-        "GetCards" | "ListCards" | "ListBiometricReviews" => "cards",
-        "GetCardStatus" => "card_status",
-        "GetCardImages" => "images",
-        "ListAttachments" => "attachments",
-        "GetAttachment" => "scan",
-        "ListMoves" => "residence",
-        "ListCorrections" => "corrections",
-        "ListDrafts" => "drafts",
-        "ListChildren" => "name",
-        "ListParentBars" => "parent_bars",
-        "ListAccess" => "access_log",
-        "ListAudit" => "audit_trail",
-        "ListCustomers" => "pin",
-        _ => return None,
-    })
 }
 
 impl Access {
@@ -80,6 +59,7 @@ impl Access {
             purpose,
             released: Vec::from_iter(released_by(method).filter(|_| !persons.is_empty())),
             checked: Vec::new(),
+            named_pin: None,
             identity_only: Vec::new(),
             relatives: Vec::new(),
             persons,
@@ -140,12 +120,25 @@ impl Access {
 
     /// The record with its purpose's delay, and whether the caller is forbidden that purpose.
     pub(crate) fn stored(
-        self,
+        mut self,
         view: &ReadView,
         actor: &Actor,
         organisation: &str,
         time_ms: i64,
     ) -> Result<(StoredAccess, bool), ViewFault> {
+        // If a merge is parted, the person whom the caller meant must still see this read.
+        if let Some(pin) = &self.named_pin
+            && let Some(holder) = view.get_by_pin(pin)?
+            && self.persons.contains(&holder.person)
+            && !self.relatives.contains(&holder.person)
+            && let own = own_record(view, &holder, pin)?
+            && !self.persons.contains(&own)
+        {
+            self.persons.push(own);
+            if self.identity_only.contains(&holder.person) {
+                self.identity_only.push(own);
+            }
+        }
         let ids = |persons: &[PersonId]| persons.iter().map(|it| it.get()).collect();
         let mut record = StoredAccess {
             time_ms,
@@ -251,6 +244,7 @@ impl Service {
         if context.reads_relatives {
             access = access.only_about([]);
         }
+        access.named_pin = access.named_pin.or(context.named_pin);
         // This view is at least as new as the handler's snapshot.
         let (mut record, is_forbidden) = self.read_local(|view| {
             access.stored(
@@ -262,7 +256,7 @@ impl Service {
         })?;
         // In a record about nobody, the text can be something else, such as the name of a topic.
         if is_forbidden && !record.person_ids.is_empty() {
-            let text = "the purpose is suspended or not granted to the organisation";
+            let text = "the purpose is suspended or not granted to the organisation, or the account awaits approval";
             return Err(ErrorDetail::new(Code::NotAuthorised, text));
         }
         record.position = as_of.position;

@@ -132,6 +132,7 @@ impl Gate {
                 organisation: None,
                 office: None,
                 reads_relatives: false,
+                named_pin: None,
             },
             pass,
         })

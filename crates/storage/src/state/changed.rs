@@ -27,6 +27,15 @@ pub fn first_where_not(end: u64, is_before: impl Fn(u64) -> Read<bool>) -> Read<
     Ok(low)
 }
 
+/// The log index from which the audit records are of a time or later.
+pub fn first_index_since<S: Records>(view: &StateView<S>, since: Timestamp) -> Read<u64> {
+    let end = view.applied()?.map_or(0, |it| it.position.index + 1);
+    first_where_not(end, |index| {
+        let first = view.audit_from(index, 0, 1)?.pop();
+        Ok(first.is_some_and(|it| it.time < since))
+    })
+}
+
 /// Visits the audit records from a log index on.
 pub fn visit_audit<S: Records>(
     view: &StateView<S>,
@@ -63,11 +72,7 @@ pub(super) fn card_files_since<S: Records>(
     view: &StateView<S>,
     since: Timestamp,
 ) -> Read<BTreeSet<CardId>> {
-    let end = view.applied()?.map_or(0, |it| it.position.index + 1);
-    let index = first_where_not(end, |index| {
-        let first = view.audit_from(index, 0, 1)?.pop();
-        Ok(first.is_some_and(|it| it.time < since))
-    })?;
+    let index = first_index_since(view, since)?;
     let sequence = first_where_not(view.next_in(Series::Events)?, |sequence| {
         let first = view.events_from(EventSequence(sequence), 1)?.pop();
         Ok(first.is_some_and(|it| it.log_index < index))

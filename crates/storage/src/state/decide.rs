@@ -193,7 +193,7 @@ impl<S: Records> Group<'_, S> {
             }
             EntryKind::Feed(update) => self
                 .view
-                .stage_feed(update, &mut self.changes)
+                .stage_feed(update, position.index, &mut self.changes)
                 .map_err(cannot_read)?,
             EntryKind::Anchors(anchors) => self
                 .view

@@ -6,9 +6,9 @@
 //! | 0x79 | name | `StoredSubscription` |
 //! | 0x7a | name | `StoredTopic` |
 //! | 0x7b | name, sequence modulo 256 in 8 bytes | `TopicMessage` |
-//! | 0x7c | `ORGANISATION/PURPOSE/`, person 8 | the latest event when the customer was added |
+//! | 0x7c | `ORGANISATION/PURPOSE/`, person 8 | `StoredListing`; see `listings` |
 
-use banyan_domain::{FeatureLevel, PersonId, View as _, ViewFault};
+use banyan_domain::{FeatureLevel, View as _, ViewFault};
 use banyan_wire::record::feed::{
     Change, FeedName, FeedUpdate, StoredSubscription, StoredTopic, TOPIC_MESSAGES, TopicMessage,
 };
@@ -17,7 +17,7 @@ use prost::Message;
 use super::batch::Changes;
 use super::records::Records;
 use super::schema::Family;
-use super::schema::tags::{CUSTOMER, MESSAGE, REVISION, SUBSCRIPTION, TOPIC};
+use super::schema::tags::{MESSAGE, REVISION, SUBSCRIPTION, TOPIC};
 use super::view::{StateView, fault};
 
 impl<S: Records> StateView<S> {
@@ -80,32 +80,11 @@ impl<S: Records> StateView<S> {
             .collect())
     }
 
-    /// If a record is on a list of customers, the sequence after which its events are shown.
-    pub fn customer(&self, list: &FeedName, person: PersonId) -> Result<Option<u64>, ViewFault> {
-        self.feed_value(&customer_key(list, person.get()))
-    }
-
-    /// Up to `limit` records of a list of customers, in order, starting at `from`.
-    pub fn customers(
-        &self,
-        list: &FeedName,
-        from: PersonId,
-        limit: usize,
-    ) -> Result<Vec<PersonId>, ViewFault> {
-        let [from, until] = [from.get(), u64::MAX].map(|it| customer_key(list, it));
-        let mut found = Vec::new();
-        self.records
-            .scan(Family::Indexes, &from, &until, |key, _| {
-                found.extend(key.last_chunk().map(|it| PersonId(u64::from_be_bytes(*it))));
-                Ok(found.len() < limit)
-            })?;
-        Ok(found)
-    }
-
     /// Stages an entry. The view must show all earlier entries.
     pub(super) fn stage_feed(
         &self,
         update: &FeedUpdate,
+        log_index: u64,
         changes: &mut Changes,
     ) -> Result<(), ViewFault> {
         if self.features()?.level < FeatureLevel::RELEASE_0_2 {
@@ -117,17 +96,15 @@ impl<S: Records> StateView<S> {
         if let Some(change) = &update.change {
             if update.revision == self.feed_revision()? {
                 put(changes, &[REVISION], &(update.revision + 1));
-                self.stage_feed_change(change, changes)?;
+                self.stage_feed_change(change, log_index, changes)?;
             }
             return Ok(());
         }
         for progress in &update.progress {
             if let Some(name) = &progress.name
                 && let Some(mut stored) = self.subscription(name)?
-                && (stored.salt, stored.rewound_ms) == (progress.salt, progress.rewound_ms)
-                && stored.delivered < progress.delivered
+                && stored.advance(progress)
             {
-                stored.delivered = progress.delivered;
                 put(changes, &key(SUBSCRIPTION, name), &stored);
             }
         }
@@ -144,6 +121,7 @@ impl<S: Records> StateView<S> {
         put(changes, &[REVISION], &(self.feed_revision()? + 1));
         for mut it in self.subscriptions()? {
             if it.topic().is_none() {
+                it.units.take_if(|_| it.delivered >= first);
                 (it.delivered, it.rewound_ms) = (it.delivered.min(first - 1), rewound_ms);
                 put(changes, &key(SUBSCRIPTION, it.name()), &it);
             }
@@ -151,21 +129,26 @@ impl<S: Records> StateView<S> {
         Ok(())
     }
 
-    fn stage_feed_change(&self, change: &Change, changes: &mut Changes) -> Result<(), ViewFault> {
+    fn stage_feed_change(
+        &self,
+        change: &Change,
+        log_index: u64,
+        changes: &mut Changes,
+    ) -> Result<(), ViewFault> {
         let topic = |name: &FeedName, published| StoredTopic {
             name: Some(name.clone()),
             published,
         };
         match change {
             Change::PutSubscription(new) => {
-                let delivered = self
-                    .subscription(new.name())?
-                    .map_or(new.delivered, |old| old.delivered);
+                let old = self.subscription(new.name())?;
+                let old = old.as_ref().unwrap_or(new);
                 put(
                     changes,
                     &key(SUBSCRIPTION, new.name()),
                     &StoredSubscription {
-                        delivered,
+                        delivered: old.delivered,
+                        units: old.units,
                         ..(**new).clone()
                     },
                 );
@@ -180,16 +163,7 @@ impl<S: Records> StateView<S> {
                     changes.delete(Family::Indexes, message);
                 }
             }
-            Change::Customers(change) => {
-                let list = change.list.clone().unwrap_or_default();
-                let head = self.feed_head(None)?.unwrap_or(0);
-                for person in &change.add {
-                    put(changes, &customer_key(&list, *person), &head);
-                }
-                for person in &change.remove {
-                    changes.delete(Family::Indexes, &customer_key(&list, *person));
-                }
-            }
+            Change::Customers(change) => self.stage_customers(change, log_index, changes)?,
             Change::Publish(message) => {
                 if let Some(name) = &message.topic
                     && let Some(head) = self.feed_head(Some(name))?
@@ -218,23 +192,22 @@ impl<S: Records> StateView<S> {
         Ok(valid)
     }
 
-    fn feed_value<M: Message + Default>(&self, key: &[u8]) -> Result<Option<M>, ViewFault> {
+    pub(super) fn feed_value<M: Message + Default>(
+        &self,
+        key: &[u8],
+    ) -> Result<Option<M>, ViewFault> {
         self.records.get(Family::Indexes, key, |plain| {
             M::decode(plain).map_err(fault)
         })
     }
 }
 
-fn put(changes: &mut Changes, key: &[u8], value: &impl Message) {
+pub(super) fn put(changes: &mut Changes, key: &[u8], value: &impl Message) {
     changes.put(Family::Indexes, key, &value.encode_to_vec());
 }
 
-fn key(tag: u8, name: &FeedName) -> Vec<u8> {
+pub(super) fn key(tag: u8, name: &FeedName) -> Vec<u8> {
     [&[tag], format!("{name}/").as_bytes()].concat()
-}
-
-fn customer_key(list: &FeedName, person: u64) -> Vec<u8> {
-    [key(CUSTOMER, list), person.to_be_bytes().into()].concat()
 }
 
 fn message_key(topic: &FeedName, sequence: u64) -> Vec<u8> {

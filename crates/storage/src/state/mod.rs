@@ -26,6 +26,7 @@ mod guests;
 mod inbox;
 mod install;
 mod level_zero;
+mod listings;
 mod maintenance;
 mod markers;
 mod merge;

@@ -50,6 +50,9 @@ struct DirectoryVersion {
     pending: Option<v1::Officer>,
     /// The officer who alone vouches for this account's sign-in.
     sponsor: Option<String>,
+    /// The officer who last granted or widened a purpose through this entry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    grantor: Option<String>,
 }
 
 impl DirectoryPage {
@@ -59,6 +62,7 @@ impl DirectoryPage {
             version: it.version,
             pending: it.pending,
             sponsor: given(it.sponsor),
+            grantor: given(it.grantor),
             provenance: it.provenance.as_ref().map(Provenance::of),
         };
         Self {
@@ -74,6 +78,8 @@ pub struct Released {
     data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]
     life_status: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    death_date: Option<String>,
     /// Fields that the registry does not vouch for. `pin` stands for the whole record.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     under_review: Vec<String>,
@@ -105,6 +111,7 @@ impl Released {
             data: Data::of(&it.data.unwrap_or_default()),
             under_review: it.under_review,
             life_status,
+            death_date: it.death_date.as_ref().map(super::date),
             verified: matched.chain(mismatched).collect(),
             replaced: it.replaced,
             current_pin: given(it.current_pin),

@@ -50,6 +50,8 @@ struct IdentifiedPerson {
     data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]
     life_status: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    death_date: Option<String>,
     /// Fields that the registry does not vouch for. `pin` stands for the whole record.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     under_review: Vec<String>,
@@ -59,6 +61,7 @@ impl Identification {
     pub fn of(found: v1::IdentifyResponse) -> Self {
         let candidates = found.candidates.into_iter().map(|it| IdentifiedPerson {
             life_status: given(word(it.life_status().as_str_name(), "LIFE_STATUS_")),
+            death_date: it.death_date.as_ref().map(super::date),
             pin: it.pin,
             score: it.score,
             data: Data::of(&it.data.unwrap_or_default()),

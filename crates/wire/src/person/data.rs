@@ -63,6 +63,7 @@ pub fn places_mut(data: &mut v1::PersonData) -> Vec<(PersonField, &mut Option<v1
 /// Moves the fields that a birth registration can state out of `data`.
 pub fn take_birth(data: &mut v1::PersonData) -> v1::RegisterBirth {
     v1::RegisterBirth {
+        pin: String::new(),
         name: take(&mut data.name),
         birth_date: take(&mut data.birth_date),
         sex: take(&mut data.sex),

@@ -129,12 +129,16 @@ pub fn decode_directory_entry(bytes: &[u8]) -> Result<EntryVersion, DecodeError>
         let version = it.version.unwrap_or_default();
         let actor = read_actor(&it.actor.unwrap_or_default())?;
         let entry = version.entry.unwrap_or_default();
-        let sponsor = crate::cards::given(&*version.sponsor).map(EntryId::new_typed);
+        let officer = |id: &str, field| {
+            let id = crate::cards::given(id).map(EntryId::new_typed);
+            id.transpose().map_err(|it| vec![it.at(field)])
+        };
         Ok(EntryVersion {
             entry: read_entry(&entry)?,
             terms: read_terms(&entry)?,
             pending: version.pending.as_ref().map(read_officer).transpose()?,
-            sponsor: sponsor.transpose().map_err(|it| vec![it.at("sponsor")])?,
+            sponsor: officer(&version.sponsor, "sponsor")?,
+            grantor: officer(&version.grantor, "grantor")?,
             version: VersionNumber(version.version),
             provenance: read_provenance(&version.provenance.unwrap_or_default(), actor, it.term)?,
         })

@@ -30,6 +30,7 @@ fn the_table_lists_the_members_of_the_messages() {
     );
     let mut birth = Vec::from_iter(FIELDS.iter().filter(|it| it.at_birth).map(|it| it.name));
     let mut stated = members("RegisterBirth");
+    birth.push("pin");
     birth.sort_unstable();
     stated.sort_unstable();
     assert_eq!(stated, birth);

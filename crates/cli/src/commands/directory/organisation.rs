@@ -7,6 +7,7 @@ use super::{Common, Target, set};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::output::note;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -115,8 +116,25 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
 async fn officer(global: &Global, command: OfficerCommand) -> Result<Exit, Failure> {
     let kind = DirectoryKind::Officer;
     match command {
-        OfficerCommand::Add(new) => new.target.create(global, &|it| new.edit(it)).await,
-        OfficerCommand::Update(new) => new.target.change(global, kind, &|it| new.edit(it)).await,
+        OfficerCommand::Add(new) => {
+            let exit = new.target.create(global, &|it| new.edit(it)).await?;
+            if new.role.as_deref() == Some("agency") && new.subject.iter().any(|it| !it.is_empty())
+            {
+                note(
+                    "this account can use no purpose until another centre officer runs `banyan org officer approve`",
+                );
+            }
+            Ok(exit)
+        }
+        OfficerCommand::Update(new) => {
+            let exit = new.target.change(global, kind, &|it| new.edit(it)).await?;
+            if new.role.is_some() || new.area.is_some() {
+                note(
+                    "a certificate keeps its own role and area; to change those, issue a new one and revoke the old one",
+                );
+            }
+            Ok(exit)
+        }
         OfficerCommand::Approve {
             expected_version,
             target,

@@ -29,7 +29,7 @@ pub(crate) struct Purpose {
     /// The law that permits the queries
     #[arg(long, value_name = "TEXT")]
     legal_basis: Option<String>,
-    /// All fields that are returned in full, separated by commas; without a value, none
+    /// All fields that are returned in full, such as name,life_status,death_date; without a value, none
     #[arg(long, value_name = "FIELD", value_delimiter = ',', num_args = 0..=1)]
     released: Option<Vec<String>>,
     /// All fields that can only be checked, with a yes or no
@@ -74,6 +74,12 @@ pub(crate) struct Purpose {
     /// Whether the change feed has only the organisation's listed customers [initially: false]
     #[arg(long, value_name = "BOOL")]
     customers_only: Option<bool>,
+    /// Days until a customer's listing expires unless it is added again; 0 for never [initially: 0]
+    #[arg(long, value_name = "DAYS")]
+    listing_days: Option<u32>,
+    /// Whether citizens can end their own listing [initially: false]
+    #[arg(long, value_name = "BOOL")]
+    citizens_may_end: Option<bool>,
     #[command(flatten)]
     target: Target,
 }
@@ -147,6 +153,8 @@ impl Purpose {
         set(&mut terms.by_cmnd, self.by_cmnd.as_ref());
         set(&mut terms.fold_names, self.fold_names.as_ref());
         set(&mut terms.customers_only, self.customers_only.as_ref());
+        set(&mut terms.listing_days, self.listing_days.as_ref());
+        set(&mut terms.citizens_may_end, self.citizens_may_end.as_ref());
         // A cluster that is not upgraded yet takes no terms.
         entry.terms = (entry.terms.is_some() || terms != v1::Terms::default()).then_some(terms);
         let it = entry

@@ -48,8 +48,45 @@ impl<V: View> Family<'_, V> {
             return Ok(Err(Rejection::HeldByLink { field }));
         }
         self.recheck_kinship(derived)?;
+        if self.work.has(Feature::NamedPinsFollow) {
+            self.restate_namers()?;
+        }
         self.drop_unchanged();
         Ok(Ok(()))
+    }
+
+    /// Gives a version, and so an event, to the records that name a renumbered or closed one by PIN.
+    /// Readers resolve that PIN, so their answers change even if the stored data does not.
+    fn restate_namers(&mut self) -> Result<(), ViewFault> {
+        let (own, others) = self.change.records.split_at(self.given);
+        let is_renumbered = |it: &&Staged| {
+            let differs = |before: &PersonVersion| before.is_numbered_unlike(&it.after);
+            it.before.iter().any(differs)
+        };
+        let mut pins = Vec::new();
+        for it in own.iter().filter(is_renumbered) {
+            for record in it.after.all_records() {
+                pins.extend(
+                    history(self.work.view, record)?
+                        .iter()
+                        .filter_map(|it| it.pin),
+                );
+            }
+        }
+        for (at, it) in others.iter().enumerate() {
+            let data = &it.after.data;
+            let named = [
+                &data.father,
+                &data.mother,
+                &data.spouse,
+                &data.legal_representative,
+            ];
+            let mut named = named.into_iter().flatten().filter_map(|it| it.pin);
+            if !it.after.is_closed() && named.any(|it| pins.contains(&it)) {
+                self.restated.push(self.given + at);
+            }
+        }
+        Ok(())
     }
 
     /// Derives one stored record. Whatever stays in the change had drifted. An upgrade also
@@ -122,7 +159,7 @@ impl<V: View> Family<'_, V> {
 
     /// Queues a record of the command, and those whose derivation reads what it has changed.
     fn queue_affected(&mut self, at: At) -> Result<(), ViewFault> {
-        if at > 0 && matches!(self.work.envelope.command, Command::RegisterBirth(_)) {
+        if at > 0 && self.work.envelope.command.birth().is_some() {
             // Nothing in a parent's record depends on a newborn.
             return Ok(());
         }

@@ -192,29 +192,25 @@ async fn merged_person_is_not_deleted_from_the_feed(
         cursor: "start".into(),
         ..Default::default()
     };
-    assert_eq!(
-        feed.read_events(request.clone())
+    let mut registrations = async || {
+        let events = feed
+            .read_events(request.clone())
             .await
             .unwrap()
             .into_inner()
-            .events
-            .len(),
-        2
-    );
+            .events;
+        events
+            .iter()
+            .filter(|it| it.kind == "PersonRegistered")
+            .count()
+    };
+    assert_eq!(registrations().await, 2);
     centre.ok("DELETE /pr/v1/persons/R1", Null).await;
     // A record that holds another one cannot be voided.
     reviewer
         .fails("DELETE /pr/v1/persons/R1", Null, (400, 356))
         .await;
-    assert_eq!(
-        feed.read_events(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .events
-            .len(),
-        2
-    );
+    assert_eq!(registrations().await, 2);
 }
 
 #[test]

@@ -34,7 +34,9 @@ impl<S: Records> StateView<S> {
                     found.breach(Invariant::EventsAreWhole, None, what);
                 }
                 next = reserved.at_or_after(sequence.get() + 1);
-                events.add(&schema::version_key(event.person, event.version), &[]);
+                if event.kind.makes_version() {
+                    events.add(&schema::version_key(event.person, event.version), &[]);
+                }
                 Ok(!stopped.load(Ordering::Relaxed))
             })?;
         if next != counters.next_event || events != versions {
