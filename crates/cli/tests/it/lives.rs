@@ -3,6 +3,9 @@
 
 #![expect(clippy::print_stdout, reason = "a failure shows the steps before it")]
 
+mod agencies;
+#[path = "../../../domain/tests/it/lives/agency.rs"]
+mod agency;
 #[path = "../../../domain/tests/it/lives/events.rs"]
 mod events;
 mod readers;
@@ -23,6 +26,7 @@ use banyan_wire::command::command_to_wire;
 use banyan_wire::person::person_data_to_wire;
 use banyan_wire::v1;
 
+use self::agencies::Agencies;
 use self::events::{Events, Step, fields, reversal};
 use self::readers::Readers;
 use self::town::Town;
@@ -64,6 +68,7 @@ async fn live(seed: u64, upgrades: bool) {
         history.model.tell(&[("given", "feature level 3")]);
     }
     let (mut events, mut readers) = (Events::new(seed), Readers::new(&cluster, &desk));
+    let mut agencies = None;
     for step in events.import() {
         history.take(&step).await;
     }
@@ -81,6 +86,11 @@ async fn live(seed: u64, upgrades: bool) {
         }
         if upgrades && number == 50 {
             history.upgrade(&mut cluster).await;
+        }
+        if number % 5 == 0 && (!upgrades || number >= 50) {
+            agencies
+                .get_or_insert_with(|| Agencies::new(&cluster, &desk, seed))
+                .check(&history.town, &history.model.view);
         }
         if number % 25 == 0 && (!upgrades || number >= 50) {
             println!("seed {seed}, step {number}");

@@ -4,10 +4,12 @@
 //! `LIVES` sets the number of histories and `LIVES_FROM` the first seed. `LIVES_LAW` shrinks only
 //! the laws that contain its text.
 
+mod agency;
 mod counts;
 mod entries;
 mod events;
 mod family;
+mod feeds;
 mod past;
 mod reversals;
 mod town;
@@ -116,6 +118,7 @@ struct History {
     town: Town,
     entries: Entries,
     counts: Counts,
+    feeds: feeds::Feeds,
     verdict: Verdict,
     steps: Vec<Step>,
     /// Every block that was sent, including reversals.
@@ -272,6 +275,7 @@ impl History {
                 );
             }
             self.counts.check(view, &town, today, verdict);
+            self.feeds.check(view, &town, today, verdict);
             if self.is_replay || self.blocks.len().is_multiple_of(32) {
                 let earlier = CalendarDate::new(today.year(), today.month() - 1, 25).unwrap();
                 past::check(view, &town, earlier, false, verdict);
