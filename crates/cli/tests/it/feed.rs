@@ -467,3 +467,34 @@ async fn a_take_over_tells_a_webhook_which_events_to_undo() {
         .unwrap();
     it.finish();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_keeps_a_citizens_refusal_and_a_webhooks_new_url() {
+    let mut it = Story::start().await;
+    it.centre("purpose update tax --customers-only true --citizens-may-end true");
+    let pin = it.birth(1, INSIDE);
+    let add =
+        format!("customer add {pin} --purpose tax --name 'Trần Thị Hoà' --birth-date 2020-01-01");
+    it.run(AGENCY, &add);
+    it.subscribe("a");
+    let backup = it.run("operator@central", "backup create --to repo")["id"].clone();
+    it.run("citizen-1", "customer end finance --purpose tax");
+    assert_eq!(it.receiver.wait("a", 1).await[0].json()["cause"], "citizen");
+    it.run(
+        AGENCY,
+        &format!("subscription update a --url {}", it.receiver.url("b")),
+    );
+    crate::backup::archived(&it.desk).await;
+    it.cluster.kill_all().await.unwrap();
+    drop(it.cluster);
+    it.desk.types(&format!("rm -r cluster/nodes/*/data && banyan backup restore --from repo --backup {backup} --dir cluster")).ends_with(0);
+    it.cluster = crate::backup::start(&it.desk, &[]).await;
+
+    it.refused(&add, "the citizen has ended");
+    let followers = it.run("citizen-1", "customer followers");
+    assert_eq!(followers["followers"][0]["listing"], json!(null));
+    let sent = it.receiver.wait("b", 2).await;
+    let kinds = Value::from_iter(sent.iter().map(|it| it.json()["kind"].take()));
+    assert_eq!(kinds, json!(["RegistryRestored", "ListingEnded"]));
+    it.finish();
+}

@@ -19,6 +19,8 @@ mod connections;
 mod consistency;
 mod documents;
 mod drills;
+mod feed;
+mod followers;
 mod forecast;
 mod forwarding;
 mod health;

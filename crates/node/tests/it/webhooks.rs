@@ -184,3 +184,53 @@ fn secrets_overlap_and_only_the_centre_lifts_its_pause() {
     assert_eq!(it.change(CENTRE, "resume", json!({})), 200);
     it.until("state", json!("active"));
 }
+
+#[test]
+fn a_new_url_keeps_the_backlog_and_a_removal_reports_it() {
+    let it = Story::start(410, json!({}));
+    it.until("state", json!("gone"));
+    let dry_run = json!({"action": "remove", "id": "s", "dry_run": true});
+    let removed = it.api.ok(BANK, "/subscriptions/change", &dry_run)["removed"].take();
+    assert_eq!(
+        [&removed["backlog"], &removed["cursor"]],
+        [&json!(3), &json!("start")]
+    );
+    it.status.store(200, Ordering::Relaxed);
+    let to = |url: &str| json!({"webhook": {"url": url}});
+    assert_ne!(
+        it.change(BANK, "update", to("https://unlisted.example/")),
+        200
+    );
+    assert_eq!(it.change(CENTRE, "update", to(&it.url)), 403);
+    assert_eq!(
+        it.change(BANK, "update", to(&format!("{}new", it.url))),
+        200
+    );
+    assert_eq!(it.names(3), "Một Hai Ba");
+}
+
+#[test]
+fn a_reform_reaches_a_webhook_without_any_later_event() {
+    let it = Story::start(200, json!({}));
+    let mut purposes = it
+        .api
+        .ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+    let mut entry = purposes["entries"][0]["entry"].take();
+    entry["purpose"]["feed"]["area"] = json!("42");
+    it.until("delivered", json!(3));
+    assert_eq!(it.api.entry(CENTRE, 1, entry).0, 200);
+    it.status.store(503, Ordering::Relaxed);
+    let units =
+        json!([{"unit": "16681", "name": "Phường Đi", "above": "436", "heir_of": ["16681"]}]);
+    let reform = json!({"since": super::api::day(0), "units": units});
+    it.api.accepts(CENTRE, "reform_units", reform);
+    it.until("state", json!("failing"));
+    it.until("backlog", json!(3));
+    // A new worker continues from the stored progress.
+    assert_eq!(it.change(BANK, "rotate", json!({"secret_version": 2})), 200);
+    it.status.store(200, Ordering::Relaxed);
+    it.delivered(6);
+    let moved = json!({"province": "42", "ward": "16681"});
+    it.api.person(data("Tư", "1980-02-02", "male", &moved));
+    assert_eq!(it.names(7), "Một Hai Ba Một Hai Ba Tư");
+}

@@ -1,0 +1,321 @@
+//! Lists of customers: their rows, who sees them, and how listings end.
+
+use banyan_service::clock::{Clock as _, SystemClock};
+use banyan_wire::internal_v1::{CustomerChange, FeedName, FeedUpdate, feed_update::Change};
+use serde_json::{Value, json};
+
+use super::api::{AUDITOR, Api, BANK, CENTRE, SECOND, data, day, eventually, name, vinh, with};
+use super::cluster::PATIENCE;
+use super::feed::{dies, members, read};
+
+const CITIZEN: &str = "citizen-1/citizen/-";
+
+/// A bank that follows its customers' deaths, and three persons.
+fn start(purpose: Value, terms: Value) -> (Api, [String; 3]) {
+    let api = Api::start(1, "");
+    let feed = json!({"kinds": ["DeathRecorded"], "area": "all", "daily_limit": 99});
+    api.bank(
+        with(
+            json!({"released": ["name", "birth_date"], "feed": feed}),
+            purpose,
+        ),
+        with(json!({"customers_only": true}), terms),
+    );
+    let pins = ["Một", "Hai", "Ba"].map(|it| api.person(data(it, "1950-01-01", "male", &vinh())));
+    (api, pins)
+}
+
+fn change(api: &Api, rows: Value) -> Value {
+    api.ok(
+        BANK,
+        "/customers/change",
+        &with(json!({"purpose": "bank"}), rows),
+    )
+}
+
+fn add(api: &Api, pin: &str) -> Value {
+    change(api, json!({"add": [{"pin": pin}]}))["results"][0]["outcome"].take()
+}
+
+/// Lists all three persons in the past.
+fn list_days_ago(api: &Api, days: i64, delay_days: i64) {
+    let service = api.cluster.nodes[0].as_ref().unwrap().service().unwrap();
+    let long_ago = CustomerChange {
+        list: Some(FeedName {
+            organisation: "bank".into(),
+            id: "bank".into(),
+        }),
+        add: vec![1, 2, 3],
+        time_ms: SystemClock.now_ms() - days * 86_400_000,
+        delay_ms: delay_days * 86_400_000,
+        ..Default::default()
+    };
+    let update = FeedUpdate {
+        change: Some(Change::Customers(long_ago)),
+        ..Default::default()
+    };
+    api.cluster
+        .run(service.consensus.update_feed(update, PATIENCE))
+        .unwrap();
+}
+
+fn followers(api: &Api, who: &str, request: Value) -> Vec<Value> {
+    let all = api.ok(who, "/followers/list", &request);
+    all["followers"].as_array().unwrap().clone()
+}
+
+fn decide(api: &Api, action: &str) -> (u16, Value) {
+    let request = json!({"action": action, "organisation": "bank", "purpose": "bank"});
+    let (status, mut answer) = api.post(CITIZEN, "/followers/change", &request);
+    (status, answer["changed"].take())
+}
+
+#[test]
+fn each_row_has_a_result_and_the_miss_limit_stops_no_event() {
+    let (api, pins) = start(json!({"miss_limit": 1}), json!({}));
+    dies(&api, &pins[1], "deceased");
+    let answer = change(
+        &api,
+        json!({"add": [{"pin": pins[0]}, {"pin": "12"}, {"pin": pins[1]}, {"pin": pins[0]},
+            {"pin": pins[2], "birth_date": "31/2/1950"}, {"pin": pins[2], "name": name("Sai")},
+            {"pin": pins[2]}], "remove": ["x", pins[2]]}),
+    );
+    let results = |member: &str| {
+        members(
+            answer[member].as_array().unwrap(),
+            &["outcome", "life_status"],
+        )
+    };
+    assert_eq!(
+        results("results"),
+        json!([
+            ["listed", ""],
+            ["invalid", ""],
+            ["listed", "deceased"],
+            ["already_listed", ""],
+            ["invalid", ""],
+            ["unmatched", ""],
+            ["limit", ""]
+        ])
+    );
+    assert_eq!(
+        results("removals"),
+        json!([["invalid", ""], ["not_listed", ""]])
+    );
+    assert_eq!(answer["unmatched"], json!([1, 4, 5, 6]));
+    let blocked = json!({"purpose": "bank", "add": [{"pin": pins[0]}]});
+    assert_eq!(
+        api.post(BANK, "/customers/change", &blocked).1["code"],
+        "BNY-0212"
+    );
+    dies(&api, &pins[0], "deceased");
+    let annulment = json!({"pin": pins[1], "expected_version": 2, "reason": "Alive"});
+    api.accepts(SECOND, "annul_death", annulment);
+    assert_eq!(
+        members(&read(&api, &mut json!("start")), &["kind", "pin"]),
+        json!([["DeathRecorded", pins[0]], ["DeathAnnulled", pins[1]]])
+    );
+}
+
+#[test]
+fn a_citizen_sees_and_ends_a_listing_and_the_agency_is_told() {
+    let (api, pins) = start(json!({}), json!({"citizens_may_end": true}));
+    assert_eq!(add(&api, &pins[0]), "listed");
+    let seen = followers(&api, CITIZEN, json!({}));
+    assert_eq!(
+        members(&seen, &["organisation_title", "may_end"]),
+        json!([["Bank", true]])
+    );
+    assert!(followers(&api, "citizen-2/citizen/-", json!({})).is_empty());
+    assert_eq!(
+        [decide(&api, "end"), decide(&api, "end")],
+        [(200, json!(true)), (200, json!(false))]
+    );
+    assert_eq!(
+        change(&api, json!({"remove": [pins[0]]}))["removals"][0]["outcome"],
+        "not_listed"
+    );
+    assert_eq!(add(&api, &pins[0]), "ended_by_citizen");
+    assert_eq!(
+        followers(&api, CITIZEN, json!({}))[0]["listing"],
+        json!(null)
+    );
+    assert_eq!(decide(&api, "allow"), (200, json!(true)));
+    assert_eq!(add(&api, &pins[0]), "listed");
+    // The agency reads only now.
+    let events = read(&api, &mut json!("start"));
+    assert_eq!(
+        members(&events, &["kind", "pin", "coverage", "cause"]),
+        json!([["ListingEnded", pins[0], "left", "citizen"]])
+    );
+    assert_eq!(events[0]["data"]["name"], json!(null));
+    change(&api, json!({"remove": [pins[0]]}));
+    assert_eq!(
+        api.accesses(CITIZEN, json!({"operation": "RemoveCustomer"}))
+            .len(),
+        1
+    );
+}
+
+#[test]
+fn a_delay_hides_a_listing_from_the_citizen_but_not_from_auditors() {
+    for delay in [0, 30] {
+        let (api, pins) = start(json!({"disclosure_delay_days": delay}), json!({}));
+        add(&api, &pins[0]);
+        assert_eq!(followers(&api, CITIZEN, json!({})).is_empty(), delay > 0);
+        assert_eq!(decide(&api, "end").0, if delay > 0 { 200 } else { 403 });
+        assert_eq!(followers(&api, AUDITOR, json!({"pin": pins[0]})).len(), 1);
+        let list = json!({"purpose": "bank", "organisation": "bank"});
+        assert_eq!(
+            api.ok(AUDITOR, "/customers/list", &list)["pins"],
+            json!([pins[0]])
+        );
+        let log = Value::from(api.accesses(CITIZEN, json!({}))).to_string();
+        assert_eq!(log.contains("bank"), delay == 0, "{log}");
+    }
+}
+
+#[test]
+fn a_listing_expires_unless_it_is_renewed_and_keeps_its_earlier_events() {
+    let (api, pins) = start(json!({}), json!({}));
+    list_days_ago(&api, 40, 0);
+    let expire_after = |version: u32, days: u32| {
+        let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+        let mut entry = purposes["entries"][0]["entry"].take();
+        entry["terms"]["listing_days"] = json!(days);
+        assert_eq!(api.entry(CENTRE, version, entry).0, 200);
+    };
+    expire_after(1, 50);
+    assert_eq!(
+        [add(&api, &pins[2]), add(&api, &pins[2])],
+        ["renewed", "already_listed"]
+    );
+    dies(&api, &pins[0], "deceased");
+    expire_after(2, 30);
+    let list = eventually("the expiry", || {
+        let list = api.ok(BANK, "/customers/list", &json!({"purpose": "bank"}));
+        (list["pins"] == json!([pins[2]])).then_some(list)
+    });
+    assert_eq!(list["listings"][0]["last_day"], day(30));
+    dies(&api, &pins[1], "deceased");
+    assert_eq!(
+        members(&read(&api, &mut json!("start")), &["kind", "pin", "cause"]),
+        json!([
+            ["DeathRecorded", pins[0], null],
+            ["ListingEnded", pins[0], "expiry"],
+            ["ListingEnded", pins[1], "expiry"]
+        ])
+    );
+}
+
+#[test]
+fn a_read_under_a_merged_pin_stays_in_its_holders_log_after_a_parting() {
+    let (api, _) = start(json!({}), json!({}));
+    let [kept, own] = ["1975-05-05"; 2].map(|born| api.person(data("Tư", born, "male", &vinh())));
+    let pair = json!({"pin": kept, "other_pin": own, "reason": "Test"});
+    api.accepts(CENTRE, "report_duplicate", pair.clone());
+    let versions = json!({"expected_version": 2, "other_version": 2});
+    api.accepts(SECOND, "merge_records", with(pair.clone(), versions));
+    for pin in [&own, &kept] {
+        api.ok(
+            BANK,
+            "/persons/query",
+            &json!({"purpose": "bank", "pin": pin}),
+        );
+        api.ok(
+            CENTRE,
+            "/persons/get",
+            &json!({"pin": pin, "purpose": "merged"}),
+        );
+    }
+    api.accepts(CENTRE, "part_records", pair);
+    for operation in ["QueryPerson", "GetPerson"] {
+        let reads = |who| api.accesses(who, json!({"operation": operation})).len();
+        assert_eq!(
+            [reads("citizen-4/citizen/-"), reads("citizen-5/citizen/-")],
+            [2, 1]
+        );
+    }
+}
+
+#[test]
+fn an_account_cannot_use_what_only_its_creator_has_granted() {
+    let (api, pins) = start(json!({}), json!({}));
+    let account = |organisation: &str| json!({"id": "own", "officer": {"organisation": organisation, "role": "agency", "subject": "s"}});
+    let is_allowed = || {
+        let query = json!({"purpose": "bank", "pin": pins[0]});
+        let statuses = [
+            ("/persons/query", query),
+            ("/events/read", json!({"purpose": "bank"})),
+        ]
+        .map(|(path, request)| api.post("own/agency/-", path, &request).0);
+        assert!(statuses == [200; 2] || statuses == [403; 2], "{statuses:?}");
+        statuses[0] == 200
+    };
+    let edit = |who, kind: &str, id: &str, change: &dyn Fn(&mut Value)| {
+        let mut all = api.ok(CENTRE, "/directory/list", &json!({"kind": kind, "id": id}));
+        let current = &mut all["entries"][0];
+        change(&mut current["entry"]);
+        let version = current["version"].as_u64().unwrap() as u32;
+        assert_eq!(api.entry(who, version, current["entry"].take()).0, 200);
+    };
+    let other = json!({"id": "other", "organisation": {"title": "Other", "purposes": []}});
+    assert_eq!(api.entry(CENTRE, 0, other).0, 200);
+    assert_eq!(api.entry(SECOND, 0, account("bank")).0, 200);
+    assert!(
+        !is_allowed(),
+        "its creator has put it into the organisation"
+    );
+    edit(SECOND, "officer", "own", &|_| ());
+    assert!(!is_allowed(), "its creator cannot approve it");
+    for organisation in ["other", "bank"] {
+        edit(CENTRE, "officer", "own", &|it| *it = account(organisation));
+    }
+    assert!(is_allowed(), "another officer has granted everything");
+    edit(SECOND, "purpose", "bank", &|it| {
+        it["purpose"]["daily_limit"] = json!(9)
+    });
+    assert!(is_allowed(), "narrowing needs nobody");
+    edit(SECOND, "purpose", "bank", &|it| {
+        it["purpose"]["disclosure_delay_days"] = json!(365)
+    });
+    assert!(!is_allowed(), "its creator has widened the purpose");
+    edit(CENTRE, "officer", "own", &|_| ());
+    assert!(is_allowed(), "another officer has approved it");
+}
+
+#[test]
+fn a_parting_takes_back_the_death_that_stays_with_the_stranger() {
+    let (api, _) = start(json!({}), json!({}));
+    let [kept, own] = ["1975-05-05"; 2].map(|born| api.person(data("Tư", born, "male", &vinh())));
+    add(&api, &own);
+    let pair = json!({"pin": kept, "other_pin": own, "reason": "Test"});
+    api.accepts(CENTRE, "report_duplicate", pair.clone());
+    let versions = json!({"expected_version": 2, "other_version": 2});
+    api.accepts(SECOND, "merge_records", with(pair.clone(), versions));
+    dies(&api, &kept, "deceased");
+    api.accepts(CENTRE, "part_records", pair);
+    let names = ["kind", "pin", "previous_pin", "coverage", "pin_only"];
+    assert_eq!(
+        members(&read(&api, &mut json!("start")), &names),
+        json!([
+            ["RecordsMerged", kept, own, null, null],
+            ["RecordsMerged", own, null, null, null],
+            ["DeathRecorded", kept, null, null, null],
+            ["RecordsParted", kept, null, "left", true],
+            ["DeathAnnulled", own, null, null, null],
+        ])
+    );
+}
+
+#[test]
+fn listing_again_does_not_restart_the_delay() {
+    let (api, pins) = start(json!({"disclosure_delay_days": 30}), json!({}));
+    list_days_ago(&api, 40, 30);
+    for _ in 0..2 {
+        assert_eq!(followers(&api, CITIZEN, json!({})).len(), 1);
+        change(&api, json!({"remove": [pins[0]]}));
+        assert!(followers(&api, CITIZEN, json!({})).is_empty());
+        assert_eq!(add(&api, &pins[0]), "listed");
+    }
+}
