@@ -203,12 +203,13 @@ clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	fi
 	rm -rf target/demo target/demo-test
 
-# curl, Python, SoftHSM, SeaweedFS, an OpenID provider and the independent readers of card packages.
+# curl, Python, SoftHSM, SeaweedFS, an OpenID provider, OpenAPI Generator and the independent readers of card packages.
 test-tools:
 	@source $(SCRIPTS)/apt.sh
 	[ -x /usr/bin/curl ] || apt_install curl
 	[ -x /usr/bin/python3 ] || apt_install python3
 	crates/card/tests/tools.sh "$(TOOLS)"
+	crates/http/tests/tools.sh "$(TOOLS)"
 	crates/objects/tests/tools.sh "$(TOOLS)"
 	crates/oidc/tests/tools.sh "$(TOOLS)"
 	crates/qcvn/tests/tools.sh "$(TOOLS)"

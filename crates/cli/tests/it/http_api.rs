@@ -105,6 +105,33 @@ async fn interop_the_examples_of_the_guide_work() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs OpenAPI Generator"]
+async fn interop_a_generated_python_client_calls_the_api() {
+    let (cluster, desk) = cluster().await;
+    let (_, central, pin) = populate(&cluster, &desk);
+    for line in [
+        "purpose add bank --title Bank --legal-basis Law --released name,birth_date,death_date \
+         --identity-required false --events DeathRecorded --event-area all --customers-only true",
+        "org add bank --title Bank --purposes bank",
+        "org officer add agency@central --org bank --role agency",
+    ] {
+        crate::qcvn::centre(&desk, line);
+    }
+    let (_, _, document) = send(central.request(CENTRE, Method::GET, "/openapi.json"));
+    std::fs::write(desk.folder.join("openapi.json"), document).unwrap();
+    let tools = crate::qcvn::python().replace("zeep/bin/python", "openapi-generator/bin");
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../http/tests/generated.py");
+    let url = central.url.trim_end_matches("/api/v1");
+    desk.types(&format!(
+        "{tools}/openapi-generator-cli generate -i openapi.json -g python --package-name banyan \
+         -o client >generator.log && PYTHONPATH=client {tools}/python {script} {url} cluster/pki {pin}"
+    ))
+    .ends_with(0);
+    drop(cluster);
+    std::fs::remove_dir_all(&desk.folder).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn http_agrees_with_grpc() {
     let (cluster, desk) = cluster().await;
     let (http, central, stranger) = populate(&cluster, &desk);
