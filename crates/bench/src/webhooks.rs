@@ -1,4 +1,5 @@
-//! `banyan-bench webhooks`: deliveries per second to loopback subscribers while others hang.
+//! `banyan-bench webhooks`: what subscriptions cost registrations, and deliveries per second to
+//! loopback subscribers while others hang.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -22,13 +23,15 @@ use crate::systems::banyan::{self, Banyan, Timing};
 const AGENCY: &str = "agency@central";
 const PURPOSE: &str = "feed";
 const HANGING: u32 = 10;
+/// Rounds of registrations, of which the first is a warm-up and every second has no subscriptions.
+const ROUNDS: u64 = 7;
 
 #[derive(Args)]
 pub(crate) struct Webhooks {
     /// Folder for the cluster and for webhooks.json
     #[arg(long, value_name = "FOLDER", default_value = "target/bench")]
     out: PathBuf,
-    /// Events in each subscriber's backlog
+    /// Registrations in each of seven rounds, which make each subscriber's backlog
     #[arg(long, value_name = "COUNT", default_value_t = 20_000, value_parser = value_parser!(u64).range(1..))]
     events: u64,
     /// Subscribers that respond; ten more hang
@@ -75,16 +78,37 @@ pub(crate) async fn run(arguments: &Webhooks) -> anyhow::Result<()> {
             .await?;
     }
     let writes = banyan::registrations(banyan.streams(1)?, Source::new(Arc::new(Persons::new()?)));
-    load::drain(&writes, 256, arguments.events)
-        .await
-        .map_err(anyhow::Error::msg)?;
+    let mut spent = [Duration::ZERO; 2];
+    for round in 0..ROUNDS {
+        let is_paused = round % 2 == 1;
+        for path in &paths {
+            let action = [
+                v1::SubscriptionAction::Resume,
+                v1::SubscriptionAction::Pause,
+            ];
+            let request = v1::ChangeSubscriptionRequest {
+                action: action[usize::from(is_paused)].into(),
+                id: path.clone(),
+                ..Default::default()
+            };
+            agency.change_subscription(None, request).await?;
+        }
+        let start = Instant::now();
+        load::drain(&writes, 256, arguments.events)
+            .await
+            .map_err(anyhow::Error::msg)?;
+        if round > 0 {
+            spent[usize::from(is_paused)] += start.elapsed();
+        }
+    }
+    let [with, without] = spent.map(|it| (ROUNDS / 2 * arguments.events) as f64 / it.as_secs_f64());
 
     let mut reached = vec![0; healthy.len()];
     collect(&receiver, healthy, &mut reached)?;
     let (start, before) = (Instant::now(), reached.iter().sum::<u64>());
     let (mut duplicates, mut memory) = (0, Vec::new());
     while start.elapsed().as_secs() < arguments.seconds
-        && reached.iter().any(|it| *it < arguments.events)
+        && reached.iter().any(|it| *it < ROUNDS * arguments.events)
     {
         tokio::time::sleep(Duration::from_secs(1)).await;
         duplicates += collect(&receiver, healthy, &mut reached)?;
@@ -99,6 +123,9 @@ pub(crate) async fn run(arguments: &Webhooks) -> anyhow::Result<()> {
         "subscribers": healthy.len(),
         "hanging": HANGING,
         "hanging_attempts": hanging.iter().map(|it| receiver.inbox(it, |it| it.attempts)).sum::<usize>(),
+        "registrations_per_second": with,
+        "registrations_per_second_without_subscriptions": without,
+        "registration_ratio": with / without,
         "seconds": seconds,
         "deliveries_per_second": deliveries as f64 / seconds,
         "duplicates": duplicates,
