@@ -114,7 +114,6 @@ pub(crate) const WORDS: &[(&str, &str, &str)] = &[
     ("Card Event", "cause", "CardCause"),
     ("Card", "screening", "Screening"),
     ("Status CardCheck", "validity", "CardValidity"),
-    ("DocumentVerdict", "validity", "DocumentValidity"),
     ("Verified", "validity", "ConfirmationValidity"),
     ("Image", "position", "ImagePosition"),
     ("BiometricFinding", "kind", "FindingKind"),
@@ -136,6 +135,11 @@ pub(crate) const CHOICES: &[(&str, &str, &str)] = &[
         "listed renewed already_listed unmatched ended_by_citizen removed not_listed invalid limit",
     ),
     ("Correction", "state", "open upheld declined"),
+    (
+        "DocumentVerdict",
+        "validity",
+        "valid invalid expired outdated authentic no_document",
+    ),
     (
         "Caller",
         "role",

@@ -44,7 +44,7 @@ assert [(it.kind, it.pin, it.death_date) for it in events] == [("DeathRecorded",
 
 assert banyan.SubscriptionsApi(agency).list_subscriptions(banyan.ListSubscriptionsInput()).subscriptions == []
 slip = banyan.VerifyDocumentInput(code="Q-7K3M-9XWD-2HRT-B5NC")
-assert banyan.DocumentsApi(centre).verify_document(slip).validity is None
+assert banyan.DocumentsApi(centre).verify_document(slip).validity == "no_document"
 
 # Each operation's example, for this person. A response must fit its generated class.
 answered = set()

@@ -323,6 +323,18 @@ fn remove_shipped_holidays(old: &Value, new: &mut Value) {
     }
 }
 
+/// The releases left out the events that take back what a narrow grant has shown.
+fn remove_take_backs(old: &Value, new: &mut Value) {
+    if old[0].get("sequence").is_some() && old[0].get("cursor").is_some() {
+        let was_sent = |event: &Value| {
+            let mut sent = old.as_array().unwrap().iter();
+            sent.any(|it| it["sequence"] == event["sequence"])
+        };
+        let events = new.as_array_mut().unwrap();
+        events.retain(|it| was_sent(it) || it.get("takes_back").is_none());
+    }
+}
+
 /// Level 4 gives the ward a task for each replaced PIN, which no release listed.
 fn remove_pin_tasks(new: &mut Value) {
     let is_new = |task: &Value| task["kind"] == "pin_replaced";
@@ -345,6 +357,7 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
         remove_pin_tasks(&mut output);
+        remove_take_backs(&recorded["output"], &mut output);
         linked += remove_linking(&recorded["output"], &mut output);
         let old = &recorded["output"];
         remove_shipped_holidays(old, &mut output);
@@ -425,7 +438,8 @@ fn remove_linking(old: &Value, new: &mut Value) -> usize {
 
 fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
     for recorded in recordings(release, file) {
-        let output = rerun(desk, &recorded);
+        let mut output = rerun(desk, &recorded);
+        remove_take_backs(&recorded["output"], &mut output);
         let place = format!("{}: ", recorded["command"]);
         assert_same_values(&recorded["output"], &output, &place);
     }

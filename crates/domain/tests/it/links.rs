@@ -73,6 +73,12 @@ fn who_is_at_home_with_one_of_two_links_them_and_a_ward_nobody_from_abroad_befor
         };
         for name in CommandName::ALL.iter().filter(|name| name.is_of_links()) {
             let action = Action::Submit(*name);
+            // Only the province of the child's home enters an adoption that involves a foreigner.
+            let cells = match (name, at) {
+                (CommandName::RegisterAdoption, 3) => [Ok(()), outside, outside, level],
+                (CommandName::RegisterAdoption, 4) => [outside, Ok(()), outside, level],
+                _ => cells,
+            };
             for (area, expected) in ["40", "42", "01", "16669"].into_iter().zip(cells) {
                 let decided = decide(units(), &registrar(area), action, &couple).map(|_| ());
                 assert_eq!(decided, expected, "row {at}, {area}, {name}");

@@ -35,7 +35,7 @@ shapes! {
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     VerifyDocumentResponse => DocumentVerdict {
-        validity: Option<String> = given(word(it.validity().as_str_name(), "DOCUMENT_VALIDITY_")),
+        validity: String = given(word(it.validity().as_str_name(), "DOCUMENT_VALIDITY_")).unwrap_or_else(|| "no_document".into()),
         outbox_state: Option<String> = it.outbox_state.map(|_| word(it.outbox_state().as_str_name(), "OUTBOX_STATE_")),
         reason: Option<String> = given(it.reason),
         document: Option<v1::IssuedDocument> = it.document,

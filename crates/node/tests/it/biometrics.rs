@@ -299,11 +299,11 @@ fn files_wait_for_the_matcher_and_a_matcher_that_lost_data_is_refilled() {
     assert_eq!(bureau.wait(|it| !it.reachable).waiting, 3);
     assert_refused(bureau.step(&one, Approve), CardRule::MatcherPending);
 
-    bureau.lead(2);
+    bureau.cluster.lead(2);
     bureau.start_matcher("empty");
     bureau.wait(|it| it.problem.contains("no [abis]"));
     assert_refused(bureau.step(&one, Approve), CardRule::MatcherPending);
-    bureau.lead(1);
+    bureau.cluster.lead(1);
     assert_eq!(bureau.findings(&damaged), [(Inconclusive, String::new())]);
     assert_eq!(bureau.findings(&one), [(Duplicate, other.clone())]);
     assert_eq!(bureau.findings(&other), [(Duplicate, one.clone())]);

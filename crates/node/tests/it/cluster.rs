@@ -343,6 +343,23 @@ impl TestCluster {
         }
     }
 
+    /// Makes one of three voters the leader, and keeps it so.
+    pub(crate) fn lead(&self, to_node_id: u64) {
+        let mut node = 0;
+        let transfer = async || {
+            node = (node + 1) % 3;
+            let request = banyan_wire::v1::TransferLeaderRequest {
+                to_node_id,
+                stay_for_ms: 600_000,
+            };
+            let moved = self.admin(node).await.transfer_leader(request).await;
+            moved.map_err(|it| it.to_string())
+        };
+        let condition = banyan_drill::cluster::wait_for::condition;
+        self.run(condition("the transfer", PATIENCE, transfer))
+            .unwrap();
+    }
+
     /// Index of the node that leads.
     pub(crate) fn leader(&self) -> usize {
         let status = self.wait_until(0, "a leader is known", |status| status.leader_id != 0);

@@ -141,6 +141,10 @@ fn comparable(value: &mut Value) {
         "as_of position term token time key key_set cursor pin stay card idempotency_key";
     match value {
         Value::Object(members) => {
+            // An event's id is drawn like its cursor.
+            if members.contains_key("cursor") {
+                members.remove("id");
+            }
             members.retain(|name, _| !DRAWN.split(' ').any(|it| it == name));
             members.values_mut().for_each(comparable);
         }

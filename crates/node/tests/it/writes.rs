@@ -117,20 +117,10 @@ fn an_area_gets_so_many_numbers_in_a_day() {
 fn the_quota_survives_an_election() {
     let bound = "[registrars]\nnumbers_per_day = 2\n";
     let cluster = TestCluster::start_unformed(3, bound).formed();
-    cluster.wait_until(0, "the first node leads", |it| it.leader_id == 1);
     for (number, is_left) in [(1, true), (2, true), (3, false), (4, false)] {
-        let (leader, to_node_id) = ((number as usize - 1) % 3, number % 3 + 1);
+        let to_node_id = number % 3 + 1;
+        cluster.lead(to_node_id);
         cluster.run(async {
-            let request = banyan_wire::v1::TransferLeaderRequest {
-                to_node_id,
-                stay_for_ms: 60_000,
-            };
-            cluster
-                .admin(leader)
-                .await
-                .transfer_leader(request)
-                .await
-                .unwrap();
             let registrar = cluster.pki.registrar("registrar@ha-noi", HA_NOI);
             let mut registrar = cluster.registry(to_node_id as usize - 1, registrar).await;
             let birth = people::submission(number, people::birth(number, HA_NOI));
@@ -138,7 +128,6 @@ fn the_quota_survives_an_election() {
             let code = refusal.and_then(|it| errors::from_status(&it)?.known_code());
             assert_eq!(code, (!is_left).then_some(Code::AllotmentSpent), "{number}");
         });
-        cluster.wait_until(0, "the new leader", |it| it.leader_id == to_node_id);
     }
 }
 

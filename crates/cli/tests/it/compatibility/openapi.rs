@@ -57,6 +57,10 @@ fn only_incompatible_edits_count_as_breaks() {
 /// Removes from a document the differences that change nothing for a client of `released`.
 fn in_terms_of(released: &Value, mut served: Value) -> Value {
     let whole = served.clone();
+    // Generators lost the subscription calls while the webhook had their tag.
+    if let Some(tags) = served.pointer_mut("/webhooks/event/post/tags") {
+        *tags = json!(["subscriptions"]);
+    }
     for path in served["paths"].as_object_mut().unwrap().values_mut() {
         let responses = path["post"]["responses"].as_object_mut();
         for response in responses.into_iter().flat_map(|it| it.values_mut()) {

@@ -98,7 +98,7 @@ impl Bureau {
         fs::write(file, format!("{config}[abis]\nurl = '{url}'\n")).unwrap();
         self.cluster.stop(0);
         self.cluster.restart(0);
-        self.lead(1);
+        self.cluster.lead(1);
         self.wait(|it| it.ready);
     }
 
@@ -137,23 +137,6 @@ impl Bureau {
         self.cluster
             .run(wait_for::condition("the biometric checks", PATIENCE, probe))
             .unwrap()
-    }
-
-    pub(crate) fn lead(&self, to_node_id: u64) {
-        let mut node = 0;
-        self.until(async || {
-            node = (node + 1) % 3;
-            let request = v1::TransferLeaderRequest {
-                to_node_id,
-                stay_for_ms: 600_000,
-            };
-            self.cluster
-                .admin(node)
-                .await
-                .transfer_leader(request)
-                .await
-                .map_err(|it| it.to_string())
-        });
     }
 
     pub(crate) fn wait(

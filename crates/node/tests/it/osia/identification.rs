@@ -233,7 +233,7 @@ fn agencies_verify_under_a_purpose_and_search_once_per_approval() {
     );
 
     // The count of misses survives a change of leader.
-    scene.bureau.lead(2);
+    scene.bureau.cluster.lead(2);
     let request = v1::QueryPersonRequest {
         purpose: "tax".into(),
         pin: scene.pin.clone(),
