@@ -35,6 +35,7 @@ use crate::persons::record::{Death, Ethnicity, Nationalities, PersonData, Relate
 use crate::persons::void::{ImportId, VoidRecord, VoidStep};
 use crate::residence::household::ResidenceEnding;
 use crate::state::features::FeatureLevel;
+use crate::state::gates::Feature;
 use crate::units::Reform;
 use crate::values::codes::Sex;
 use crate::values::date::CalendarDate;
@@ -561,7 +562,7 @@ impl Command {
             Self::Duplicate(two) if !two.take.is_empty() || !two.keep.is_empty() => {
                 FeatureLevel::RELEASE_0_3
             }
-            Self::BirthWithPin(..) => FeatureLevel::RELEASE_0_4,
+            Self::BirthWithPin(..) => Feature::BirthWithPin.level(),
             _ => self.name().metadata().level,
         }
     }
@@ -571,11 +572,11 @@ impl Command {
         let is_new = match self.plain() {
             Self::Directory(it) => it.needs_level_4(None),
             Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
-            Self::BirthWithPin(..) => true,
+            Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
             _ => false,
         };
         match is_new {
-            true => FeatureLevel::RELEASE_0_4,
+            true => Feature::ListingsEnd.level(),
             false => self.feature_level(),
         }
     }

@@ -135,6 +135,8 @@ features! {
     NamedPinsFollow: RELEASE_0_4, Enabled;
     /// Entries record who has granted or widened a purpose.
     Grantors: RELEASE_0_4, Enabled;
+    /// A birth can take a PIN that was reserved for it.
+    BirthWithPin: RELEASE_0_4, Enabled;
 }
 
 impl Feature {
