@@ -42,7 +42,7 @@ reading = banyan.ReadEventsInput.from_dict({"purpose": "bank", "cursor": "start"
 events = banyan.EventsApi(agency).read_events(reading).events
 assert [(it.kind, it.pin, it.death_date) for it in events] == [("DeathRecorded", pin, "2025-03-02")]
 
-assert banyan.SubscriptionsApi(agency).list_subscriptions(banyan.ListSubscriptionsInput()).subscriptions == []
+assert banyan.SubscriptionsApi(agency).list_subscriptions({}).subscriptions == []
 slip = banyan.VerifyDocumentInput(code="Q-7K3M-9XWD-2HRT-B5NC")
 assert banyan.DocumentsApi(centre).verify_document(slip).validity == "no_document"
 
@@ -52,7 +52,9 @@ for item in json.loads(Path("openapi.json").read_text())["paths"].values():
     operation = item["post"]
     content = operation["requestBody"]["content"]["application/json"]
     example = json.loads(json.dumps(content["example"]).replace("040190012345", pin))
-    body = getattr(banyan, content["schema"]["$ref"].split("/")[-1]).from_dict(example)
+    # A request without fields gets no class.
+    model = getattr(banyan, content["schema"]["$ref"].split("/")[-1], None)
+    body = model.from_dict(example) if model else example
     name = re.sub("(?<!^)(?=[A-Z])", "_", operation["operationId"]).lower()
     for caller in centre, agency, client("operator@central"):
         call = getattr(getattr(banyan, operation["tags"][0].title() + "Api")(caller), name)
