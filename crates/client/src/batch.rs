@@ -1,5 +1,7 @@
 //! Many writes in one call, each with its own key and its own outcome.
 
+use std::sync::PoisonError;
+
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::{IdempotencyKey, ImportId};
 use banyan_wire::errors::{Code, Kind};
@@ -39,6 +41,22 @@ impl Client {
             import: Some(import),
             ..self.clone()
         }
+    }
+
+    /// The stalest state against which a batch of this client or its clones had a dry run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stalest_dry_run(&self) -> Option<v1::AsOf> {
+        self.stalest
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    fn note_dry_run(&self, as_of: Option<v1::AsOf>) {
+        let mut stalest = self.stalest.lock().unwrap_or_else(PoisonError::into_inner);
+        let both = stalest.take().into_iter().chain(as_of);
+        *stalest = both.max_by_key(|it| it.staleness_ms.unwrap_or(u64::MAX));
     }
 
     /// Sends up to 1000 commands until each has an outcome or was refused. Where the answer to all of them is larger than
@@ -81,6 +99,7 @@ impl Client {
                     let wanted = request.submissions.len();
                     async move {
                         let response = link.unary(request, time).await?;
+                        self.note_dry_run(response.as_of);
                         complete(response.answers, wanted)
                     }
                 })

@@ -62,6 +62,8 @@ pub struct Client {
     pub(crate) shared: Arc<Shared>,
     /// The import that this clone's batches belong to.
     pub(crate) import: Option<ImportId>,
+    /// See [`Client::stalest_dry_run`].
+    pub(crate) stalest: Arc<Mutex<Option<v1::AsOf>>>,
 }
 
 impl fmt::Debug for Client {
@@ -172,6 +174,7 @@ impl Client {
         })?;
         Ok(Self {
             import: None,
+            stalest: Arc::default(),
             shared: Arc::new(Shared {
                 context,
                 options,

@@ -66,9 +66,7 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
 fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
     let is_citizen = page.actor().citizen().is_some();
     let writes = is_citizen || page.require(crate::counter::OFFICES).is_ok();
-    let stale = as_of.filter(|it| it.staleness_ms.is_none_or(|ms| ms > STALE_MS));
-    let stale =
-        stale.map(|it| html! { strong { (page.t("shell.stale")) } " " (freshness(page, it)) });
+    let stale = stale_warning(page, as_of);
     html! {
         @if page.service().is_cut_off() && !is_citizen {
             .notice.warn role="status" {
@@ -92,6 +90,12 @@ fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
             }
         }
     }
+}
+
+/// Says how old the data is, unless it is fresh.
+pub(crate) fn stale_warning(page: &Page, as_of: Option<&AsOf>) -> Option<Markup> {
+    let stale = as_of.filter(|it| it.staleness_ms.is_none_or(|ms| ms > STALE_MS));
+    stale.map(|it| html! { strong { (page.t("shell.stale")) } " " (freshness(page, it)) })
 }
 
 /// A page for a visitor without a session, with an optional sign-in link.

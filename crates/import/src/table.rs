@@ -83,6 +83,8 @@ pub(crate) struct Table<R> {
     /// The rows above the header, and those of the header, which a list may repeat on each page.
     pub(crate) titles: Vec<Vec<String>>,
     pub(crate) header: Vec<Vec<String>>,
+    /// The line of each title.
+    pub(crate) title_lines: Vec<u64>,
 }
 
 impl<R: BufRead> Table<R> {
@@ -129,6 +131,7 @@ impl<R: BufRead> Table<R> {
             offset_base: 0,
             names_min: HEADER_NAMES_MIN,
             titles: Vec::new(),
+            title_lines: Vec::new(),
             header: Vec::new(),
             splitter,
             width: 0,
@@ -157,6 +160,7 @@ impl<R: BufRead> Table<R> {
                 ));
             }
             self.titles.push(self.owned_cells());
+            self.title_lines.push(self.line());
         }
         self.header.push(self.owned_cells());
         let names = self.cells().map_err(OpenFault::Malformed)?;
@@ -211,6 +215,12 @@ impl<R: BufRead> Table<R> {
         self.sheet
             .as_ref()
             .is_some_and(|it| it.hidden.contains(&self.row()))
+    }
+
+    /// The column of a cell of the record that has a comment.
+    pub(crate) fn commented_column(&self) -> Option<usize> {
+        let column = self.sheet.as_ref()?.comments.get(&self.row())?;
+        Some(*column as usize)
     }
 
     /// What a cell of the record displays, if that is not what it stores.

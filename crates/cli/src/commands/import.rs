@@ -21,6 +21,7 @@ use banyan_import::forms::{EthnicCodes, Mapping, Settings, Supplied};
 use banyan_import::pipeline::importable;
 use banyan_import::pipeline::{self as import, ImportError, Row};
 use banyan_import::table;
+use banyan_wire::json::AsOf;
 use banyan_wire::v1::command::Kind;
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -235,6 +236,9 @@ struct Shape {
     corrections_file: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     columns: Vec<ColumnReading>,
+    /// The state against which a dry run was checked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    as_of: Option<AsOf>,
 }
 
 #[derive(Serialize)]
@@ -523,6 +527,7 @@ fn report(
         notes,
         corrections_file: corrections.map(|path| path.display().to_string()),
         columns: Vec::new(),
+        as_of: None,
     };
     global.output().answer(&shape, || {
         let mut text = format!(

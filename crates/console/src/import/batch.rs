@@ -22,7 +22,7 @@ use crate::counter::OFFICES;
 use crate::failure::is_temporary;
 use crate::form::own_place;
 use crate::page::accepted;
-use crate::{Console, Input, Page, Reply, person, ui};
+use crate::{Console, Input, Page, Reply, layout, person, ui};
 
 /// Limits how long one workbook keeps other uploads waiting.
 const WORKBOOK_TIME_MAX: Duration = Duration::from_secs(60);
@@ -112,9 +112,13 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     // The preview fixes the keys' timestamp for all batches and their retries.
     let made = Timestamp(input.get("made").parse().unwrap_or_else(|_| page.now_ms()));
     let id = import_id(&upload.hash, made);
-    let verdicts = submit(&page, &upload, (made, id), input.get("step") != "import").await?;
+    let (verdicts, as_of) =
+        submit(&page, &upload, (made, id), input.get("step") != "import").await?;
     fragment(html! {
         (ui::hidden("made", &made.get().to_string()))
+        @if let Some(stale) = layout::stale_warning(&page, as_of.as_ref()) {
+            .notice.warn role="status" { (stale) }
+        }
         @if is_preview {
             (columns::controls(&page, &input, &header))
             (preview(&page, &upload, &verdicts))
@@ -130,7 +134,7 @@ async fn submit(
     Upload { rows, faults, .. }: &Upload,
     (made, id): (Timestamp, ImportId),
     dry_run: bool,
-) -> Result<Vec<Verdict>, ErrorDetail> {
+) -> Result<(Vec<Verdict>, Option<v1::AsOf>), ErrorDetail> {
     let submission = |row: &Row| {
         let idempotency_key = IdempotencyKey::new(made, row.key_bits)
             .as_bytes()
@@ -146,19 +150,18 @@ async fn submit(
         })
     };
     let submissions: Vec<_> = rows.iter().filter_map(submission).collect();
-    let mut answers = Vec::new().into_iter();
+    let mut response = v1::SubmitBatchResponse::default();
     if !submissions.is_empty() {
         // `hint_leader` keeps a dry run on this node.
-        answers = page
+        response = page
             .call(v1::SubmitBatchRequest {
                 submissions,
                 hint_leader: dry_run,
                 import_id: id.to_string(),
             })
-            .await?
-            .answers
-            .into_iter();
+            .await?;
     }
+    let mut answers = response.answers.into_iter();
     let verdict = |(row, faults): (&Row, &Vec<RowFault>)| {
         if row.content.is_err() {
             return Ok((
@@ -188,7 +191,8 @@ async fn submit(
             Ok(accepted) => Ok(entered(page, &accepted, &report)),
         }
     };
-    rows.iter().zip(faults).map(verdict).collect()
+    let verdicts: Result<_, _> = rows.iter().zip(faults).map(verdict).collect();
+    Ok((verdicts?, response.as_of))
 }
 
 fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verdict {

@@ -7,7 +7,9 @@ use banyan_domain::internal::FaultReason;
 use unicode_normalization::char::is_combining_mark;
 
 use super::names::{REFUSAL, Target};
-use super::placeholder::{DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark};
+use super::placeholder::{
+    DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark, tells_of_departure,
+};
 use super::places::{self, Place};
 use super::tally::Tally;
 use super::{Column, Form, OpenFault, RowFault, Settings, header, repair};
@@ -26,6 +28,8 @@ pub(super) struct Layout {
     supplied: Vec<(usize, String)>,
     /// The first column of each place that is supplied, wholly or in part.
     supplied_places: Vec<Column>,
+    /// The columns that are ignored without the user's asking, such as STT.
+    unread: Vec<usize>,
     /// The number of columns that the table itself has.
     width: usize,
     pub(super) font: Option<Font>,
@@ -62,7 +66,13 @@ impl Layout {
         let mut supplied_places = Vec::from_iter(places.filter_map(|it| places::first_of(it?)));
         supplied_places.sort_unstable();
         supplied_places.dedup();
+        let is_unread = |at: &usize| {
+            targets[*at] == Target::Ignored
+                && Target::of_name(&names[*at]) == Some(Target::Ignored)
+                && !values::is_one_of(&names[*at], "refusal|lý do từ chối|ignored|bỏ qua")
+        };
         Ok(Self {
+            unread: (0..width).filter(is_unread).collect(),
             supplied_places,
             width,
             supplied: positions.into_iter().zip(values).collect(),
@@ -313,29 +323,39 @@ impl Layout {
     }
 
     /// Refuses a remark, because no list of words covers the ways to say that someone has died or
-    /// left. A date of death settles that.
+    /// left. A date of death settles that. A cell's comment is a remark too, and so is a usual
+    /// phrase in a column that is not read.
     pub(super) fn check_remarks<R: BufRead>(
         &self,
         table: &Table<R>,
         form: &Form,
         tally: &mut Tally,
     ) -> Option<RowFault> {
-        if !self.targets.contains(&Target::Remark) {
-            return None;
-        }
-        let mut cells = self.targets.iter().zip(table.cells().ok()?);
-        let index = cells.position(|(target, cell)| {
-            *target == Target::Remark
-                && !cell.trim().is_empty()
-                && !is_placeholder(Column::OtherName, cell)
-        })?;
+        let mut cells = self.targets.iter().zip(table.loose_cells()).enumerate();
+        let written = cells.find_map(|(at, (target, cell))| match target {
+            Target::Remark
+                if !cell.trim().is_empty() && !is_placeholder(Column::OtherName, cell) =>
+            {
+                Some((at, reasons::REMARK))
+            }
+            Target::Ignored
+                if self.unread.contains(&at) && tells_of_departure(&self.unicode(cell)) =>
+            {
+                Some((at, reasons::DEATH_REMARK))
+            }
+            _ => None,
+        });
+        let comment = table
+            .commented_column()
+            .map(|at| (at, reasons::DEATH_REMARK));
+        let (index, cause) = comment.or(written)?;
         if !form.get(Column::DeathDate).trim().is_empty() {
             tally.count(reasons::COUNT_DEATH_REMARKS);
             return None;
         }
         Some(RowFault::named(
             Target::Remark.name(),
-            reasons::REMARK.with(&[&(index + 1)]),
+            cause.with(&[&(index + 1)]),
         ))
     }
 

@@ -8,6 +8,7 @@ use unicode_normalization::char::is_combining_mark;
 use super::tally::Tally;
 use super::title::drop_title;
 use super::{COLUMNS, Column, Form, RowFault};
+use crate::values::{country, hamlet, is_digits};
 
 /// These are compared with their diacritics, because "Khổng" and "Na" are names.
 const NOTHING: &str = "không|không có|khong co|ko|ko có|k có|kg có|chưa có|chua co|n/a|#n/a|null|none|\
@@ -20,9 +21,17 @@ const NO_NAME: &str = "x|xx|xxx|vô danh|khuyết danh|không tên|da mat";
 /// Written after a name, or in its place.
 const REMARKS: &str = "đã chết|đã mất|đã qua đời|đã hy sinh|đã ly hôn|da chet|liệt sĩ|liệt sỹ|\
     mất tích|chết|mất";
-/// Found anywhere in a text. "Định cư" is missing, because it is part of many addresses.
+/// Found anywhere in a text. "Định cư" alone is missing, because it is part of many addresses.
 const DEPARTURES: &str = "đã chết|đã mất|từ trần|qua đời|mất tích|chuyển đi|đã chuyển|cắt khẩu|\
-    xóa khẩu|xoá khẩu|xóa thường trú|xoá thường trú|bỏ đi|đi khỏi";
+    xóa khẩu|xoá khẩu|xóa thường trú|xoá thường trú|bỏ đi|đi khỏi|đã từ trần|đã chuyển đi|\
+    người chết|khẩu chết|khai tử|tử vong|đi định cư|định cư ở|định cư tại|định cư nước ngoài|\
+    da chet|da mat|mat tich|chuyen di|da chuyen|cat khau|xoa khau|xoa thuong tru|nguoi chet|\
+    da tu tran|da qua doi|dinh cu o|dinh cu tai|dinh cu nuoc ngoai";
+/// These count only alone or before a date: "Nga tu Tran Phu" is a crossroads.
+const DEATHS: &str = "chết|mất|hy sinh|chet|mat|tu tran|qua doi";
+/// Everyday phrases that overlap those of a departure.
+const HARMLESS: &str =
+    "tái định cư|tai dinh cu|mất sức|mat suc|chuyển đổi|chuyển ngành|chuyển nghề";
 const DITTO: &str = "nt|n.t|n/t|như trên|nhu tren|giống trên|\"|''|“|”|〃|//|ditto";
 /// Longer cells are not looked at.
 const BYTES_MAX: usize = 40;
@@ -166,17 +175,35 @@ pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<RowFaul
     }
 }
 
-/// Whether an address, a heading or a footer says that somebody has died or left.
+/// Whether a cell, a heading or a footer says that somebody has died or left.
 pub(super) fn tells_of_departure(text: &str) -> bool {
-    !text.is_ascii() && {
-        let words = format!(" {} ", crate::values::hamlet::words(text).join(" "));
-        DEPARTURES.split('|').any(|it| {
-            let mut found = words.match_indices(it);
-            found.any(|(at, _)| {
-                words[..at].ends_with(' ') && words[at + it.len()..].starts_with(' ')
-            })
+    let clauses = text.split(['(', ')', ',', ';', ':', '.', '-', '–']);
+    clauses
+        .filter(|it| it.contains(char::is_alphabetic))
+        .any(|clause| {
+            let clause = hamlet::words(clause).join(" ");
+            let is_dated = |rest: &str| {
+                let next = rest.split(' ').next().unwrap_or_default();
+                next.len() == 4 && is_digits(next) || is_in("năm|ngày|tháng|ngay", next)
+            };
+            let is_country = |name: &str| name.len() > 2 && country(name).len() == 2;
+            around(DEPARTURES, &clause).count() > around(HARMLESS, &clause).count()
+                || around(DEATHS, &clause).any(|it| it == ("", "") || is_dated(it.1))
+                || around("định cư|dinh cu", &clause).any(|it| it.0.is_empty() && is_country(it.1))
         })
-    }
+}
+
+/// The words before and after each listed phrase in a text.
+fn around<'a>(list: &'a str, text: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let phrases = list.split('|').filter(move |it| text.contains(it));
+    phrases
+        .flat_map(move |it| text.match_indices(it))
+        .filter_map(move |(at, phrase)| {
+            let (before, after) = (&text[..at], &text[at + phrase.len()..]);
+            let is_part =
+                before.ends_with(char::is_alphabetic) || after.starts_with(char::is_alphabetic);
+            (!is_part).then(|| (before.trim(), after.trim()))
+        })
 }
 
 /// Whether a relative's name is a statement such as "không rõ cha" or "đã mất".
@@ -206,6 +233,11 @@ fn before_remark(form: &Form, family: Column) -> Option<String> {
     let mut breaks = whole.match_indices(|it| it == ' ' || SIGNS.contains(&it));
     let name = breaks.find_map(|(at, sign)| {
         let (name, rest) = whole.split_at(at + sign.len());
+        // Từ and Trần are names too, so a full name must come first.
+        let are_phrases = name.trim().contains(' ') && rest.trim().contains(' ');
+        if are_phrases && !rest.is_ascii() && is_in(DEPARTURES, &simplified(rest)) {
+            return Some(name);
+        }
         let remark = may_be_mark(rest).then(|| simplified(rest))?;
         let is_apart = remark.contains(' ') || name.trim_end().ends_with(SIGNS);
         (is_apart && is_in(REMARKS, &remark)).then_some(name)

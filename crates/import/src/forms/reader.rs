@@ -95,6 +95,11 @@ struct Context {
     other_header: Option<u64>,
     /// The line of a heading which says that the persons below it have died or left.
     departed: Option<u64>,
+    /// Whether that heading has hamlets below it, rather than being part of one. The first hamlet
+    /// or person after it decides.
+    spans_hamlets: Option<bool>,
+    /// The line of a title which says the same of the whole sheet.
+    departed_title: Option<u64>,
     households: Households,
     /// The sheet's blank rows above the previous row.
     blank_rows: u64,
@@ -108,8 +113,29 @@ impl Context {
             heading: sections::title_hamlet(table, layout),
             other_header: None,
             departed: None,
+            spans_hamlets: None,
+            departed_title: sections::title_departure(table, layout),
             households: Households::new(layout),
             blank_rows: 0,
+        }
+    }
+
+    /// A sheet without a header stays under the headings of the sheet before it.
+    fn next_sheet<R>(self, layout: &Layout, table: &Table<R>) -> Self {
+        let new = Self::new(layout, table);
+        let has_header = table.record.line > 0;
+        if has_header {
+            return new;
+        }
+        let name = table.sheet.as_ref().map_or("", |it| &it.name);
+        let has_own_hamlet = values::hamlet::heading(name, true).is_some();
+        Self {
+            heading: self.heading.filter(|_| !has_own_hamlet),
+            other_header: self.other_header,
+            departed: self.departed,
+            spans_hamlets: self.spans_hamlets,
+            departed_title: new.departed_title.or(self.departed_title),
+            ..new
         }
     }
 
@@ -119,8 +145,16 @@ impl Context {
             // A household can go on over the page.
             Divider::Header => return,
             Divider::OtherHeader => self.other_header = Some(line),
-            Divider::Departed => self.departed = Some(line),
-            Divider::Hamlet(_) => self.departed = None,
+            Divider::Departed => {
+                self.departed = Some(line);
+                self.spans_hamlets.take_if(|it| !*it);
+            }
+            Divider::Hamlet(_) if self.departed.is_some() && self.spans_hamlets != Some(false) => {
+                self.spans_hamlets = Some(true);
+            }
+            Divider::Hamlet(_) | Divider::Present => {
+                (self.departed, self.spans_hamlets) = (None, None)
+            }
             _ => {}
         }
         self.above = None;
@@ -455,6 +489,7 @@ impl<R: BufRead> Reader<R> {
                 };
                 if !footer::starts(&mut self.table, self.layout.font)? {
                     let Some(divider) = sections::divider(&self.table, &self.layout) else {
+                        context.spans_hamlets.get_or_insert(false);
                         return Ok(true);
                     };
                     context.pass(&divider, self.table.line());
@@ -463,6 +498,11 @@ impl<R: BufRead> Reader<R> {
                     };
                     self.tally.count(note);
                     continue;
+                }
+                if let Some(total @ Divider::Total { .. }) =
+                    sections::divider(&self.table, &self.layout)
+                {
+                    total.change_hamlet(&mut context.heading);
                 }
                 self.notes.extend(footer::skip(&mut self.table)?);
             }
@@ -474,8 +514,8 @@ impl<R: BufRead> Reader<R> {
             self.table = next;
             self.context = self
                 .context
-                .as_ref()
-                .map(|_| Context::new(&self.layout, &self.table));
+                .take()
+                .map(|it| it.next_sheet(&self.layout, &self.table));
         }
     }
 
@@ -575,6 +615,7 @@ impl<R: BufRead> Reader<R> {
         if form.get(Column::DeathDate).trim().is_empty() {
             let below = context
                 .departed
+                .or(context.departed_title)
                 .map(|it| reasons::DEPARTED_HEADING.with(&[&it]));
             faults.extend(below.map(RowFault::of_row));
             let homes = [Column::PermanentDetail, Column::CurrentDetail].into_iter();

@@ -8,7 +8,7 @@ use super::Column;
 use super::heading::is_numbering;
 use super::layout::Layout;
 use super::names::Target;
-use super::placeholder::tells_of_departure;
+use super::placeholder::{simplified, tells_of_departure};
 use crate::reasons::typed as reasons;
 use crate::table::{HEADER_NAMES_MIN, Table};
 use crate::values::{self, SEXES, YEARS, hamlet, same_words};
@@ -23,8 +23,10 @@ pub(super) enum Divider {
     Serial,
     /// Text that may be a heading of another kind. It is refused.
     Text,
-    /// A heading such as "Đã chết". It is refused, and so are the rows up to the next hamlet.
+    /// A heading such as "Đã chết". It is refused, and so are the rows of its section.
     Departed,
+    /// A heading such as "Đang thường trú", which ends that section. It is refused.
+    Present,
     /// The header of a table with other columns. It is refused, and so are the rows below it.
     OtherHeader,
 }
@@ -37,7 +39,7 @@ impl Divider {
             Self::Total { .. } => Some(reasons::COUNT_TOTALS),
             Self::Header => Some(reasons::COUNT_HEADERS),
             Self::Serial => Some(reasons::COUNT_SERIALS),
-            Self::Text | Self::Departed | Self::OtherHeader => None,
+            Self::Text | Self::Departed | Self::Present | Self::OtherHeader => None,
         }
     }
 
@@ -45,9 +47,11 @@ impl Divider {
     pub(super) fn change_hamlet(&self, hamlet: &mut Option<String>) {
         match self {
             Self::Hamlet(name) => *hamlet = Some(name.clone()),
-            Self::Total { of_hamlet: true } | Self::Text | Self::Departed | Self::OtherHeader => {
-                *hamlet = None
-            }
+            Self::Total { of_hamlet: true }
+            | Self::Text
+            | Self::Departed
+            | Self::Present
+            | Self::OtherHeader => *hamlet = None,
             Self::Total { .. } | Self::Header | Self::Serial => {}
         }
     }
@@ -80,6 +84,27 @@ pub(super) fn filled<'a>(cells: impl Iterator<Item = &'a str>) -> Vec<(usize, &'
 pub(super) fn title_hamlet<R>(table: &Table<R>, layout: &Layout) -> Option<String> {
     let mut cells = table.titles.iter().flatten().rev();
     cells.find_map(|it| hamlet::heading(&layout.unicode(it), true))
+}
+
+/// The line of a title that tells of a departure, or the first line if the sheet's name does.
+pub(super) fn title_departure<R>(table: &Table<R>, layout: &Layout) -> Option<u64> {
+    let tells = |text: &String| {
+        // "Không tính người đã chết" says who is not listed.
+        let text = simplified(&layout.unicode(text));
+        let exclusions = [
+            "không tính",
+            "không kể",
+            "không gồm",
+            "không bao gồm",
+            "trừ ",
+        ];
+        let end = exclusions.iter().filter_map(|it| text.find(it)).min();
+        tells_of_departure(&text[..end.unwrap_or(text.len())])
+    };
+    let mut titles = table.titles.iter().zip(&table.title_lines);
+    let title = titles.find(|it| it.0.iter().any(tells)).map(|it| *it.1);
+    let is_named = table.sheet.as_ref().is_some_and(|it| tells(&it.name));
+    title.or(is_named.then_some(table.line_base + 1))
 }
 
 /// What the record is, unless it may be a person.
@@ -121,7 +146,7 @@ pub(super) fn divider<R: BufRead>(table: &Table<R>, layout: &Layout) -> Option<D
     if names.count() >= HEADER_NAMES_MIN {
         return Some(Divider::OtherHeader);
     }
-    if texts.len() == 1 && tells_of_departure(first) {
+    if texts.len() == 1 && tells_of_departure(first) && !table.titles.iter().any(repeats) {
         return Some(Divider::Departed);
     }
     if texts.len() == 1
@@ -131,6 +156,13 @@ pub(super) fn divider<R: BufRead>(table: &Table<R>, layout: &Layout) -> Option<D
     }
     if table.titles.iter().any(repeats) {
         return Some(Divider::Header);
+    }
+    let (heading, present) = (
+        simplified(first),
+        ["đang thường trú", "đang cư trú", "hiện có"],
+    );
+    if texts.len() == 1 && present.iter().any(|it| heading.contains(it)) {
+        return Some(Divider::Present);
     }
     // A number and a name are a person who lacks the rest.
     let is_name = target(*at).and_then(Target::column) == Some(Column::FamilyName)

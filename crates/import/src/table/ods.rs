@@ -70,6 +70,11 @@ impl<'a> Book<'a> {
                 }
                 _ if opened == "annotation" => comments += 1,
                 _ if closed == "annotation" => comments = comments.saturating_sub(1),
+                Event::Text(text)
+                    if is_inside && comments > 0 && text.contains(char::is_alphanumeric) =>
+                {
+                    grid.comment(row.at)
+                }
                 _ if !is_inside || comments > 0 => {}
                 Event::Start(tag) => row.open(tag, &self.struck_styles, grid)?,
                 Event::Text(text) => row.append(text, grid)?,

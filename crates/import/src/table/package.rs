@@ -13,12 +13,8 @@ pub(super) fn open(file: &[u8]) -> Result<Archive<'_>, ReadError> {
     Archive::new(Cursor::new(file)).or(Err(ReadError::Damaged))
 }
 
-/// Calls `visit` for each event of a part. An empty element gives a start and an end.
-pub(super) fn walk(
-    archive: &mut Archive<'_>,
-    part: &str,
-    mut visit: impl FnMut(Event<'_>) -> Result<(), ReadError>,
-) -> Result<(), ReadError> {
+/// The index of a part.
+pub(super) fn find(archive: &mut Archive<'_>, part: &str) -> Option<usize> {
     // Writers differ in the case of names and in the separator.
     let count = archive.len();
     let is_part = |index: &usize| {
@@ -29,7 +25,16 @@ pub(super) fn walk(
                 .eq_ignore_ascii_case(part)
         })
     };
-    let index = (0..count).find(is_part).ok_or(ReadError::Damaged)?;
+    (0..count).find(is_part)
+}
+
+/// Calls `visit` for each event of a part. An empty element gives a start and an end.
+pub(super) fn walk(
+    archive: &mut Archive<'_>,
+    part: &str,
+    mut visit: impl FnMut(Event<'_>) -> Result<(), ReadError>,
+) -> Result<(), ReadError> {
+    let index = find(archive, part).ok_or(ReadError::Damaged)?;
     let entry = archive.by_index(index).or(Err(ReadError::Damaged))?;
     let (mut xml, mut buffer) = (
         quick_xml::Reader::from_reader(BufReader::new(entry)),

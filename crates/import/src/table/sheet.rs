@@ -40,6 +40,8 @@ pub(crate) struct Marks {
     pub(super) shown: BTreeMap<u32, BTreeMap<u32, String>>,
     /// Rows that are hidden or have struck-out text.
     pub(super) hidden: BTreeSet<u32>,
+    /// By row, the column of a cell with a comment.
+    pub(super) comments: BTreeMap<u32, u32>,
     /// The row, first column and last column of cells merged across columns.
     pub(super) spans: Vec<[u32; 3]>,
 }
@@ -96,6 +98,12 @@ impl<'a> Grid<'a> {
             .cells
             .range((rows.start, 0)..(rows.end.max(rows.start), 0));
         self.marks.hidden.extend(cells.map(|((row, _), _)| *row));
+    }
+
+    pub(super) fn comment(&mut self, (row, column): Position) {
+        if row < ROWS_MAX {
+            self.marks.comments.entry(row).or_insert(column);
+        }
     }
 
     pub(super) fn text(&mut self, at: Position, text: String) -> Result<(), ReadError> {

@@ -11,6 +11,7 @@ use super::workbook::{BYTES_MAX, ReadError};
 
 const FORMULA: u16 = 0x0006;
 const EOF: u16 = 0x000a;
+const NOTE: u16 = 0x001c;
 const FONT: u16 = 0x0031;
 const BOUND_SHEET: u16 = 0x0085;
 const MUL_RK: u16 = 0x00bd;
@@ -95,6 +96,7 @@ impl<'a> Book<'a> {
                 FORMULA | LABEL | LABEL_SST | NUMBER | RK => {
                     styles.insert((row, column), word(data, 4));
                 }
+                NOTE => grid.comment((row, column)),
                 MUL_RK => {
                     let cells = data.get(4..).unwrap_or_default().chunks_exact(6);
                     styles.extend(

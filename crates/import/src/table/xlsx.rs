@@ -5,7 +5,7 @@ use std::io::Cursor;
 use calamine::Xlsx;
 
 use super::package::{self, Archive, attribute, elements};
-use super::sheet::Grid;
+use super::sheet::{Grid, Position};
 use super::workbook::ReadError;
 
 pub(super) type Book<'a> = Xlsx<Cursor<&'a [u8]>>;
@@ -38,9 +38,10 @@ pub(super) fn read(
     if grid.is_empty() {
         return Ok(());
     }
-    // The library does not report hidden rows.
+    // The library does not report comments or hidden rows.
     let mut archive = package::open(file)?;
     let (part, mut number) = (part_of(&mut archive, name)?, 0_u32);
+    mark_comments(&mut archive, &part, grid)?;
     elements(&mut archive, &part, "row", |row| {
         number = attribute(row, "r")
             .parse()
@@ -51,6 +52,52 @@ pub(super) fn read(
             grid.hide(number.saturating_sub(1)..number);
         }
     })
+}
+
+fn mark_comments(
+    archive: &mut Archive<'_>,
+    sheet: &str,
+    grid: &mut Grid<'_>,
+) -> Result<(), ReadError> {
+    let (folder, name) = sheet.split_at(sheet.rfind('/').map_or(0, |at| at + 1));
+    let (links, mut target) = (format!("{folder}_rels/{name}.rels"), None);
+    if package::find(archive, &links).is_some() {
+        elements(archive, &links, "Relationship", |tag| {
+            if attribute(tag, "Type").ends_with("/comments") {
+                target = Some(attribute(tag, "Target"));
+            }
+        })?;
+    }
+    let Some(target) = target else {
+        return Ok(());
+    };
+    let mut path = Vec::from_iter(folder.split_terminator('/'));
+    for step in target.split('/') {
+        match step {
+            "" => path.clear(),
+            "." => {}
+            ".." => _ = path.pop(),
+            _ => path.push(step),
+        }
+    }
+    elements(archive, &path.join("/"), "comment", |tag| {
+        if let Some(at) = position(&attribute(tag, "ref")) {
+            grid.comment(at);
+        }
+    })
+}
+
+/// Reads a reference such as `AB12`.
+fn position(reference: &str) -> Option<Position> {
+    let (letters, row) = reference.split_at(reference.find(|it: char| !it.is_ascii_uppercase())?);
+    let column = letters
+        .bytes()
+        .take(3)
+        .fold(0, |sum, it| sum * 26 + u32::from(it - b'A') + 1);
+    row.parse::<u32>()
+        .ok()?
+        .checked_sub(1)
+        .zip(u32::checked_sub(column, 1))
 }
 
 /// The path of a sheet in the archive.

@@ -3,7 +3,8 @@
 use banyan_domain::internal::FaultReason;
 
 use super::hamlet::{
-    is_below_ward, is_house, is_numbered, precedes_local_name, runs_into_ward, words,
+    is_below_ward, is_house, is_in, is_number, is_numbered, precedes_local_name, runs_into_ward,
+    words,
 };
 use super::place::{Lookup, split_address};
 use super::unit::{AFTER, BEFORE, Miss, has_kind, overlap};
@@ -42,6 +43,33 @@ impl Lookup {
     /// # Errors
     /// The text has two readings.
     pub(crate) fn read_address(
+        self,
+        text: &str,
+        given: Units<'_>,
+    ) -> Result<Option<[String; 5]>, FaultReason> {
+        let parts = self.read_from_end(text, given)?;
+        if parts.is_none() && !given[2].is_empty() && self.has_distant_part(text, given) {
+            return Err(reasons::OTHER_PLACE);
+        }
+        Ok(parts)
+    }
+
+    /// Whether any part of an address is foreign, or names only units away from the given ward.
+    fn has_distant_part(self, text: &str, given: Units<'_>) -> bool {
+        let parts = text
+            .split([',', ';', '–', '\n', '(', ')'])
+            .flat_map(|it| it.split(" - "));
+        let mut previous = "";
+        parts.map(str::trim).any(|part| {
+            let (before, words) = (std::mem::replace(&mut previous, part), words(part));
+            let units = units_named(part, &words, before);
+            let is_away = |[.., ward]: [String; 3]| !units.iter().any(|it| overlap(it, &ward));
+            is_foreign_part(part, &words)
+                || !units.is_empty() && self.codes(given).is_ok_and(is_away)
+        })
+    }
+
+    fn read_from_end(
         self,
         text: &str,
         given: Units<'_>,
@@ -156,6 +184,64 @@ impl Lookup {
         };
         within(province).or_else(merged).ok()
     }
+}
+
+/// The units that a part of an address may name, given the part `before` it.
+fn units_named(part: &str, words: &[String], before: &str) -> Vec<&'static str> {
+    let (Some(first), Some(last)) = (words.first(), words.last()) else {
+        return Vec::new();
+    };
+    match last.as_str() {
+        // "Lô HN" is a plot.
+        _ if words
+            .iter()
+            .rev()
+            .nth(1)
+            .is_some_and(|it| precedes_local_name(it)) => {}
+        "hn" => return vec!["01"],
+        "hp" => return vec!["31"],
+        "sg" | "hcm" | "tphcm" => return vec!["79"],
+        _ => {}
+    }
+    if precedes_local_name(first) && !first.starts_with('q') {
+        return Vec::new();
+    }
+    let is_marked = has_kind(part) || is_in("p|q|tp|tx|tt|tỉnh", first);
+    let is_local = if is_number(last) {
+        // "P.12" is a room, and a leading "Q1" a block.
+        first == "p" || before.is_empty() && !is_marked
+    } else {
+        !is_marked && is_house(before)
+    };
+    if is_local {
+        return Vec::new();
+    }
+    let units = [BEFORE.named(part), AFTER.named(part)].concat();
+    // Nearly every hamlet and street shares its bare name with a ward somewhere.
+    if is_marked || units.iter().any(|it| it.len() < 5) {
+        units
+    } else {
+        Vec::new()
+    }
+}
+
+/// Whether a part has a foreign kind of street, city or postcode. A foreign word is not enough:
+/// Pasteur is a street, and Vinhomes an estate.
+fn is_foreign_part(part: &str, words: &[String]) -> bool {
+    const SIGNS: &str = "street|road|avenue|ave|blvd|rue|strasse|daero|gil|chome|seoul|busan|\
+        incheon|tokyo|osaka|taipei|berlin|praha|moscow|sydney|california|texas|usa";
+    let Some(first) = words.first() else {
+        return false;
+    };
+    let has_postcode = matches!(words, [_, .., last] if last.len() == 5 && is_digits(last));
+    is_in("xklđ|xkld", first)
+        || part.is_ascii()
+            && (is_number(first) || !precedes_local_name(first))
+            && (has_postcode
+                || words.iter().any(|it| is_in(SIGNS, it))
+                || part
+                    .split(' ')
+                    .any(|it| it.ends_with("-ro") || it.ends_with("-gu")))
 }
 
 /// Whether a text is the everyday name of a city, or a bare foreign name such as Seoul.

@@ -17,7 +17,7 @@ pub(crate) fn words(text: &str) -> Vec<String> {
     words.filter(|it| !it.is_empty()).map(Into::into).collect()
 }
 
-fn is_in(list: &str, word: &str) -> bool {
+pub(super) fn is_in(list: &str, word: &str) -> bool {
     list.split('|').any(|known| known == word)
 }
 
@@ -25,7 +25,7 @@ fn is_hamlet(word: &str) -> bool {
     is_in(HAMLETS, word) || is_in(GROUPS, word)
 }
 
-fn is_number(word: &str) -> bool {
+pub(super) fn is_number(word: &str) -> bool {
     word.contains(|sign: char| sign.is_ascii_digit())
 }
 

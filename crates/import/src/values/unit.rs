@@ -148,6 +148,16 @@ impl List {
         Some(name)
     }
 
+    /// The codes of the units of any level and province that have this name.
+    pub(super) fn named(&self, text: &str) -> Vec<&str> {
+        let named = self.by_name.get(&letters(text).collect::<String>());
+        let found = named
+            .into_iter()
+            .flatten()
+            .filter(|it| same_words(text, &it.1));
+        found.map(|it| it.0.as_str()).collect()
+    }
+
     fn is_within(&self, code: &str, area: &str) -> bool {
         std::iter::successors(Some(code), |code| self.above(code)).any(|code| code == area)
     }

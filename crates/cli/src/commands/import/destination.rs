@@ -67,6 +67,13 @@ impl Destination {
         })
     }
 
+    pub(super) fn stalest_dry_run(&self) -> Option<banyan_wire::v1::AsOf> {
+        match &self.taker {
+            Taker::Registry(client) => client.stalest_dry_run(),
+            Taker::Loader(_) => None,
+        }
+    }
+
     /// Ends what has to be ended when all rows are settled.
     pub(super) async fn finish(&mut self) -> Result<(), Failure> {
         let Some(loading) = self.loading.take() else {

@@ -7,12 +7,15 @@ use banyan_client::{CallError, new_key};
 use banyan_domain::internal::{RowDoubt, RowKey};
 use banyan_import::pipeline::{self, ImportError, Progress, Reject, importable};
 use banyan_wire::internal::{doubt_to_wire, row_of};
+use banyan_wire::json::AsOf;
+use banyan_wire::v1;
 
 use super::destination::Destination;
 use super::rows::{Rows, unreadable};
 use super::{
     ColumnReading, DRY_RUN_LISTED_MAX, Import, Listed, Shape, apply_pin_flags, print_notes,
 };
+use crate::as_of;
 use crate::checkpoint::Classes;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -26,6 +29,7 @@ const NOT_CHECKED: &str = "the registry was not asked: who is already registered
 struct Found {
     progress: Progress,
     listed: Vec<Listed>,
+    as_of: Option<v1::AsOf>,
 }
 
 impl Found {
@@ -82,8 +86,11 @@ pub(super) async fn run(
         notes,
         corrections_file: None,
         columns: columns.collect(),
+        as_of: found.as_of.as_ref().map(AsOf::of),
     };
-    global.output().answer(&shape, || text(&shape));
+    global
+        .output()
+        .answer(&shape, || text(&shape) + &freshness(found.as_of.as_ref()));
     Ok(if shape.rejected == 0 {
         Exit::Done
     } else {
@@ -133,14 +140,20 @@ async fn ask(
         Ok(())
     };
     let summary = pipeline::run(
-        &[destination.taker],
+        std::slice::from_ref(&destination.taker),
         rows,
         &destination.options,
         &mut observe,
     )
     .await;
     found.progress = summary.map_err(failure)?.progress;
+    found.as_of = destination.stalest_dry_run();
     Ok(found)
+}
+
+/// The last line of a dry run that the registry has checked.
+pub(super) fn freshness(state: Option<&v1::AsOf>) -> String {
+    state.map_or_else(String::new, |it| format!("\n{}", as_of::sentence(Some(it))))
 }
 
 pub(super) fn failure(error: ImportError) -> Failure {

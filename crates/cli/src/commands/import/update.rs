@@ -6,12 +6,12 @@ use banyan_client::new_key;
 use banyan_import::internal::run_with_outcomes;
 use banyan_import::pipeline::{Options, importable};
 use banyan_import::reasons;
-use banyan_wire::json::Effects;
+use banyan_wire::json::{AsOf, Effects};
 use banyan_wire::v1;
 use serde::Serialize;
 
 use super::destination::Destination;
-use super::dry_run::failure;
+use super::dry_run::{failure, freshness};
 use super::rows::Rows;
 use super::{Import, Listed, print_notes};
 use crate::exit::Exit;
@@ -30,6 +30,8 @@ struct Shape {
     rejects: Vec<Listed>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     outdated: Vec<Outdated>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    as_of: Option<AsOf>,
 }
 
 /// A value that is skipped, because the registry has replaced it since.
@@ -90,7 +92,7 @@ pub(super) async fn run(
     // Rows of one family correct each other's records, so their order must be that of the file.
     let options = Options {
         in_flight: 1,
-        ..destination.options
+        ..destination.options.clone()
     };
     let (made, mut rejects) = (new_key().made(), Vec::new());
     let mut shape = Shape {
@@ -98,7 +100,7 @@ pub(super) async fn run(
         ..Shape::default()
     };
     let summary = run_with_outcomes(
-        &[destination.taker],
+        std::slice::from_ref(&destination.taker),
         reader.by_ref().map(|row| Ok(importable(row?, made))),
         &options,
         &mut |_, refused| {
@@ -116,7 +118,11 @@ pub(super) async fn run(
     let mut notes = reader.notes();
     notes.retain(|it| ![reasons::NOTE_NATIONALITY, reasons::NOTE_PROVINCE].contains(&it.as_str()));
     print_notes(global, &notes, &[]);
-    global.output().answer(&shape, || text(&shape));
+    let as_of = destination.stalest_dry_run();
+    shape.as_of = as_of.as_ref().map(AsOf::of);
+    global
+        .output()
+        .answer(&shape, || text(&shape) + &freshness(as_of.as_ref()));
     Ok(if shape.rejects.is_empty() {
         Exit::Done
     } else {

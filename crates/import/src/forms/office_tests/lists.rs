@@ -331,3 +331,95 @@ fn a_distant_city_or_a_departure_is_no_street_of_the_ward() {
     ];
     homes("Thường trú", &WARD, &cases);
 }
+
+#[test]
+fn every_part_of_an_address_is_judged() {
+    let distant = "12 Gangnam-daero, Seoul 06000|25 Teheran-ro Seoul|Số 9, P. Ba Đình|\
+        123 Main Street, San Jose, CA 95112|Số 7 Xuân Thủy, Cầu Giấy|Số 5 Lê Lợi, Nha Trang|\
+        Số 5 Yên Phụ, HN|Số 5 Lê Lợi, Q1|Hà Nội, Ba Đình, số 5|XKLĐ Nhật";
+    let gone = "Xóm 3 (chết 2020)|Xom 3 (da chet)|Xóm 3 (mất)|Định cư ở Mỹ|Định cư Úc";
+    let local = "12 Đường Hà Nội|Số 5, Lê Lợi|Xóm Hòa Bình|Khối Quang Trung|Số 5, Cầu Giấy|\
+        12 Pasteur|P.12, Nhà Q1|Nga tu Tran Phu|Thôn Định Cư|Khu tái định cư tại xóm 2";
+    for (cells, expected) in [
+        (distant, "!outside the ward"),
+        (gone, "!died or left"),
+        (local, "40//16681/#"),
+    ] {
+        for cell in cells.split('|') {
+            homes("Thường trú", &WARD, &[(cell, &expected.replace('#', cell))]);
+        }
+    }
+}
+
+const SHORT_HEADER: &str = "Họ tên;Năm sinh;Giới tính;Tỉnh khai sinh";
+const PERSON: &str = "Lò A;1990;Nam;40";
+
+#[test]
+fn a_departure_is_found_in_any_cell() {
+    for (row, expected) in [
+        ("Lò A;1;từ trần", "!died or left"),
+        ("Lò A;1 (đã chết);", "!died or left"),
+        ("Lê Văn Tám từ trần;1;", "!ends with a remark"),
+        ("Trần Từ;1;Đã mất sức lao động", "Trần||Từ"),
+        ("Lê Từ Trần;1;Vận chuyển điện máy", "Lê|Từ|Trần"),
+        ("Le Thi Tu Tran;1;", "Le|Thi Tu|Tran"),
+    ] {
+        list("STT;Nghề nghiệp", &[row], &[]).has(name, &[expected]);
+    }
+}
+
+#[test]
+fn a_departure_in_a_title_or_heading_covers_its_section() {
+    let (gone, here) = ("!died or left", "Lò||A");
+    for (lines, expected) in [
+        ("DANH SÁCH NGƯỜI ĐÃ CHẾT|#|@|Xóm 5|@", &[gone, gone][..]),
+        ("NHÂN KHẨU (không tính người đã chết)|#|@", &[here]),
+        (
+            "#|@|Định cư nước ngoài|@|Xóm 5|@",
+            &[here, gone, gone, here],
+        ),
+        (
+            "#|B. Đã chuyển đi|Xóm 5|@|Xóm 6|@|C. Đang thường trú|@",
+            &[gone, gone, gone, "!", here],
+        ),
+    ] {
+        let text = lines
+            .replace('|', "\n")
+            .replace('#', SHORT_HEADER)
+            .replace('@', PERSON);
+        read(book(&[&text]), &PLAIN).has(name, expected);
+    }
+}
+
+#[test]
+fn a_comment_or_the_name_of_a_sheet_is_a_remark() {
+    let mut book = Workbook::new();
+    for title in ["Thường trú", "Đã chết"] {
+        let sheet = book.add_worksheet().set_name(title).unwrap();
+        for (row, line) in (0..).zip([SHORT_HEADER, PERSON, PERSON]) {
+            sheet.write_row(row, 0, line.split(';')).unwrap();
+        }
+        sheet
+            .insert_note(2, 1, &rust_xlsxwriter::Note::new("từ trần"))
+            .unwrap();
+    }
+    read(
+        book.save_to_buffer().unwrap(),
+        &[PLAIN[0], PLAIN[1], "sheet *"],
+    )
+    .has(
+        name,
+        &["Lò||A", "!column 2 has", "!sheet's name", "!comment"],
+    );
+}
+
+#[test]
+fn a_continuation_sheet_stays_under_its_heading() {
+    let first = format!("{SHORT_HEADER}\nXóm 4\n{PERSON}");
+    let last = format!("{PERSON}\nCộng xóm 4");
+    read(
+        book(&[&first, &last, PERSON]),
+        &[&PLAIN_WARD[..], &["sheet *"]].concat(),
+    )
+    .has(home, &["40//16681/Xóm 4", "40//16681/Xóm 4", "40//16681/"]);
+}
