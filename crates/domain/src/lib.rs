@@ -127,6 +127,7 @@ pub mod internal {
     pub use crate::feed::{Coverage, EventLog, Notice, Step, Subscriber};
     pub use crate::indexes::book::{book_year, document_key};
     pub use crate::indexes::name_forms::NameForm;
+    pub use crate::indexes::rows::row_terms;
     pub use crate::indexes::search::search_entries;
     pub use crate::lists::{
         Classifier, GENERATED_HOUSEHOLD, RIVALS_MAX, RowClass, RowContext, RowDoubt, RowKey,

@@ -53,6 +53,10 @@ pub struct RowTerms {
     pub is_numbered_by_position: bool,
     /// The version of the record from which the row was exported.
     pub exported_version: Option<VersionNumber>,
+    /// When that version was recorded. A restore can give its number to a later one.
+    pub exported_time: Option<crate::Timestamp>,
+    /// The list names no heads, so its reader took the head from another row.
+    pub is_head_inferred: bool,
     /// Fields that the list lacks and its reader has filled.
     pub assumed: Vec<PersonField>,
     /// The birth date in the row of the household's head.
@@ -107,6 +111,15 @@ pub enum RowDoubt {
     OtherRelative,
     #[error("cannot change while the household has no head: use `banyan household head`")]
     Headless,
+    #[error(
+        "is below another head than the record's: keep each household's rows together, or name \
+         the head in a column"
+    )]
+    OtherHead,
+    #[error(
+        "has a head who resembles a registered person: import this row again with the head's, once that is decided"
+    )]
+    SimilarHead,
 }
 
 /// The class of a row.
@@ -421,10 +434,16 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
         if record.is_from_run(row) && row.terms.update.is_none() {
             return Ok(record.doubt(RowDoubt::Repeated, key));
         }
-        if !record.is_readable || record.newest.is_closed() {
+        if !record.is_readable {
             return Ok(record.verdict(RowClass::Stale, key));
         }
         let (data, changed, mut outdated) = self.merge(row, &record);
+        if record.newest.is_closed() {
+            return Ok(match changed.is_empty() {
+                true => record.verdict(RowClass::Stale, key),
+                false => record.doubt(RowDoubt::Replaced, key),
+            });
+        }
         let stated = row.form.death.as_ref().map(|it| (it.kind, it.date));
         let has_death =
             |it: &PersonVersion| it.death.as_ref().map(|it| (it.kind, it.date)) == stated;
@@ -532,6 +551,9 @@ impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
         data: &PersonData,
     ) -> Result<Option<(RowDoubt, Option<&'static str>)>, ViewFault> {
         let (newest, stored) = (&record.newest, &record.newest.data);
+        if row.terms.is_head_inferred && content::has_other_head(stored, data) {
+            return Ok(Some((RowDoubt::OtherHead, Some("data.household.relation"))));
+        }
         if let Some(field) = overlay::other_relative(stored, data, &row.form.data) {
             return Ok(Some((RowDoubt::OtherRelative, Some(field))));
         }

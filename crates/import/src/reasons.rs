@@ -15,7 +15,7 @@ banyan_domain::reason_table! {
         CSV";
     SEVERAL_SHEETS = "several sheets have data: choose one with --sheet, or all with --sheet \
         '*'";
-    RECORD_VERSION = "record_version must stay the number that the export wrote";
+    RECORD_VERSION = "record_version must stay the value that the export wrote";
     NO_SHEET = "--sheet matches no sheet of the workbook";
     ONE_SHEET = "--sheet must name one sheet";
     UNREADABLE = "the workbook has a cell format or other content that cannot be read: {*}";
@@ -92,13 +92,13 @@ banyan_domain::reason_table! {
         by ;";
     BOTH_SEXES = "must be given under either Nam or Nữ, not both";
     SEX_MARK = "must be marked with x under Nam or Nữ";
-    DEATH_REMARK = "column {} tells of a death: give its date under Ngày chết, or remove the \
-        remark";
+    DEATH_REMARK = "column {} has a remark or a comment that may say that the person has died or \
+        left: act on it and remove it";
     REMARK = "may say that the person has died or left: act on it and clear it, or ignore all \
         remarks with --map {}=-";
     ADDRESS_REMARK = "says that the person has died or left: act on that, and write only the address";
-    DEPARTED_HEADING = "the heading on line {} says that these persons have died or left: remove \
-        the rows, or give each death by its date";
+    DEPARTED_HEADING = "the heading on line {}, or its sheet's name, says that these persons have \
+        died or left: remove the rows, or give each death by its date";
     NAME_REMARK = "ends with a remark such as “đã chết”: remove it, and give a death by its \
         date";
     DITTO = "is a ditto mark that cannot be resolved: write the value";

@@ -2,7 +2,7 @@
 
 use banyan_domain::internal::{Fault, FaultReason};
 use banyan_domain::internal::{RIVALS_MAX, RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
-use banyan_domain::{BirthDate, PersonField, Text, VersionNumber};
+use banyan_domain::{BirthDate, PersonField, Text, Timestamp, VersionNumber};
 
 use crate::errors::Code;
 use crate::gather::Gather;
@@ -45,6 +45,8 @@ pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
     gather.finish(assumed.map(|assumed| RowTerms {
         is_numbered_by_position: row.numbered_by_position,
         exported_version: (row.exported_version > 0).then_some(VersionNumber(row.exported_version)),
+        exported_time: (row.exported_time_ms > 0).then_some(Timestamp(row.exported_time_ms)),
+        is_head_inferred: row.head_inferred,
         assumed,
         head_birth_date: born,
         repeats,

@@ -273,6 +273,9 @@ async fn a_list_imported_again_doubles_nobody_and_undoes_nothing() {
     }
     assert_eq!(desk.persons(), 4 * u64::from(ROUNDS) * WARDS.len() as u64);
     doubt_goes_to_an_officer(&desk);
+    edits_keep_persons_and_households_apart(&desk);
+    desk.types("banyan --as operator@central verify")
+        .ends_with(0);
     cluster
         .stop(std::time::Duration::from_secs(20))
         .await
@@ -299,6 +302,7 @@ fn doubt_goes_to_an_officer(desk: &Desk) {
     for typo in [
         "Mạc Viết Quý,19/03/1945,Nam",
         "Mạc Văn Quỳ,19/03/1945,Nam",
+        "Mạc Văn Quí,19/03/1945,Nam",
         "Mạc Văn Quý,09/03/1945,Nam",
         "Mạc Văn Quý,19/03/1954,Nam",
         "Mạc Văn Quý,1945,Nam",
@@ -354,4 +358,80 @@ fn doubt_goes_to_an_officer(desk: &Desk) {
     );
     desk.types(&both).ends_with(0);
     assert_eq!(desk.persons(), before + 16);
+}
+
+fn edits_keep_persons_and_households_apart(desk: &Desk) {
+    let run = |command: &str| -> Value {
+        serde_json::from_str(&desk.types(&format!("{CENTRE} {command} --json")).out).unwrap()
+    };
+    let send = |list: &str, rows: &[&str]| {
+        let header = "Họ và tên,Ngày sinh,Giới tính,Địa chỉ,Quan hệ với chủ hộ,Số CCCD";
+        std::fs::write(
+            desk.folder.join("edit.csv"),
+            format!("{header}\n{}\n", rows.join("\n")),
+        )
+        .unwrap();
+        run(&format!(
+            "import edit.csv --office CA.40 --set permanent_province=40 --set permanent_ward=16690 \
+             --set birth_registration_province=40 --document {list}"
+        ))
+    };
+    let import = |list: &str, rows: &[&str]| {
+        let classes = send(list, rows)["classes"].clone();
+        ["new", "same", "stale", "ambiguous"].map(|it| classes[it].as_u64().unwrap())
+    };
+    let (head, wife) = (
+        "Ngô Văn Hùng,19/03/1965,Nam,Xóm 1,Chủ hộ,",
+        "Vi Thị Na,1967,Nữ,Xóm 1,Vợ,",
+    );
+    let other = "Lô Văn Tám,20/04/1960,Nam,Xóm 1,Chủ hộ,040060123451";
+    let other_wife = "Kha Thị Mơ,21/05/1962,Nữ,Xóm 1,Vợ,040162123452";
+    let third = "Sầm Văn Ba,22/06/1958,Nam,Xóm 1,Chủ hộ,040058123453";
+    assert_eq!(
+        import("X1", &[head, wife, other, other_wife, third]),
+        [5, 0, 0, 0]
+    );
+    for (rows, expected) in [
+        // A card's number and full date, a new son below a mistyped head, a sorted list, and one
+        // person with and without a PIN.
+        (
+            [head, "Vi Thị Na,15/06/1967,Nữ,Xóm 1,Vợ,040167123454"],
+            [0, 1, 0, 1],
+        ),
+        (
+            [
+                &head.replace("19/", "18/"),
+                "Ngô Văn Út,15/05/2000,Nam,Xóm 1,Con,",
+            ],
+            [0, 0, 0, 2],
+        ),
+        ([third, other_wife], [0, 1, 0, 1]),
+        ([other, &other.replace("040060123451", "")], [0, 1, 0, 1]),
+    ] {
+        assert_eq!(import("X1", &rows), expected, "{rows:?}");
+    }
+    let namesake = head.replace("Xóm 1", "Xóm 9");
+    assert_eq!(import("X9", &[&namesake]), [0, 0, 0, 1]);
+    assert_eq!(import("X9 --distinct", &[&namesake]), [1, 0, 0, 0]);
+
+    let get = || run("person get 040058123453 --consistency linearizable")["person"].clone();
+    run(&format!(
+        "person correct 040058123453 --birth-date 1958-08-25 --reason x --office HT.40 \
+         --document C-1 --issued 2026-03-01 --expected-version {}",
+        get()["version"]
+    ));
+    assert_eq!(import("X1 --set issued=2026-04-01", &[third]), [0, 0, 1, 0]);
+
+    // An export from before a restore can have the number of a later version.
+    let person = get();
+    let export = format!(
+        "form_number,office,pin,family_name,middle_name,given_name,birth_date,sex,\
+         birth_registration_province,record_version\n\
+         R{},CA.40,040058123453,Sầm,Văn,Ba,1958-06-22,male,40,{}_",
+        person["person_id"], person["version"]
+    );
+    for (time, class) in [(1, "stale"), (i64::MAX, "changed")] {
+        std::fs::write(desk.folder.join("export.csv"), format!("{export}{time}\n")).unwrap();
+        assert_eq!(run("import export.csv --dry-run")["classes"][class], 1);
+    }
 }

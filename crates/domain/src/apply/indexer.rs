@@ -5,9 +5,10 @@ use std::collections::btree_map::Entry;
 
 use super::work::history;
 use crate::directory::{DirectoryKey, DirectoryValue};
+use crate::indexes::rows::row_terms;
 use crate::indexes::{QualityCounts, Term};
 use crate::internal::{Census, all_data, search_entries};
-use crate::{ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
+use crate::{FeatureLevel, ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.
 pub(super) struct Indexer<'a, V> {
@@ -43,6 +44,7 @@ impl<'a, V: View> Indexer<'a, V> {
         if newest.is_test() {
             return Ok(());
         }
+        self.add_row(census.0, earlier.last().unwrap_or(newest))?;
         for version in earlier.iter().chain([newest]) {
             self.add_identity(version)?;
         }
@@ -51,6 +53,16 @@ impl<'a, V: View> Indexer<'a, V> {
                 .push(Mutation::SetSearchEntry(key, Some(value)));
         }
         self.count(census, newest, 1)
+    }
+
+    /// Adds the terms of the row that a record was registered from.
+    pub(super) fn add_row(
+        &mut self,
+        level: FeatureLevel,
+        first: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let mut terms = row_terms(level, first).into_iter();
+        terms.try_for_each(|term| self.add_term(term, first.person))
     }
 
     /// Updates the entries of an indexed record.

@@ -6,6 +6,7 @@
 pub(crate) mod book;
 pub(crate) mod name_forms;
 mod quality;
+pub(crate) mod rows;
 pub(crate) mod search;
 mod term;
 

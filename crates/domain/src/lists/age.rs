@@ -30,7 +30,9 @@ pub(super) fn is_outdated(
         let (old, new) = (as_entered(before), as_entered(after));
         let is_changed = item.value(&before.data) != item.value(&after.data)
             || item.value(&old) != item.value(&new);
-        if !is_changed || exported.is_some_and(|it| after.version <= it) {
+        let was_exported = exported.is_some_and(|it| after.version <= it)
+            && (row.terms.exported_time).is_none_or(|it| after.provenance.time <= it);
+        if !is_changed || was_exported {
             return false;
         }
         let repeats = overlay.repeats(item, &before.data) || overlay.repeats(item, &old);
@@ -39,12 +41,13 @@ pub(super) fn is_outdated(
         let is_newer = order == Some(Ordering::Greater);
         match cause_of(after) {
             Cause::Derived => repeats,
-            // An office may give its list a new date without bringing every row up to date.
-            Cause::Event => repeats || !is_newer,
             Cause::Correction if is_from_list(&after.provenance, row) => {
                 !is_newer && (repeats || order == Some(Ordering::Less))
             }
-            Cause::Correction => !is_newer,
+            // The date of a form with its own number is that row's own.
+            Cause::Correction if !row.terms.is_numbered_by_position => !is_newer,
+            // An office may give its list a new date without bringing every row up to date.
+            Cause::Correction | Cause::Event => repeats || !is_newer,
         }
     })
 }

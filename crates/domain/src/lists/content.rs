@@ -6,7 +6,7 @@ use super::age::{is_from_list, is_outdated};
 use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
 use super::overlay::{Overlay, is_stated, real_number};
 use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
-use crate::indexes::Term;
+use crate::indexes::{Term, rows};
 use crate::internal::{Area, as_entered, household_number};
 use crate::persons::timeline::Item;
 use crate::values::address::streets_agree;
@@ -59,6 +59,13 @@ fn has_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
 
 fn head(data: &PersonData) -> Option<&RelatedPerson> {
     data.household.as_ref()?.head()
+}
+
+/// Whether both name a head, and not the same one.
+pub(super) fn has_other_head(stored: &PersonData, row: &PersonData) -> bool {
+    head(stored).zip(head(row)).is_some_and(|(old, new)| {
+        is_other_relative((old, new)) || old.pin.zip(new.pin).is_some_and(|(old, new)| old != new)
+    })
 }
 
 fn is_other_relative((one, other): (&RelatedPerson, &RelatedPerson)) -> bool {
@@ -118,13 +125,14 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             }
             hints.push(holder.newest.person);
         }
-        let is_thorough = row.is_numbered_by_position && !has_pin;
-        hints.extend(self.namesakes(data, is_thorough)?);
+        let is_thorough = row.is_numbered_by_position;
+        hints.extend(self.namesakes(&row.sent.head, data, is_thorough)?);
         let mut records = Vec::new();
         for record in self.records(row, hints)? {
             if record.is_from_run(row) {
                 // After a restart, the reader no longer knows the rows that it has sent.
-                let is_repeat = is_thorough && as_entered(&record.first) == row.form.data;
+                let is_repeat =
+                    is_thorough && !has_pin && as_entered(&record.first) == row.form.data;
                 if is_repeat || record.is_from_row(row) {
                     return self.compare(row, record, RowKey::Content);
                 }
@@ -152,8 +160,7 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             .min()
         else {
             // The record's own row is elsewhere in the list, so this is another person.
-            let is_other =
-                !is_listed || has_pin || record.versions.iter().any(|it| has_rival(row, it));
+            let is_other = !is_listed || record.versions.iter().any(|it| has_rival(row, it));
             let has_position =
                 record.first.provenance.document.number == row.sent.head.document.number;
             let resembles = |it: &PersonVersion| {
@@ -198,6 +205,12 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
                 .any(|it| overlay.repeats(item, &it.data));
             !is_known && (!record.is_readable || is_outdated(row, record, item, &overlay))
         };
+        // Two hamlets of a ward can each have a person of one name and birth date.
+        let is_tied = || {
+            !is_listed
+                || is_same_list
+                || (record.versions.iter()).any(|it| is_namesake_at_home(&it.data, data))
+        };
         match agreement {
             Agreement::OtherFamily if !is_listed => Fit::None,
             Agreement::Differs if !is_listed && !is_precise => Fit::None,
@@ -208,7 +221,7 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             Agreement::Adds if is_precise || is_same_list && !row.terms.is_distinct => {
                 Fit::Probable
             }
-            Agreement::Differs if is_precise && !has_moved() => Fit::Probable,
+            Agreement::Differs if is_precise && is_tied() && !has_moved() => Fit::Probable,
             _ => Fit::Doubtful,
         }
     }
@@ -356,7 +369,12 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
 
     /// The records that have had this name and birth date in this ward or with these parents. If
     /// `is_thorough`, also those under the ward's former codes, and those with a typing error.
-    fn namesakes(&self, data: &PersonData, is_thorough: bool) -> Result<Vec<PersonId>, ViewFault> {
+    fn namesakes(
+        &self,
+        list: &CommandHead,
+        data: &PersonData,
+        is_thorough: bool,
+    ) -> Result<Vec<PersonId>, ViewFault> {
         let mut persons = Vec::new();
         for term in Term::of_identity(data) {
             self.by_term(&term, &mut persons)?;
@@ -366,16 +384,23 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         }
         let home = home(data);
         let (name, born) = (&data.name, Some(data.birth_date));
+        let by_row = |ward, persons: &mut Vec<PersonId>| {
+            let terms = rows::of_row(&list.office, &list.document, data, ward);
+            terms.iter().try_for_each(|it| self.by_term(it, persons))
+        };
+        by_row(home.ward, &mut persons)?;
         let [lives, registered] =
             [&home, &data.birth_registration_place].map(|it| self.units.province_of(it));
         for province in lives
             .into_iter()
             .chain(registered.filter(|it| Some(*it) != lives))
         {
-            persons.extend(
-                self.context
-                    .search(name, born, AreaCode::Province(province))?,
-            );
+            let area = AreaCode::Province(province);
+            persons.extend(self.context.search(name, born, area)?);
+            // Without a ward, no term leads to a form whose birth date has been corrected.
+            if home.ward.is_none() {
+                persons.extend(self.context.search(name, None, area)?);
+            }
         }
         let Some(ward @ AreaCode::Ward(_)) = self.units.of(&home).next() else {
             return Ok(persons);
@@ -386,6 +411,7 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             .or_insert_with(|| Area::new(self.units, Some(ward)).source_wards().collect());
         for code in codes.iter().filter(|it| Some(**it) != home.ward) {
             self.by_term(&Term::of_resident(data, *code), &mut persons)?;
+            by_row(Some(*code), &mut persons)?;
         }
         persons.extend(self.context.search(name, None, ward)?);
         if let Ok(given) = PersonName::new("", "", name.given()) {
@@ -440,15 +466,26 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         }
         let sent = row.sent.command.registration().unwrap_or(row.form);
         let mut form = RegisterPerson::clone(sent);
-        if let Some(household) = self.registered_household(row)? {
-            Arc::make_mut(&mut form.data).household = Some(household);
+        match self.registered_household(row)? {
+            Ok(None) => {}
+            Ok(household) => Arc::make_mut(&mut form.data).household = household,
+            Err(doubt) => {
+                return Ok(RowVerdict::of(
+                    RowClass::Ambiguous(doubt, None),
+                    RowKey::Content,
+                ));
+            }
         }
         Ok(RowVerdict::of(RowClass::New(head, form), RowKey::Content))
     }
 
     /// The row's household with the PIN and number of its head's record, if the list has neither
-    /// and an earlier import registered the head.
-    fn registered_household(&self, row: &Row<'_>) -> Result<Option<Household>, ViewFault> {
+    /// and an earlier import registered the head. A member waits while the head only resembles a
+    /// record, because nothing would join the two later.
+    fn registered_household(
+        &self,
+        row: &Row<'_>,
+    ) -> Result<Result<Option<Household>, RowDoubt>, ViewFault> {
         let (data, born) = (&*row.form.data, row.terms.head_birth_date);
         let household = data
             .household
@@ -458,7 +495,7 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
             .and_then(Household::head)
             .filter(|it| it.pin.is_none());
         let (Some(household), Some(named), Some(born)) = (household, named, born) else {
-            return Ok(None);
+            return Ok(Ok(None));
         };
         let head = PersonData {
             permanent_residence: data.permanent_residence.clone(),
@@ -470,20 +507,25 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
                 data.nationalities.clone(),
             )
         };
-        let mut records = self.records(row, self.namesakes(&head, true)?)?;
+        let mut records = self.records(row, self.namesakes(&row.sent.head, &head, true)?)?;
+        records.retain(|it| it.is_readable && !it.newest.is_closed() && !it.is_from_run(row));
+        let is_in_doubt = !row.terms.is_distinct
+            && (records.iter().flat_map(|it| &it.versions))
+                .any(|it| is_similar(&it.data, &head) && self.is_same_home(&it.data, &head));
         records.retain(|record| {
             let fits = |it: &PersonVersion| {
                 is_identical(&it.data, &head)
                     && self.is_same_home(&it.data, &head)
                     && self.agreement(it, &head, true) < Agreement::Differs
             };
-            record.is_readable
-                && !record.newest.is_closed()
-                && !record.is_from_run(row)
-                && record.versions.iter().any(fits)
+            record.versions.iter().any(fits)
         });
         let [Record { newest, .. }] = &records[..] else {
-            return Ok(None);
+            return Ok(if is_in_doubt {
+                Err(RowDoubt::SimilarHead)
+            } else {
+                Ok(None)
+            });
         };
         let named = RelatedPerson {
             pin: newest.pin,
@@ -491,13 +533,13 @@ impl<V: View, C: RowContext> Classifier<'_, V, C> {
         };
         let number = household_number(newest).and_then(|it| Text::new(it).ok());
         let (relation, text) = (household.relation(), household.relation_text().cloned());
-        Ok(Household::new(
+        Ok(Ok(Household::new(
             number,
             relation,
             text,
             Some(named),
             household.members().to_vec(),
         )
-        .ok())
+        .ok()))
     }
 }

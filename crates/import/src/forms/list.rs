@@ -13,7 +13,7 @@ use banyan_wire::v1::{self, RowKey, command::Kind};
 use super::{Column, Reader, Row, RowFault, Settings};
 use crate::reasons::typed as reasons;
 
-/// The column of an export that holds each record's version.
+/// The column of an export that holds each record's version and its time, as `NUMBER_TIME`.
 pub(super) const VERSION_COLUMN: &str = "record_version";
 /// Bounds the memory for a long file. The registry refuses later repeats, but a dry run does not.
 const KEYS_MAX: usize = 1 << 21;
@@ -58,6 +58,7 @@ impl List {
             reader.for_update();
         }
         self.version_column = reader.columns().position(|it| it.0 == VERSION_COLUMN);
+        self.terms.head_inferred = !reader.columns().any(|it| it.1.starts_with("head"));
         for (field, prefix) in [
             (PersonField::Nationalities, "nationalities"),
             (PersonField::BirthRegistrationPlace, "birth_registration"),
@@ -71,12 +72,12 @@ impl List {
     /// Reads and [describes](Self::describe) the next row of a table.
     pub fn next<R: BufRead>(&mut self, reader: &mut Reader<R>) -> Option<io::Result<Row>> {
         Some(reader.next()?.and_then(|mut row| {
-            let mut version = 0;
+            let mut version = (0, 0);
             if let Some(at) = self.version_column.filter(|_| row.content.is_ok()) {
                 let cells = reader.cells_at(row.line)?;
                 match cells.get(at).map_or("", |it| it.trim()) {
                     "" => {}
-                    text if let Ok(number) = text.parse() => version = number,
+                    text if let Some(read) = parse_version(text) => version = read,
                     _ => {
                         let fault = RowFault::of_row(reasons::RECORD_VERSION);
                         row.content = Err(reader.refuse(vec![fault]));
@@ -89,7 +90,7 @@ impl List {
     }
 
     /// Makes a row's command one that the registry classifies.
-    pub fn describe(&mut self, row: &mut Row, exported_version: u32) {
+    pub fn describe(&mut self, row: &mut Row, (exported_version, exported_time_ms): (u32, i64)) {
         let Ok(command) = &mut row.content else {
             return;
         };
@@ -108,6 +109,9 @@ impl List {
         // Corrections may share one paper, and a row of an export may be a retyped copy.
         let has_number = !by_position && !self.terms.update && self.version_column.is_none();
         let cmnd = form.data.as_ref().map_or("", |it| &it.cmnd);
+        let described = form.data.as_ref().filter(|_| by_position);
+        let described = described.map(|it| content(it, head_birth_date));
+        let content_key = |lacks_pin: bool| described.map(|it| hash((it, lacks_pin)));
         let keys = [
             (RowKey::Pin, (!form.pin.is_empty()).then(|| hash(&form.pin))),
             (RowKey::Cmnd, (!cmnd.is_empty()).then(|| hash(cmnd))),
@@ -117,19 +121,22 @@ impl List {
             ),
             (
                 RowKey::Content,
-                (form.data.as_ref())
-                    .filter(|_| by_position && form.pin.is_empty())
-                    .map(|it| content(it, head_birth_date)),
+                content_key(true).filter(|_| form.pin.is_empty()),
             ),
         ];
         let keys = || keys.iter().filter_map(|(kind, key)| Some((*kind, (*key)?)));
         let repeats = keys().find(|it| self.keys.contains(&it.1)).map(|it| it.0);
+        // Only two different PINs tell rows with the same content apart.
+        let counterpart = content_key(!form.pin.is_empty()).filter(|it| self.keys.contains(it));
+        let repeats = repeats.or(counterpart.map(|_| RowKey::Content));
         if repeats.is_none() && self.keys.len() < KEYS_MAX {
+            self.keys.extend(content_key(form.pin.is_empty()));
             self.keys.extend(keys().map(|it| it.1));
         }
         form.row = Some(Box::new(v1::ListRow {
             numbered_by_position: by_position,
             exported_version,
+            exported_time_ms,
             head_birth_date,
             repeats: repeats.unwrap_or_default().into(),
             ..self.terms.clone()
@@ -150,6 +157,11 @@ impl List {
             .insert(household.number.clone(), data.birth_date?);
         None
     }
+}
+
+fn parse_version(text: &str) -> Option<(u32, i64)> {
+    let (number, time) = text.split_once('_')?;
+    number.parse().ok().zip(time.parse().ok())
 }
 
 fn hash(value: impl Hash) -> u64 {

@@ -67,13 +67,14 @@ impl Rivals {
         }
     }
 
-    /// Adds the known rivals to a row that has no PIN.
+    /// Adds the known rivals to a row that may be found by its content.
     pub fn tell(&self, row: &mut Row) {
         let Ok(Some(Kind::RegisterPerson(form))) = row.content.as_mut().map(|it| &mut it.kind)
         else {
             return;
         };
-        let keys = keys(form).filter(|_| form.pin.is_empty());
+        let by_position = form.row.iter().any(|it| it.numbered_by_position);
+        let keys = keys(form).filter(|_| form.pin.is_empty() || by_position);
         let Some((keys, terms)) = keys.zip(form.row.as_mut()) else {
             return;
         };

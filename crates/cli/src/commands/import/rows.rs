@@ -172,7 +172,7 @@ impl Rows {
         let row = match &mut self.source {
             Source::Table(reader) => self.list.next(reader),
             Source::Xml(collection) => Some(collection.next()?.map(|mut row| {
-                self.list.describe(&mut row, 0);
+                self.list.describe(&mut row, (0, 0));
                 row
             })),
         };

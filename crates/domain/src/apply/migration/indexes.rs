@@ -1,7 +1,8 @@
-//! Adds the search entries of feature level 4, and files certificates under their years.
+//! Adds the search entries and terms of feature level 4, and files certificates under their years.
 
 use std::ops::Range;
 
+use crate::apply::indexer::Indexer;
 use crate::apply::work::history;
 use crate::indexes::SearchKey;
 use crate::internal::{Feature, all_data, document_key, search_entries};
@@ -10,6 +11,7 @@ use crate::{Mutation, PersonId, View, ViewFault};
 /// Migrates a range of records. The result must be applied before any new version of them.
 pub(super) fn migrate(view: &impl View, persons: Range<u64>) -> Result<Vec<Mutation>, ViewFault> {
     let (units, mut mutations) = (view.units()?, Vec::new());
+    let mut indexer = Indexer::new(view);
     for person in persons.map(PersonId) {
         let versions = history(view, person)?;
         let Some((newest, earlier)) = versions.split_first() else {
@@ -25,11 +27,13 @@ pub(super) fn migrate(view: &impl View, persons: Range<u64>) -> Result<Vec<Mutat
         if newest.is_test() {
             continue;
         }
+        indexer.add_row(Feature::RowTerms.level(), first)?;
         let named = || earlier.iter().chain([newest]).flat_map(all_data);
         let known = SearchKey::entries(newest, named());
         let entries = search_entries(Feature::PartialNames.level(), newest, named());
         let added = entries.into_iter().filter(|it| !known.contains_key(&it.0));
         mutations.extend(added.map(|(key, value)| Mutation::SetSearchEntry(key, Some(value))));
     }
+    mutations.extend(indexer.finish());
     Ok(mutations)
 }

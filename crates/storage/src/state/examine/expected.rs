@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::indexes::Term;
-use banyan_domain::internal::{Census, all_data, document_key, search_entries};
+use banyan_domain::internal::{Census, all_data, document_key, row_terms, search_entries};
 use banyan_domain::{
     CountryCode, DistrictCode, FeatureLevel, HouseholdId, Link, NameKey, PersonId, PersonVersion,
     Place, ProvinceCode, Text, Units, WardCode,
@@ -92,6 +92,7 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     if !newest.is_test() {
         let earlier = || whole.earlier.iter().map(|it| &*it.data);
         terms.extend(earlier().chain([&*newest.data]).flat_map(Term::of_identity));
+        terms.extend(row_terms(level, whole.first()));
         let named = whole.earlier.iter().chain([newest]).flat_map(all_data);
         for (key, value) in search_entries(level, newest, named) {
             add(search::key(&key), search::value(&value));
