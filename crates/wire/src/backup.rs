@@ -201,6 +201,9 @@ pub struct RestoredState {
     /// Subscriptions that were added after the restore point. They get no notice.
     #[serde(default)]
     pub discarded_subscriptions: Vec<String>,
+    /// The lists of customers that have lost additions or renewals, as `ORGANISATION/PURPOSE`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub incomplete_customer_lists: Vec<String>,
     /// The last log index of each source that was read: `archive`, or a disk.
     #[serde(default)]
     pub sources: BTreeMap<String, u64>,

@@ -42,6 +42,7 @@ pub(super) struct Restrictions {
     subscriptions: Vec<(Change, &'static str)>,
     discarded_subscriptions: Vec<String>,
     former_customers: Vec<CustomerChange>,
+    incomplete_lists: Vec<String>,
 }
 
 impl Restrictions {
@@ -68,6 +69,7 @@ impl Restrictions {
             subscriptions: Vec::new(),
             discarded_subscriptions: Vec::new(),
             former_customers: former_customers(own, later, parting)?,
+            incomplete_lists: incomplete_lists(own, later)?,
         };
         for old in own.subscriptions()? {
             let new = later
@@ -187,6 +189,11 @@ impl Restrictions {
                 .carried_forward
                 .push(format!("customers {list}: {count} removed"));
         }
+        for name in self.incomplete_lists {
+            if !report.incomplete_customer_lists.contains(&name) {
+                report.incomplete_customer_lists.push(name);
+            }
+        }
         for name in self.discarded_subscriptions {
             if !report.discarded_subscriptions.contains(&name) {
                 report.discarded_subscriptions.push(name);
@@ -276,6 +283,26 @@ fn former_customers(
         }
     }
     Ok(changes)
+}
+
+/// The lists in which only `later` has added or renewed a customer. That is no restriction, so it
+/// is reported and not carried.
+fn incomplete_lists(
+    own: &ReadView,
+    later: &ReadView,
+) -> std::result::Result<Vec<String>, ViewFault> {
+    let changed = |it: &StoredListing| it.listed_ms.max(it.renewed_ms).max(it.ended_ms);
+    let mut names = Vec::new();
+    for list in later.customer_lists()? {
+        for (person, theirs) in later.listings(&list, PersonId(0), usize::MAX)? {
+            let ours = own.listing(&list, person)?;
+            if theirs.is_in_force() && ours.is_none_or(|it| changed(&it) < changed(&theirs)) {
+                names.push(list.to_string());
+                break;
+            }
+        }
+    }
+    Ok(names)
 }
 
 fn subscription_change(

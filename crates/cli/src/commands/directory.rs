@@ -83,7 +83,7 @@ impl Target {
         let history = fetch(&session, kind, Some(self.id.clone()), latest())
             .await?
             .entries;
-        let mut command = self.command(&history[0], edit)?;
+        let command = self.command(&history[0], edit)?;
         if let Some(key) = self.filing.write.key {
             // An earlier attempt that succeeded was based on an earlier version.
             let options = SubmitOptions {
@@ -97,10 +97,19 @@ impl Target {
                     .submit_with(key, earlier.clone(), &options)
                     .await?;
                 if tried.outcome.replayed {
-                    command = earlier;
-                    break;
+                    return submit(global, &self.filing.write, earlier).await;
                 }
             }
+        }
+        // The registry takes an unchanged account as an approval.
+        if history.iter().any(|it| !it.sponsor.is_empty())
+            && history[0].pending.is_none()
+            && command.kind == self.command(&history[0], &|_| ())?.kind
+        {
+            return Err(Failure::new(
+                Exit::Rejected,
+                "this would not change the account, so nothing was sent",
+            ));
         }
         submit(global, &self.filing.write, command).await
     }
@@ -116,22 +125,30 @@ impl Target {
         )
         .await?;
         let base = history.entries.iter().find(|it| it.version == version);
-        let base = base.filter(|it| it.pending.is_some() || !it.sponsor.is_empty());
+        // An account needs approval again when its creator has widened a purpose.
+        let creator = history.entries.last().map_or("", |it| it.sponsor.as_str());
+        let base = base.filter(|it| it.pending.is_some() || !creator.is_empty());
         let base = base.ok_or_else(|| {
             Failure::new(
                 Exit::NotFound,
                 "nothing waits for approval in this version of the entry",
             )
         })?;
+        if base.pending.is_none() && base.entry.as_ref().is_some_and(|it| it.suspended) {
+            return Err(Failure::new(
+                Exit::Rejected,
+                "a suspended account cannot be approved; resume it first",
+            ));
+        }
         let author = match &base.provenance {
-            Some(it) if base.pending.is_some() => &it.principal,
-            _ => &base.sponsor,
+            Some(it) if base.pending.is_some() => it.principal.as_str(),
+            _ => creator,
         };
         let caller = session
             .client
             .who_am_i(session.node.as_deref(), v1::WhoAmIRequest {})
             .await?;
-        if *author == caller.answer.principal {
+        if author == caller.answer.principal {
             return Err(Failure::new(
                 Exit::Rejected,
                 "another centre officer must approve your own change",

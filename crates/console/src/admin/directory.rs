@@ -188,7 +188,7 @@ fn actions(page: &Page, version: &DirectoryVersion) -> Vec<&'static str> {
     let is_own = entry.officer.is_some() && entry.id == own;
     let may_approve = match (&version.pending, &version.provenance) {
         (Some(_), Some(proposed)) => proposed.principal != own,
-        _ => !is_own && !["", own].contains(&version.sponsor.as_str()),
+        _ => !is_own && !entry.suspended && !["", own].contains(&version.sponsor.as_str()),
     };
     let actions = [
         ("approve", may_approve),
@@ -308,7 +308,14 @@ pub(super) async fn change(
         }
     }
     if matches!(action.as_str(), "add" | "change") {
+        let before = entry.clone();
         fields.extend(EntryForm::bind(&page, &mut input, &mut entry, &related).fields);
+        // The registry takes an unchanged account as an approval.
+        let is_same = action == "change" && entry.officer.is_some() && entry == before;
+        if is_same && input.get("step") == "confirm" {
+            let back = format!("/console/admin/{path}/entry?id={}", entry.id);
+            return Ok(ui::redirect(&back));
+        }
     }
     let then = format!("/console/admin/{path}/entry?id={}&saved=1", entry.id);
     let change = v1::ChangeDirectory {

@@ -1,5 +1,7 @@
 //! The organisations that are told of changes to a citizen's record.
 
+use std::time::Duration;
+
 use axum::extract::Path;
 use banyan_wire::v1::{self, FollowerAction};
 use maud::{Markup, html};
@@ -10,6 +12,8 @@ use crate::form::{Field, Form};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 pub(super) const PATH: &str = "/console/me/followers";
+/// After this, the local state answers: a node takes a while to notice that it is cut off.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(3);
 
 async fn followers(page: &Page) -> Result<Vec<v1::Follower>, Failure> {
     page.require(CITIZENS)?;
@@ -25,7 +29,13 @@ async fn followers(page: &Page) -> Result<Vec<v1::Follower>, Failure> {
     };
     let listed = match page.service().is_cut_off() {
         true => page.call(request(None)).await?,
-        false => page.call(request(Some(latest))).await?,
+        false => match page
+            .call_within(LEADER_TIMEOUT, request(Some(latest)))
+            .await
+        {
+            Ok(listed) => listed,
+            Err(_) => page.call(request(None)).await?,
+        },
     };
     page.saw(listed.as_of.as_ref());
     Ok(listed.followers)

@@ -41,7 +41,8 @@ pub(super) fn decide<V: View>(
         return Ok(Err(Rejection::DirectoryRefused { rule }));
     }
     if work.has(Feature::AccountApproval) {
-        two_officers::await_approval(before.as_ref(), &mut version);
+        let may_vouch = !(entry.suspended && work.has(Feature::Grantors));
+        two_officers::await_approval(before.as_ref(), &mut version, may_vouch);
     }
     if work.has(Feature::Grantors) {
         version.grantor = version.next_grantor(before.as_ref());

@@ -61,15 +61,18 @@ pub(super) fn approves(before: &EntryVersion, new: &EntryVersion) -> bool {
 }
 
 /// Holds back the part of a new version that needs a second officer, and sets its sponsor.
-pub(super) fn await_approval(before: Option<&EntryVersion>, new: &mut EntryVersion) {
+/// With `may_vouch`, another officer approves an account by submitting it unchanged.
+pub(super) fn await_approval(
+    before: Option<&EntryVersion>,
+    new: &mut EntryVersion,
+    may_vouch: bool,
+) {
     if before.is_some_and(|before| approves(before, new)) {
         return;
     }
     let author = &new.provenance.actor.principal;
     new.sponsor = before.and_then(|before| {
-        let is_unchanged = (&before.entry, &before.terms) == (&new.entry, &new.terms);
-        // Discarding a pending change looks the same, and vouches for nothing.
-        let vouches = is_unchanged && before.pending.is_none();
+        let vouches = may_vouch && new.repeats(before);
         before.sponsor.clone().filter(|it| it == author || !vouches)
     });
     let Details::Officer(officer) = &mut new.entry.details else {

@@ -2,17 +2,25 @@
 //!
 //! An account reaches a purpose through three entries: its own, its organisation's and the
 //! purpose's. Each names its *grantor*, who last widened it. Until a second officer approves an
-//! account, it cannot use what its sponsor has granted.
+//! account, it cannot use what its sponsor has granted. An approval does not cover what the
+//! former sponsor widens later.
 
-use super::{Details, EntryVersion, Purpose};
-use crate::{Principal, Role};
+use super::{Details, DirectoryView, EntryVersion, Purpose};
+use crate::{Principal, Role, VersionNumber, ViewFault};
 
 impl EntryVersion {
     /// Returns the grantor of this version, which replaces `before`.
     pub(crate) fn next_grantor(&self, before: Option<&Self>) -> Option<Principal> {
+        match self.entry.officer() {
+            Some(it) if it.role != Role::Agency => None,
+            _ if self.widens(before) => Some(self.provenance.actor.principal.clone()),
+            _ => before?.grantor.clone(),
+        }
+    }
+
+    fn widens(&self, before: Option<&Self>) -> bool {
         let is_agency = |it: &super::Officer| it.role == Role::Agency;
-        let widens = match (before, &self.entry.details) {
-            (_, Details::Officer(it)) if !is_agency(it) => return None,
+        match (before, &self.entry.details) {
             (None, _) => true,
             (Some(before), details) => {
                 let is_wider = match (details, &before.entry.details) {
@@ -29,19 +37,66 @@ impl EntryVersion {
                 };
                 is_wider || before.entry.suspended && !self.entry.suspended
             }
-        };
-        match widens {
-            true => Some(self.provenance.actor.principal.clone()),
-            false => before?.grantor.clone(),
         }
+    }
+
+    /// Whether this version changes nothing, and neither proposes nor discards a change.
+    pub(crate) fn repeats(&self, before: &Self) -> bool {
+        (&before.entry, &before.terms) == (&self.entry, &self.terms)
+            && before.pending.is_none()
+            && self.pending.is_none()
+    }
+
+    /// The time of the latest version that passes a test against its predecessor, or of the first.
+    fn last_time(
+        &self,
+        view: &impl DirectoryView,
+        test: impl Fn(&Self, &Self) -> bool,
+    ) -> Result<i64, ViewFault> {
+        let mut it = self.clone();
+        for number in (1..self.version.get()).rev() {
+            match view.entry_at(
+                self.entry.kind(),
+                &self.entry.id,
+                Some(VersionNumber(number)),
+            )? {
+                Some(before) if !test(&it, &before) => it = before,
+                _ => break,
+            }
+        }
+        Ok(it.provenance.time.get())
     }
 
     /// Whether this account needs approval before it can use a purpose of its organisation.
     #[doc(hidden)]
-    #[must_use]
-    pub fn awaits_approval(&self, organisation: &Self, purpose: &Self) -> bool {
+    pub fn awaits_approval(
+        &self,
+        view: &impl DirectoryView,
+        organisation: &Self,
+        purpose: &Self,
+    ) -> Result<bool, ViewFault> {
         let entries = [self, organisation, purpose];
-        self.sponsor.is_some() && entries.iter().any(|it| it.grantor == self.sponsor)
+        if self.sponsor.is_some() {
+            return Ok(entries.iter().any(|it| it.grantor == self.sponsor));
+        }
+        let first = view.entry_at(self.entry.kind(), &self.entry.id, Some(VersionNumber(1)))?;
+        let Some(creator) = first.and_then(|it| it.sponsor) else {
+            return Ok(false);
+        };
+        let approved = self.last_time(view, |it, before| {
+            let confirms =
+                before.pending.is_some() && before.pending.as_ref() == it.entry.officer();
+            it.provenance.actor.principal != creator
+                && (confirms || it.repeats(before) && !it.entry.suspended)
+        })?;
+        for entry in entries {
+            if entry.grantor.as_ref() == Some(&creator)
+                && entry.last_time(view, |it, before| it.widens(Some(before)))? > approved
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }
 

@@ -280,8 +280,26 @@ fn an_account_cannot_use_what_only_its_creator_has_granted() {
         it["purpose"]["disclosure_delay_days"] = json!(365)
     });
     assert!(!is_allowed(), "its creator has widened the purpose");
+    for suspended in [true, true, false] {
+        edit(CENTRE, "officer", "own", &|it| {
+            it["suspended"] = json!(suspended)
+        });
+    }
+    assert!(!is_allowed(), "suspending twice vouches for nothing");
     edit(CENTRE, "officer", "own", &|_| ());
     assert!(is_allowed(), "another officer has approved it");
+    edit(SECOND, "purpose", "bank", &|it| {
+        it["purpose"]["daily_limit"] = json!(99)
+    });
+    assert!(!is_allowed(), "the approval came before this widening");
+    for suspended in [true, true, false] {
+        edit(CENTRE, "officer", "own", &|it| {
+            it["suspended"] = json!(suspended)
+        });
+    }
+    assert!(!is_allowed(), "suspending twice is no approval");
+    edit(CENTRE, "officer", "own", &|_| ());
+    assert!(is_allowed(), "another officer has approved it again");
 }
 
 #[test]
@@ -293,17 +311,18 @@ fn a_parting_takes_back_the_death_that_stays_with_the_stranger() {
     api.accepts(CENTRE, "report_duplicate", pair.clone());
     let versions = json!({"expected_version": 2, "other_version": 2});
     api.accepts(SECOND, "merge_records", with(pair.clone(), versions));
+    assert_eq!(add(&api, &kept), "already_listed");
     dies(&api, &kept, "deceased");
     api.accepts(CENTRE, "part_records", pair);
     let names = ["kind", "pin", "previous_pin", "coverage", "pin_only"];
     assert_eq!(
         members(&read(&api, &mut json!("start")), &names),
         json!([
-            ["RecordsMerged", kept, own, null, null],
-            ["RecordsMerged", own, null, null, null],
+            ["RecordsMerged", kept, own, null, true],
+            ["RecordsMerged", own, null, null, true],
             ["DeathRecorded", kept, null, null, null],
             ["RecordsParted", kept, null, "left", true],
-            ["DeathAnnulled", own, null, null, null],
+            ["DeathAnnulled", own, null, null, true],
         ])
     );
 }
@@ -318,4 +337,47 @@ fn listing_again_does_not_restart_the_delay() {
         assert!(followers(&api, CITIZEN, json!({})).is_empty());
         assert_eq!(add(&api, &pins[0]), "listed");
     }
+}
+
+#[test]
+fn a_refusal_covers_a_duplicate_that_is_merged_later() {
+    let (api, _) = start(json!({}), json!({"citizens_may_end": true}));
+    let [kept, own] = ["1975-05-05"; 2].map(|born| api.person(data("Tư", born, "male", &vinh())));
+    assert_eq!([add(&api, &kept), add(&api, &own)], ["listed"; 2]);
+    let end = json!({"action": "end", "organisation": "bank", "purpose": "bank"});
+    api.ok("citizen-4/citizen/-", "/followers/change", &end);
+    let pair = json!({"pin": kept, "other_pin": own, "reason": "Test"});
+    api.accepts(CENTRE, "report_duplicate", pair.clone());
+    let versions = json!({"expected_version": 2, "other_version": 2});
+    api.accepts(SECOND, "merge_records", with(pair, versions));
+    eventually("the end of the listing", || {
+        let list = api.ok(BANK, "/customers/list", &json!({"purpose": "bank"}));
+        (list["pins"] == json!([])).then_some(())
+    });
+    dies(&api, &kept, "deceased");
+    let events = read(&api, &mut json!("start"));
+    assert_eq!(events.last().unwrap()["kind"], "ListingEnded");
+}
+
+#[test]
+fn a_list_that_is_out_of_use_is_neither_shown_nor_ended() {
+    let (api, pins) = start(json!({}), json!({"citizens_may_end": true}));
+    add(&api, &pins[0]);
+    let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+    let mut entry = purposes["entries"][0]["entry"].take();
+    entry["terms"]["customers_only"] = json!(false);
+    assert_eq!(api.entry(CENTRE, 1, entry).0, 200);
+    assert!(followers(&api, CITIZEN, json!({})).is_empty());
+    assert_eq!(decide(&api, "end").0, 403);
+}
+
+#[test]
+fn a_forbidden_or_impossible_birth_date_fails_only_its_row() {
+    let (api, pins) = start(json!({"released": ["name"]}), json!({}));
+    let rows = json!({"add": [{"pin": pins[0]}, {"pin": pins[1], "birth_date": "1950-01-01"},
+        {"pin": pins[2], "birth_date": "1950-02-31"}]});
+    let results = change(&api, rows)["results"].take();
+    assert_eq!(results[0]["outcome"], "listed");
+    assert!(results[1]["error"].to_string().contains("BNY-0204"));
+    assert!(results[2]["error"].to_string().contains("date that exists"));
 }

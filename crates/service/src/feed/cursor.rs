@@ -5,9 +5,13 @@
 //!
 //! Such a cursor also implies that its reader knows its area by the units of that event. Where a
 //! reform makes that untrue, the cursor is `SEQUENCE-FROM.TO.RECORD-MARK`; see [`FeedUnits`].
+//! `RECORD` is the second half of the record's alias, and the first half is mixed into the mark.
 
+use banyan_domain::drafts::{default_alias, record_of_alias};
 use banyan_domain::internal::{FaultReason, Feature, edition_of};
-use banyan_domain::{CalendarDate, Event, EventSequence, ReformNumber, View as _, ViewFault};
+use banyan_domain::{
+    CalendarDate, Event, EventSequence, PersonId, ReformNumber, View as _, ViewFault,
+};
 use banyan_storage::internal::first_where_not;
 use banyan_storage::{ReadView, Series};
 use banyan_wire::errors::Code;
@@ -56,7 +60,12 @@ impl Position {
             return Ok(after(Some(event)));
         }
         let (sequence, FeedUnits { from, to, person }) = (event.sequence.get(), units);
-        let mark = mark_with(view, event, units)?;
+        let alias = default_alias(&view.counters()?, PersonId(person));
+        let bits = alias
+            .strip_prefix('P')
+            .and_then(|it| u128::from_str_radix(it, 16).ok());
+        let (tag, person) = bits.map_or((0, person), |it| ((it >> 64) as u64, it as u64));
+        let mark = tag ^ mark_with(view, event, FeedUnits { from, to, person })?;
         Ok(format!("{sequence}-{from}.{to}.{person}-{mark:016x}"))
     }
 }
@@ -163,7 +172,20 @@ impl Cursor {
             Self::After { position, mark } => {
                 match (event(view, position.sequence)?, position.units) {
                     (Some(event), Some(units)) => {
-                        Some(position).filter(|_| mark_with(view, &event, units) == Ok(mark))
+                        let record = match mark ^ mark_with(view, &event, units)? {
+                            0 => Some(PersonId(units.person)),
+                            tag => {
+                                let alias = format!("P{tag:016x}{:016x}", units.person);
+                                record_of_alias(&view.counters()?, &alias)
+                            }
+                        };
+                        record.map(|it| Position {
+                            units: Some(FeedUnits {
+                                person: it.get(),
+                                ..units
+                            }),
+                            ..position
+                        })
                     }
                     (event, _) => event.filter(|it| mark_of(it) == mark).map(|_| position),
                 }

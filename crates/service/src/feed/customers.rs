@@ -39,10 +39,6 @@ pub(crate) async fn change_customers(
     let rows = Vec::from_iter(request.add.iter().enumerate().map(parse));
     let reading = open_at_leader(service, context).await?;
     let (purpose, list) = own_list(&reading, context, &request.purpose)?;
-    if !rows.iter().flatten().all(|it| it.is_allowed(&purpose)) {
-        let text = "the purpose does not allow a name or birth date to be checked";
-        return Err(ErrorDetail::new(Code::NotAuthorised, text));
-    }
     let mut batch = Batch {
         service,
         context,
@@ -119,7 +115,12 @@ fn result(row: Row) -> CustomerResult {
 
 fn parse((at, row): (usize, &v1::Customer)) -> Result<Identity, ErrorDetail> {
     let mut faults = Faults::default();
-    let (name, born) = (row.name.as_ref(), row.birth_date.as_ref());
+    let (name, mut born) = (row.name.as_ref(), row.birth_date.as_ref());
+    // The HTTP API passes on a date that it cannot read as an empty one.
+    if born.take_if(|it| **it == v1::Date::default()).is_some() {
+        let rule = "must be a date that exists, as YYYY-MM-DD, YYYY-MM or YYYY";
+        faults.0.push(Fault::new("birth_date", rule));
+    }
     let identity = Identity::parse((&row.pin, ""), name, born, &mut faults);
     for fault in &mut faults.0 {
         fault.field = format!("add[{at}].{}", fault.field);
@@ -151,6 +152,13 @@ impl Batch<'_> {
     }
 
     async fn add(&mut self, identity: &Identity) -> Result<Row, ErrorDetail> {
+        if !identity.is_allowed(&self.purpose) {
+            let text = "the purpose does not allow a name or birth date to be checked";
+            return Ok(Err((
+                "invalid",
+                ErrorDetail::new(Code::NotAuthorised, text),
+            )));
+        }
         if let Err(error) = identity.require_complete(&self.purpose) {
             return Ok(Err(("invalid", error)));
         }
@@ -158,7 +166,7 @@ impl Batch<'_> {
         let found = person.as_ref().zip(identity.pin.as_ref());
         let (record, outcome) = match found {
             Some((person, pin)) => {
-                let record = self.reading.read(|view| own_record(view, person, pin))?;
+                let record = self.record_to_list(person, pin)?;
                 (Some(record), self.outcome(person, record)?)
             }
             None => (None, Outcome::Unmatched),
@@ -200,6 +208,22 @@ impl Batch<'_> {
         }
         self.accesses.push(access);
         Ok(Ok(tried))
+    }
+
+    /// A merge tells the agency to use the kept PIN, so that PIN stands for a record that is listed
+    /// already. A second listing would follow a stranger if the records were parted.
+    fn record_to_list(&self, person: &PersonVersion, pin: &Pin) -> Result<PersonId, ErrorDetail> {
+        let own = self.reading.read(|view| own_record(view, person, pin))?;
+        if own == person.person {
+            for record in person.all_records() {
+                if self.add.contains(&record)
+                    || self.listing(record)?.is_some_and(|it| it.is_in_force())
+                {
+                    return Ok(record);
+                }
+            }
+        }
+        Ok(own)
     }
 
     fn outcome(&self, person: &PersonVersion, record: PersonId) -> Result<Outcome, ErrorDetail> {

@@ -17,7 +17,7 @@ use crate::cluster::upgrade::require_level;
 use crate::directory::query::labels;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::pipeline::purposes::{Grant, current};
+use crate::pipeline::purposes::{Grant, current, grants};
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
@@ -51,15 +51,28 @@ pub(crate) async fn list_followers(
     let now_ms = citizen.map(|_| service.clock.now_ms());
     let read = move || {
         let followers = reading.read(|view| {
-            let lists = view.customer_lists()?.into_iter();
-            let found = lists.filter_map(|it| follower(view, &it, &person, now_ms).transpose());
-            found.collect::<Result<Vec<_>, _>>()
+            let mut found = Vec::new();
+            for list in view.customer_lists()? {
+                if let Some(it) = follower(view, &list, &person, now_ms)?
+                    && is_in_use(view, &list)?
+                {
+                    found.push(it);
+                }
+            }
+            Ok(found)
         })?;
         Ok((followers, reading))
     };
     let (followers, reading) = service.read_apart(context, read).await?;
     let response = |as_of| v1::ListFollowersResponse { followers, as_of };
     service.disclose(context, reading, access, response).await
+}
+
+/// Whether a list still decides whose events its organisation gets.
+fn is_in_use(view: &ReadView, list: &FeedName) -> Result<bool, ViewFault> {
+    let granted = grants(view, &list.organisation)?;
+    let purpose = Grant::of(view, &list.id)?;
+    Ok(purpose.is_some_and(|it| it.terms.customers_only && granted.contains(&it.id)))
 }
 
 /// A list's hold on a person. With `now_ms`, it is left out until its purpose's delay has passed.
@@ -110,7 +123,7 @@ fn follower(
             .into_iter()
             .map(String::from)
             .collect(),
-        may_end: term.is_some() && purpose.terms.citizens_may_end,
+        may_end: term.is_some() && purpose.terms.customers_only && purpose.terms.citizens_may_end,
         listing: term.as_ref().map(Term::to_wire),
     }))
 }

@@ -6,7 +6,8 @@ use std::time::Duration;
 use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::internal::{EventLog as _, Fault};
 use banyan_domain::{
-    CalendarDate, PersonId, RelationshipRole, Role, Text, Timestamp, View as _, ViewFault,
+    CalendarDate, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp, View as _,
+    ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id_typed;
@@ -29,6 +30,8 @@ use crate::{CallContext, Service};
 
 const PAGE: usize = 1_000;
 const EXPIRY_PERIOD: Duration = Duration::from_secs(2);
+/// How many events a new leader searches for merges that its predecessor may have left.
+const LOOK_BACK: u64 = 100_000;
 
 pub(super) fn list_of(context: &CallContext, purpose: &Grant) -> Option<FeedName> {
     purpose.terms.customers_only.then(|| FeedName {
@@ -128,7 +131,7 @@ pub(crate) async fn list_customers(
         _ => any_list(service, &reading, request)?,
     };
     // The auditor's read would show the citizen a listing that is still hidden.
-    let is_discreet = !is_agency && purpose.delay_ms() > 0;
+    let delay_ms = Some(purpose.delay_ms()).filter(|it| !is_agency && *it > 0);
     let counters = reading.read(|view| view.counters())?;
     let from = match request.cursor.as_str() {
         "" => PersonId(0),
@@ -168,9 +171,7 @@ pub(crate) async fn list_customers(
     };
     let (page, persons, reading) = service.read_apart(context, read).await?;
     let mut access = Access::new("ListCustomers", Text::new(&request.purpose).ok(), persons);
-    if is_discreet {
-        access = access.only_about([]);
-    }
+    access.delay_ms = delay_ms;
     service.disclose(context, reading, access, |_| page).await
 }
 
@@ -207,9 +208,14 @@ pub(crate) fn expiry_job() -> Job {
         "listing-expiry",
         Placement::Leader,
         EXPIRY_PERIOD,
-        Checked::new,
-        |checked, run| {
-            Box::pin(async move { expire(run.service, checked).await.map_err(|it| it.message) })
+        || (Checked::new(), None::<u64>),
+        |state, run| {
+            Box::pin(async move {
+                let merges = follow_merges(run.service, &mut state.1).await;
+                merges
+                    .and(expire(run.service, &mut state.0).await)
+                    .map_err(|it| it.message)
+            })
         },
     )
 }
@@ -268,6 +274,72 @@ async fn expire_page(
         expire,
         ..Default::default()
     };
+    propose(service, revision, change).await?;
+    // Another entry may have taken the revision, so the page is read again.
+    Ok(Some(from))
+}
+
+/// Extends citizens' refusals to the records that were merged with theirs after the event `seen`.
+async fn follow_merges(service: &Service, seen: &mut Option<u64>) -> Result<(), ErrorDetail> {
+    let (lists, head) = service
+        .read_local(|view| Ok((view.customer_lists()?, view.feed_head(None)?.unwrap_or(0))))?;
+    let seen = seen.get_or_insert(head.saturating_sub(LOOK_BACK));
+    if lists.is_empty() {
+        *seen = head;
+    }
+    while *seen < head {
+        let events = service.read_local(|view| view.event_page(*seen + 1, PAGE))?;
+        for event in &events {
+            if event.kind == EventKind::RecordsMerged {
+                for list in &lists {
+                    extend_refusal(service, list, event.person).await?;
+                }
+            }
+        }
+        *seen = events.last().map_or(head, |it| it.sequence.get());
+        tokio::task::yield_now().await;
+    }
+    Ok(())
+}
+
+/// Ends the listings of all of a person's records, if the citizen has refused one of them.
+async fn extend_refusal(
+    service: &Service,
+    list: &FeedName,
+    person: PersonId,
+) -> Result<(), ErrorDetail> {
+    let _turn = service.feed.changes.lock().await;
+    loop {
+        let (mut is_refused, mut refuse) = (false, Vec::new());
+        let revision = service.read_local(|view| {
+            let kept = view.version(person)?;
+            for record in kept.iter().flat_map(|it| it.all_records()) {
+                if let Some(it) = view.listing(list, record)? {
+                    is_refused |= it.refused;
+                    refuse.extend(it.is_in_force().then_some(record.get()));
+                }
+            }
+            view.feed_revision()
+        })?;
+        if !is_refused || refuse.is_empty() {
+            return Ok(());
+        }
+        let change = CustomerChange {
+            list: Some(list.clone()),
+            time_ms: service.clock.now_ms(),
+            refuse,
+            ..Default::default()
+        };
+        propose(service, revision, change).await?;
+    }
+}
+
+/// Proposes a change, which has no effect if another entry takes the revision first.
+async fn propose(
+    service: &Service,
+    revision: u64,
+    change: CustomerChange,
+) -> Result<(), ErrorDetail> {
     let update = FeedUpdate {
         revision,
         change: Some(Change::Customers(change)),
@@ -275,6 +347,5 @@ async fn expire_page(
     };
     let proposed = service.consensus.update_feed(update, PROPOSE_TIMEOUT).await;
     proposed.map_err(|error| errors::propose_detail(&error))?;
-    // Another entry may have taken the revision, so the page is read again.
-    Ok(Some(from))
+    Ok(())
 }

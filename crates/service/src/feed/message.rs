@@ -30,9 +30,12 @@ impl Message {
             sequence: match item.source {
                 Source::Event(_) => event.sequence,
                 // A reform's events share the sequence of the event before them.
-                Source::Reform(person) => {
+                // The agency sees this number, so it must not contain the record's.
+                Source::Reform(_) => {
                     let reform = item.before.units.unwrap_or_default().to;
-                    (u64::from(reform) << 40) + person.get()
+                    let hash = blake3::hash(event.id.as_bytes());
+                    let bytes = hash.as_bytes()[..5].iter();
+                    bytes.fold(u64::from(reform), |all, it| (all << 8) | u64::from(*it))
                 }
             },
             id: event.id.clone(),

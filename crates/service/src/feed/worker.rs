@@ -349,6 +349,8 @@ impl Worker {
                 self.queue
                     .push_back(Message::restored(&range, cursor, time.get()));
                 self.subscription.delivered = range.end - 1;
+                // The subscriber undoes a reform's events after that cursor, so they are due again.
+                self.subscription.units = None;
                 return Ok(Step::Loaded);
             }
             // The subscriber may have another history's events under the next sequences.
@@ -362,6 +364,7 @@ impl Worker {
                 let notice = Message::restored(&(after + 1..after + 1), cursor, time.get());
                 self.queue.push_back(notice);
                 self.told_fork = after + 1;
+                self.subscription.units = None;
                 return Ok(Step::Loaded);
             }
             let ends = discarded.into_iter().chain(fork).map(|it| it.0.start);

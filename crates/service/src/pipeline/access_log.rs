@@ -48,6 +48,8 @@ pub(crate) struct Access {
     pub(crate) checked: Vec<&'static str>,
     /// The PIN by which the caller named the subject, if it may not be the current one.
     pub(crate) named_pin: Option<Pin>,
+    /// How long citizens do not see it, if not as the caller's own purpose says.
+    pub(crate) delay_ms: Option<i64>,
     identity_only: Vec<PersonId>,
     relatives: Vec<PersonId>,
 }
@@ -60,6 +62,7 @@ impl Access {
             released: Vec::from_iter(released_by(method).filter(|_| !persons.is_empty())),
             checked: Vec::new(),
             named_pin: None,
+            delay_ms: None,
             identity_only: Vec::new(),
             relatives: Vec::new(),
             persons,
@@ -172,7 +175,9 @@ impl Access {
             ..StoredAccess::default()
         };
         let purpose = purposes::resolve(view, &record)?;
-        record.hidden_until_ms = purpose.hidden_until_ms;
+        record.hidden_until_ms = self
+            .delay_ms
+            .map_or(purpose.hidden_until_ms, |it| time_ms.saturating_add(it));
         Ok((record, purpose.is_forbidden))
     }
 }

@@ -107,7 +107,9 @@ pub(crate) fn awaits_approval(
     principal: &str,
     purpose: &EntryId,
 ) -> Result<bool, ViewFault> {
-    let account = current(view, EntryKind::Officer, principal)?.filter(|it| it.sponsor.is_some());
+    let account = current(view, EntryKind::Officer, principal)?.filter(|it| {
+        it.sponsor.is_some() || it.entry.officer().is_some_and(|it| it.subject.is_some())
+    });
     let Some((account, officer)) = account
         .as_ref()
         .and_then(|it| Some((it, it.entry.officer()?)))
@@ -116,7 +118,9 @@ pub(crate) fn awaits_approval(
     };
     let organisation = view.entry(EntryKind::Organisation, &officer.organisation)?;
     let entries = organisation.zip(view.entry(EntryKind::Purpose, purpose)?);
-    Ok(entries.is_some_and(|(organisation, it)| account.awaits_approval(&organisation, &it)))
+    entries.map_or(Ok(false), |(organisation, it)| {
+        account.awaits_approval(view, &organisation, &it)
+    })
 }
 
 /// A purpose, if the caller's organisation may use it.
@@ -134,7 +138,7 @@ pub(crate) fn granted(
             return Ok(Ok(None));
         };
         if awaits_approval(view, context.actor().principal.as_str(), id)? {
-            let text = "the officer who created this account also gave it this purpose; \
+            let text = "the officer who created this account also granted or widened this purpose; \
                 another centre officer must run `banyan org officer approve`";
             return Ok(Err(ErrorDetail::new(Code::NotAuthorised, text)));
         }

@@ -56,6 +56,11 @@ pub fn describe(state: &RestoredState) -> Vec<String> {
     }
     let carried = first_of(&state.carried_forward);
     lines.extend(carried.map(|it| format!("Carried forward: {it}")));
+    for list in &state.incomplete_customer_lists {
+        lines.push(format!(
+            "The list {list} has lost customers or renewals; tell its owner to add them again."
+        ));
+    }
     let untold = state.discarded_subscriptions.iter();
     lines.extend(
         untold.map(|it| {
