@@ -62,6 +62,16 @@ impl Copy<'_> {
         self.cells
     }
 
+    /// Stands in for a comment or heading, so that the row is refused until an officer clears it.
+    pub(super) fn mark_remark(&mut self) {
+        let mut cells = self.layout.targets.iter().zip(&self.cells);
+        if !cells.any(|(target, cell)| {
+            *target == Target::Remark && cell.chars().any(char::is_alphabetic)
+        }) {
+            self.write(Target::Remark, "Xem danh sách gốc / See the original list");
+        }
+    }
+
     fn write_parts(&mut self, form: &Form, first: Column, count: usize) {
         for column in (0..count).map(|part| first.offset(part)) {
             self.write(Target::Column(column), form.get(column));

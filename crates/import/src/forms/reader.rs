@@ -455,11 +455,15 @@ impl<R: BufRead> Reader<R> {
             layout.cells(table, false),
         ) {
             (Some((whole, context)), Ok((own, _)), Ok(cells)) if table.line() == line => {
-                let copy = Copy {
+                let mut copy = Copy {
                     layout,
                     added: &mut self.added,
                     cells: cells.into_iter().map(Cow::into_owned).collect(),
                 };
+                let heading = context.departed.or(context.departed_title);
+                if heading.is_some() || table.commented_column().is_some() {
+                    copy.mark_remark();
+                }
                 Ok(copy.complete(&own, &whole, &context.hamlet))
             }
             _ => self.cells_at(line),
