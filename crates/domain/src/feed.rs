@@ -61,7 +61,7 @@ struct Bearing {
     made: Vec<EventKind>,
     /// The granted kinds of which it annuls (true) or redates an event.
     revised: Vec<(EventKind, bool)>,
-    /// It annuls or redates a death, which a listing's result may have shown.
+    /// It changes a death or disappearance, which a listing's result may have shown.
     revises_death: bool,
     /// It changes the PIN, or closes, opens or parts the record.
     renumbers: bool,
@@ -121,7 +121,11 @@ impl<V: EventLog> Subscriber<'_, V> {
             it if self.customers.is_some() && is_moved(it) => self.is_inside(it),
             _ => return Ok(None),
         };
-        Ok(Some((last, Notice::of_reform(has_entered, is_held))))
+        let notice = Notice {
+            has_life_status: has_entered && self.shows_death() && last.after.death.is_some(),
+            ..Notice::of_reform(has_entered, is_held)
+        };
+        Ok(Some((last, notice)))
     }
 
     /// Whether the person is a customer at a sequence, through any record that was merged into
@@ -135,6 +139,11 @@ impl<V: EventLog> Subscriber<'_, V> {
         };
         let mut records = person.all_records();
         records.try_fold(false, |found, it| Ok(found || is_listed(it, sequence)?))
+    }
+
+    fn shows_death(&self) -> bool {
+        self.kinds.contains(&EventKind::DeathRecorded)
+            || self.released.contains(&SharedField::LifeStatus)
     }
 
     fn is_inside(&self, version: &PersonVersion) -> bool {
@@ -157,7 +166,9 @@ impl<V: EventLog> Subscriber<'_, V> {
                 before,
                 after,
             };
-            let is_told = self.judge(&step, || Ok(past.clone()))?.is_some();
+            let is_told = self
+                .judge(&step, || Ok(past.clone()))?
+                .is_some_and(|it| it.has_data);
             let is_covered =
                 self.is_inside(&step.after) && self.follows(&step.after, event.sequence.get())?;
             let is_held = is_covered && (past.is_held || is_told);
@@ -178,15 +189,18 @@ impl<V: EventLog> Subscriber<'_, V> {
             && revised.len() < all.len()
             && revised.is_empty();
         made.retain(|it| is_granted(it) && !is_undoing);
-        let shows_death = is_granted(&EventKind::DeathRecorded)
-            || self.released.contains(&SharedField::LifeStatus);
+        let deaths = before
+            .and_then(|it| it.death.as_ref())
+            .zip(after.death.as_ref());
+        let revises_death = all.iter().any(|it| it.0 == EventKind::DeathRecorded)
+            || deaths.is_some_and(|(old, new)| old.kind != new.kind);
         let was_followed = |it| self.follows(it, step.event.sequence.get());
         Ok(Bearing {
             was_inside: before.is_some_and(|it| self.is_inside(it)),
             is_inside: self.is_inside(after),
             made,
             revised,
-            revises_death: shows_death && all.iter().any(|it| it.0 == EventKind::DeathRecorded),
+            revises_death: revises_death && self.shows_death(),
             renumbers: step.event.kind == EventKind::RecordsParted
                 || before.is_some_and(|it| it.is_numbered_unlike(after)),
             gains_listing: step.absorbed().is_some() && !before.map_or(Ok(true), was_followed)?,
@@ -236,12 +250,13 @@ impl<V: EventLog> Subscriber<'_, V> {
         let is_near = it.was_inside || it.is_inside;
         let crosses = before.is_some() && it.was_inside != it.is_inside;
         let absorbs = step.absorbed().is_some() && it.is_inside;
+        let is_granted = is_near && !it.made.is_empty();
         // A listing names the person, so its holder must be able to go on recognising them.
-        let is_sure = is_near && !it.made.is_empty()
+        let is_sure = is_granted
             || self.customers.is_some() && (it.renumbers || crosses || is_near && it.revises_death)
             || absorbs && it.gains_listing;
-        if is_sure && !absorbs {
-            return self.notice(step, &it, it.gains_listing).map(Some);
+        if is_granted && !absorbs {
+            return self.notice(step, &it, it.gains_listing, true).map(Some);
         }
         let changes = || {
             // A correction takes a value back, so a reader cannot leave it out.
@@ -251,7 +266,7 @@ impl<V: EventLog> Subscriber<'_, V> {
             Ok(is_needed || !is_declined && step.changes(self.view, self.released)?)
         };
         let changes = is_near && before.is_some() && changes()?;
-        if !changes && !absorbs {
+        if !changes && !absorbs && !is_sure {
             return Ok(None);
         }
         let past = past()?;
@@ -262,13 +277,24 @@ impl<V: EventLog> Subscriber<'_, V> {
             true => changes,
             false => enters || absorbs && holds_other,
         };
-        let takes_place = absorbs && !past.is_held && (holds_other || it.gains_listing);
-        let notice = (is_sure || is_due).then(|| self.notice(step, &it, takes_place));
+        let takes_place = match absorbs {
+            true => !past.is_held && (holds_other || it.gains_listing),
+            false => it.gains_listing,
+        };
+        // A listing alone does not put a person into the copy.
+        let is_in_copy = is_granted || past.is_held || is_due;
+        let notice = (is_sure || is_due).then(|| self.notice(step, &it, takes_place, is_in_copy));
         notice.transpose()
     }
 
     /// With `takes_place`, the subscriber knows the person only by the record that is merged in.
-    fn notice(&self, step: &Step, it: &Bearing, takes_place: bool) -> Read<Notice> {
+    fn notice(
+        &self,
+        step: &Step,
+        it: &Bearing,
+        takes_place: bool,
+        is_in_copy: bool,
+    ) -> Read<Notice> {
         let (before, after) = (step.before.as_ref(), &step.after);
         // A closed record's person lives where the kept one says.
         let kept = after.merged_into().filter(|_| it.renumbers);
@@ -284,13 +310,19 @@ impl<V: EventLog> Subscriber<'_, V> {
             .and_then(|it| it.pin)
             .filter(|it| after.pin != Some(*it));
         let absorbed = step.absorbed().filter(|_| takes_place);
+        let kind = notice::label(step, &it.made, &it.revised, self.released);
+        let is_untold = after.death.is_some() && step.event.kind != EventKind::DeathRecorded;
+        let is_released = self.released.contains(&SharedField::LifeStatus);
         Ok(Notice {
-            kind: notice::label(step, &it.made, &it.revised, self.released),
+            kind,
+            has_life_status: is_inside
+                && !after.is_closed()
+                && (is_untold && self.shows_death() || it.revises_death && is_released),
             takes_back: BTreeSet::from_iter(it.revised.iter().map(|it| it.0)),
             coverage,
-            has_data: !after.is_voided() && coverage != Some(Coverage::Outside),
+            has_data: is_in_copy && !after.is_voided() && coverage != Some(Coverage::Outside),
             previous_pin: own.or(absorbed.and_then(|it| it.pin)),
-            effective: step.effective(self.released),
+            effective: step.effective(self.view, self.released)?,
         })
     }
 }

@@ -21,6 +21,8 @@ pub struct Notice {
     pub coverage: Option<Coverage>,
     /// Whether it carries the released fields.
     pub has_data: bool,
+    /// Whether it carries the life status in any case, because its kind would hide a death.
+    pub has_life_status: bool,
     /// The PIN by which the subscriber has known the person.
     pub previous_pin: Option<Pin>,
     /// When the change took effect.
@@ -65,6 +67,7 @@ impl Notice {
             takes_back: BTreeSet::new(),
             coverage: Some(Coverage::Left),
             has_data: false,
+            has_life_status: false,
             previous_pin: None,
             effective: None,
         }
@@ -97,6 +100,7 @@ impl Notice {
             || step.after.merged_into().is_some();
         (voids || is_needed).then_some(Self {
             has_data: false,
+            has_life_status: false,
             effective: None,
             ..self
         })

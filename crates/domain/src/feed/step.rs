@@ -243,14 +243,20 @@ impl Step {
         let Some(made) = made else {
             return Ok(false);
         };
-        let before = VersionNumber(made.version.get().saturating_sub(1));
-        Ok(view.version_at(made.person, before)?.is_some_and(|it| {
+        // A parting makes several versions of one record.
+        let mut earlier = crate::apply::history(view, made.person)?.into_iter();
+        let before = earlier.find(|it| it.version < made.version && !is_same_command(it, &made));
+        Ok(before.is_some_and(|it| {
             it.is_numbered_unlike(&made) || !it.all_records().eq(made.all_records())
         }))
     }
 
     /// When the change took effect, unless that is a date of birth or death which is not released.
-    pub(super) fn effective(&self, fields: &BTreeSet<SharedField>) -> Option<DeathDate> {
+    pub(super) fn effective(
+        &self,
+        view: &impl View,
+        fields: &BTreeSet<SharedField>,
+    ) -> Read<Option<DeathDate>> {
         let death = |it: &PersonVersion| it.death.as_ref().map(|it| it.date);
         let (old, new) = (self.before.as_ref().and_then(death), death(&self.after));
         // A relative's record follows from the same day.
@@ -265,8 +271,49 @@ impl Step {
         };
         let amended = self.after.revision.amends.and_then(|it| it.date);
         let date = new.filter(|_| old != new).or(amended);
-        let date = date.or(self.after.since.map(DeathDate::from));
-        date.filter(|_| reveals.is_none_or(|it| fields.contains(&it)))
+        // The version of a link that is entered after a death counts from that death.
+        let is_made = |it: &&Link| {
+            it.recorded == self.after.version
+                && kinds_of(it).is_some_and(|it| it.0 == self.event.kind)
+        };
+        let linked = self.after.links.iter().find(is_made).map(|it| it.since);
+        let date = date.or(linked.or(self.after.since).map(DeathDate::from));
+        let is_withheld = match (reveals, date) {
+            (Some(field), _) => !fields.contains(&field),
+            (None, Some(date)) => self.borrows_date(view, fields, date)?,
+            (None, None) => false,
+        };
+        Ok(date.filter(|_| !is_withheld))
+    }
+
+    /// Whether a change of links is dated by a birth or death in the family that is not released.
+    fn borrows_date(
+        &self,
+        view: &impl View,
+        fields: &BTreeSet<SharedField>,
+        date: DeathDate,
+    ) -> Read<bool> {
+        if self.event.kind != EventKind::KinChanged
+            && self.links().all(|(old, new)| old == Some(new))
+        {
+            return Ok(false);
+        }
+        let entered = CalendarDate::in_viet_nam(self.event.time);
+        let reveals = |it: &PersonVersion| {
+            let is_birth = it.data.birth_date.earliest() == date.earliest();
+            let is_death = it
+                .death
+                .iter()
+                .any(|it| it.date.latest_by(entered) == date.latest_by(entered));
+            is_birth && !fields.contains(&SharedField::BirthDate)
+                || is_death && !fields.contains(&SharedField::DeathDate)
+        };
+        self.after
+            .links
+            .iter()
+            .try_fold(reveals(&self.after), |found, link| {
+                Ok(found || view.version(link.person)?.iter().any(reveals))
+            })
     }
 }
 
@@ -290,7 +337,10 @@ pub(super) fn made_with(
     person: PersonId,
     other: &PersonVersion,
 ) -> Read<Option<PersonVersion>> {
-    let command = |it: &PersonVersion| (it.provenance.position, it.key);
     let mut versions = crate::apply::history(view, person)?.into_iter();
-    Ok(versions.find(|it| command(it) == command(other)))
+    Ok(versions.find(|it| is_same_command(it, other)))
+}
+
+fn is_same_command(one: &PersonVersion, other: &PersonVersion) -> bool {
+    (one.provenance.position, one.key) == (other.provenance.position, other.key)
 }

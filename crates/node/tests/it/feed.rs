@@ -116,6 +116,7 @@ fn a_reform_sends_those_who_enter_and_leave_once_also_to_a_reader_that_is_behind
         ])
     );
     assert_eq!(events[1]["effective_date"], day(0));
+    assert_eq!(events[1]["life_status"], "deceased");
     assert!(read(&api, &mut cursor).is_empty());
     let all = read(&api, &mut json!("start"));
     assert!(all[0]["id"] != all[0]["cursor"] && all[2]["id"] == events[3]["id"]);
@@ -201,4 +202,30 @@ fn a_marriage_that_is_struck_out_is_no_divorce() {
             expected
         );
     }
+}
+
+#[test]
+fn a_wedding_entered_after_a_death_has_its_own_date_and_raises_no_doubt() {
+    let api = Api::start(1, "");
+    grant(
+        &api,
+        &["MarriageRegistered"],
+        "all",
+        &["marital_status"],
+        json!(null),
+    );
+    let man = api.person(data("An", "1980-01-01", "male", &vinh()));
+    let woman = api.person(data("Hoà", "1980-01-01", "female", &vinh()));
+    dies(&api, &man, "deceased");
+    let marriage = json!({"pin": man, "other_pin": woman, "date": "2012-06-15"});
+    let mut submission = api.submission("register_marriage", marriage);
+    submission["command"]["document"]["issued"] = json!("2012-06-15");
+    api.ok(CENTRE, "/commands", &submission);
+    assert_eq!(
+        members(
+            &read(&api, &mut json!("start")),
+            &["effective_date", "life_status", "under_review"]
+        ),
+        json!([["2012-06-15", null, null], ["2012-06-15", null, null]])
+    );
 }

@@ -327,6 +327,11 @@ impl Reader<'_> {
             true => &self.scope.purpose.released,
             false => &few,
         };
+        let mut fields = std::borrow::Cow::Borrowed(fields);
+        if notice.has_life_status {
+            fields.to_mut().insert(SharedField::LifeStatus);
+        }
+        let fields = &*fields;
         // No event follows on the first day of a stay.
         let mut facts = read(view, after, CalendarDate::in_viet_nam(time))?.with_later_stay();
         facts.doubts.retain(|_| !fields.is_empty());

@@ -62,7 +62,18 @@ impl Agencies {
             loop {
                 let page = post("events/read", json!({"cursor": cursor, "limit": 7}));
                 let events = page["events"].as_array().unwrap();
-                events.iter().for_each(|it| agency.hear(heard(it)));
+                for mut event in events.clone() {
+                    // A feed of deaths tells of them in any event, but a query does not.
+                    if agency
+                        .kinds
+                        .contains(&banyan_domain::EventKind::DeathRecorded)
+                        && agency.released.iter().all(|it| it.label() != "life_status")
+                        && matches!(event["life_status"].as_str(), Some("deceased" | "missing"))
+                    {
+                        event["life_status"].take();
+                    }
+                    agency.hear(heard(&event));
+                }
                 *cursor = page["cursor"].clone();
                 if page["more"] == false {
                     break;

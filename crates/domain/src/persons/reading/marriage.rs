@@ -84,7 +84,9 @@ pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bo
         record.map(|it| it.filter(|it| !it.is_voided()))
     };
     if is_married(person) {
-        let Some(spouse) = holder(person)? else {
+        // A record keeps the status that its person died with, whatever becomes of the spouse.
+        let is_dead = person.life_status() == LifeStatus::Deceased;
+        let Some(spouse) = holder(person)?.filter(|_| !is_dead) else {
             return Ok(false);
         };
         return Ok(spouse.life_status() == LifeStatus::Deceased

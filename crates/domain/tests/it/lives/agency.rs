@@ -178,7 +178,7 @@ impl<A: Clone> Agency<A> {
             self.require(WITHHOLDS, listed.is_some(), || {
                 case("is held, but not covered")
             });
-            let has_cause = self.customers.is_some() || self.has_granted_event(person, view);
+            let has_cause = self.has_granted_event(person, view);
             self.require(WITHHOLDS, has_cause, || {
                 case("is held without any granted event")
             });

@@ -116,6 +116,24 @@ fn catch_up(
                 true => notice.of_void_record(&step)?,
                 false => notice,
             };
+            let is_death = |other: &PersonVersion| {
+                other
+                    .death
+                    .iter()
+                    .any(|death| Some(death.date) == it.effective)
+            };
+            let mut made = step
+                .after
+                .links
+                .iter()
+                .filter(|link| link.recorded == step.after.version);
+            assert!(
+                agency.released.contains(&SharedField::DeathDate)
+                    || it.kind != "MarriageRegistered"
+                    || !made
+                        .any(|link| is_death(&step.after) || is_death(town.record(link.person))),
+                "a wedding is dated by a death"
+            );
             Some(Heard {
                 kind: it.kind.into(),
                 pin: step.after.pin?,
