@@ -50,4 +50,5 @@ pub mod internal {
         check, displayable, fingerprint, portrait_rgb, prepare_portrait,
     };
     pub use crate::produce::decode_and_produce;
+    pub use crate::signer::identify_signer;
 }

@@ -225,6 +225,27 @@ impl fmt::Debug for Signer {
     }
 }
 
+/// Returns the id of a signer's certificate, and whether the CSCA's lists revoke it. It needs no
+/// key, and the certificate may have expired.
+pub fn identify_signer(
+    path: &Path,
+    csca: Option<&Path>,
+    crls: &[PathBuf],
+) -> Result<(String, bool), SignerError> {
+    let trust = csca.map(|it| Trust::from_files(it, crls)).transpose()?;
+    let expected = "a document signer certificate in PEM format";
+    let (id, checked) = read_pem(path, expected, |pem| {
+        let parsed = pem.parse_x509().ok().filter(is_document_signer)?;
+        let checked = trust.as_ref().map(|it| it.check_revocation(&parsed));
+        Some((short_id(parsed.as_raw()), checked))
+    })?;
+    match checked {
+        Some(Err(TrustError::Revoked)) => Ok((id, true)),
+        Some(Err(error)) => Err(error.into()),
+        _ => Ok((id, false)),
+    }
+}
+
 /// Returns the first PEM block of a file that `parse` accepts.
 pub(crate) fn read_pem<T>(
     path: &Path,

@@ -121,7 +121,7 @@ impl Trust {
     }
 
     /// Lists are matched by name, because a CSCA's newest key signs the list for all its keys.
-    fn check_revocation(&self, signer: &X509Certificate<'_>) -> Result<(), TrustError> {
+    pub(crate) fn check_revocation(&self, signer: &X509Certificate<'_>) -> Result<(), TrustError> {
         let issuer = signer.issuer().as_raw();
         let lists = || self.crls.iter().filter(|crl| crl.issuer == issuer);
         if lists().any(|crl| crl.serials.contains(significant(signer.raw_serial()))) {

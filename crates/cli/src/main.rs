@@ -453,6 +453,7 @@ mod tests {
             "card import",
             "card remove-import",
             "card target",
+            "card revoke-signer",
             "card collect",
             "biometric clear",
             "biometric confirm",

@@ -123,6 +123,9 @@ pub mod internal {
         EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
         kept_captures,
     };
+    pub use crate::cards::signer::{
+        SignerId, card_queue_keys, has_revoked_signer, revoked_signers,
+    };
     pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
     pub use crate::feed::{Coverage, EventLog, Notice, Step, Subscriber};
     pub use crate::indexes::book::{book_year, document_key};

@@ -166,6 +166,7 @@ crate::reason_table! {
     ON_HOLD = "needs the state replaced, lost or revoked";
     BYTES_RANGE = "must be from {} to {} bytes";
     HASH = "must be 32 bytes";
+    SIGNER_ID = "must be 16 hexadecimal digits";
     YEAR_TWICE = "repeats a year";
     PROVINCE_TWICE = "repeats a province";
     IN_YEAR = "must be in {}";

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banyan_card::internal::check_decoder;
-use banyan_card::{Package, ProduceError, ProduceOptions, Signer};
+use banyan_card::{Package, ProduceError, ProduceOptions, Signer, TrustError};
 use banyan_client::{CallError, Client, Submission, new_key};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardState, CardStep};
@@ -161,7 +161,7 @@ impl Worker {
                         return Ok(report);
                     }
                 }
-                let leased = self.lease(jobs, &mut report).await?;
+                let leased = self.lease(jobs, page.records_signers, &mut report).await?;
                 let results = self.render(leased, &mut report).await?;
                 self.record(results, &mut report).await?;
                 self.recover(&mut report).await?;
@@ -217,14 +217,18 @@ impl Worker {
         Ok(jobs)
     }
 
+    /// The lease names the signer, because a worker with another one may recover the package.
     async fn lease(
         &self,
         jobs: Vec<Job>,
+        records_signers: bool,
         report: &mut Report,
     ) -> Result<Vec<(Job, u64)>, WorkerError> {
+        let signer = records_signers.then(|| self.signer.id());
         let lease = |job: &Job| v1::CardCommand {
             expected_version: job.card.version,
             lease_seconds: self.options.lease_seconds,
+            signer: signer.clone().unwrap_or_default(),
             ..step(&job.card, CardStep::Lease, 0)
         };
         let steps: Vec<_> = jobs.iter().map(lease).collect();
@@ -234,6 +238,15 @@ impl Worker {
                 Ok(outcome) => leased.push((job, outcome.serial)),
                 // Another worker was first, or the person's record changed.
                 Err(rejected) if rejected.code == Code::VersionConflict.label() => {}
+                Err(rejected)
+                    if rejected
+                        .causes
+                        .iter()
+                        .any(|it| it.reason == "card.signer_revoked") =>
+                {
+                    let error = ProduceError::Signer(TrustError::Revoked.into());
+                    return Err(WorkerError::Signer(error));
+                }
                 Err(rejected) => report.fail(job.card.card, rejected.message),
             }
         }
@@ -311,6 +324,10 @@ impl Worker {
                 .await?
                 .ok_or_else(foreign)?;
             match card.state() {
+                _ if card.signer_revoked => {
+                    self.spool.discard(serial)?;
+                    report.discarded += 1;
+                }
                 CardState::Printing if card.serial == serial => unreported.push(v1::CardCommand {
                     digest: digest.into(),
                     ..step(&card, CardStep::Produce, serial)

@@ -7,7 +7,7 @@ use banyan_domain::cards::{
     CardId, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard, MissingReason,
     ReviewDecision,
 };
-use banyan_domain::internal::{Fault, FaultReason, reasons};
+use banyan_domain::internal::{Fault, FaultReason, SignerId, reasons};
 use banyan_domain::{
     AreaCode, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp, VersionNumber,
 };
@@ -158,6 +158,7 @@ pub fn card_to_wire(card: &Card) -> v1::Card {
         digest: card.digest.map(Vec::from).unwrap_or_default().into(),
         outdated: card.outdated,
         imported: card.imported,
+        signer: card.signer.map(|it| it.to_string()).unwrap_or_default(),
         serial: card.serial().unwrap_or_default().get(),
         ..Default::default()
     }
@@ -198,6 +199,7 @@ pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fau
             imported: card.imported,
             checks,
             has_dated_places: false,
+            signer: gather.optional("signer", &card.signer, SignerId::parse),
         })
     };
     let card = read();

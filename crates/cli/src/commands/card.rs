@@ -5,6 +5,7 @@ pub(super) mod images;
 mod lookup;
 mod production;
 mod queues;
+mod revocation;
 mod signers;
 pub(super) mod steps;
 
@@ -74,6 +75,8 @@ pub(crate) enum Command {
     NewSigner(signers::NewSigner),
     /// Write a certificate request for a signer key in an HSM, generating the key if needed
     RequestSigner(signers::RequestSigner),
+    /// Record a signer's revocation, which invalidates its cards for good (centre)
+    RevokeSigner(revocation::RevokeSigner),
     /// Write a set of generated images to try `card capture` with
     SampleImages(images::Sample),
 }
@@ -108,6 +111,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Collect(arguments) => return images::collect(global, arguments).await,
         Command::NewSigner(arguments) => return signers::new_signer(global, arguments),
         Command::RequestSigner(arguments) => return signers::request_signer(global, arguments),
+        Command::RevokeSigner(arguments) => return revocation::revoke(global, arguments).await,
         Command::SampleImages(arguments) => return images::sample(global, arguments),
     };
     steps::take(global, arguments, step).await

@@ -121,6 +121,15 @@ async fn a_card_is_issued_verified_held_and_lost() {
     );
     step(stranger, &format!("get {FRESH}"), 7);
     step(OFFICE, "release --document QD-2", 0);
+    run(
+        &desk,
+        CENTRE,
+        "revoke-signer keys/next.pem --document QD-3",
+        0,
+    );
+    let signed = read(&desk, OFFICE, "list --signer keys/next.pem", 0);
+    assert_eq!(signed["cards"][0]["signer_revoked"], true);
+    assert_eq!(verify("out/102", 3)["status"]["validity"], "not_valid");
     step(OFFICE, "report-lost", 0);
     assert_eq!(verify("out/102", 3)["status"]["validity"], "lost");
     step(OFFICE, "apply --ground lost --document CC01-2", 0);

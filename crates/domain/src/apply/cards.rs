@@ -21,7 +21,7 @@ use crate::cards::{
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
     is_small_child,
 };
-use crate::internal::{Feature, card_residence};
+use crate::internal::{Feature, card_residence, has_revoked_signer, revoked_signers};
 use crate::policy::Resource;
 use crate::{
     Accepted, AreaCode, CalendarDate, Domicile, PersonVersion, Pin, ProvinceCode, Rejection,
@@ -74,7 +74,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         }));
     }
     let mut card = before.clone();
-    if matches!(command.step, CardStep::Lease(_)) {
+    if matches!(command.step, CardStep::Lease(_) | CardStep::LeaseFor(..)) {
         let reserved = work.view.card_number(&CardKey::ReservedPrints(card.id))?;
         card.prints = card.prints.max(reserved as u32);
     }
@@ -83,6 +83,16 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         Ok(state) => state,
         Err(rule) => return refuse(rule, Some(&before)),
     };
+    let if_revoked = match command.step {
+        CardStep::LeaseFor(..) => Some(CardRule::SignerRevoked),
+        CardStep::Produce(_) | CardStep::Deliver => Some(CardRule::SignatureRevoked),
+        _ => None,
+    };
+    if let Some(rule) = if_revoked
+        && has_revoked_signer(work.view, &card)?
+    {
+        return refuse(rule, Some(&before));
+    }
     if let Some(rule) = biometrics::gate(work, &command.step, &person, &before)? {
         return refuse(rule, Some(&before));
     }
@@ -271,6 +281,7 @@ fn new_file<V: View>(
         checks: Checks::default(),
         imported: false,
         has_dated_places: false,
+        signer: None,
     })
 }
 
@@ -324,13 +335,17 @@ fn advance<V: View>(
             });
             Approved
         }
-        (CardStep::Lease(seconds), Approved | Printing) => {
+        (CardStep::Lease(seconds) | CardStep::LeaseFor(seconds, _), Approved | Printing) => {
             require(
                 card.lease_until.is_none_or(|until| until <= work.time),
                 CardRule::Leased,
             )?;
             require(card.prints < Serial::PRINTS_MAX, CardRule::PrintsExhausted)?;
             card.prints += 1;
+            card.signer = match command.step {
+                CardStep::LeaseFor(_, signer) => Some(signer),
+                _ => None,
+            };
             card.has_dated_places = work.has(Feature::DatedCardPlaces);
             card.lease_until = Some(Timestamp(
                 work.time.0.saturating_add(i64::from(*seconds) * 1_000),
@@ -393,6 +408,10 @@ pub(super) fn configure<V: View>(work: &Work<'_, V>, settings: &CardSettings) ->
             .unsigned_abs();
         writer.put(CardKey::ImagesExpired, CardValue::Number(expired));
         writer.put(CardKey::ImageRetention, CardValue::Number(days.into()));
+    }
+    if !settings.revoked_signers.is_empty() {
+        let all = &revoked_signers(work.view)? | &settings.revoked_signers;
+        writer.put(CardKey::RevokedSigners, CardValue::Signers(all));
     }
     for (province, target) in &settings.targets {
         if !work.units.has(AreaCode::Province(*province)) {

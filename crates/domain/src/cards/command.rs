@@ -7,6 +7,7 @@ use super::{
     Capture, CardGround, CardId, EnrolmentProgress, ExistingCard, Hash, MatchResult, MatchingMode,
     ReviewDecision, Serial,
 };
+use crate::internal::{Feature, SignerId};
 use crate::values::codes::coded;
 use crate::{CalendarDate, CommandName, FeatureLevel, Pin, ProvinceCode, Reason, VersionNumber};
 
@@ -78,6 +79,9 @@ pub enum CardStep {
     Import(Box<ExistingCard>),
     /// Removes the mistakenly imported card with this issue date.
     RemoveImport(CalendarDate),
+    /// Like [`Self::Lease`], and records who signs the new serial.
+    #[doc(hidden)]
+    LeaseFor(u32, SignerId),
 }
 
 impl CardStep {
@@ -92,7 +96,7 @@ impl CardStep {
             Self::Withdraw => CommandName::WithdrawCard,
             Self::Approve => CommandName::ApproveCard,
             Self::Reject => CommandName::RejectCard,
-            Self::Lease(_) => CommandName::LeaseCard,
+            Self::Lease(_) | Self::LeaseFor(..) => CommandName::LeaseCard,
             Self::Produce(_) => CommandName::ProduceCard,
             Self::Spoil => CommandName::SpoilCard,
             Self::Deliver => CommandName::DeliverCard,
@@ -113,6 +117,7 @@ impl CardStep {
     pub(crate) fn feature_level(&self) -> FeatureLevel {
         let level = self.name().metadata().level;
         let is_newer = match self {
+            Self::LeaseFor(..) => return Feature::CardSigners.level(),
             Self::Capture(capture) => !capture.has_portrait(),
             Self::RecordScreening(result) | Self::RecordHolderCheck(result) => result
                 .findings
@@ -154,13 +159,18 @@ pub struct CardSettings {
     pub chip_bytes: Option<u32>,
     /// The days for which a rejected or withdrawn application keeps its images; 0 for ever.
     pub image_retention_days: Option<u32>,
+    /// Signers to add to the revoked ones. Not part of the stable API.
+    #[doc(hidden)]
+    pub revoked_signers: BTreeSet<SignerId>,
 }
 
 impl CardSettings {
     /// The feature level that enables all of these settings.
     pub(crate) fn feature_level(&self) -> FeatureLevel {
         if self.image_retention_days.is_some() {
-            crate::internal::Feature::ImageRetention.level()
+            Feature::ImageRetention.level()
+        } else if !self.revoked_signers.is_empty() {
+            Feature::CardSigners.level()
         } else if self.chip_bytes.is_some() || !self.working_days.is_empty() {
             FeatureLevel::RELEASE_0_3
         } else {
@@ -241,4 +251,6 @@ rules! {
     NotExpired = 39 "the card is listed as expired, but by law it has not expired; give its expiry date",
     RenewalTooEarly = 40 "a card can be renewed for age only from two years before its expiry",
     NoAddress = 41 "the person has no permanent, temporary or current residence to print; register one first",
+    SignerRevoked = 42 "the signer is revoked; produce with another signer",
+    SignatureRevoked = 43 "the card's signer is revoked; spoil the card and produce it again",
 }

@@ -9,6 +9,7 @@ mod enrolment;
 mod existing;
 mod law;
 pub(crate) mod retention;
+pub(crate) mod signer;
 mod state;
 
 pub use calendar::Calendar;

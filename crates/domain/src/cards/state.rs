@@ -6,7 +6,7 @@ use super::{
     Backlog, CHIP_BYTES_DEFAULT, Calendar, Capture, Card, CardEvent, CardId, CardState,
     CardValidity, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, Serial, SubjectId,
 };
-use crate::internal::Feature;
+use crate::internal::{Feature, SignerId, has_revoked_signer};
 use crate::{
     CalendarDate, CommandName, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View,
     ViewFault,
@@ -19,6 +19,9 @@ pub enum Queue {
     Province(Option<ProvinceCode>),
     /// The files of an office.
     Office(Office),
+    /// The files whose current serial has this signer.
+    #[doc(hidden)]
+    Signer(SignerId),
 }
 
 /// The key of an entry.
@@ -62,6 +65,9 @@ pub enum CardKey {
     ImageRetention,
     /// The time before which such applications had lost their images when that period last changed.
     ImagesExpired,
+    /// The revoked signers.
+    #[doc(hidden)]
+    RevokedSigners,
 }
 
 /// The value of an entry.
@@ -77,6 +83,9 @@ pub enum CardValue {
     Days(BTreeSet<CalendarDate>),
     /// A capture and its id at the matcher.
     Enrolment(Enrolment),
+    /// Document signers.
+    #[doc(hidden)]
+    Signers(BTreeSet<SignerId>),
 }
 
 impl Card {
@@ -91,16 +100,20 @@ impl Card {
     /// The file's queue entries. Current cards are ordered by expiry and other files by deadline.
     #[must_use]
     pub fn queue_keys(&self) -> [CardKey; 2] {
-        let day = if self.state.is_current() {
-            self.expires().unwrap_or(CalendarDate::MAX)
-        } else {
-            self.due
-        };
+        let day = self.queue_day();
         [
             Queue::Province(self.province),
             Queue::Office(self.office.clone()),
         ]
         .map(|queue| CardKey::Queued(queue, self.state, day, self.id))
+    }
+
+    pub(super) fn queue_day(&self) -> CalendarDate {
+        if self.state.is_current() {
+            self.expires().unwrap_or(CalendarDate::MAX)
+        } else {
+            self.due
+        }
     }
 }
 
@@ -320,7 +333,7 @@ pub trait CardView: View {
             .min_by_key(|it| it.state == CardState::Active))
     }
 
-    /// Like [`Card::validity`], but a hold on any other card of the holder also counts.
+    /// Like [`Card::validity`], but a revoked signer or a hold on the holder's other cards counts.
     fn card_validity(
         &self,
         card: &Card,
@@ -328,6 +341,9 @@ pub trait CardView: View {
         day: CalendarDate,
     ) -> Result<CardValidity, ViewFault> {
         let validity = card.validity(serial, day);
+        if validity == CardValidity::NotDelivered && has_revoked_signer(self, card)? {
+            return Ok(CardValidity::NotValid);
+        }
         if validity != CardValidity::Valid {
             return Ok(validity);
         }
@@ -338,6 +354,7 @@ pub trait CardView: View {
         };
         Ok(match holder {
             Some(holder) if !self.holds(&holder)?.is_empty() => CardValidity::Held,
+            _ if has_revoked_signer(self, card)? => CardValidity::NotValid,
             _ => validity,
         })
     }

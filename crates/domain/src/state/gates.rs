@@ -107,6 +107,8 @@ features! {
     CardNeedsAddress: RELEASE_0_4, Enabled;
     /// A card names places by the dates of their entry.
     DatedCardPlaces: RELEASE_0_4, Enabled;
+    /// A card records its signer, and the centre can revoke a signer.
+    CardSigners: RELEASE_0_4, Enabled;
     /// Annulments restore what held before, a parting hands events to their PIN, and undoing an
     /// import releases its PINs.
     Reversals: RELEASE_0_4, Enabled;

@@ -4,6 +4,7 @@ mod biometrics;
 mod holds;
 mod import;
 mod retention;
+mod signers;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue};
 use banyan_domain::drafts::DraftView as _;
-use banyan_domain::internal::{Area, Fault, FaultReason, WorkQueue, reasons};
-use banyan_domain::{AreaCode, CalendarDate, Office, PersonId, ProvinceCode, UnitsOn, ViewFault};
+use banyan_domain::internal::{Area, Fault, FaultReason, Feature, SignerId, WorkQueue, reasons};
+use banyan_domain::{
+    AreaCode, CalendarDate, Office, PersonId, ProvinceCode, UnitsOn, View as _, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
 use banyan_wire::cards::given;
@@ -27,6 +29,7 @@ const SKIPPED_MAX: usize = 5_000;
 pub(crate) struct Query {
     pub(crate) states: BTreeSet<CardState>,
     pub(crate) office: Option<Office>,
+    pub(crate) signer: Option<SignerId>,
     pub(crate) province: Option<AreaCode>,
     pub(crate) before: Option<CalendarDate>,
     pub(crate) from: Option<Entry>,
@@ -41,8 +44,20 @@ impl Query {
         let mut states: BTreeSet<_> = faults
             .take("states", request.states.iter().map(state).collect())
             .unwrap_or_default();
+        let signer =
+            given(&*request.signer).and_then(|text| faults.take("signer", SignerId::parse(text)));
+        if signer.is_some() && !(request.office.is_empty() && request.province.is_empty()) {
+            faults.0.push(Fault::new(
+                "signer",
+                "cannot be combined with `office` or `province`",
+            ));
+        }
         if states.is_empty() {
-            states.extend(CardState::ALL.iter().filter(|state| state.is_open()));
+            states.extend(
+                CardState::ALL
+                    .iter()
+                    .filter(|state| signer.is_some() || state.is_open()),
+            );
         }
         if !request.office.is_empty() && !request.province.is_empty() {
             faults
@@ -60,6 +75,7 @@ impl Query {
         let malformed = || FaultReason::from("is not the cursor of a response");
         Self {
             states,
+            signer,
             office: given(&*request.office)
                 .and_then(|text| faults.take("office", Office::new_typed(text))),
             province: given(&*request.province)
@@ -80,8 +96,12 @@ impl Query {
         units: UnitsOn<'_>,
         own: Option<AreaCode>,
     ) -> Result<BTreeSet<Entry>, ViewFault> {
+        let named = self
+            .signer
+            .map(Queue::Signer)
+            .or(self.office.clone().map(Queue::Office));
         if matches!(own, Some(AreaCode::Ward(_) | AreaCode::District(_)))
-            && self.office.is_none()
+            && named.is_none()
             && self.states.iter().all(|it| it.is_open())
             && has_work_index(view)?
         {
@@ -102,7 +122,7 @@ impl Query {
         let wanted = self
             .province
             .or(own)
-            .filter(|_| self.office.is_none())
+            .filter(|_| named.is_none())
             .map(|area| units.province_around(area));
         // Files stay under the province in which they were opened, also after a merger.
         let queues: BTreeSet<(Queue, CardState)> = view
@@ -112,14 +132,7 @@ impl Query {
                 self.states.contains(state)
                     && (wanted.is_none() || wanted == successor(units, *province))
             })
-            .map(|(province, state)| {
-                (
-                    self.office
-                        .clone()
-                        .map_or(Queue::Province(province), Queue::Office),
-                    state,
-                )
-            })
+            .map(|(province, state)| (named.clone().unwrap_or(Queue::Province(province)), state))
             .collect();
         let mut entries = BTreeSet::new();
         for (queue, state) in queues {
@@ -196,12 +209,14 @@ pub(crate) async fn list_cards(
     let viewer = Viewer::new(service, context, reading);
     let read = move || Ok((query.page(&viewer)?, viewer.reading));
     let ((cards, cursor), reading) = service.read_apart(context, read).await?;
+    let records_signers = Feature::CardSigners.is_on(reading.read(|view| view.features())?);
     let persons = cards.iter().map(|card| PersonId(card.person_id)).collect();
     let access = Access::new("ListCards", purpose, persons);
     let response = |as_of| v1::ListCardsResponse {
         cards,
         cursor,
         as_of,
+        records_signers,
     };
     service.disclose(context, reading, access, response).await
 }

@@ -1,6 +1,7 @@
 //! Decides which card files a caller may see, and how they appear today.
 
 use banyan_domain::cards::{Card, CardState, CardValidity, CardView as _, MatchingMode};
+use banyan_domain::internal::has_revoked_signer;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
 use banyan_wire::cards::card_to_wire;
@@ -81,11 +82,13 @@ impl Viewer {
             }
             _ => view.is_on_hold(card),
         });
+        let signer_revoked = self.reading.read(|view| has_revoked_signer(view, card));
         v1::Card {
             screening: screening(card, required).into(),
             retake: retake.map(|it| it.code()).collect(),
             needs_holder_check: required && card.awaits_holder(self.now),
             on_hold: matches!(on_hold, Ok(true)),
+            signer_revoked: matches!(signer_revoked, Ok(true)),
             overdue: card.state.is_open() && card.due < self.today,
             expired: card.expires().is_some_and(|last| last < self.today),
             ..card_to_wire(card)

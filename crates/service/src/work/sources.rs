@@ -370,6 +370,7 @@ impl<'a> Source<'a> {
             _ => None,
         });
         let files = queues::Query {
+            signer: None,
             states: states.collect(),
             office: self.query.office.clone(),
             province: self.query.unit,

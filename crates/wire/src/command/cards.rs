@@ -7,7 +7,7 @@ use banyan_domain::cards::{
     EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, MatchResult, MatchingMode, ReviewDecision,
     Serial, StatedExpiry,
 };
-use banyan_domain::internal::reasons;
+use banyan_domain::internal::{SignerId, reasons};
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
 
 use super::Faults;
@@ -47,7 +47,12 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
         Step::Capture => gather
             .required("capture", command.capture.as_ref(), read_capture)
             .map(CardStep::Capture),
-        Step::Lease => Some(CardStep::Lease(command.lease_seconds)),
+        Step::Lease => Some(
+            match gather.optional("signer", &command.signer, SignerId::parse) {
+                Some(signer) => CardStep::LeaseFor(command.lease_seconds, signer),
+                None => CardStep::Lease(command.lease_seconds),
+            },
+        ),
         Step::Produce => gather
             .value("digest", read_hash(&command.digest))
             .map(CardStep::Produce),
@@ -206,6 +211,7 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
             false,
         ),
         ("lease_seconds", command.lease_seconds != 0, lease, lease),
+        ("signer", !command.signer.is_empty(), lease, false),
         (
             "digest",
             !command.digest.is_empty(),
@@ -245,6 +251,11 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
         }
         CardStep::Lease(seconds) => {
             message.lease_seconds = *seconds;
+            Step::Lease
+        }
+        CardStep::LeaseFor(seconds, signer) => {
+            message.lease_seconds = *seconds;
+            message.signer = signer.to_string();
             Step::Lease
         }
         CardStep::Produce(digest) => {
@@ -314,6 +325,10 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
     if settings.image_retention_days > Some(most) {
         let reason = reasons::AT_MOST.with(&[&most]);
         gather.add("image_retention_days", reason);
+    }
+    for (at, id) in message.revoked_signers.iter().enumerate() {
+        let signer = gather.value(&format!("revoked_signers[{at}]"), SignerId::parse(id));
+        settings.revoked_signers.extend(signer);
     }
     for (at, holidays) in message.holidays.iter().enumerate() {
         let field = format!("holidays[{at}]");
@@ -391,6 +406,11 @@ pub(super) fn settings_to_kind(settings: &CardSettings) -> Kind {
         targets: targets.collect(),
         chip_bytes: settings.chip_bytes.unwrap_or_default(),
         image_retention_days: settings.image_retention_days,
+        revoked_signers: settings
+            .revoked_signers
+            .iter()
+            .map(SignerId::to_string)
+            .collect(),
         matching: settings.matching.map_or(0, MatchingMode::code),
         enrolment: settings.enrolment.map(|(from, it)| v1::EnrolmentProgress {
             from,

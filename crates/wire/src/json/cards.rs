@@ -56,6 +56,12 @@ pub struct Card {
     /// Present if the state is not `held`, but a hold that awaits its release applies to the card.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub still_held: Option<bool>,
+    /// The id of the document signer, if it was recorded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signer: Option<String>,
+    /// Present if that signer is revoked, so that the card is not valid.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signer_revoked: Option<bool>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     history: Vec<Event>,
 }
@@ -145,6 +151,8 @@ impl Card {
             retake: card.retake().map(super::biometrics::kind).collect(),
             needs_holder_check: card.needs_holder_check,
             imported: given(card.imported),
+            signer: given(card.signer.clone()),
+            signer_revoked: given(card.signer_revoked),
             still_held: given(card.on_hold && card.state() != v1::CardState::Held),
             history: history.collect(),
         }

@@ -4,7 +4,7 @@ use banyan_domain::cards::{
     CaptureRef, CardCause, CardEvent, CardId, CardKey, CardState, CardValue, Checks, Enrolment,
     Serial, SubjectId,
 };
-use banyan_domain::internal::Fault;
+use banyan_domain::internal::{Fault, SignerId};
 use banyan_domain::{Timestamp, VersionNumber};
 use prost::Message as _;
 
@@ -14,7 +14,7 @@ use crate::cards::{
 };
 use crate::command::{actor_to_wire, read_actor};
 use crate::gather::Gather;
-use crate::internal_v1::{StoredCard, StoredCardEvent, StoredEnrolment};
+use crate::internal_v1::{StoredCard, StoredCardEvent, StoredEnrolment, StoredSigners};
 use crate::person::{date_to_wire, read_date};
 use crate::v1;
 
@@ -47,6 +47,10 @@ pub fn encode_card_value(value: &CardValue) -> Vec<u8> {
             term: event.provenance.position.term,
         }
         .encode_to_vec(),
+        CardValue::Signers(signers) => StoredSigners {
+            ids: signers.iter().map(|it| it.0).collect(),
+        }
+        .encode_to_vec(),
         CardValue::Number(number) => number.encode_to_vec(),
         CardValue::Days(days) => {
             let days = days.iter().copied().map(date_to_wire).collect();
@@ -67,6 +71,11 @@ pub fn decode_card_value(key: &CardKey, bytes: &[u8]) -> Result<CardValue, Decod
     match key {
         CardKey::Card(_) => decode("card", bytes, read_file),
         CardKey::Enrolment(_) => decode("enrolment", bytes, read_enrolment),
+        CardKey::RevokedSigners => decode("signers", bytes, |stored: StoredSigners| {
+            Ok(CardValue::Signers(
+                stored.ids.into_iter().map(SignerId).collect(),
+            ))
+        }),
         CardKey::Event(..) => decode("card event", bytes, read_event),
         CardKey::Holidays(_) | CardKey::WorkingDays(_) => {
             decode("holidays", bytes, |year: v1::HolidayYear| {

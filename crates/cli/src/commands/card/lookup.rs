@@ -167,6 +167,7 @@ pub(super) fn flagged_state(card: &cards::Card) -> String {
         (card.overdue, "overdue"),
         (card.expired, "expired"),
         (card.outdated, "outdated"),
+        (card.signer_revoked.is_some(), "signer revoked"),
         (card.imported.is_some(), "imported"),
         (card.still_held.is_some(), "hold not released"),
     ];
@@ -195,6 +196,7 @@ fn describe(file: &v1::Card) -> String {
         ("cause", card.cause),
         ("PIN", Some(card.pin)),
         ("serial", card.serial.map(|serial| serial.to_string())),
+        ("signer", card.signer),
         ("ground", Some(card.ground).filter(|_| !file.imported)),
         ("office", Some(card.office)),
         ("applied", card.applied),

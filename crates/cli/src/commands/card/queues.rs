@@ -32,6 +32,9 @@ pub(crate) struct List {
     /// Only this province [default: yours, or all for the centre]
     #[arg(long, value_name = "CODE")]
     province: Option<String>,
+    /// Only cards of this signer, delivered ones too; its certificate or id
+    #[arg(long, value_name = "SIGNER", conflicts_with_all = ["office", "province", "overdue"])]
+    signer: Option<String>,
     /// Only open files that are past their legal deadline
     #[arg(long)]
     overdue: bool,
@@ -63,12 +66,17 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
         ),
         None => (&arguments.state[..], arguments.overdue.then_some(today)),
     };
+    let signer = arguments
+        .signer
+        .as_deref()
+        .map(super::revocation::signer_id);
     let mut request = v1::ListCardsRequest {
         states: states.iter().map(|state| state.code()).collect(),
         office: arguments.office.clone().unwrap_or_default(),
         province: arguments.province.clone().unwrap_or_default(),
         before: before.map(date_to_wire),
         limit: 0,
+        signer: signer.transpose()?.unwrap_or_default(),
         cursor: arguments.cursor.clone().unwrap_or_default(),
         consistency: Some(arguments.read.consistency()?),
         purpose: arguments.read.here.purpose.clone(),
@@ -82,6 +90,10 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
             .list_cards(session.node.as_deref(), request.clone())
             .await?
             .answer;
+        // An older node would ignore the filter.
+        if arguments.signer.is_some() && !page.records_signers {
+            return Err(Failure::usage("--signer needs feature level 4"));
+        }
         files.extend(page.cards.iter().map(cards::Card::of));
         (as_of, request.cursor) = (as_of.or(page.as_of), page.cursor);
         if request.cursor.is_empty() {

@@ -98,6 +98,10 @@ impl PinGuard {
 /// Uses `exit` unless the PIN is at fault, which must never invite a retry.
 pub(super) fn signer_failure(error: &SignerError, exit: Exit) -> Failure {
     let (exit, advice) = match error {
+        SignerError::Trust(banyan_card::TrustError::Revoked) => (
+            exit,
+            "Use another signer. Stop this one's cards with `banyan card revoke-signer`.",
+        ),
         SignerError::WrongPin => (
             Exit::Usage,
             "Correct --token-pin-file first: tokens lock after a few wrong PINs.",

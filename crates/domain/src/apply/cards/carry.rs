@@ -3,8 +3,10 @@
 mod imports;
 
 use crate::apply::registers::{Read, Restriction, by_restore, carried_reason};
-use crate::cards::{Card, CardCause, CardCommand, CardState, CardStep, CardView as _};
-use crate::internal::Tables;
+use crate::cards::{
+    Card, CardCause, CardCommand, CardSettings, CardState, CardStep, CardView as _,
+};
+use crate::internal::{Tables, revoked_signers};
 use crate::{Command, CommandName, Timestamp, VersionNumber};
 use imports::Imports;
 
@@ -51,11 +53,21 @@ pub(super) fn find<V: Tables + 'static>(
             imports.consider(own, card, on_hold)?;
         }
     }
-    if cards.is_empty() && imports.is_empty() {
+    let signers = &revoked_signers(later)? - &revoked_signers(own)?;
+    if signers.is_empty() && cards.is_empty() && imports.is_empty() {
         return Ok(None);
     }
     Ok(Some(by_restore::<V>(move |view| {
-        commands(view, &cards, imports)
+        let mut all = commands(view, &cards, imports)?;
+        for signer in signers {
+            let settings = CardSettings {
+                revoked_signers: [signer].into(),
+                ..Default::default()
+            };
+            let command = Command::ConfigureCards(Box::new(settings));
+            all.push((format!("card signer {signer}: revoked"), command));
+        }
+        Ok(all)
     })))
 }
 

@@ -6,6 +6,7 @@ use crate::apply::work::Work;
 use crate::cards::{
     Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _, MadeCard,
 };
+use crate::internal::card_queue_keys;
 use crate::{Mutation, VersionNumber, View, ViewFault};
 
 /// Collects the card mutations of one command.
@@ -55,6 +56,7 @@ impl<'a, V: View> Writer<'a, V> {
         card.lease_until = card
             .lease_until
             .filter(|_| card.state == CardState::Printing);
+        card.signer = card.signer.filter(|_| card.serial().is_some());
         card.digest = card.digest.filter(|_| card.serial().is_some());
         card.checks
             .holder_until
@@ -63,8 +65,8 @@ impl<'a, V: View> Writer<'a, V> {
             card.checks.drop_quality_findings();
         }
         self.mutations.extend(
-            before
-                .queue_keys()
+            card_queue_keys(before)
+                .into_iter()
                 .map(|key| Mutation::SetCardEntry(key, None)),
         );
         *self
@@ -85,7 +87,7 @@ impl<'a, V: View> Writer<'a, V> {
             superseded: recaptured.and_then(|before| before.capture.clone()),
             provenance: self.work.provenance(),
         };
-        for key in card.queue_keys() {
+        for key in card_queue_keys(&card) {
             self.put(key, CardValue::Number(0));
         }
         *self

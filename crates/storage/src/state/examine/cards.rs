@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::cards::{Backlog, Card, CardId, CardKey, CardView as _};
-use banyan_domain::internal::Census;
+use banyan_domain::internal::{Census, card_queue_keys, revoked_signers};
 use banyan_domain::{CountryCode, PersonVersion, VersionNumber, View as _, ViewFault};
 
 use super::expected::Sum;
@@ -23,6 +23,8 @@ impl<S: Records> StateView<S> {
         let [mut files, mut events, mut queued, mut pending] = [Sum::default(); 4];
         let mut backlogs = BTreeMap::from_iter(Backlog::ALL.iter().map(|it| (*it, 0)));
         let mut counts = BTreeMap::new();
+        // Nothing else implies the revocations, so they only have to decode.
+        revoked_signers(self)?;
         let reserved = self.reserved(Series::CardFiles)?;
         for id in reserved
             .used(self.card_number(&CardKey::Total)?)
@@ -36,7 +38,7 @@ impl<S: Records> StateView<S> {
             for version in (1..=card.version.get()).map(VersionNumber) {
                 events.add(&cards::key(&CardKey::Event(id, version)), &[]);
             }
-            for key in card.queue_keys() {
+            for key in card_queue_keys(&card) {
                 queued.add(&cards::key(&key), &[]);
             }
             for backlog in card.backlogs() {

@@ -7,6 +7,7 @@
 //! | 0x41 | file 8, version 4 | `StoredCardEvent` |
 //! | 0x42 | person 8 | the latest file |
 //! | 0x43 | `P` and province 2, or `O`, office and a zero byte; state 1, day 4, file 8 | empty |
+//! | 0x43 | `S` and signer 8; state 1, day 4, file 8 | empty |
 //! | 0x44 | province 2, state 1 | count |
 //! | 0x45 | | number of files |
 //! | 0x46 | year 2 | `banyan.v1.HolidayYear` |
@@ -20,6 +21,7 @@
 //! | 0x92 | subject id 16 | enrolment |
 //! | 0x93 | backlog 1, file 8 | empty |
 //! | 0x94 | backlog 1 | count |
+//! | 0x97 | | `StoredSigners`: the revoked ones |
 //!
 //! A province is two ASCII digits, or `--` for none. Numeric values are protobuf `UInt64Value`.
 
@@ -31,7 +33,7 @@ pub(in crate::state) use super::tags::{
 };
 use super::tags::{
     CARD_TARGET, CARD_TOTAL, CHIP_BYTES, ENROLMENT, HOLIDAYS, IMAGE_RETENTION, IMAGES_EXPIRED,
-    INHERITED_CARD, LATEST_CARD, MATCHING, PENDING_COUNT, WORKING_DAYS,
+    INHERITED_CARD, LATEST_CARD, MATCHING, PENDING_COUNT, REVOKED_SIGNERS, WORKING_DAYS,
 };
 
 /// The stored key of a card entry.
@@ -63,6 +65,7 @@ pub fn key(key: &CardKey) -> Vec<u8> {
         CardKey::ChipBytes => tagged(CHIP_BYTES, &[]),
         CardKey::ImageRetention => tagged(IMAGE_RETENTION, &[]),
         CardKey::ImagesExpired => tagged(IMAGES_EXPIRED, &[]),
+        CardKey::RevokedSigners => tagged(REVOKED_SIGNERS, &[]),
         CardKey::Matching(field) => vec![MATCHING, *field as u8],
         CardKey::Enrolment(number) => tagged(ENROLMENT, &[&number.to_be_bytes()]),
         CardKey::Subject(id) => tagged(MATCHER_SUBJECT, &[&id.0.to_be_bytes()]),
@@ -73,6 +76,7 @@ pub fn key(key: &CardKey) -> Vec<u8> {
 
 pub(in crate::state) fn queue_prefix(queue: &Queue, state: CardState) -> Vec<u8> {
     match queue {
+        Queue::Signer(id) => [&[QUEUED, b'S'][..], &id.0.to_be_bytes(), &[state as u8]].concat(),
         Queue::Province(code) => {
             [&[QUEUED, b'P'], province(code.as_ref()), &[state as u8]].concat()
         }

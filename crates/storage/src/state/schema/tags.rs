@@ -142,6 +142,8 @@ tags! {
     pub(crate) PENDING = 0x93;
     /// Tag of the length of a biometric backlog.
     pub(crate) PENDING_COUNT = 0x94;
+    /// Tag of the revoked card signers.
+    pub(crate) REVOKED_SIGNERS = 0x97;
     /// Tag of an officer's approved searches.
     pub(crate) APPROVALS = 0x98;
     /// Tag of the audit index by person.

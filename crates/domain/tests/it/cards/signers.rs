@@ -1,0 +1,48 @@
+//! The signers of cards, and their revocation.
+
+use banyan_domain::internal::{SignerId, card_queue_keys};
+
+use super::*;
+
+fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejection> {
+    let settings = CardSettings {
+        revoked_signers: [SignerId(id)].into(),
+        ..Default::default()
+    };
+    registry.send(centre(), Command::ConfigureCards(Box::new(settings)))
+}
+
+fn lease(id: u64) -> CardStep {
+    CardStep::LeaseFor(60, SignerId(id))
+}
+
+#[test]
+fn a_revoked_signers_card_is_neither_produced_nor_delivered() {
+    use CardStep::{Deliver, Produce, Spoil};
+    let mut registry = Registry::new();
+    registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+    registry.steps(&[lease(1), Produce([1; 32])]);
+    let listed = card_queue_keys(&registry.card(1)).remove(2);
+    assert!(registry.view.card_entry(&listed).unwrap().is_some());
+    revoke(&mut registry, 1).unwrap();
+    assert_eq!(registry.step(Deliver), Err(CardRule::SignatureRevoked));
+    registry.steps(&[Spoil, lease(2)]);
+    assert_eq!(registry.view.card_entry(&listed).unwrap(), None);
+    revoke(&mut registry, 2).unwrap();
+    assert_eq!(
+        registry.step(Produce([2; 32])),
+        Err(CardRule::SignatureRevoked)
+    );
+    registry.steps(&[Spoil]);
+    assert_eq!(registry.step(lease(1)), Err(CardRule::SignerRevoked));
+    registry.steps(&[lease(3), Produce([3; 32]), Deliver]);
+    assert_eq!(registry.card(1).signer, Some(SignerId(3)));
+}
+
+#[test]
+fn signers_need_level_4() {
+    let mut registry = Registry::with(FeatureLevel::RELEASE_0_3, "1990-05-17", NOON);
+    registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+    revoke(&mut registry, 1).unwrap_err();
+    registry.step_as(centre(), None, lease(1)).unwrap_err();
+}
