@@ -47,7 +47,7 @@ pub mod internal {
         DECODERS_MAX, DecoderUnavailable, Verdict, check_decoder, check_paper, isolate_images,
     };
     pub use crate::image::operations::{
-        check, displayable, fingerprint, portrait_rgb, prepare_portrait,
+        CROP_CENTRE, check, crop_portrait, displayable, fingerprint, portrait_rgb, prepare_portrait,
     };
     pub use crate::produce::decode_and_produce;
     pub use crate::signer::identify_signer;

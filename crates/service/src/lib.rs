@@ -61,6 +61,7 @@ pub mod internal {
     pub use crate::caller::postpone;
     pub use crate::cards::collect::set_check_period;
     pub use crate::cards::images::decoder_error;
+    pub use crate::cards::portrait::portrait_to_upload;
     pub use crate::cluster::sites::{site_by_id, site_title};
     pub use crate::health::files::{Files, RESTART_CHECK, observe_files};
     pub use crate::health::forecast::{Row, Standing, Table, forecast, stops, worse_leaders};

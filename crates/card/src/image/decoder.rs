@@ -44,8 +44,8 @@ pub type Verdict<T, E = ImageError> = Result<Result<T, E>, DecoderUnavailable>;
 pub(super) enum Task {
     /// Grey pixels at the file's resolution.
     Fingerprint,
-    /// The RGB pixels and the JPEG of a photo, cropped for a card.
-    Portrait,
+    /// The RGB pixels and the JPEG of a photo, cropped for a card at this position.
+    Portrait(u8),
     /// The RGB pixels of a whole photo, reduced.
     Photo,
     /// The format of a scan. It has no [`Picture`].
@@ -142,7 +142,9 @@ fn perform(task: Task, file: &[u8]) -> io::Result<Message> {
     let decode = |kind| super::formats::decode(kind, file);
     let result = match task {
         Task::Fingerprint => decode(Kind::Fingerprint).map(super::finger::to_grey),
-        Task::Portrait => decode(Kind::Portrait).and_then(|it| Ok(portrait::crop(it, file)?)),
+        Task::Portrait(at) => {
+            decode(Kind::Portrait).and_then(|it| Ok(portrait::crop(it, file, at)?))
+        }
         Task::Photo => decode(Kind::Portrait).map(|it| portrait::shrink(it, file)),
         Task::Paper => return Ok(vec![serde_json::to_vec(&paper::parse(file))?]),
     };

@@ -6,11 +6,14 @@ use banyan_fingerprint::Grey;
 use super::decoder::{Task, Verdict, picture};
 use super::{Info, Kind, Rgb, corrupt, finger, grey_png, portrait};
 
+/// The default position of a portrait's crop.
+pub const CROP_CENTRE: u8 = 50;
+
 /// See [`super::check`].
 pub fn check(kind: Kind, file: &[u8]) -> Verdict<Info> {
     let task = match kind {
         Kind::Fingerprint => Task::Fingerprint,
-        Kind::Portrait => Task::Portrait,
+        Kind::Portrait => Task::Portrait(CROP_CENTRE),
     };
     Ok(picture(task, file)?.and_then(|picture| {
         let info = picture.info;
@@ -29,8 +32,21 @@ pub fn fingerprint(file: &[u8]) -> Verdict<Grey> {
 
 /// See [`super::prepare_portrait`].
 pub fn prepare_portrait(file: &[u8]) -> Verdict<Vec<u8>> {
-    let portrait = picture(Task::Portrait, file)?.and_then(portrait::accept);
-    Ok(portrait.map(|it| it.jpeg))
+    Ok(crop_portrait(file, CROP_CENTRE)?.map(|it| it.0))
+}
+
+/// Crops at a position from 0 (left or top) to 100 (right or bottom). Returns the portrait, and the
+/// percentages of the upright photo's width and height that were cut off.
+pub fn crop_portrait(file: &[u8], position: u8) -> Verdict<(Vec<u8>, [usize; 2])> {
+    Ok(
+        picture(Task::Portrait(position), file)?.and_then(|picture| {
+            let size = picture.uncropped;
+            let jpeg = portrait::accept(picture)?.jpeg;
+            let [_, kept] = portrait::window(size, 1, position);
+            let cut = [0, 1].map(|axis| 100 * (size[axis] - kept[axis]) / size[axis]);
+            Ok((jpeg, cut))
+        }),
+    )
 }
 
 /// See [`super::portrait_rgb`].

@@ -6,6 +6,7 @@ use jpeg_encoder::{ColorType, Encoder};
 
 use super::decoder::{Picture, Task, Verdict, picture};
 use super::formats::Decoded;
+use super::operations::CROP_CENTRE;
 use super::resample::{reduce, turned, upright};
 use super::{BYTES_MAX, ImageError, Rgb, corrupt, jpeg, luma};
 
@@ -30,7 +31,10 @@ pub(super) fn shrink(photo: Decoded, file: &[u8]) -> Picture {
     let (size, orientation) = (photo.size, orientation(file));
     let longest = size[0].max(size[1]).max(HEIGHT);
     let target = size.map(|side| (side * HEIGHT).div_ceil(longest));
-    let image = upright(reduce(&photo.samples, size, size, target), orientation);
+    let image = upright(
+        reduce(&photo.samples, size, [0, 0], size, target),
+        orientation,
+    );
     Picture {
         info: photo.info,
         uncropped: turned(size, orientation),
@@ -40,14 +44,35 @@ pub(super) fn shrink(photo: Decoded, file: &[u8]) -> Picture {
     }
 }
 
+/// The corner and size of the part of a photo that is kept, before it is turned upright.
+///
+/// `position` is the percentage of the excess that is cut from the upright photo's left or top.
+/// CSS defines `object-position` in the same way, and the console's preview relies on that.
+pub(super) fn window(size: [usize; 2], orientation: u32, position: u8) -> [[usize; 2]; 2] {
+    let [width, height] = turned(size, orientation);
+    let kept = turned(frame(height.min(width / 3 * 4)), orientation);
+    let mirrored = [[2, 3, 7, 8], [3, 4, 6, 7]].map(|it| it.contains(&orientation));
+    let position = usize::from(position.min(100));
+    let corner = [0, 1].map(|axis| {
+        let share = if mirrored[axis] {
+            100 - position
+        } else {
+            position
+        };
+        (size[axis] - kept[axis]) * share / 100
+    });
+    [corner, kept]
+}
+
 /// Performs [`Task::Portrait`].
-pub(super) fn crop(photo: Decoded, file: &[u8]) -> Result<Picture, ImageError> {
+pub(super) fn crop(photo: Decoded, file: &[u8], position: u8) -> Result<Picture, ImageError> {
     let orientation = orientation(file);
-    let uncropped @ [width, height] = turned(photo.size, orientation);
-    let height = height.min(width / 3 * 4);
-    let [crop, target] = [height, height.min(HEIGHT)].map(|it| turned(frame(it), orientation));
+    let uncropped = turned(photo.size, orientation);
+    let [corner, crop] = window(photo.size, orientation, position);
+    let [_, height] = turned(crop, orientation);
+    let target = turned(frame(height.min(HEIGHT)), orientation);
     let image = upright(
-        reduce(&photo.samples, photo.size, crop, target),
+        reduce(&photo.samples, photo.size, corner, crop, target),
         orientation,
     );
     let has_format = target == [photo.info.width, photo.info.height].map(usize::from);
@@ -83,7 +108,10 @@ pub(crate) struct Portrait {
 impl Portrait {
     /// Converts a stored image of any size. Release 0.2.0 also stored small and blank ones.
     pub(crate) fn decode(file: &[u8]) -> Verdict<Self> {
-        Ok(picture(Task::Portrait, file)?.and_then(|it| Self::from(it).unless_blank()))
+        Ok(
+            picture(Task::Portrait(CROP_CENTRE), file)?
+                .and_then(|it| Self::from(it).unless_blank()),
+        )
     }
 
     fn unless_blank(self) -> Result<Self, ImageError> {
@@ -100,7 +128,13 @@ impl Portrait {
         }
         let size = [self.image.width, self.image.height];
         for (height, quality) in REDUCTIONS {
-            let image = reduce(&self.image.pixels, size, size, frame(height.min(size[1])));
+            let image = reduce(
+                &self.image.pixels,
+                size,
+                [0, 0],
+                size,
+                frame(height.min(size[1])),
+            );
             let jpeg = encode(&image, quality)?;
             if jpeg.len() <= bytes_max {
                 return Ok(Self { jpeg, image });
@@ -169,4 +203,31 @@ fn orientation(bytes: &[u8]) -> u32 {
         })
         .filter(|value| (1..=8).contains(value))
         .unwrap_or(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_crop_moves_across_the_upright_photo_in_every_orientation() {
+        let pixels = Vec::from_iter(0..=239_u8);
+        let cut = |pixels: &[u8], size, orientation, position| {
+            let [corner, kept] = window(size, orientation, position);
+            upright(reduce(pixels, size, corner, kept, kept), orientation).pixels
+        };
+        for orientation in 1..=8 {
+            let size = [20, 4];
+            let shown = upright(reduce(&pixels, size, [0, 0], size, size), orientation);
+            for position in [0, 100] {
+                assert_eq!(
+                    cut(&pixels, size, orientation, position),
+                    cut(&shown.pixels, [shown.width, shown.height], 1, position)
+                );
+            }
+        }
+        for (position, left) in [(0, 0), (CROP_CENTRE, 140), (100, 281), (255, 281)] {
+            assert_eq!(window([641, 480], 1, position), [[left, 0], [360, 480]]);
+        }
+    }
 }

@@ -2,15 +2,15 @@
 
 use super::{Rgb, over_white};
 
-/// Reduces the central `crop` of an image to `target`. Each size is a width and a height.
+/// Reduces the `crop` at `left` and `top` to `target`. Each size is a width and a height.
 pub(super) fn reduce(
     samples: &[u8],
     size: [usize; 2],
+    [left, top]: [usize; 2],
     crop: [usize; 2],
     target: [usize; 2],
 ) -> Rgb {
     let channels = samples.len() / (size[0] * size[1]);
-    let [left, top] = [0, 1].map(|axis| (size[axis] - crop[axis]) / 2);
     let rows = samples
         .chunks_exact(channels * size[0])
         .skip(top)

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use axum::body::Bytes;
 use axum::extract::{Multipart, Path};
 use axum::response::{IntoResponse as _, Response};
+use banyan_card::internal::CROP_CENTRE;
 use banyan_domain::cards::ImagePosition;
 use banyan_wire::cards::image_hash;
 use banyan_wire::errors::{Code, Kind};
@@ -88,7 +89,8 @@ async fn upload(
             continue;
         };
         if *position == ImagePosition::Portrait {
-            match banyan_service::prepare_portrait(content).await {
+            let crop = input.get("crop").parse().ok();
+            match banyan_service::internal::portrait_to_upload(content, crop).await {
                 Ok(portrait) => content = portrait,
                 Err(detail) if detail.known_code() != Some(Code::InvalidFields) => {
                     failure = Some(detail);
@@ -191,7 +193,7 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
                 .slots {
                     @for position in codes.iter().copied().filter_map(ImagePosition::from_code) {
                         (slot(page, input, position, error(&position.word())))
-                        @if position == ImagePosition::Portrait { (camera(page)) }
+                        @if position == ImagePosition::Portrait { (camera(page)) (cropper(page)) }
                     }
                 }
             }
@@ -250,12 +252,25 @@ pub(super) fn chooser(page: &Page, id: &str) -> Markup {
     }
 }
 
+/// The script shows here what will be kept of the chosen photo.
+fn cropper(page: &Page) -> Markup {
+    html! {
+        .field.cropper hidden {
+            canvas.face role="img" aria-label=(page.t("cards.crop_kept")) {}
+            label for="crop" { (page.t("cards.crop")) }
+            input id="crop" name="crop" type="range" min="0" max="100" value=(CROP_CENTRE)
+                aria-describedby="crop-help";
+            p.hint id="crop-help" { (page.t("cards.crop_hint")) }
+        }
+        p.hint id="no-crop" hidden role="status" { (page.t("cards.no_crop")) }
+    }
+}
+
 /// The script shows this where the browser can use a camera.
 fn camera(page: &Page) -> Markup {
     html! {
         .camera hidden {
             video.face hidden muted playsinline {}
-            canvas.face hidden role="img" aria-label=(page.t("IMAGE_POSITION_PORTRAIT")) {}
             button.button.secondary type="button" { (page.t("cards.camera")) }
             button.button hidden type="button" { (page.t("cards.shoot")) }
             p.error hidden role="alert" { (page.t("cards.no_camera")) }

@@ -40,16 +40,39 @@ document.querySelector("form:has(.slots) [name=others]")?.addEventListener("chan
   }
 });
 
+// The server crops as `object-position` does. A bitmap is already turned by its EXIF orientation.
+const cropper = document.querySelector(".cropper");
+if (cropper) {
+  const [preview, slider] = cropper.querySelectorAll("canvas, input");
+  const move = () => (preview.style.objectPosition = `${slider.value}% ${slider.value}%`);
+  slider.addEventListener("input", move);
+  slider.form.elements.portrait.addEventListener("change", async ({ target: field }) => {
+    const [file] = field.files;
+    cropper.hidden = true;
+    slider.value = slider.defaultValue;
+    const photo = file && (await createImageBitmap(file).catch(() => null));
+    if (file !== field.files[0]) return;
+    document.querySelector("#no-crop").hidden = photo !== null;
+    if (!photo) return;
+    const scale = Math.min(1, 640 / photo.height);
+    [preview.width, preview.height] = [photo.width * scale, photo.height * scale];
+    preview.getContext("2d").drawImage(photo, 0, 0, preview.width, preview.height);
+    slider.disabled = photo.width * 4 === photo.height * 3;
+    photo.close();
+    move();
+    cropper.hidden = false;
+  });
+}
+
 const camera = document.querySelector(".camera");
 if (camera && navigator.mediaDevices) {
-  const [video, photo, start, shoot, failure] = camera.querySelectorAll("video, canvas, button, p");
+  const [video, start, shoot, failure] = camera.querySelectorAll("video, button, p");
   const showLive = (isLive) => {
     video.hidden = shoot.hidden = !isLive;
-    photo.hidden = start.hidden = isLive;
+    start.hidden = isLive;
     (isLive ? shoot : start).focus();
   };
   camera.hidden = false;
-  start.form.elements.portrait.addEventListener("change", () => (photo.hidden = true));
   start.addEventListener("click", async () => {
     try {
       video.srcObject = await navigator.mediaDevices.getUserMedia({ video: { height: 1080 } });
@@ -61,6 +84,7 @@ if (camera && navigator.mediaDevices) {
     }
   });
   shoot.addEventListener("click", () => {
+    const photo = document.createElement("canvas");
     [photo.width, photo.height] = [video.videoWidth, video.videoHeight];
     photo.getContext("2d").drawImage(video, 0, 0);
     for (const track of video.srcObject.getTracks()) track.stop();

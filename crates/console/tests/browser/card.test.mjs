@@ -65,6 +65,18 @@ test("a card and its holder", async (t) => {
     await follow(office, "Save images");
     assert.match(await office.innerText("#left-ring-help"), /Needs an image/);
     await office.setInputFiles("#portrait", portrait);
+    // The sitter is at the far left of a wide photo, whose centre would be refused as blank.
+    await office.locator(".cropper canvas").waitFor();
+    const wide = await office.$eval(".cropper canvas", (face) => {
+      const canvas = Object.assign(document.createElement("canvas"), { width: 1200, height: 480 });
+      canvas.getContext("2d").drawImage(face, 0, 0, 360, 480);
+      return canvas.toDataURL("image/jpeg").split(",")[1];
+    });
+    await office.setInputFiles("#portrait", { ...bad, buffer: Buffer.from(wide, "base64") });
+    await office.locator(".cropper canvas[width='1200']").waitFor();
+    await office.press("#crop", "Home");
+    assert.equal(await office.$eval(".cropper canvas", (it) => it.style.objectPosition), "0% 0%");
+    await inspect(office, "card-capture-crop");
     await fill(office, { "left-ring.missing": "No print: injured" });
     const sendFirst = async (form) =>
       (await fetch(form.action, { method: "POST", body: new FormData(form) })).redirected;

@@ -138,7 +138,7 @@ test("an officer's desk", async (t) => {
       });
       await page.click("text=Use the camera");
       await page.click("text=Take the photo");
-      await page.locator(".camera canvas").waitFor();
+      await page.locator(".cropper canvas").waitFor();
       await fill(page, { others: "No print: injured" });
       await inspectPhone(page, "capture-camera");
       await follow(page, "Save images");

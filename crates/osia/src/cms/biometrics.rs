@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::cards::{Capture, ImagePosition, MissingReason};
+use banyan_service::internal::portrait_to_upload;
 use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, capture_to_wire, image_hash};
 use banyan_wire::v1::{self, ErrorDetail};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -179,7 +180,7 @@ impl Images {
         self.capture.round = earlier.round + 1;
         for image in &mut self.images {
             if image.position() == v1::ImagePosition::Portrait {
-                image.content = banyan_service::prepare_portrait(image.content.clone()).await?;
+                image.content = portrait_to_upload(image.content.clone(), None).await?;
                 self.capture
                     .images
                     .insert(ImagePosition::Portrait, image_hash(&image.content));

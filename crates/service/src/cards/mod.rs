@@ -4,6 +4,7 @@ pub(crate) mod collect;
 pub(crate) mod image_faults;
 pub(crate) mod images;
 pub(crate) mod lookup;
+pub(crate) mod portrait;
 pub(crate) mod printable;
 pub(crate) mod queues;
 pub(crate) mod viewer;

@@ -36,6 +36,14 @@ pub(crate) struct Capture {
     /// be left, right or all
     #[arg(long, value_name = "FINGER=REASON", value_delimiter = ',')]
     missing: Vec<String>,
+    /// Where to crop a photo that is not 3:4, from 0 (keep the left or top) to 100 (keep the right
+    /// or bottom) [default: 50]
+    #[arg(long, value_name = "PERCENT", requires = "images")]
+    #[arg(value_parser = clap::value_parser!(u8).range(..=100))]
+    crop: Option<u8>,
+    /// Write the cropped portrait to a new JPEG file, also with --dry-run
+    #[arg(long, value_name = "FILE", requires = "images")]
+    portrait_out: Option<PathBuf>,
     /// Identifying features, stored on the chip
     #[arg(long, value_name = "TEXT")]
     features: Option<String>,
@@ -90,8 +98,9 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let pin = input::pin(&entry.pin)?;
     let mut faults = Faults::default();
     let directory = arguments.images.as_deref();
+    let crop = arguments.crop.unwrap_or(decoder::CROP_CENTRE);
     let files = directory.map_or(Ok(Vec::new()), |it| {
-        read_images(it, "--images", &mut faults)
+        read_cropped_images(it, "--images", Some(crop), &mut faults)
     })?;
     let mut capture = images::capture(1, &files);
     capture.features = arguments.features.clone().unwrap_or_default();
@@ -102,11 +111,24 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
         }
     }
     faults.check()?;
+    if let Some(path) = &arguments.portrait_out {
+        let portrait = files
+            .iter()
+            .find(|it| it.position() == v1::ImagePosition::Portrait)
+            .ok_or_else(|| Failure::usage("--portrait-out needs a portrait in --images"))?;
+        // A repeated command finds its own file.
+        if !(path.is_file() && fs::read(path).is_ok_and(|it| it[..] == portrait.content[..])) {
+            File::create_new(path)
+                .and_then(|mut file| file.write_all(&portrait.content))
+                .map_err(|error| Failure::usage(format!("cannot write --portrait-out: {error}")))?;
+        }
+    }
     let session = Session::open(global, Usual::Nobody)?;
     let card = file_of(&session, &pin, 0, "card capture").await?;
     let latest = card.capture.unwrap_or_default();
     let mut earlier = capture.clone();
     if entry.write.is_retry()
+        && crop == decoder::CROP_CENTRE
         && let Some(portrait) = directory.and_then(unconverted_portrait)
         && latest.images.contains(&portrait)
         && let Some(image) = earlier
@@ -150,10 +172,24 @@ pub(crate) fn read_images(
     flag: &str,
     faults: &mut Faults,
 ) -> Result<Vec<v1::CardImage>, Failure> {
+    read_cropped_images(directory, flag, None, faults)
+}
+
+/// With `crop`, crops the portrait at that position and says how much is lost.
+fn read_cropped_images(
+    directory: &Path,
+    flag: &str,
+    crop: Option<u8>,
+    faults: &mut Faults,
+) -> Result<Vec<v1::CardImage>, Failure> {
     let unreadable = |error| Failure::usage(format!("cannot read {flag}: {error}"));
     let mut images = Vec::new();
     for (position, path) in image_files(directory).map_err(unreadable)? {
-        match read_image(&path, position)? {
+        let content = match crop {
+            Some(crop) if position == ImagePosition::Portrait => read_portrait(&path, crop)?,
+            _ => read_image(&path, position)?,
+        };
+        match content {
             Ok(content) => images.push(v1::CardImage {
                 position: position.code(),
                 content: content.into(),
@@ -213,6 +249,28 @@ pub(crate) fn read_image(
     };
     let verdict = verdict.map_err(|error| Failure::because(Exit::Unavailable, &error))?;
     Ok(verdict.map_err(io::Error::other))
+}
+
+fn read_portrait(path: &Path, crop: u8) -> Result<io::Result<Vec<u8>>, Failure> {
+    let verdict = match read_file(path, true) {
+        Ok(file) => decoder::crop_portrait(&file, crop),
+        Err(error) => return Ok(Err(error)),
+    };
+    let verdict = verdict.map_err(|error| Failure::because(Exit::Unavailable, &error))?;
+    if let Ok((_, [width, height])) = verdict
+        && width + height > 0
+    {
+        let (cut, side, start, end) = if width > height {
+            (width, "width", "left", "right")
+        } else {
+            (height, "height", "top", "bottom")
+        };
+        crate::output::note(&format!(
+            "Cropping to 3:4 cuts off {cut}% of the photo's {side}. --crop is {crop}; 0 keeps the \
+             {start} and 100 the {end}. To look, use --dry-run --portrait-out FILE."
+        ));
+    }
+    Ok(verdict.map(|it| it.0).map_err(io::Error::other))
 }
 
 fn read_file(path: &Path, is_portrait: bool) -> io::Result<Vec<u8>> {
