@@ -10,6 +10,7 @@ pub mod confirmation;
 mod crypto;
 mod data;
 mod font;
+mod garbling;
 pub mod image;
 mod layout;
 mod lds;
@@ -43,6 +44,7 @@ pub use verify::{Verified, VerifyError, verify, verify_with};
 /// For Banyan's own crates. Not covered by the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::garbling::{has_garbled_letters, is_garbled_qr, may_have_lost_letters};
     pub use crate::image::decoder::{
         DECODERS_MAX, DecoderUnavailable, Verdict, check_decoder, check_paper, isolate_images,
     };

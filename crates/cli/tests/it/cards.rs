@@ -210,6 +210,11 @@ async fn existing_cards_are_imported_checked_corrected_and_lost() {
             matches
         );
     }
+    // A garbled name gets the same answer whether or not it resembles the holder's.
+    for name in ["L? Th? ?nh", "V? Th? Kh?c", "L Th nh", "Vi Th Khc"] {
+        let line = format!("status '{pin}||{name}|29022024|Nữ|Xã Ví Dụ|15042025'");
+        run(&desk, OFFICE, &line, 2);
+    }
     run(&desk, OFFICE, r#"status "$(printf '\377')""#, 2);
     assert_eq!(
         read(&desk, OFFICE, "list --expiring 9000", 0)["cards"][0]["expires"],

@@ -1,5 +1,6 @@
 //! The verdict on a scanned card. It is about the card in hand, never the holder's latest.
 
+use banyan_card::internal::is_garbled_qr;
 use banyan_card::scan::{self, Scan};
 use banyan_wire::v1::{self, CardValidity as Validity};
 use maud::{Markup, html};
@@ -30,6 +31,7 @@ pub(crate) async fn verdict(page: &Page, text: &str) -> Option<Markup> {
         return is_scan(text).then(|| unchecked(page.t("verdict.unreadable")));
     };
     let (verdict, file) = match request(&scan, page.purpose()) {
+        _ if is_garbled_qr(text) => (unchecked(page.t("verdict.garbled")), 0),
         None => (unchecked(page.t("verdict.no_serial")), 0),
         Some(request) => match page.call(request).await {
             Ok(status) => {
@@ -89,6 +91,7 @@ fn wording(status: &v1::GetCardStatusResponse, has_serial: bool) -> [&'static st
         Validity::Valid if status.holder_matches => ["good", "verdict.valid", "verdict.face"],
         Validity::Valid => ["good", "verdict.valid", "verdict.compare"],
         Validity::Unknown if !has_serial => ["bad", "verdict.unknown", "verdict.not_imported"],
+        _ if status.scan_garbled => ["warn", "verdict.unchecked", "verdict.garbled"],
         _ if status.holder_differs => ["bad", "verdict.invalid", "verdict.differs"],
         other => ["bad", "verdict.invalid", other.as_str_name()],
     }

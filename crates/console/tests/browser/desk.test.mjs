@@ -63,6 +63,7 @@ test("an officer's desk", async (t) => {
       [stranger, qr("07062022"), "good", /is valid/],
       [stranger, qr("04052021"), "bad", /NOT valid(?![^]*lost)/],
       [page, qr("07062022", "Lê Thị Giả"), "bad", /details differ/],
+      [page, qr("07062022", "L? Th? H?a"), "warn", /scanner garbled/],
       [page, qr("08062022"), "bad", /NOT in the registry/],
       [page, qr("07062022").slice(0, 30), "warn", /could not be checked/],
       [page, `${CROWD[0]}||Đỗ An|01011998|Nam||05012017`, "bad", /expired/],

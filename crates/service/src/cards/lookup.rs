@@ -1,5 +1,6 @@
 //! Look-ups of card files and of a card's validity.
 
+use banyan_card::internal::{has_garbled_letters, may_have_lost_letters};
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::internal::Fault;
 use banyan_domain::{
@@ -265,6 +266,10 @@ pub(crate) async fn get_card_status(
                 .read(|view| compare_holder(view, &card, request, born))?;
             let agrees = is_known && issued.is_none_or(|it| card.issued() == Some(it));
             status.outdated = agrees && !is_current && in_area;
+            // Neither test reads the record, so a near miss tells no more than any other.
+            status.scan_garbled = has_garbled_letters(&request.full_name)
+                || !agrees && may_have_lost_letters(&request.full_name);
+            let agrees = agrees && !status.scan_garbled;
             status.holder_matches = agrees && !request.full_name.is_empty() && born.is_some();
             status.holder_differs = !agrees;
         }

@@ -246,6 +246,9 @@ pub struct Status {
     /// Present if a scanned name or birth date was compared with the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     holder_matches: Option<bool>,
+    /// Present if the name looks damaged by the scanner. Scan the card again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scan_garbled: Option<bool>,
     as_of: Option<AsOf>,
 }
 
@@ -259,6 +262,7 @@ impl Status {
             outdated: status.outdated,
             holder_matches: (status.holder_matches || status.holder_differs)
                 .then_some(status.holder_matches),
+            scan_garbled: status.scan_garbled.then_some(true),
             as_of: status.as_of.as_ref().map(AsOf::of),
         }
     }

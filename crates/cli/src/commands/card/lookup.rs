@@ -65,24 +65,18 @@ pub(crate) struct Verify {
 
 impl Status {
     /// Returns the PIN, the serial and the QR details. Any of them may be unset.
-    fn identify(
-        &self,
-        scan_needs_serial: bool,
-    ) -> Result<(String, u64, Option<scan::Holder>), Failure> {
+    fn identify(&self, checks_card: bool) -> Result<(String, u64, Option<scan::Holder>), Failure> {
         let Some(mut text) = self.text.clone() else {
             return Ok((String::new(), self.serial.unwrap_or_default(), None));
         };
         let invalid = |rule: &str| input::wrong_pin("PIN_OR_SCAN", rule);
-        let mut is_utf8 = true;
         if text == "-" {
             let mut bytes = Vec::new();
             io::stdin()
                 .take(SCAN_BYTES_MAX)
                 .read_to_end(&mut bytes)
                 .map_err(|error| invalid(&error.to_string()))?;
-            is_utf8 = !bytes.contains(&0) && str::from_utf8(&bytes).is_ok();
-            // The PIN and the serial are ASCII, so this also reads UTF-16 and legacy code pages.
-            text = String::from_utf8_lossy(&bytes).replace(['\0', '\u{fffd}', '\u{feff}'], "");
+            text = decode(&bytes).replace(['\0', '\u{feff}'], "");
         }
         let text = text.trim();
         if !text.contains(['|', '<']) {
@@ -92,20 +86,38 @@ impl Status {
                 None,
             ));
         }
-        let mut scan = scan::parse(text).map_err(|error| invalid(&error.to_string()))?;
-        if !is_utf8 && let Some(holder) = &mut scan.holder {
-            holder.name.clear();
+        let scan = scan::parse(text).map_err(|error| invalid(&error.to_string()))?;
+        if checks_card && banyan_card::internal::is_garbled_qr(text) {
+            return Err(garbled());
         }
         match (scan.serial.and_then(given), self.serial) {
             (Some(scanned), Some(typed)) if scanned != typed => {
                 Err(invalid("has a serial other than --serial"))
             }
-            (None, None) if scan_needs_serial && scan.holder.is_none() => Err(invalid(
+            (None, None) if checks_card && scan.holder.is_none() => Err(invalid(
                 "is an MRZ without a serial, which does not identify a card; scan the QR code",
             )),
             (scanned, typed) => Ok((scan.pin, scanned.or(typed).unwrap_or_default(), scan.holder)),
         }
     }
+}
+
+/// Reads UTF-8, or the UTF-16 that Windows tools write.
+fn decode(bytes: &[u8]) -> String {
+    let unit: fn([u8; 2]) -> u16 = match bytes {
+        [0xff, 0xfe, ..] | [_, 0, ..] => u16::from_le_bytes,
+        [0xfe, 0xff, ..] | [0, _, 0, ..] => u16::from_be_bytes,
+        _ => return String::from_utf8_lossy(bytes).into_owned(),
+    };
+    let units = bytes.as_chunks::<2>().0.iter().copied().map(unit);
+    String::from_utf16_lossy(&Vec::from_iter(units))
+}
+
+fn garbled() -> Failure {
+    Failure::usage(
+        "the scanner garbled the QR code's Vietnamese letters, so the card could not be checked; \
+         set the scanner to UTF-8 and scan again",
+    )
 }
 
 pub(super) async fn get(global: &Global, arguments: &Get) -> Result<Exit, Failure> {
@@ -327,6 +339,9 @@ fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
 pub(super) async fn status(global: &Global, arguments: &Status) -> Result<Exit, Failure> {
     let (pin, serial, holder) = arguments.identify(true)?;
     let status = read_status(global, &arguments.read, pin, serial, holder.as_ref()).await?;
+    if status.scan_garbled {
+        return Err(garbled());
+    }
     if serial == 0 && holder.is_some() && status.issued.is_none() {
         return Err(Failure::usage(
             "this node's release cannot check a card that has no serial",

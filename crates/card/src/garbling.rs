@@ -1,0 +1,99 @@
+//! Signs that a scanner damaged the Vietnamese letters of a QR code.
+//!
+//! These functions see only the scanned text. Matching a damaged name against the record would let
+//! a caller guess the name letter by letter.
+
+/// What Windows-1252 shows for the bytes from 0x80 to 0x9f.
+const WINDOWS_SIGNS: &str = "€‚ƒ„…†‡ˆ‰Š‹ŒŽ‘’“”•–—˜™š›œžŸ";
+/// The kinds of units in an address, without their diacritics or without the letters that had any.
+const DAMAGED_UNITS: [&str; 8] = [
+    "xa ",
+    "x ",
+    "phuong ",
+    "phng ",
+    "tinh ",
+    "tnh ",
+    "thanh pho ",
+    "thnh ph ",
+];
+
+/// Whether a text has replacement marks, or is UTF-8 that was read in another encoding.
+#[must_use]
+pub fn has_garbled_letters(text: &str) -> bool {
+    let is_mark = |it: char| matches!(it, '?' | '\u{1a}' | '\u{fffd}' | '\u{2500}'..='\u{259f}');
+    text.contains(is_mark)
+        || text
+            .chars()
+            .zip(text.chars().skip(1))
+            .any(|pair| match pair {
+                ('á', 'º' | '»') => true,
+                ('Ã' | 'Ă' | 'Ä' | 'Å' | 'Æ', next) => {
+                    ('\u{80}'..='\u{bf}').contains(&next) || WINDOWS_SIGNS.contains(next)
+                }
+                _ => false,
+            })
+}
+
+/// Whether a name is ASCII and has a word without a vowel. Some real names do, such as `H Hen`, so
+/// this only explains why a name does not match.
+#[must_use]
+pub fn may_have_lost_letters(name: &str) -> bool {
+    let is_vowel = |it: char| "aeiouyAEIOUY".contains(it);
+    name.is_ascii() && name.split_whitespace().any(|it| !it.contains(is_vowel))
+}
+
+/// Whether a QR string is too damaged to be checked.
+#[must_use]
+pub fn is_garbled_qr(text: &str) -> bool {
+    let fields = Vec::from_iter(text.split('|'));
+    let [_, _, name, _, sex, residence, ..] = fields[..] else {
+        return false;
+    };
+    let address = residence.to_lowercase().replace('?', "");
+    let is_damaged = |part: &str| DAMAGED_UNITS.iter().any(|it| part.trim().starts_with(*it));
+    has_garbled_letters(name)
+        || has_garbled_letters(sex)
+        || matches!(sex.trim().to_lowercase().as_str(), "n" | "nu")
+        || name.is_ascii() && address.is_ascii() && address.split(',').any(is_damaged)
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+    use unicode_normalization::UnicodeNormalization as _;
+
+    use super::*;
+
+    #[test]
+    fn damaged_codes_are_garbled_and_intact_ones_never_are() {
+        let mut rng = StdRng::seed_from_u64(1);
+        let mut pick = |list: &[&'static str]| *list.choose(&mut rng).unwrap();
+        for _ in 0..500 {
+            let qr = format!(
+                "001090123456||{} {}|01011990|{}|{}|29022024",
+                pick(&["Đỗ Thị", "Nguyễn Bá", "LÃ VĂN", "H'", "K", "Phan"]),
+                pick(&["Hương", "Hà", "Ánh", "Đức", "Dũng", "Niê"]),
+                pick(&["Nam", "Nữ", "X"]),
+                pick(&["Xã Ví Dụ", "Xa La, Phường Hà Đông", "Tỉnh Nghệ An"]),
+            );
+            assert!(!is_garbled_qr(&qr), "{qr}");
+            assert!(!is_garbled_qr(&qr.nfd().collect::<String>()), "{qr}");
+            let replaced = |mark: &str| qr.replace(|it: char| !it.is_ascii(), mark);
+            let stripped: String = qr.replace('Đ', "D").nfd().filter(char::is_ascii).collect();
+            let latin: String = qr.bytes().map(char::from).collect();
+            for text in [
+                replaced("?"),
+                replaced(""),
+                replaced("\u{fffd}"),
+                stripped,
+                latin,
+            ] {
+                assert!(is_garbled_qr(&text), "{text}");
+            }
+        }
+        assert!(!is_garbled_qr(
+            "001090123456||H Hen|01011990|Nam|Long An|29022024"
+        ));
+        assert!(may_have_lost_letters("L Vn Mu") && !may_have_lost_letters("LE VAN GIA"));
+    }
+}
