@@ -4,14 +4,14 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use axum::http::StatusCode;
-use banyan_abis_client::{Ids, Sample};
+use banyan_abis_client::{Ids, Kind, Sample};
 use banyan_objects::Keys;
 
 use crate::Config;
-use crate::encounter::Encounter;
+use crate::encounter::{Encounter, digests};
 use crate::error::Failure;
 use crate::index::{Entry, Index};
-use crate::matcher::Matcher;
+use crate::matcher::{Matcher, Templates};
 use crate::store::{self, Store};
 
 const ENCOUNTERS_MAX: usize = 100_000;
@@ -58,6 +58,22 @@ impl Database {
 
     pub(crate) fn index(&self) -> RwLockReadGuard<'_, Index> {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the templates of a probe. The registry probes with the images that it has just
+    /// enrolled, whose stored templates spare a second extraction.
+    pub(crate) fn probe(&self, samples: &[Sample]) -> Result<Templates, Failure> {
+        let enrolled = match &digests(samples)[..] {
+            [digest] => self.index().by_digest.get(digest).cloned(),
+            _ => None,
+        };
+        let Some(entry) = enrolled else {
+            return self.matcher.probe(&self.matcher.extract(samples)?);
+        };
+        let is_face = samples.iter().any(|it| it.kind == Kind::Face);
+        let mut items = entry.encounter.items.clone();
+        items.retain(|it| (it.kind == Kind::Face) == is_face);
+        self.matcher.probe(&items)
     }
 
     /// Checks whether [`Database::put`] would be allowed now.

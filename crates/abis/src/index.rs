@@ -19,6 +19,8 @@ pub(crate) struct Entry {
 #[derive(Default)]
 pub(crate) struct Index {
     pub(crate) entries: BTreeMap<Ids, Arc<Entry>>,
+    /// Entries with current templates, by the digests of their images.
+    pub(crate) by_digest: BTreeMap<String, Arc<Entry>>,
     /// Entries that no fingerprint search can find.
     pub(crate) without_fingers: BTreeSet<Ids>,
     /// Entries without current templates.
@@ -39,20 +41,30 @@ impl Entry {
 
 impl Index {
     pub(crate) fn insert(&mut self, entry: Entry) {
-        let ids = entry.ids.clone();
+        let (ids, entry) = (entry.ids.clone(), Arc::new(entry));
         self.remove(&ids);
         if let Some(templates) = &entry.templates {
+            for digest in &entry.encounter.digests {
+                self.by_digest.insert(digest.clone(), Arc::clone(&entry));
+            }
             if templates.fingers.is_empty() {
                 self.without_fingers.insert(ids.clone());
             }
         } else {
             self.outdated.insert(ids.clone());
         }
-        self.entries.insert(ids, Arc::new(entry));
+        self.entries.insert(ids, entry);
     }
 
     pub(crate) fn remove(&mut self, ids: &Ids) {
-        self.entries.remove(ids);
+        for digest in self
+            .entries
+            .remove(ids)
+            .iter()
+            .flat_map(|it| &it.encounter.digests)
+        {
+            self.by_digest.remove(digest);
+        }
         self.without_fingers.remove(ids);
         for set in [&mut self.outdated, &mut self.old_key, &mut self.damaged] {
             set.remove(ids);

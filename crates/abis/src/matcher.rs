@@ -99,9 +99,8 @@ impl Matcher {
     }
 
     /// Refuses fingerprints of which none is usable, and an unusable portrait that came alone.
-    pub(crate) fn probe(&self, samples: &[Sample]) -> Result<Templates, Failure> {
-        let items = self.extract(samples)?;
-        let templates = self.decode_new(&items)?;
+    pub(crate) fn probe(&self, items: &[Item]) -> Result<Templates, Failure> {
+        let templates = self.decode_new(items)?;
         let finger = items.iter().find(|it| it.kind != Kind::Face);
         match (
             finger.map(|it| &it.template),

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::request::{BiometricData, samples, valid_id};
 use super::{Reply, Request};
 use crate::database::{Database, Write};
-use crate::encounter::{ALL, Encounter};
+use crate::encounter::{ALL, Encounter, digests};
 use crate::error::Failure;
 use crate::index::Entry;
 
@@ -165,6 +165,7 @@ fn put(database: &Database, request: &Request, ids: &Ids, write: Write) -> Reply
             active,
             galleries,
             items,
+            digests: digests(&samples),
         },
         &samples,
     )?;

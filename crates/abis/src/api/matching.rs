@@ -99,7 +99,7 @@ pub(super) fn verify(database: &Database, request: &Request) -> Reply {
         samples("biometricData1", body.biometric_data1)?,
         samples("biometricData2", body.biometric_data2)?,
     );
-    let probe = matcher.probe(&first)?;
+    let probe = database.probe(&first)?;
     if second
         .iter()
         .all(|it| matches!(it.kind, Kind::Finger(13..)))
@@ -110,7 +110,7 @@ pub(super) fn verify(database: &Database, request: &Request) -> Reply {
     let reference = if first == second {
         &probe
     } else {
-        &matcher.probe(&second)?
+        &database.probe(&second)?
     };
     decide(matcher, request, &probe, &[(reference, None)])
 }
@@ -152,7 +152,7 @@ fn check_capture(rolled: &Fingers, prints: &[Sample], slaps: &[Sample]) -> Reply
 }
 
 pub(super) fn verify_stored(database: &Database, request: &Request) -> Reply {
-    let probe = probe(&database.matcher, request)?;
+    let probe = probe(database, request)?;
     let entries = active_encounters(database, &request.path[1], &request.path[0])?;
     let references: Result<Vec<_>, Failure> = entries
         .iter()
@@ -163,7 +163,7 @@ pub(super) fn verify_stored(database: &Database, request: &Request) -> Reply {
 
 pub(super) fn identify(database: &Database, request: &Request) -> Reply {
     database.index().check_complete()?;
-    let probe = probe(&database.matcher, request)?;
+    let probe = probe(database, request)?;
     if probe.fingers.is_empty() && probe.face.is_none() {
         return Err(Failure::invalid(FACES_OFF));
     }
@@ -287,10 +287,10 @@ fn active_encounters(
     }
 }
 
-fn probe(matcher: &Matcher, request: &Request) -> Result<Templates, Failure> {
+fn probe(database: &Database, request: &Request) -> Result<Templates, Failure> {
     let body: Probe = request.object()?;
     check_filter(&body.filter)?;
-    matcher.probe(&samples("biometricData", body.biometric_data)?)
+    database.probe(&samples("biometricData", body.biometric_data)?)
 }
 
 fn threshold(request: &Request, default: f32) -> Result<f32, Failure> {

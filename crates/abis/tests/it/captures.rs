@@ -151,3 +151,30 @@ async fn a_search_finds_fingers_in_other_positions() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_probe_scores_the_same_whether_or_not_its_images_are_enrolled() {
+    let mut abis = Abis::start().await;
+    abis.enrol(1).await.unwrap();
+    let (probe, mut swapped) = (fingers(1, 2), fingers(1, 2));
+    (swapped[0].kind, swapped[1].kind) = (Kind::Finger(3), Kind::Finger(9));
+    let scores = async |abis: &Abis| {
+        let mut scores = Vec::new();
+        for it in [&probe[..], &probe[..1], &swapped] {
+            scores.push(abis.client().compare(it, &fingers(1, 1)).await.unwrap());
+        }
+        scores
+    };
+    let extracted = scores(&abis).await;
+    assert!(extracted[0].is_match() && !extracted[2].is_match());
+    let portrait = Sample {
+        kind: Kind::Face,
+        image: synthetic::portrait(1),
+    };
+    for images in [[&probe[..], &[portrait]].concat(), fingers(2, 1)] {
+        abis.client().enrol("g", "p", "e", &images).await.unwrap();
+        assert_eq!(scores(&abis).await, extracted);
+        abis.restart().await;
+        assert_eq!(scores(&abis).await, extracted);
+    }
+}
