@@ -308,6 +308,11 @@ impl Client {
     }
 }
 
+/// Returns the normalised URL of a client's ABIS.
+pub fn url_of(client: &Client) -> &str {
+    client.0.base.as_str()
+}
+
 /// Returns the portraits or the fingerprints, if there are any.
 fn modality(samples: &[Sample], face: bool) -> Option<Vec<Value>> {
     let samples = samples.iter().filter(|it| (it.kind == Kind::Face) == face);

@@ -8,9 +8,12 @@ use reqwest::{Method, StatusCode, Url};
 use ring::rand::{SecureRandom as _, SystemRandom};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tokio::sync::Semaphore;
 
 use crate::{Error, Options, SetupError, check_id, parse_url};
 
+/// The calls that one client has in flight, each on its own connection. Further calls wait.
+pub const CALLS_MAX: usize = 1_024;
 const RESPONSE_BYTES_MAX: usize = 4 << 20;
 /// A gallery page of 10,000 encounters is charged 10 MiB.
 const PARSED_BYTES_MAX: usize = 32 << 20;
@@ -19,7 +22,8 @@ const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
 pub(crate) struct Transport {
-    base: Url,
+    pub(crate) base: Url,
+    calls: Semaphore,
     options: Options,
     /// The HTTP client and when its credentials were read. A failure discards it, so that the
     /// retry uses a renewed certificate or token.
@@ -36,6 +40,7 @@ impl Transport {
         Ok(Self {
             base: parse_url(&options.url).map_err(SetupError::Url)?,
             http: Mutex::new(Some((options.http_client()?, Instant::now()))),
+            calls: Semaphore::new(CALLS_MAX),
             options,
         })
     }
@@ -47,6 +52,7 @@ impl Transport {
         query: &[(&str, usize)],
         body: Option<&Value>,
     ) -> Result<Reply, Error> {
+        let _call = self.calls.acquire().await;
         let mut request = self
             .http()?
             .request(method, self.url(path, query)?)

@@ -78,7 +78,7 @@ pub mod internal {
     pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
     pub use crate::leader::auto_transfer::avoid_leaders;
     pub use crate::network::link_probes::exchange;
-    pub use crate::network::relays::{propose_entry, relay};
+    pub use crate::network::relays::{delegate, propose_entry, relay};
     pub use crate::refill::{committed, fetch_replacement, install_replacement};
     pub use crate::succession::{append_recovery, copy_state, first_entry, install_recovery};
 }

@@ -4,6 +4,7 @@
 //! it cannot open: without enough of them, whoever may connect to a node could stop it.
 
 use banyan_consensus::network;
+use banyan_service::internal::SCREENING_CONCURRENCY;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use crate::config::NodeConfig;
@@ -39,7 +40,10 @@ pub enum OpenFilesError {
 pub fn needed(config: &NodeConfig) -> u64 {
     let clients = EDGES * (config.limits().connections_max() + HANDSHAKES_MAX);
     let peers = network::connections_max(config.topology().nodes().len());
-    (store_options(config).files_open_max() + clients + peers + OTHERS) as u64
+    // `OTHERS` covers the matcher's connections at the default concurrency.
+    let is_busy = (config.abis.iter()).any(|it| it.concurrency > SCREENING_CONCURRENCY);
+    let matcher = usize::from(is_busy) * banyan_abis_client::internal::CALLS_MAX;
+    (store_options(config).files_open_max() + clients + peers + matcher + OTHERS) as u64
 }
 
 /// Raises the limit of this process as far as the system lets it.

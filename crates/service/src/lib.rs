@@ -58,10 +58,14 @@ pub mod internal {
 
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
+    pub use crate::biometrics::matcher::{
+        SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX, set_matcher,
+    };
     pub use crate::caller::postpone;
     pub use crate::cards::collect::set_check_period;
     pub use crate::cards::images::decoder_error;
     pub use crate::cards::portrait::portrait_to_upload;
+    pub use crate::cards::tasks::run_for_leader;
     pub use crate::cluster::sites::{site_by_id, site_title};
     pub use crate::health::files::{Files, RESTART_CHECK, observe_files};
     pub use crate::health::forecast::{Row, Standing, Table, forecast, stops, worse_leaders};

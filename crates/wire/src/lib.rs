@@ -55,6 +55,13 @@ pub mod internal {
     pub use crate::lists::{
         change_refused, doubt_to_wire, report_to_wire, row_of, terms_from_wire, update_refused,
     };
+    /// Reads what [`crate::cards::finding_to_wire`] wrote.
+    #[must_use]
+    pub fn biometric_finding(
+        finding: &crate::v1::BiometricFinding,
+    ) -> Option<banyan_domain::cards::BiometricFinding> {
+        crate::cards::read_finding(finding).ok()
+    }
     pub mod conditions;
     pub mod forecast;
     pub mod relation;

@@ -6,13 +6,17 @@
 use std::slice::from_ref;
 
 use banyan_fingerprint::slap_fingers;
-use futures::future::try_join_all;
+use futures::future::{try_join, try_join_all};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::{Client, Verification, misconfigured, modality, unless_refused};
 use crate::{Error, Kind, Sample};
+
+/// Comparisons between the fingers of one capture that are in flight.
+const PAIRS_AT_ONCE: usize = 12;
 
 /// What a capture's own images say about its rolled fingers, by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -124,18 +128,12 @@ impl Client {
         rolled: &[Sample],
         slaps: &[Sample],
     ) -> Result<Consistency, Error> {
-        let distinct = self.first_impressions(rolled).await?;
+        let hands = try_join_all((13..=15).map(|slap| self.find_in_slap(rolled, slaps, slap)));
+        let (distinct, hands) = try_join(self.first_impressions(rolled), hands).await?;
         let mut result = Consistency::default();
-        for slap in 13..=15 {
+        for (slap, hand) in (13..).zip(hands) {
             let mut outcomes = Vec::new();
-            for &position in slap_fingers(slap) {
-                let Some(finger) = find(rolled, position) else {
-                    continue;
-                };
-                let outcome = match find(slaps, slap) {
-                    Some(image) => self.matches(finger.clone(), image).await?,
-                    None => None,
-                };
+            for (position, outcome) in hand {
                 if find(&distinct, position).is_none() {
                     result.repeated.push(position);
                 } else if outcome == Some(true) {
@@ -151,24 +149,47 @@ impl Client {
         Ok(result)
     }
 
+    /// Compares a flat image with each rolled finger that it should show.
+    async fn find_in_slap(
+        &self,
+        rolled: &[Sample],
+        slaps: &[Sample],
+        slap: u8,
+    ) -> Result<Vec<(u8, Option<bool>)>, Error> {
+        let mut outcomes = Vec::new();
+        for &position in slap_fingers(slap) {
+            let outcome = match (find(rolled, position), find(slaps, slap)) {
+                (Some(finger), Some(image)) => self.matches(finger.clone(), image).await?,
+                (Some(_), None) => None,
+                (None, _) => continue,
+            };
+            outcomes.push((position, outcome));
+        }
+        Ok(outcomes)
+    }
+
     async fn first_impressions(&self, fingers: &[Sample]) -> Result<Vec<Sample>, Error> {
-        let mut kept: Vec<Sample> = Vec::new();
-        for finger in fingers {
-            let mut comparisons = Vec::new();
-            for other in &kept {
-                // An ABIS need not compare different positions.
-                let relabelled = Sample {
-                    kind: other.kind,
-                    ..finger.clone()
-                };
-                comparisons.push(self.matches(relabelled, other));
-            }
-            let outcomes = try_join_all(comparisons).await?;
-            if !outcomes.contains(&Some(true)) {
-                kept.push(finger.clone());
+        let pairs = (0..fingers.len()).flat_map(|at| (0..at).map(move |other| (at, other)));
+        let compare = |pair @ (at, other): (usize, usize)| async move {
+            // An ABIS need not compare different positions.
+            let relabelled = Sample {
+                kind: fingers[other].kind,
+                ..fingers[at].clone()
+            };
+            let outcome = self.matches(relabelled, &fingers[other]).await?;
+            Ok::<_, Error>((outcome == Some(true)).then_some(pair))
+        };
+        let compared = stream::iter(pairs)
+            .map(compare)
+            .buffer_unordered(PAIRS_AT_ONCE);
+        let same: Vec<_> = compared.boxed().try_collect().await?;
+        let mut kept = Vec::new();
+        for at in 0..fingers.len() {
+            if !kept.iter().any(|other| same.contains(&Some((at, *other)))) {
+                kept.push(at);
             }
         }
-        Ok(kept)
+        Ok(kept.into_iter().map(|at| fingers[at].clone()).collect())
     }
 
     /// `None` if the ABIS cannot tell.

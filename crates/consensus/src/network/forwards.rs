@@ -63,6 +63,17 @@ pub trait ForwardHandler: Send + Sync + 'static {
         )))
     }
 
+    /// Runs a task for the leader. The default refuses it.
+    #[doc(hidden)]
+    fn run_task(
+        &self,
+        _task: wire::CardTask,
+    ) -> BoxFuture<'static, Result<wire::CardTaskResult, String>> {
+        Box::pin(std::future::ready(Err(
+            "this node takes no tasks".to_owned()
+        )))
+    }
+
     /// Answers a link probe without blocking. `None` means that this node keeps no evidence.
     #[doc(hidden)]
     fn exchange(

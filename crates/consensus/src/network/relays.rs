@@ -1,4 +1,4 @@
-//! Requests that reach the leader through another voter.
+//! Requests that reach the leader through another voter, and tasks that it gives to one.
 //!
 //! The voter names the origin, and the leader serves the request as if it came from there, so a
 //! province gains no trust on the way. A leader of an older release refuses the call.
@@ -9,7 +9,7 @@ use banyan_domain::NodeId;
 use banyan_wire::identity::PermittedRole;
 use banyan_wire::internal::transfers;
 use banyan_wire::internal_v1::{
-    ForwardedAnswer, RelayReply, RelayRequest, relay_reply,
+    CardTask, CardTaskResult, ForwardedAnswer, RelayReply, RelayRequest, relay_reply,
     relay_request::Kind,
     relays_client::RelaysClient,
     relays_server::{Relays, RelaysServer},
@@ -46,8 +46,11 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relays for Relay<R, S
     async fn relay(&self, request: Request<RelayRequest>) -> Result<Response<RelayReply>, Status> {
         let peer = caller(&request)?;
         let mut request = request.into_inner();
-        let needs_voter =
-            request.origin != 0 || matches!(request.kind, Some(Kind::Facts(_) | Kind::Entry(_)));
+        let needs_voter = request.origin != 0
+            || matches!(
+                request.kind,
+                Some(Kind::Facts(_) | Kind::Entry(_) | Kind::Task(_))
+            );
         if needs_voter && peer.standing != PermittedRole::Voter {
             return Err(Status::permission_denied("only a voter may send this"));
         }
@@ -83,6 +86,10 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
             Kind::Ship(it) => {
                 let reply = self.handler.ship(origin, it).await;
                 reply.map(|it| Some(relay_reply::Kind::Ship(it)))
+            }
+            Kind::Task(it) => {
+                let result = self.handler.run_task(it).await;
+                result.map(|it| Some(relay_reply::Kind::Task(it)))
             }
             Kind::Facts(it) => {
                 let proposed = propose_facts(&self.consensus, it, within).await;
@@ -195,4 +202,26 @@ pub fn relay<'a>(
         kind: Some(kind),
     };
     Box::pin(async move { Ok(send(consensus, voter, request).await?.kind) })
+}
+
+/// Has another voter run a task for the node `own`. Dropping the future cancels the task.
+pub fn delegate<'a>(
+    consensus: &'a Consensus,
+    own: NodeId,
+    voter: &'a Member,
+    task: CardTask,
+    within: Duration,
+) -> BoxFuture<'a, Result<CardTaskResult, String>> {
+    let request = RelayRequest {
+        origin: own.get(),
+        timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
+        kind: Some(Kind::Task(task)),
+    };
+    Box::pin(async move {
+        let reply = send(consensus, voter, request).await;
+        match reply.map_err(|error| error.reason)?.kind {
+            Some(relay_reply::Kind::Task(result)) => Ok(result),
+            _ => Err("the response is for another request".to_owned()),
+        }
+    })
 }

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banyan_abis_client::{Options, parse_url};
+use banyan_service::internal::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
 use serde::Deserialize;
 use serde_json::json;
 use toml::Value;
@@ -17,6 +18,14 @@ pub(super) struct RawAbis {
     cert_file: Option<Value>,
     key_file: Option<Value>,
     token_file: Option<Value>,
+    concurrency: Option<Value>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct AbisSettings {
+    pub(crate) options: Options,
+    /// Captures enrolled at once, and files screened at once, while this node leads.
+    pub(crate) concurrency: usize,
 }
 
 impl RawAbis {
@@ -25,7 +34,7 @@ impl RawAbis {
         tls_dir: &Path,
         has_images: bool,
         reader: &mut Reader<'_>,
-    ) -> Option<Options> {
+    ) -> Option<AbisSettings> {
         if !has_images {
             reader.fault("abis", None, "needs an [images] section");
         }
@@ -48,14 +57,25 @@ impl RawAbis {
             options.identity =
                 certificate.zip(reader.path("abis.key_file", self.key_file.as_ref()));
         }
-        Some(options)
+        let concurrency = reader.count(
+            "abis.concurrency",
+            self.concurrency.as_ref(),
+            SCREENING_CONCURRENCY,
+            1..=SCREENING_CONCURRENCY_MAX,
+        );
+        Some(AbisSettings {
+            options,
+            concurrency,
+        })
     }
 }
 
-pub(super) fn to_json(options: &Options) -> serde_json::Value {
+pub(super) fn to_json(settings: &AbisSettings) -> serde_json::Value {
+    let options = &settings.options;
     let text = |path: &PathBuf| path.display().to_string();
     json!({
         "url": options.url,
+        "concurrency": settings.concurrency,
         "ca_file": options.ca_file.as_ref().map(text),
         "cert_file": options.identity.as_ref().map(|it| text(&it.0)),
         "key_file": options.identity.as_ref().map(|it| text(&it.1)),
@@ -73,6 +93,12 @@ mod tests {
             ("url = 'https://a.example'", true, ""),
             ("url = 'https://a.example'", false, "abis"),
             ("", true, "abis.url"),
+            ("url = 'https://a.example'\nconcurrency = 512", true, ""),
+            (
+                "url = 'https://a.example'\nconcurrency = 0",
+                true,
+                "abis.concurrency",
+            ),
             ("url = 'http://a.example'", true, "abis.url"),
             (
                 "url = 'https://a.example'\ncert_file = 'a'",

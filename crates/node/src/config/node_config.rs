@@ -42,7 +42,7 @@ pub struct NodeConfig {
     pub(crate) images: Option<ImageSettings>,
     pub(crate) archive_access_after: std::time::Duration,
     pub(crate) webhooks: Option<super::webhooks::WebhookSettings>,
-    pub(crate) abis: Option<banyan_abis_client::Options>,
+    pub(crate) abis: Option<super::abis::AbisSettings>,
     pub(crate) backup: Option<banyan_backup::Settings>,
     pub(crate) backup_schedule: banyan_backup::Schedule,
     pub(crate) encryption: Option<super::encryption::EncryptionSettings>,

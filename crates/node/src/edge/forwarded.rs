@@ -18,7 +18,8 @@ use banyan_service::pipeline::trust::speaks_for;
 use banyan_service::{Authenticated, Service, ServiceParts};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{
-    ExchangeReply, ExchangeRequest, ShipReply, ShipRequest, VouchReply, VouchRequest,
+    CardTask, CardTaskResult, ExchangeReply, ExchangeRequest, ShipReply, ShipRequest, VouchReply,
+    VouchRequest,
 };
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, CallAnswer, ErrorDetail};
@@ -26,6 +27,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use tokio::runtime::Handle;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::authority::{Authorities, IdentityFault};
 use super::gate::{identity_detail, unknown_method};
@@ -89,6 +91,13 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
         });
         deciding
             .map(|reply| reply.unwrap_or_else(|_| Err("internal error at the leader".to_owned())))
+            .boxed()
+    }
+
+    fn run_task(&self, task: CardTask) -> BoxFuture<'static, Result<CardTaskResult, String>> {
+        let running = banyan_service::internal::run_for_leader(self.parts.clone().into(), task);
+        AbortOnDropHandle::new(self.runtime.spawn(running))
+            .map(|result| result.unwrap_or_else(|_| Err("internal error".to_owned())))
             .boxed()
     }
 

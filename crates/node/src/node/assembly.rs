@@ -177,13 +177,15 @@ impl Node {
         let mut service = Service::new(Arc::clone(&services), images);
         let period = started.config.checks.objects_period;
         banyan_service::internal::set_check_period(&mut service, period);
+        if let Some((client, settings)) = matcher.zip(started.config.abis.as_ref()) {
+            banyan_service::internal::set_matcher(&mut service, client, settings.concurrency);
+        }
         let service = service.with_backups(started.backups.agent());
         let service = service
             .with_signer(Arc::clone(&started.certificates))
             .with_certificate_check(started.certificates.authorities.check_of_queued())
             .with_documents(started.config.documents.clone())
             .with_body_budget(started.config.storage().request_buffers.0 as usize)
-            .with_matcher(matcher.map(Arc::new))
             .with_webhooks(
                 started
                     .config

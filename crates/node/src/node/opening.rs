@@ -20,7 +20,8 @@ pub(super) struct Prerequisites {
 impl Prerequisites {
     /// Reads their keys and credentials, and contacts nothing.
     pub(super) fn load(config: &NodeConfig, clock: &SharedClock) -> Result<Self, StartError> {
-        let matcher = config.abis.clone().map(banyan_abis_client::Client::new);
+        let matcher =
+            (config.abis.as_ref()).map(|it| banyan_abis_client::Client::new(it.options.clone()));
         Ok(Self {
             images: config.images.as_ref().map(|it| it.open()).transpose()?,
             matcher: matcher.transpose()?,

@@ -1,5 +1,6 @@
 //! The card flow with the real matching service.
 
+mod campaign;
 pub(crate) mod fixture;
 
 use std::fs;

@@ -1,144 +1,272 @@
 //! Keeps the matcher's gallery a complete copy of the registry's captures.
+//!
+//! The law: a matcher that has the anchor has accepted every capture up to `enrolled`. A batch is
+//! enrolled concurrently, except for its anchor, which goes last and alone.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use banyan_abis_client::{Error, Kind, Sample};
 use banyan_card::image::synthetic;
 use banyan_domain::cards::{CardView as _, EnrolmentProgress};
+use futures::{FutureExt as _, StreamExt as _, stream};
 
-use super::gallery::{GALLERY, Gallery, Result, incomplete, unavailable};
-use super::record;
+use super::gallery::{GALLERY, Gallery, Result, incomplete, require_on, unavailable};
+use super::{record, tasks};
 
-/// Captures enrolled for each log entry that records progress.
-const BATCH: u64 = 32;
+/// Captures enrolled for each log entry that records progress, unless the concurrency is higher.
+const BATCH_MIN: usize = 32;
 /// Failures, each followed by a successful canary, after which a capture is skipped.
 const ATTEMPTS: usize = 3;
-const CANARY: &str = "banyan-canary";
-
-/// What became of a capture.
-#[derive(PartialEq)]
-enum Enrolled {
-    Already,
-    Now,
-    /// Its prints are lost, or the matcher fails on them while it accepts others.
-    Skipped,
-    /// It has no prints. Its portrait is enrolled if the matcher takes it.
-    WithoutPrints,
-}
+/// Lets a busy matcher recover, so that its load is not blamed on the capture.
+const ATTEMPT_PAUSE: Duration = Duration::from_secs(1);
+/// With more gaps in one sweep, searches are not trusted until the whole gallery is checked.
+const GAPS_MAX: usize = 3;
 
 /// The leader's part of enrolment that is not replicated.
 #[derive(Default)]
-pub(super) struct Enroller {
+pub(super) struct Enroller(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// The progress that this leader has checked. The centre can reset the replicated one.
+    progress: EnrolmentProgress,
+    /// See [`Enroller::horizon`].
+    horizon: u64,
     /// The last capture audited.
     audited: u64,
+    /// The audit has covered every capture, so `skipped` is complete.
+    has_audited_all: bool,
     /// Captures that the audit need not try again.
     skipped: BTreeSet<u64>,
+    /// The captures left in a sweep: a fast audit of the whole gallery after a gap.
+    sweep: u64,
+    /// The gaps that were filled since the sweep began.
+    gaps: BTreeSet<u64>,
+    repairs: u64,
 }
 
 impl Enroller {
-    /// Enrols every capture made so far, starting again if the matcher has lost any.
-    pub(super) async fn catch_up(
-        &mut self,
-        gallery: Gallery<'_>,
-        audit: u64,
-    ) -> Result<EnrolmentProgress> {
-        let mut progress = gallery.progress()?;
-        if !gallery.is_intact(progress).await? || !self.audit(gallery, progress, audit).await? {
-            tracing::warn!("the matcher lacks captures; checking and refilling its gallery");
-            record::progress(
-                gallery.service,
-                progress.enrolled,
-                EnrolmentProgress::default(),
-            )
-            .await?;
-            progress = EnrolmentProgress::default();
+    /// Enrols every capture made so far, and whatever the matcher has lost with its anchor. No
+    /// search may be running, because it could no longer tell that it saw an incomplete gallery.
+    pub(super) async fn catch_up(&self, gallery: Gallery<'_>) -> Result<()> {
+        let recorded = gallery.progress()?;
+        let has_many_gaps = self.state().gaps.len() > GAPS_MAX;
+        let progress = if has_many_gaps {
+            EnrolmentProgress::default()
+        } else if gallery.is_intact(recorded).await? {
+            recorded
+        } else {
+            self.before_anchor(gallery, recorded).await?
+        };
+        if progress != recorded {
+            let from = progress.enrolled + 1;
+            tracing::warn!(
+                from,
+                "the matcher lacks captures; checking and refilling its gallery"
+            );
+            record::progress(gallery.service, recorded.enrolled, progress).await?;
         }
-        self.extend(gallery, progress).await
+        if progress.enrolled == 0 {
+            *self.state() = State::default();
+        }
+        self.state().skipped.retain(|it| *it <= progress.enrolled);
+        self.state().progress = progress;
+        self.extend(gallery).await
     }
 
-    /// Enrols the captures after `progress`. It never refills the gallery, so a search that runs
-    /// meanwhile can still tell from its anchor that the matcher has lost data.
-    pub(super) async fn extend(
-        &mut self,
-        gallery: Gallery<'_>,
-        mut progress: EnrolmentProgress,
-    ) -> Result<EnrolmentProgress> {
-        let captures = gallery.service.read_local(|view| view.capture_count())?;
-        while progress.enrolled < captures {
-            let from = progress.enrolled;
-            for number in from + 1..=captures.min(from + BATCH) {
-                let enrolled = self.enrol(gallery, number).await?;
-                // A matcher that was emptied meanwhile must not pass for complete because it has
-                // the new anchor.
-                gallery.require_intact(progress).await?;
-                progress.enrolled = number;
-                match enrolled {
-                    Enrolled::Already | Enrolled::Now => progress.anchor = number,
-                    Enrolled::Skipped => progress.skipped += 1,
-                    Enrolled::WithoutPrints => {}
-                }
-            }
-            record::progress(gallery.service, from, progress).await?;
-            super::gallery::require_on(gallery.service)?;
-            if gallery.progress()? != progress {
-                return Err(incomplete());
-            }
-        }
-        Ok(progress)
-    }
-
-    /// Looks for gaps behind the anchor, `count` captures at a time. Returns false if it finds one.
-    async fn audit(
-        &mut self,
+    /// Where to start again without the anchor: at the anchor if the matcher has the two batches
+    /// before it, and otherwise at the first capture.
+    async fn before_anchor(
+        &self,
         gallery: Gallery<'_>,
         progress: EnrolmentProgress,
-        count: u64,
-    ) -> Result<bool> {
-        for _ in 0..count.min(progress.enrolled) {
-            let number = self.audited % progress.enrolled + 1;
-            if !self.skipped.contains(&number) && gallery.capture(number)?.1.finger_count() > 0 {
-                let is_gap = match self.enrol(gallery, number).await? {
-                    Enrolled::Skipped => self.skipped.len() as u64 > progress.skipped,
-                    enrolled => enrolled == Enrolled::Now,
-                };
-                if is_gap {
-                    return Ok(false);
-                }
-            }
-            self.audited = number;
-        }
-        Ok(true)
+    ) -> Result<EnrolmentProgress> {
+        let enrolled = progress.anchor - 1;
+        let first = enrolled.saturating_sub(2 * batch(gallery)) + 1;
+        let earlier = self.expected(gallery, first..=enrolled)?;
+        let last = earlier.last().copied();
+        let is_alone = gallery.missing(earlier).await?.is_empty();
+        let repeated = self.skipped_in(progress.anchor..=progress.enrolled);
+        Ok(last
+            .filter(|_| is_alone)
+            .map_or_else(Default::default, |anchor| EnrolmentProgress {
+                enrolled,
+                anchor,
+                skipped: progress.skipped.saturating_sub(repeated),
+            }))
     }
 
-    async fn enrol(&mut self, gallery: Gallery<'_>, number: u64) -> Result<Enrolled> {
-        self.skipped.remove(&number);
-        let (card, capture) = gallery.capture(number)?;
-        let has_prints = capture.finger_count() > 0;
-        let enrolled = if gallery.usable_fingers(number).await?.is_some() {
-            Ok(Enrolled::Already)
-        } else {
-            send(gallery, number, has_prints)
-                .await?
-                .map(|()| Enrolled::Now)
-        };
-        if !has_prints {
-            return Ok(Enrolled::WithoutPrints);
+    /// Enrols the new captures. It never restores the anchor, so it can run beside searches.
+    pub(super) async fn extend(&self, gallery: Gallery<'_>) -> Result<()> {
+        let captures = gallery.service.read_local(|view| view.capture_count())?;
+        loop {
+            let before = self.state().progress;
+            require_on(gallery.service)?;
+            if gallery.progress()? != before {
+                return Err(incomplete());
+            }
+            let mut progress = before;
+            if before.enrolled < captures {
+                let last = captures.min(before.enrolled + batch(gallery));
+                progress = Box::pin(self.enrol_batch(gallery, before, last)).await?;
+            }
+            let known = self.skipped_in(0..=progress.enrolled);
+            if known > progress.skipped || self.state().has_audited_all {
+                progress.skipped = known;
+            }
+            if progress == before {
+                self.state().horizon = captures;
+                return Ok(());
+            }
+            record::progress(gallery.service, before.enrolled, progress).await?;
+            self.state().progress = progress;
         }
-        Ok(enrolled.unwrap_or_else(|cause| {
+    }
+
+    async fn enrol_batch(
+        &self,
+        gallery: Gallery<'_>,
+        before: EnrolmentProgress,
+        last: u64,
+    ) -> Result<EnrolmentProgress> {
+        let numbers = before.enrolled + 1..=last;
+        let mut missing = gallery.missing(numbers.clone().collect()).await?;
+        let newest = gallery.with_prints(missing.clone())?.pop();
+        missing.retain(|it| Some(*it) != newest);
+        self.enrol(gallery, missing).await?;
+        self.enrol(gallery, Vec::from_iter(newest)).await?;
+        let mut held = self.expected(gallery, numbers.clone())?;
+        let anchor = newest
+            .filter(|it| held.contains(it))
+            .or(held.last().copied());
+        // A matcher that was emptied or restored meanwhile must not pass for complete because it
+        // has the new anchor.
+        held.retain(|it| newest.is_some_and(|newest| newest != *it));
+        held.extend(Some(before.anchor).filter(|it| *it > 0));
+        if !gallery.missing(held).await?.is_empty() {
+            return Err(incomplete());
+        }
+        Ok(EnrolmentProgress {
+            enrolled: last,
+            anchor: anchor.unwrap_or(before.anchor),
+            skipped: before.skipped + self.skipped_in(numbers),
+        })
+    }
+
+    /// Sends captures concurrently, then retries those that did not arrive one at a time.
+    async fn enrol(&self, gallery: Gallery<'_>, numbers: Vec<u64>) -> Result<()> {
+        let concurrency = gallery.service.matcher.concurrency;
+        stream::iter(numbers.clone())
+            .for_each_concurrent(concurrency, |it| tasks::enrol(gallery, it).map(drop))
+            .boxed()
+            .await;
+        let failed = gallery.missing(numbers.clone()).await?;
+        for number in numbers {
+            let (card, capture) = gallery.capture(number)?;
+            let has_prints = capture.finger_count() > 0;
+            if failed.contains(&number)
+                && let Err(cause) = Box::pin(retry(gallery, number, has_prints)).await?
+                && has_prints
+            {
+                let (file, round) = (card.get(), capture.round);
+                tracing::warn!(file, round, cause, "cannot enrol a capture");
+                self.state().skipped.insert(number);
+            } else {
+                self.state().skipped.remove(&number);
+            }
+        }
+        Ok(())
+    }
+
+    /// Fills the gaps among the next `count` captures behind the anchor. Returns whether the audit
+    /// has reached the last one.
+    pub(super) async fn audit(&self, gallery: Gallery<'_>, count: u64) -> Result<bool> {
+        let enrolled = self.state().progress.enrolled;
+        let after = Some(self.state().audited)
+            .filter(|it| *it < enrolled)
+            .unwrap_or(0);
+        let last = enrolled.min(after + count);
+        self.fill_gaps(gallery, self.expected(gallery, after + 1..=last)?)
+            .await?;
+        let mut state = self.state();
+        state.audited = last;
+        state.has_audited_all |= last == enrolled;
+        state.sweep = state.sweep.saturating_sub(last - after);
+        if state.sweep == 0 && state.gaps.len() <= GAPS_MAX {
+            state.gaps.clear();
+        }
+        Ok(last == enrolled)
+    }
+
+    /// Enrols those of the captures that the matcher has lost. They must have prints.
+    pub(super) async fn fill_gaps(&self, gallery: Gallery<'_>, numbers: Vec<u64>) -> Result<()> {
+        let mut gaps = gallery.missing(numbers).await?;
+        if gaps.is_empty() {
+            return Ok(());
+        }
+        self.require_intact(gallery).await?;
+        Box::pin(self.enrol(gallery, gaps.clone())).await?;
+        gaps.retain(|it| !self.state().skipped.contains(it));
+        if !gaps.is_empty() {
             tracing::warn!(
-                file = card.get(),
-                round = capture.round,
-                cause,
-                "cannot enrol a capture"
+                count = gaps.len(),
+                "enrolled captures that the matcher had lost"
             );
-            self.skipped.insert(number);
-            Enrolled::Skipped
-        }))
+            let mut state = self.state();
+            state.gaps.extend(gaps);
+            state.sweep = state.progress.enrolled;
+            state.repairs += 1;
+        }
+        self.require_intact(gallery).await
+    }
+
+    /// Fails if the matcher has lost more than single captures since [`Self::catch_up`].
+    pub(super) async fn require_intact(&self, gallery: Gallery<'_>) -> Result<()> {
+        let progress = self.state().progress;
+        gallery.require_intact(progress).await?;
+        (self.state().gaps.len() <= GAPS_MAX)
+            .then_some(())
+            .ok_or_else(incomplete)
+    }
+
+    /// The last capture that may be screened. Captures that waited together were all enrolled
+    /// before it moved, so each of them finds the others.
+    pub(super) fn horizon(&self) -> u64 {
+        self.state().horizon
+    }
+
+    /// Changes whenever a gap is filled. A search that ran meanwhile may have missed a capture.
+    pub(super) fn repairs(&self) -> u64 {
+        self.state().repairs
+    }
+
+    pub(super) fn is_sweeping(&self) -> bool {
+        self.state().sweep > 0
+    }
+
+    /// The captures that the matcher should have, once they have been through enrolment.
+    fn expected(&self, gallery: Gallery<'_>, numbers: RangeInclusive<u64>) -> Result<Vec<u64>> {
+        gallery.with_prints(numbers.filter(|it| !self.state().skipped.contains(it)))
+    }
+
+    fn skipped_in(&self, numbers: RangeInclusive<u64>) -> u64 {
+        self.state().skipped.range(numbers).count() as u64
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
+fn batch(gallery: Gallery<'_>) -> u64 {
+    gallery.service.matcher.concurrency.max(BATCH_MIN) as u64
+}
+
 /// The inner error is the capture's own fault. The outer one means that enrolment must wait.
-async fn send(
+async fn retry(
     gallery: Gallery<'_>,
     number: u64,
     has_prints: bool,
@@ -149,21 +277,31 @@ async fn send(
         ));
     };
     let (id, mut attempts) = (gallery.id(number)?, 0);
-    while let Err(error) = gallery.client.enrol(GALLERY, &id, &id, &samples).await {
+    while let Err(error) = enrol_and_read(gallery, &id, &samples).await {
         attempts += 1;
         let is_refusal = matches!(error, Error::Refused(_));
         if has_prints || !is_refusal {
-            canary(gallery).await?;
+            canary(gallery, &format!("banyan-canary-{id}")).await?;
         }
         if is_refusal || attempts == ATTEMPTS {
             return Ok(Err(error.to_string()));
         }
+        tokio::time::sleep(ATTEMPT_PAUSE).await;
     }
     Ok(Ok(()))
 }
 
+async fn enrol_and_read(
+    gallery: Gallery<'_>,
+    id: &str,
+    samples: &[Sample],
+) -> std::result::Result<(), Error> {
+    gallery.client.enrol(GALLERY, id, id, samples).await?;
+    gallery.client.usable_fingers(id, id).await.map(drop)
+}
+
 /// Enrols and deletes a generated print, to tell a bad capture from a matcher that takes none.
-async fn canary(gallery: Gallery<'_>) -> Result<()> {
+async fn canary(gallery: Gallery<'_>, id: &str) -> Result<()> {
     let image = tokio::task::spawn_blocking(|| synthetic::fingerprint(0, 1, 1))
         .await
         .map_err(unavailable)?;
@@ -171,14 +309,8 @@ async fn canary(gallery: Gallery<'_>) -> Result<()> {
         kind: Kind::Finger(1),
         image,
     }];
-    gallery
-        .client
-        .enrol(GALLERY, CANARY, CANARY, &samples)
+    enrol_and_read(gallery, id, &samples)
         .await
         .map_err(unavailable)?;
-    gallery
-        .client
-        .delete(CANARY, CANARY)
-        .await
-        .map_err(unavailable)
+    gallery.client.delete(id, id).await.map_err(unavailable)
 }

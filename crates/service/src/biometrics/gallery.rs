@@ -11,9 +11,10 @@ use banyan_storage::ReadView;
 use banyan_wire::cards::{given, object_name};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use crate::Service;
-use crate::cards::images::{store, store_error};
+use crate::cards::images::{own_store, store_error};
 
 pub(super) const GALLERY: &str = "banyan-cards";
 
@@ -24,6 +25,8 @@ pub(super) type Result<T> = std::result::Result<T, ErrorDetail>;
 pub(super) struct Gallery<'a> {
     pub(super) service: &'a Service,
     pub(super) client: &'a Client,
+    /// The work is a follower's, which must leave it to the leader to call an image lost.
+    pub(super) is_delegated: bool,
 }
 
 /// A capture that a search returned.
@@ -40,7 +43,11 @@ impl<'a> Gallery<'a> {
     pub(super) fn configured(service: &'a Service) -> Result<Self> {
         let client = service.matcher.client.as_deref();
         let client = client.ok_or_else(|| unavailable("the leader has no [abis] configuration"))?;
-        Ok(Self { service, client })
+        Ok(Self {
+            service,
+            client,
+            is_delegated: false,
+        })
     }
 
     /// As [`Self::configured`], but only while the leader keeps the gallery up to date.
@@ -92,9 +99,11 @@ impl<'a> Gallery<'a> {
                 print => Kind::Finger(print as u8),
             };
             let name = object_name(card, capture.round, position, &hash);
-            match store(self.service)?.get(&name).await {
+            match own_store(self.service)?.get(&name).await {
                 Ok(image) => samples.push(Sample { kind, image }),
-                Err(banyan_objects::Error::NotFound | banyan_objects::Error::Corrupt { .. }) => {
+                Err(banyan_objects::Error::NotFound | banyan_objects::Error::Corrupt { .. })
+                    if !self.is_delegated =>
+                {
                     return Ok(None);
                 }
                 Err(error) => return Err(store_error("cannot read the images", &error)),
@@ -113,8 +122,34 @@ impl<'a> Gallery<'a> {
         }
     }
 
-    /// Whether the matcher still has the last capture that it accepted. Captures are enrolled in
-    /// order, so an empty matcher or an older copy of it fails this test.
+    /// Returns those of the captures that the matcher lacks, in the given order.
+    pub(super) async fn missing(self, numbers: Vec<u64>) -> Result<Vec<u64>> {
+        let look_up = |number: u64| async move {
+            Result::Ok(
+                self.usable_fingers(number)
+                    .await?
+                    .is_none()
+                    .then_some(number),
+            )
+        };
+        let found = stream::iter(numbers)
+            .map(look_up)
+            .buffered(self.service.matcher.concurrency);
+        let missing: Vec<_> = found.boxed().try_collect().await?;
+        Ok(missing.into_iter().flatten().collect())
+    }
+
+    /// Returns those of the captures that have prints.
+    pub(super) fn with_prints(self, numbers: impl IntoIterator<Item = u64>) -> Result<Vec<u64>> {
+        let mut found = Vec::new();
+        for number in numbers {
+            found.extend((self.capture(number)?.1.finger_count() > 0).then_some(number));
+        }
+        Ok(found)
+    }
+
+    /// Whether the matcher still has the last capture that it accepted. An empty matcher or an
+    /// older copy of it fails this test.
     pub(super) async fn is_intact(self, progress: EnrolmentProgress) -> Result<bool> {
         Ok(progress.anchor == 0 || self.usable_fingers(progress.anchor).await?.is_some())
     }

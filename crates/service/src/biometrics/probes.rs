@@ -18,7 +18,7 @@ use crate::cards::images::{decode_apart, decoder_error};
 /// More than a caller gets, because a person has several captures and not all were delivered.
 const CANDIDATES_MAX: usize = 100;
 /// How many new applications may await enrolment during a search.
-const UNENROLLED_MAX: u64 = 100;
+const UNENROLLED_MAX: u64 = 2 * super::matcher::SCREENING_CONCURRENCY_MAX as u64;
 
 pub(super) fn invalid(field: &str, rule: impl Into<FaultReason>) -> ErrorDetail {
     ErrorDetail::of_faults(&[Fault::new(field, rule)])

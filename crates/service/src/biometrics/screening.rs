@@ -6,6 +6,7 @@ use banyan_abis_client::{Kind, Sample};
 use banyan_domain::cards::{
     BiometricFinding, CaptureRef, Card, CardView as _, FindingKind, ReviewDecision,
 };
+use futures::future::try_join4;
 
 use super::gallery::{Gallery, Hit, Result, kept_record, unavailable, unless_refused};
 
@@ -22,16 +23,31 @@ pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<Biom
     };
     let (portraits, fingers): (Vec<_>, Vec<_>) =
         samples.into_iter().partition(|it| it.kind == Kind::Face);
-    let usable = gallery.usable_fingers(number).await?;
+    let (mut of_reference, mut of_itself) = (Vec::new(), Vec::new());
+    // Renewals are searched too: two fingers can pass the 1:1 check while eight are someone else's.
+    let with_others = async {
+        let is_known = compare_with_reference(gallery, card, &fingers, &mut of_reference).await?;
+        search(gallery, card, &fingers, FindingKind::Duplicate, is_known).await
+    };
+    let (usable, duplicates, confirmed, of_portrait) = try_join4(
+        gallery.usable_fingers(number),
+        Box::pin(with_others),
+        Box::pin(compare_with_itself(
+            gallery,
+            number,
+            &fingers,
+            &mut of_itself,
+        )),
+        Box::pin(check_portrait(gallery, portraits.first())),
+    )
+    .await?;
     let mut findings = Vec::new();
     if usable.is_none() && !fingers.is_empty() {
         findings.push(FindingKind::Inconclusive.into());
     }
-    let is_known = compare_with_reference(gallery, card, &fingers, &mut findings).await?;
-    let confirmed = compare_with_itself(gallery, number, &fingers, &mut findings).await?;
-    // Renewals are searched too: two fingers can pass the 1:1 check while eight are someone else's.
+    findings.extend(of_reference.into_iter().chain(of_itself));
     if !fingers.is_empty() {
-        match search(gallery, card, &fingers, FindingKind::Duplicate, is_known).await? {
+        match duplicates {
             Some(found) => findings.extend(found),
             // Unusable prints are reported as too few fingers.
             None if usable == Some(0) && confirmed == 0 => {}
@@ -44,12 +60,19 @@ pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<Biom
         let similar = search(gallery, card, &portraits, FindingKind::SimilarFace, false).await?;
         findings.extend(similar.unwrap_or_default());
     }
-    for portrait in &portraits {
-        if unless_refused(gallery.client.check_portrait(&portrait.image).await)?.is_none() {
-            findings.push(FindingKind::Portrait.into());
-        }
-    }
+    findings.extend(of_portrait);
     Ok(findings)
+}
+
+async fn check_portrait(
+    gallery: Gallery<'_>,
+    portrait: Option<&Sample>,
+) -> Result<Option<BiometricFinding>> {
+    let Some(portrait) = portrait else {
+        return Ok(None);
+    };
+    let checked = unless_refused(gallery.client.check_portrait(&portrait.image).await)?;
+    Ok(checked.is_none().then(|| FindingKind::Portrait.into()))
 }
 
 /// Returns the number of different fingers that the flat images confirm.

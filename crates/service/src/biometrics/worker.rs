@@ -1,55 +1,34 @@
-//! Enrols captures and screens waiting files while this node leads.
+//! Schedules enrolment, screening and the gallery's audit while this node leads.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use banyan_abis_client::Client;
 use banyan_domain::Command;
-use banyan_domain::cards::{Backlog, CardId, CardStep, CardView as _, EnrolmentProgress};
+use banyan_domain::cards::{Backlog, Card, CardId, CardStep, CardView as _};
 use banyan_wire::errors::Code;
-use futures::future::{BoxFuture, join};
-use futures::{StreamExt as _, stream};
-use tokio::sync::{oneshot, watch};
-use tokio::time::timeout;
+use futures::StreamExt as _;
+use futures::future::{BoxFuture, join3};
+use futures::stream::FuturesUnordered;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
 
 use super::enroller::Enroller;
-use super::gallery::{Gallery, Result, unavailable};
-use super::{record, screening, status};
+use super::gallery::{Gallery, Result, kept_record, unavailable};
+use super::{record, status, tasks};
 use crate::Service;
 use crate::jobs::{Job, Outcome, Placement};
 
 const TICK: Duration = Duration::from_millis(500);
 /// A pass includes enrolling whatever the matcher lacks, which can be the whole gallery.
 const PASS_TIME_MAX: Duration = Duration::from_secs(24 * 3_600);
-const FILES_PER_PASS: usize = 32;
-const FILES_AT_ONCE: usize = 4;
-/// Captures audited in each pass: few as a rule, and many while files fail, because a matcher
-/// with a damaged record may refuse every search.
+/// A busy pass takes no more files after this long, so that the job reports a result.
+const INTAKE_TIME_MAX: Duration = Duration::from_secs(600);
+/// Captures audited between two pauses, unless there is a reason to hurry.
 const AUDIT_USUAL: u64 = 5;
-const AUDIT_FAILING: u64 = 500;
 /// A file that fails is left alone for this many times as long as it took.
 const BACKOFF_FACTOR: u32 = 10;
 
-/// This node's connection to the matcher.
-#[derive(Default)]
-pub(crate) struct Matcher {
-    pub(crate) client: Option<Arc<Client>>,
-    /// Why files are not being screened; empty if they are.
-    pub(super) problem: watch::Sender<String>,
-}
-
 impl Service {
-    /// Lets this node run biometric checks while it leads.
-    #[must_use]
-    pub fn with_matcher(mut self, client: Option<Arc<Client>>) -> Self {
-        self.matcher = Arc::new(Matcher {
-            client,
-            ..Default::default()
-        });
-        self
-    }
-
     /// Runs only the screening jobs, until the future is dropped.
     pub fn screen_cards(&self) -> BoxFuture<'_, ()> {
         self.run_jobs(jobs())
@@ -86,20 +65,27 @@ pub(crate) fn jobs() -> [Job; 2] {
 #[derive(Default)]
 struct Worker {
     enroller: Enroller,
-    /// Where the next pass continues in the backlog.
-    after: CardId,
-    failed: Failures,
+    queue: Queue,
 }
-
-/// Files that failed: when to try again, and why.
-type Failures = BTreeMap<CardId, (Instant, String)>;
 
 impl Worker {
     async fn step(&mut self, service: &Service) -> std::result::Result<Outcome, String> {
-        let problem = match Box::pin(self.pass(service)).await {
-            Ok(()) => self.failed.values().next().map(|(_, cause)| cause.clone()),
+        let own = Some(service.facts.id);
+        let deposed = service
+            .consensus
+            .wait_for_leader(PASS_TIME_MAX, move |it| it != own);
+        let result = tokio::select! {
+            result = Box::pin(self.pass(service)) => result,
+            // The next leader may refill the gallery under the running searches.
+            _ = deposed => {
+                *self = Self::default();
+                return Ok(Outcome::Idle);
+            }
+        };
+        let problem = match result {
+            Ok(()) => self.queue.problem().map(str::to_owned),
             Err(error) => {
-                (self.after, self.failed) = Default::default();
+                self.queue = Queue::default();
                 if error.known_code() == Some(Code::MatchingOff) {
                     report(service, "");
                     return Ok(Outcome::Idle);
@@ -108,9 +94,6 @@ impl Worker {
             }
         };
         report(service, problem.as_deref().unwrap_or_default());
-        if self.after != CardId::default() {
-            return Ok(Outcome::More);
-        }
         problem.map_or(Ok(Outcome::Done), Err)
     }
 
@@ -118,83 +101,178 @@ impl Worker {
         record::require_matching(service).await?;
         let gallery = Gallery::open(service)?;
         gallery.client.ping().await.map_err(unavailable)?;
-        // Enrolment comes first, so of two captures of one person the later always finds the other.
-        let audit = if self.failed.is_empty() {
-            AUDIT_USUAL
-        } else {
-            AUDIT_FAILING
+        Box::pin(self.enroller.catch_up(gallery)).await?;
+        let pass = Pass {
+            gallery,
+            enroller: &self.enroller,
+            ending: watch::Sender::new(false),
         };
-        let progress = Box::pin(self.enroller.catch_up(gallery, audit)).await?;
-        let after = self.after;
-        let mut files = service
-            .read_local(|view| view.card_backlog(Backlog::Screening, after, FILES_PER_PASS))?;
-        let last = files.get(FILES_PER_PASS - 1).copied();
+        let (screened, enrolled, audited) = join3(
+            pass.end_after(Box::pin(pass.screen_all(&mut self.queue))),
+            pass.end_after(Box::pin(pass.enrol_all())),
+            Box::pin(pass.audit()),
+        )
+        .await;
+        screened.and(enrolled).and(audited)
+    }
+}
+
+/// The leader's view of the files that wait.
+#[derive(Default)]
+struct Queue {
+    running: BTreeSet<CardId>,
+    /// Files that failed: when to try again, and why.
+    failed: BTreeMap<CardId, (Instant, String)>,
+    /// Where the next page of the backlog begins.
+    after: CardId,
+}
+
+impl Queue {
+    /// Reads `room` more files of the backlog, and marks as running those that can be screened.
+    fn take(&mut self, service: &Service, room: usize, horizon: u64) -> Result<Vec<Card>> {
+        let (after, now) = (self.after, service.clock.monotonic());
+        let mut page =
+            service.read_local(|view| view.card_backlog(Backlog::Screening, after, room))?;
+        let last = page.get(room - 1).copied();
         self.after = last.unwrap_or_default();
         self.failed.retain(|id, _| {
-            *id <= after || last.is_some_and(|last| *id > last) || files.contains(id)
+            *id <= after || last.is_some_and(|last| *id > last) || page.contains(id)
         });
-        let now = service.clock.monotonic();
-        files.retain(|id| self.failed.get(id).is_none_or(|(retry, _)| now >= *retry));
-        let (running, mut finished) = oneshot::channel::<()>();
-        let screening = async {
-            let _running = running;
-            screen_all(gallery, progress, files, &mut self.failed).await
-        };
-        let enrolment = async {
-            let mut progress = progress;
-            while timeout(TICK, &mut finished).await.is_err() {
-                progress = Box::pin(self.enroller.extend(gallery, progress)).await?;
-            }
-            Ok(())
-        };
-        let (screened, enrolled) = join(screening, enrolment).await;
-        screened.and(enrolled)
+        page.retain(|id| {
+            !self.running.contains(id) && self.failed.get(id).is_none_or(|(retry, _)| now >= *retry)
+        });
+        let mut cards: Vec<Card> =
+            service.read_local(|view| page.iter().map(|id| view.referenced_card(*id)).collect())?;
+        cards.retain(|it| it.awaits_screening() && it.checks.enrolment <= horizon);
+        self.running.extend(cards.iter().map(|it| it.id));
+        Ok(cards)
+    }
+
+    fn problem(&self) -> Option<&str> {
+        self.failed.values().next().map(|(_, cause)| cause.as_str())
     }
 }
 
-async fn screen_all(
-    gallery: Gallery<'_>,
-    progress: EnrolmentProgress,
-    files: Vec<CardId>,
-    failed: &mut Failures,
-) -> Result<()> {
-    let clock = &gallery.service.clock;
-    let attempt = |id| async move {
-        let begun = clock.monotonic();
-        (id, begun, Box::pin(screen(gallery, progress, id)).await)
-    };
-    let mut attempts = stream::iter(files)
-        .map(attempt)
-        .buffer_unordered(FILES_AT_ONCE)
-        .boxed();
-    while let Some((id, begun, result)) = attempts.next().await {
-        failed.remove(&id);
-        if let Err(error) = result {
-            // An outage ends the pass. Anything else concerns only this file.
-            gallery.require_intact(progress).await?;
-            let now = clock.monotonic();
-            let cause = format!("card file {id}: {}", error.message);
-            failed.insert(id, (now + (now - begun) * BACKOFF_FACTOR, cause));
+/// Screening, enrolment and the audit, side by side until no file is left. After a failure, each
+/// finishes what it has begun.
+struct Pass<'a> {
+    gallery: Gallery<'a>,
+    enroller: &'a Enroller,
+    ending: watch::Sender<bool>,
+}
+
+impl Pass<'_> {
+    async fn end_after(&self, work: BoxFuture<'_, Result<()>>) -> Result<()> {
+        let result = work.await;
+        self.ending.send_replace(true);
+        result
+    }
+
+    /// Waits for a tick, and returns whether the pass continues.
+    async fn pause(&self) -> bool {
+        let mut ending = self.ending.subscribe();
+        timeout(TICK, ending.wait_for(|it| *it)).await.is_err()
+    }
+
+    async fn enrol_all(&self) -> Result<()> {
+        while self.pause().await {
+            self.enroller.extend(self.gallery).await?;
+        }
+        Ok(())
+    }
+
+    /// A failure does not end the pass, because each screening checks the anchor itself.
+    async fn audit(&self) -> Result<()> {
+        let service = self.gallery.service;
+        loop {
+            // A matcher with one damaged record may refuse every search.
+            let is_urgent =
+                self.enroller.is_sweeping() || !service.matcher.problem.borrow().is_empty();
+            let (count, time) = match is_urgent {
+                true => (AUDIT_USUAL.max(service.matcher.concurrency as u64), TICK),
+                false => (AUDIT_USUAL, Duration::ZERO),
+            };
+            let until = service.clock.monotonic() + time;
+            while !self.enroller.audit(self.gallery, count).await?
+                && service.clock.monotonic() < until
+            {
+                tokio::task::yield_now().await;
+            }
+            if !self.pause().await {
+                return Ok(());
+            }
         }
     }
-    Ok(())
-}
 
-async fn screen(gallery: Gallery<'_>, progress: EnrolmentProgress, id: CardId) -> Result<()> {
-    let card = gallery
-        .service
-        .read_local(|view| view.referenced_card(id))?;
-    if !card.awaits_screening() || card.checks.enrolment > progress.enrolled {
-        return Ok(());
+    async fn screen_all(&self, queue: &mut Queue) -> Result<()> {
+        let service = self.gallery.service;
+        let until = service.clock.monotonic() + INTAKE_TIME_MAX;
+        let mut attempts = FuturesUnordered::new();
+        loop {
+            let is_open = !*self.ending.borrow() && service.clock.monotonic() < until;
+            let room = service.matcher.concurrency - attempts.len();
+            if is_open && room > 0 {
+                for card in queue.take(service, room, self.enroller.horizon())? {
+                    attempts.push(Box::pin(self.attempt(card)));
+                }
+                if queue.after != CardId::default() {
+                    tokio::task::yield_now().await;
+                    continue;
+                }
+            }
+            if attempts.is_empty() {
+                return Ok(());
+            }
+            tokio::select! {
+                Some(attempt) = attempts.next() => {
+                    let (id, failure) = attempt?;
+                    queue.running.remove(&id);
+                    queue.failed.remove(&id);
+                    queue.failed.extend(failure.map(|it| (id, it)));
+                    report(service, queue.problem().unwrap_or_default());
+                }
+                () = sleep(TICK) => {}
+            }
+        }
     }
-    let findings = screening::screen(gallery, &card).await?;
-    // An empty result means nothing if the matcher lost its data meanwhile.
-    gallery.require_intact(progress).await?;
-    let command = Command::Card(record::result(&card, CardStep::RecordScreening, findings));
-    match record::as_matcher(gallery.service, command).await {
-        // The file has changed. If it still waits, the next pass takes it.
-        Err(error) if error.known_code() == Some(Code::CardRefused) => Ok(()),
-        result => result,
+
+    /// Fails in an outage. Any other failure concerns only this file, and is returned with it.
+    async fn attempt(&self, card: Card) -> Result<(CardId, Option<(Instant, String)>)> {
+        let (clock, id) = (&self.gallery.service.clock, card.id);
+        let begun = clock.monotonic();
+        let Err(error) = Box::pin(self.screen(&card)).await else {
+            return Ok((id, None));
+        };
+        self.enroller.require_intact(self.gallery).await?;
+        let now = clock.monotonic();
+        let retry = now + TICK.max((now - begun) * BACKOFF_FACTOR);
+        Ok((
+            id,
+            Some((retry, format!("card file {id}: {}", error.message))),
+        ))
+    }
+
+    /// Records a file's result. It keeps waiting if the file or the gallery changes meanwhile.
+    async fn screen(&self, card: &Card) -> Result<()> {
+        let (gallery, service) = (self.gallery, self.gallery.service);
+        let reference =
+            service.read_local(|view| view.reference_card(&kept_record(view, card.person)?))?;
+        let needed = reference.iter().chain([card]).map(|it| it.checks.enrolment);
+        let needed =
+            gallery.with_prints(needed.filter(|it| (1..=self.enroller.horizon()).contains(it)))?;
+        self.enroller.fill_gaps(gallery, needed).await?;
+        let repairs = self.enroller.repairs();
+        let findings = tasks::screen(gallery, card).await?;
+        // An empty result means nothing if the matcher lacked data during the search.
+        self.enroller.require_intact(gallery).await?;
+        if self.enroller.repairs() != repairs {
+            return Ok(());
+        }
+        let command = Command::Card(record::result(card, CardStep::RecordScreening, findings));
+        match record::as_matcher(service, command).await {
+            Err(error) if error.known_code() == Some(Code::CardRefused) => Ok(()),
+            result => result,
+        }
     }
 }
 

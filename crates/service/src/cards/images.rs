@@ -12,12 +12,15 @@ use banyan_objects::{Error, Objects};
 use banyan_wire::attachments;
 use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, given, image_hash, object_name};
 use banyan_wire::errors::Code;
+use banyan_wire::internal_v1::card_task;
 use banyan_wire::v1::{self, ErrorDetail};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use tokio::sync::Semaphore;
 
+use super::tasks::delegate;
 use super::viewer::Viewer;
+use crate::health::substitutes::shares_images_with_leader;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
@@ -42,6 +45,11 @@ pub(crate) fn store(service: &Service) -> Result<&Objects, ErrorDetail> {
             text,
         ));
     }
+    own_store(service)
+}
+
+/// This node's store, whether or not it leads.
+pub(crate) fn own_store(service: &Service) -> Result<&Objects, ErrorDetail> {
     let missing = || {
         ErrorDetail::new(
             Code::ImageStoreUnavailable,
@@ -109,17 +117,35 @@ pub(crate) async fn put_card_images(
             banyan_wire::errors::rejected_to_wire(&Rejection::CardRefused { rule, state: None }),
         ));
     }
-    let store = store_for_upload(service).await?;
+    let task = card_task::Kind::Store(request.clone());
+    if Box::pin(delegate(service, task, context.remaining() / 2))
+        .await
+        .is_none()
+    {
+        check_and_store(service, request).await?;
+    }
+    Ok(v1::PutCardImagesResponse {})
+}
+
+/// Decodes each image of an authorised upload, and stores it at two sites.
+pub(super) async fn check_and_store(
+    service: &Service,
+    request: &v1::PutCardImagesRequest,
+) -> Result<(), ErrorDetail> {
+    let store = match shares_images_with_leader(service) {
+        true => own_store(service)?,
+        false => store_for_upload(service).await?,
+    };
     let validated = decode_apart(&request.images, validate).await?;
     let mut puts = Vec::new();
     for (position, hash, content) in validated {
-        let name = object_name(card.id, request.round, position, &hash);
+        let name = object_name(CardId(request.card), request.round, position, &hash);
         puts.push(async move { store.put(&name, &content).await });
     }
     try_join_all(puts)
         .await
         .map_err(|error| store_error("cannot store the images", &error))?;
-    Ok(v1::PutCardImagesResponse {})
+    Ok(())
 }
 
 /// Reduces a photo to the portrait that would be stored, so that an adapter need not forward it.

@@ -7,4 +7,5 @@ pub(crate) mod lookup;
 pub(crate) mod portrait;
 pub(crate) mod printable;
 pub(crate) mod queues;
+pub(crate) mod tasks;
 pub(crate) mod viewer;

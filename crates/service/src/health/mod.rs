@@ -10,6 +10,7 @@ pub(crate) mod forecast;
 pub(crate) mod links;
 mod observations;
 pub(crate) mod stores;
+pub(crate) mod substitutes;
 
 pub use condition::{Blocks, Check, Condition, Health};
 pub(crate) use evidence::Findings;

@@ -1,6 +1,7 @@
-//! The metrics of biometric checks. They are zero except on the leader.
+//! The metrics of biometric checks. The gauges are zero except on the leader.
 
 use banyan_wire::v1::{GetMatchingStatusResponse, MatchingMode};
+use prometheus_client::metrics::counter::Counter;
 use prometheus_client::registry::Registry;
 
 use super::Unsigned;
@@ -36,17 +37,22 @@ const GAUGES: [(&str, &str, Reader); 5] = [
 ];
 
 #[derive(Debug, Default)]
-pub(crate) struct MatchingMetrics([Unsigned; GAUGES.len()]);
+pub(crate) struct MatchingMetrics {
+    gauges: [Unsigned; GAUGES.len()],
+    pub(crate) tasks: Counter,
+}
 
 impl MatchingMetrics {
     pub(super) fn register(&self, registry: &mut Registry) {
-        for (gauge, (name, help, _)) in self.0.iter().zip(GAUGES) {
+        for (gauge, (name, help, _)) in self.gauges.iter().zip(GAUGES) {
             registry.register(name, help, gauge.clone());
         }
+        let help = "Uploads, enrolments and screenings that this voter did for the leader";
+        registry.register("card_tasks", help, self.tasks.clone());
     }
 
     pub(crate) fn set(&self, status: &GetMatchingStatusResponse) {
-        for (gauge, (.., read)) in self.0.iter().zip(GAUGES) {
+        for (gauge, (.., read)) in self.gauges.iter().zip(GAUGES) {
             gauge.set(read(status));
         }
     }

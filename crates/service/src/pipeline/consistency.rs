@@ -102,6 +102,17 @@ impl ServiceParts {
         .await
     }
 
+    /// Waits until this node has applied an entry.
+    pub(crate) async fn await_applied(
+        &self,
+        position: Position,
+        within: Duration,
+    ) -> Result<(), ErrorDetail> {
+        let (level, state) = (ReadLevel::After(position), State(self));
+        let opened = Box::pin(self.consensus.open_reading(level, within, &state)).await;
+        opened.map(drop).map_err(refusal_detail)
+    }
+
     fn level(&self, consistency: Option<&Consistency>) -> Result<ReadLevel, ErrorDetail> {
         let Some(consistency) = consistency else {
             return Ok(ReadLevel::Any);

@@ -16,6 +16,7 @@ use super::errors;
 use super::trust::speaks_for;
 use super::upstream::{Upstream, is_relaying};
 use crate::commands::submit::check_write;
+use crate::health::substitutes::shares_images_with_leader;
 use crate::operation::{Effect, Operation as _, Route, dispatch, route_of};
 use crate::outbox::intake::submit_or_queue;
 use crate::{CallContext, Service};
@@ -42,12 +43,24 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
     {
         return Box::pin(submit_or_queue(service, context, request)).await;
     }
+    if matches!(method, Method::PutCardImages(_))
+        && !context.forwarded
+        && shares_images_with_leader(service)
+    {
+        return Box::pin(serve_here_first(
+            service,
+            context,
+            method,
+            is_unable_to_store,
+        ))
+        .await;
+    }
     match route_of(&method) {
         Route::Leader if !context.forwarded => {
             Box::pin(serve_at_leader(service, context, method)).await
         }
         Route::LeaderIfStale if !context.forwarded => {
-            Box::pin(serve_here_if_fresh(service, context, method)).await
+            Box::pin(serve_here_first(service, context, method, is_not_fresh)).await
         }
         _ if needs_current_data(&method)
             && !context.forwarded
@@ -95,13 +108,18 @@ fn can_forward(
         && is_trusted(service, context)
 }
 
-async fn serve_here_if_fresh(service: &Service, context: &CallContext, method: Method) -> Answer {
+async fn serve_here_first(
+    service: &Service,
+    context: &CallContext,
+    method: Method,
+    needs_leader: fn(&ErrorDetail) -> bool,
+) -> Answer {
     let here = match is_relaying(service) {
         true => context.within(RELAYING_WAIT),
         false => context.with_half_the_time(),
     };
     match dispatch(service, &here, &method).await {
-        Answer::Error(detail) if is_not_fresh(&detail) => {}
+        Answer::Error(detail) if needs_leader(&detail) => {}
         answer => return answer,
     }
     Box::pin(serve_at_leader(service, context, method)).await
@@ -254,6 +272,13 @@ fn is_not_fresh(detail: &ErrorDetail) -> bool {
         detail.known_code(),
         Some(Code::TooStale | Code::NoLeader | Code::TokenAhead)
     )
+}
+
+/// Whether a follower refused an upload that the leader may accept.
+fn is_unable_to_store(detail: &ErrorDetail) -> bool {
+    is_not_fresh(detail)
+        || is_transient(detail)
+        || detail.known_code() == Some(Code::ImageStoreUnavailable)
 }
 
 #[cfg(test)]

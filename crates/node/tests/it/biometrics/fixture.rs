@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use axum::http::{Method, Uri};
+use axum::http::{Method, StatusCode, Uri};
 use banyan_abis::{Config, Server};
 use banyan_abis_client::{Client, Options};
 use banyan_drill::cluster::{free_port, wait_for};
@@ -15,6 +15,7 @@ use banyan_issuance::requests::{accepted, command, linearizable, step};
 use banyan_wire::errors;
 use banyan_wire::v1::cards_client::CardsClient;
 use banyan_wire::v1::{self, CardGround, CardImage, CardStep, FindingKind};
+use futures::future::BoxFuture;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
@@ -69,16 +70,37 @@ impl Bureau {
 
     /// Puts the matcher behind a proxy that empties its lists of templates, as OSIA allows.
     pub(crate) fn add_matcher_without_templates(&mut self) -> JoinSet<std::io::Result<()>> {
+        let (url, proxy) = self.proxy(|path, call| async move {
+            let (status, body) = call.await;
+            let is_list = status.is_success() && path.ends_with("/templates");
+            (status, if is_list { "[]".to_owned() } else { body })
+        });
+        self.add_matcher_at(&url);
+        proxy
+    }
+
+    /// Starts a proxy and returns its URL. `around` gets each path, and the call to the matcher.
+    pub(crate) fn proxy<F: Future<Output = (StatusCode, String)> + Send + 'static>(
+        &self,
+        around: impl Fn(String, BoxFuture<'static, (StatusCode, String)>) -> F
+        + Clone
+        + Send
+        + Sync
+        + 'static,
+    ) -> (String, JoinSet<std::io::Result<()>>) {
         let url = format!("https://{}", self.address);
         let http = Options::for_node(&url, &self.cluster.tls_dir(0))
             .http_client()
             .unwrap();
-        let forward = move |method: Method, uri: Uri, body: String| async move {
+        let forward = move |method: Method, uri: Uri, body: String| {
             let request = http.request(method, format!("{url}{uri}")).body(body);
-            let response = request.send().await.unwrap();
-            let (status, body) = (response.status(), response.text().await.unwrap());
-            let is_list = status.is_success() && uri.path().ends_with("/templates");
-            (status, if is_list { "[]".to_owned() } else { body })
+            let call = async move {
+                match request.send().await {
+                    Ok(response) => (response.status(), response.text().await.unwrap()),
+                    Err(_) => (StatusCode::BAD_GATEWAY, String::new()),
+                }
+            };
+            around(uri.path().to_owned(), Box::pin(call))
         };
         let mut proxy = JoinSet::new();
         let address = self.cluster.run(async {
@@ -87,17 +109,24 @@ impl Bureau {
             proxy.spawn(axum::serve(listener, axum::Router::new().fallback(forward)).into_future());
             address
         });
-        self.add_matcher_at(&format!("http://{address}"));
-        proxy
+        (format!("http://{address}"), proxy)
     }
 
     fn add_matcher_at(&mut self, url: &str) {
+        self.add_matcher_to(1, &format!("url = '{url}'"));
+    }
+
+    /// Gives the first nodes this `[abis]` section.
+    pub(crate) fn add_matcher_to(&mut self, nodes: usize, section: &str) {
         self.start_matcher("abis");
-        let file = self.cluster.folder.path().join("central-1.toml");
-        let config = fs::read_to_string(&file).unwrap();
-        fs::write(file, format!("{config}[abis]\nurl = '{url}'\n")).unwrap();
-        self.cluster.stop(0);
-        self.cluster.restart(0);
+        for node in 0..nodes {
+            let name = self.cluster.status(node).node;
+            let file = self.cluster.folder.path().join(format!("{name}.toml"));
+            let config = fs::read_to_string(&file).unwrap();
+            fs::write(file, format!("{config}[abis]\n{section}\n")).unwrap();
+            self.cluster.stop(node);
+            self.cluster.restart(node);
+        }
         self.cluster.lead(1);
         self.wait(|it| it.ready);
     }
