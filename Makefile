@@ -173,9 +173,9 @@ bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS)
 	"$(SHIPPED)/banyan" synth live --citizens $(if $(filter file,$(origin CITIZENS)),200000,$(CITIZENS)) --dir target/bench/registry --report target/bench/registry.json
 	"$(SHIPPED)/banyan-bench" campaign --report target/bench/registry.json
 
-bench-cards: rocksdb ## Card life cycles per second and the worker's memory; writes target/bench/cards.json
+bench-cards: rocksdb ## Card life cycles with the matcher, and each part's CPU time; writes target/bench/cards.json
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis --bin banyan-bench
 	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" cards
 
 bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes target/bench/duplicates.json

@@ -114,6 +114,21 @@ pub(crate) fn threads_us(process: i32) -> f64 {
     nanoseconds.sum::<f64>() / 1e3
 }
 
+/// Returns the microseconds that a process and its children have run.
+pub(crate) fn with_children_us(process: i32) -> f64 {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    let times = entries.filter_map(|entry| {
+        // `/proc/self` and `/proc/thread-self` repeat a process.
+        entry.file_name().to_str()?.parse::<u32>().ok()?;
+        let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
+        let (id, it) = Process::parse(&stat)?;
+        [id, it.parent]
+            .contains(&process.cast_unsigned())
+            .then_some(it.own_us + it.exited_children_us)
+    });
+    times.sum()
+}
+
 /// Returns the parent of a running process.
 pub(crate) fn parent(process: i32) -> Option<i32> {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;

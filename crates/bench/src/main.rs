@@ -76,7 +76,7 @@ enum Command {
     Scale(scale::Scale),
     /// Gives numbers to persons who were registered without, where millions are given out and one bucket is nearly used up.
     Campaign(campaign::Campaign),
-    /// Measures whole card life cycles and the production worker's memory.
+    /// Measures whole card life cycles, and the CPU time that a card costs each part.
     Cards(cards::Cards),
     /// Compares draining a province's outbox with importing the same births.
     Outbox(outbox::Outbox),

@@ -123,6 +123,10 @@ pub(crate) struct Running {
 }
 
 impl Running {
+    pub(crate) fn id(&self) -> i32 {
+        self.child.id().cast_signed()
+    }
+
     /// An error once it has ended by itself, with the end of its log.
     ///
     /// # Errors

@@ -27,6 +27,18 @@ pub fn print(subject: u64, finger: u8, impression: u32) -> Grey {
     }
 }
 
+/// Like [`print()`], at the size of an adult's finger on a live scanner.
+#[doc(hidden)]
+pub fn live_size(subject: u64, finger: u8, impression: u32) -> Grey {
+    match slap_fingers(finger) {
+        [] => draw::<480, 576>(subject, finger, impression.into()),
+        fingers => {
+            let flat = |&it| draw::<320, 448>(subject, it, !u64::from(impression));
+            side_by_side(&Vec::from_iter(fingers.iter().map(flat)))
+        }
+    }
+}
+
 /// Joins prints from left to right, without gaps and with the outer ones lower, as in a slap.
 pub fn side_by_side(prints: &[Grey]) -> Grey {
     const DROP: usize = 40;
@@ -119,15 +131,15 @@ impl Pattern {
     fn ridges<const WIDTH: usize>(&self, xs: &[f32; WIDTH], ys: &[f32; WIDTH]) -> [f32; WIDTH] {
         // Multiplying complex numbers adds their phases without an arctangent per minutia. The
         // scale keeps the product within the range of `f32`.
-        const SCALE: f32 = 1.0 / 150.0;
+        let scale: f32 = 1.0 / if WIDTH > 256 { 185.0 } else { 150.0 };
         let (mut real, mut imaginary) = ([1.0_f32; WIDTH], [0.0_f32; WIDTH]);
         for ([x, y], winding) in self
             .minutiae
             .iter()
-            .zip([SCALE, -SCALE].into_iter().cycle())
+            .zip([scale, -scale].into_iter().cycle())
         {
             for i in 0..WIDTH {
-                let (u, v) = ((xs[i] - x) * SCALE, (ys[i] - y) * winding);
+                let (u, v) = ((xs[i] - x) * scale, (ys[i] - y) * winding);
                 (real[i], imaginary[i]) = (
                     real[i] * u - imaginary[i] * v,
                     real[i] * v + imaginary[i] * u,

@@ -1,39 +1,65 @@
 //! Generated images with the dimensions and file sizes of a live scanner's and a camera's.
 
+use std::sync::LazyLock;
+
 use banyan_card::image::{portrait_rgb, synthetic};
-use banyan_fingerprint::{Grey, synthetic::print, wsq};
+use banyan_fingerprint::{Grey, synthetic::live_size, wsq};
+use banyan_issuance::images::generated_impression;
+use banyan_wire::v1::{CardImage, ImagePosition};
 use jpeg_encoder::{ColorType, Encoder};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 
-/// The file for an image position.
-pub(super) fn realistic(position: u8) -> Option<Vec<u8>> {
-    match position {
-        ..=10 => scan(position, [800, 750], 1, 40_000),
-        13 | 14 => scan(position, [1_600, 1_000], 4, 100_000),
-        15 => scan(position, [1_600, 1_000], 2, 100_000),
-        _ => portrait(),
+const INDEX_FINGERS: [u8; 2] = [2, 7];
+
+/// The images of one applicant.
+#[derive(Clone)]
+pub(super) struct Scans {
+    pub(super) capture: Vec<CardImage>,
+    /// Both index fingers, scanned again on delivery.
+    pub(super) live: Vec<CardImage>,
+}
+
+impl Scans {
+    pub(super) fn of(subject: u64, is_small: bool) -> Option<Self> {
+        if is_small {
+            let mut live = generated_impression(subject, 2);
+            live.retain(|it| INDEX_FINGERS.map(i32::from).contains(&it.position));
+            let capture = generated_impression(subject, 1);
+            return Some(Self { capture, live });
+        }
+        let prints = (1..=10).chain(13..=15).map(|it| scan(subject, it, 1));
+        static PORTRAIT: LazyLock<Option<Vec<u8>>> = LazyLock::new(portrait);
+        let portrait = PORTRAIT.clone().map(|file| CardImage {
+            position: ImagePosition::Portrait.into(),
+            content: file.into(),
+        });
+        Some(Self {
+            capture: Option::from_iter(prints.chain([portrait]))?,
+            live: Option::from_iter(INDEX_FINGERS.map(|it| scan(subject, it, 2)))?,
+        })
     }
 }
 
-/// Ovals side by side, filled with reflections of the middle of a drawn print.
-fn scan(
-    position: u8,
-    [width, height]: [usize; 2],
-    fingers: usize,
-    bytes: usize,
-) -> Option<Vec<u8>> {
-    let (ridges, mut rng) = (print(1, 1 + position % 10, 1), StdRng::seed_from_u64(1));
-    let reflect = |at: usize, side: usize| side / 4 + (at % side).abs_diff(side / 2);
-    let offset = |at: usize, side: usize| (100 * (at % side) / side).abs_diff(50).pow(2);
-    let pixels = (0..width * height).map(|at| {
-        let (x, y) = (at % width, at / width);
-        if offset(x, width / fingers) + offset(y, height) > 42 * 42 {
-            return 255;
+/// A grainy print in the middle of the scanner's glass.
+fn scan(subject: u64, position: u8, impression: u32) -> Option<CardImage> {
+    let (width, height, bytes) = match position {
+        ..=10 => (800, 750, 40_000),
+        _ => (1_600, 1_000, 100_000),
+    };
+    let print = live_size(subject, position, impression);
+    let mut grain = vec![0_u8; print.pixels().len()];
+    StdRng::seed_from_u64(subject).fill(&mut grain[..]);
+    let corner = (height - print.height()) / 2 * width + (width - print.width()) / 2;
+    let (mut pixels, columns) = (vec![255; width * height], print.width());
+    for (at, &pixel) in print.pixels().iter().enumerate() {
+        if pixel < 255 {
+            pixels[corner + at / columns * width + at % columns] = pixel ^ (grain[at] % 32);
         }
-        let source = reflect(y, ridges.height()) * ridges.width() + reflect(x, ridges.width());
-        ridges.pixels()[source].saturating_add_signed(rng.random_range(-20..20))
-    });
-    wsq::encode(&Grey::new(width, height, pixels.collect())?, bytes)
+    }
+    Some(CardImage {
+        position: position.into(),
+        content: wsq::encode(&Grey::new(width, height, pixels)?, bytes)?.into(),
+    })
 }
 
 /// A grainy 480 x 640 JPEG, as `banyan card capture` makes of a photo.

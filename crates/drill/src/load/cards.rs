@@ -56,6 +56,28 @@ impl CardOffice {
     /// Takes an application through to approval. Returns false if the person is not eligible.
     pub fn enrol<'a>(&'a self, pin: &'a str) -> BoxFuture<'a, Result<bool>> {
         Box::pin(async move {
+            let is_eligible = self.capture(pin, &self.images).await?;
+            if is_eligible {
+                self.review(step(pin, CardStep::Approve)).await?;
+            }
+            Ok(is_eligible)
+        })
+    }
+
+    /// Takes a step as the second officer.
+    #[doc(hidden)]
+    pub fn review(&self, step: v1::CardCommand) -> BoxFuture<'_, Result<v1::CardOutcome>> {
+        Box::pin(async move { submit(&self.reviewer, step).await?.map_err(unexpected) })
+    }
+
+    /// Like [`Self::enrol`], but stops before the approval.
+    #[doc(hidden)]
+    pub fn capture<'a>(
+        &'a self,
+        pin: &'a str,
+        images: &'a [v1::CardImage],
+    ) -> BoxFuture<'a, Result<bool>> {
+        Box::pin(async move {
             let apply = v1::CardCommand {
                 ground: CardGround::FirstIssue.into(),
                 ..step(pin, CardStep::Apply)
@@ -64,18 +86,14 @@ impl CardOffice {
                 Err(rejected) if rejected.code == Code::CardRefused.label() => return Ok(false),
                 outcome => outcome.map_err(unexpected)?.card,
             };
-            images::upload(&self.officer, None, card, 1, &self.images).await?;
+            images::upload(&self.officer, None, card, 1, images).await?;
             let capture = v1::CardCommand {
                 card,
-                capture: Some(images::capture(1, &self.images)),
+                capture: Some(images::capture(1, images)),
                 ..step(pin, CardStep::Capture)
             };
-            for (client, step) in [
-                (&self.officer, capture),
-                (&self.officer, step(pin, CardStep::Check)),
-                (&self.reviewer, step(pin, CardStep::Approve)),
-            ] {
-                submit(client, step).await?.map_err(unexpected)?;
+            for step in [capture, step(pin, CardStep::Check)] {
+                submit(&self.officer, step).await?.map_err(unexpected)?;
             }
             Ok(true)
         })
