@@ -47,11 +47,10 @@ impl Bureau {
     pub(crate) fn with_nodes(count: usize) -> Self {
         let (config, sites) = crate::cards::image_store();
         let cluster = TestCluster::start_unformed(count, &config).formed();
-        fs::write(
-            cluster.tls_dir(0).join("server-ca.pem"),
-            cluster.pki.server_ca(),
-        )
-        .unwrap();
+        for node in 0..count {
+            let file = cluster.tls_dir(node).join("server-ca.pem");
+            fs::write(file, cluster.pki.server_ca()).unwrap();
+        }
         let address = free_port("127.0.0.1").unwrap().local_addr().unwrap();
         Self {
             abis: None,
