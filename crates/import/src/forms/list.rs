@@ -180,7 +180,8 @@ fn content(data: &v1::PersonData, head_birth_date: Option<v1::Date>) -> u64 {
         [data.birth_date, head_birth_date].map(|it| it.map(|it| (it.year, it.month, it.day)));
     let home = data.permanent_residence.as_ref();
     let household = data.household.as_ref();
-    let number = household.filter(|it| !it.number.starts_with(GENERATED_HOUSEHOLD));
+    let number =
+        household.filter(|it| !it.number.is_empty() && !it.number.starts_with(GENERATED_HOUSEHOLD));
     let head = household.and_then(|it| it.head.as_ref());
     let relatives = [data.father.as_ref(), data.mother.as_ref(), head].map(|it| {
         it.and_then(|it| it.name.as_ref())
