@@ -246,7 +246,7 @@ fn is_foreign_part(part: &str, words: &[String]) -> bool {
 
 /// Whether a text is the everyday name of a city, or a bare foreign name such as Seoul.
 fn is_distant(text: &str) -> bool {
-    const CITIES: [&str; 8] = [
+    const CITIES: [&str; 10] = [
         "sài gòn",
         "sai gon",
         "sg",
@@ -255,6 +255,8 @@ fn is_distant(text: &str) -> bool {
         "bắc kinh",
         "thượng hải",
         "đài bắc",
+        "viêng chăn",
+        "băng cốc",
     ];
     let words = words(text);
     let is_foreign = |word: &String| {
