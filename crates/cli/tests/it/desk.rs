@@ -114,7 +114,7 @@ impl Desk {
 #[derive(Debug)]
 pub(crate) struct Said {
     line: String,
-    code: Option<i32>,
+    pub(crate) code: Option<i32>,
     pub(crate) out: String,
     pub(crate) err: String,
 }

@@ -68,7 +68,10 @@ async fn a_rolling_upgrade_loses_nothing_and_an_excluded_province_catches_up() {
     );
 
     for _ in 0..2 {
-        let finalized = desk.types(finalize).ends_with(0).answer("upgrade finalize");
+        // An election leaves the outcome unknown, and the operator is told to repeat the command.
+        let mut attempts = (0..3).map(|_| desk.types(finalize));
+        let said = attempts.find(|it| it.code != Some(6)).unwrap();
+        let finalized = said.ends_with(0).answer("upgrade finalize");
         assert_eq!(finalized["level"], finalized["latest_level"]);
     }
     desk.types(FIND).ends_with(0);
