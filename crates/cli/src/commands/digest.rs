@@ -1,6 +1,6 @@
 //! `banyan digest`: whether all nodes hold the same state at one position.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use banyan_operator::cluster::access;
 use banyan_operator::digest::{self, NodeDigest};
@@ -14,6 +14,7 @@ use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
 
 const WAIT: Duration = Duration::from_secs(120);
+const LEADER_POLL: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Args)]
 pub(crate) struct Digest {
@@ -52,7 +53,14 @@ pub(crate) async fn run(global: &Global, arguments: &Digest) -> Result<Exit, Fai
         ));
     }
     let session = Session::open(global, Usual::Operator)?;
-    let Strangers { left_out, unknown } = strangers(&session).await;
+    // The mark waits for a leader, so the membership must too.
+    let until = Instant::now() + global.deadline();
+    let Strangers { left_out, unknown } = loop {
+        match strangers(&session).await {
+            None if Instant::now() < until => tokio::time::sleep(LEADER_POLL).await,
+            found => break found.unwrap_or_default(),
+        }
+    };
     let mut nodes = session.nodes.clone();
     nodes.retain(|node| !left_out.contains(node));
     let compared = match arguments.wait.map(Duration::from_secs) {
@@ -88,15 +96,14 @@ struct Strangers {
     unknown: Vec<Node>,
 }
 
-async fn strangers(session: &Session) -> Strangers {
+/// `None` if no node leads.
+async fn strangers(session: &Session) -> Option<Strangers> {
     let answers = access::status_of_all(&session.client, &session.nodes).await;
     let answered: Vec<_> = answers
         .values()
         .filter_map(|one| one.as_ref().ok())
         .collect();
-    let Some(leader) = access::leader(answered.iter().copied()) else {
-        return Strangers::default();
-    };
+    let leader = access::leader(answered.iter().copied())?;
     let is_member = |name: &str| leader.members.iter().any(|member| member.node == name);
     let silent = answers.iter().filter(|(_, answer)| answer.is_err());
     let left_out = silent.map(|(name, _)| name.clone());
@@ -109,10 +116,10 @@ async fn strangers(session: &Session) -> Strangers {
         let reason = "not queried: no endpoint in the contexts file".to_owned();
         Node::of(&member.node, &NodeDigest::Unknown { reason })
     });
-    Strangers {
+    Some(Strangers {
         left_out: left_out.filter(|name| !is_member(name)).collect(),
         unknown: unknown.collect(),
-    }
+    })
 }
 
 impl Node {
