@@ -140,9 +140,9 @@ impl Campaign {
     }
 
     #[track_caller]
-    fn assert_find_each_other(&self, one: &String, other: &String) {
-        assert_eq!(self.bureau.findings(one), [(Duplicate, other.clone())]);
-        assert_eq!(self.bureau.findings(other), [(Duplicate, one.clone())]);
+    fn assert_find_each_other(&self, one: &str, other: &str) {
+        assert_eq!(self.bureau.findings(one), [(Duplicate, other.to_owned())]);
+        assert_eq!(self.bureau.findings(other), [(Duplicate, one.to_owned())]);
     }
 }
 
