@@ -4,12 +4,14 @@ use std::time::Duration;
 
 use banyan_domain::cards::{Backlog, CardKey, CardView as _, MatchingMode};
 use banyan_wire::v1::{self, GetMatchingStatusResponse as Status};
+use futures::future::join3;
 
 use super::gallery::{Gallery, Result, unavailable};
 use crate::pipeline::errors;
 use crate::{CallContext, Service};
 
-const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Less than the 5 s that a client allows for one try.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// What this node knows without calling the matcher.
 pub(super) fn known(service: &Service) -> Result<Status> {
@@ -47,13 +49,31 @@ pub(crate) async fn get_matching_status(
     let required = status.mode() == v1::MatchingMode::Required;
     let probe = Box::pin(async {
         let gallery = Gallery::configured(service)?;
-        gallery.client.ping().await.map_err(unavailable)?;
-        status.reachable = true;
-        status.faces = gallery.client.face_matching().await.map_err(unavailable)?;
-        gallery.require_intact(progress).await
+        let ping = async {
+            let pinged = gallery.client.ping().await;
+            status.reachable = pinged.is_ok();
+            pinged
+        };
+        let (pinged, faces, intact) = join3(
+            ping,
+            gallery.client.face_matching(),
+            gallery.require_intact(progress),
+        )
+        .await;
+        status.faces = pinged.and(faces).map_err(unavailable)?;
+        intact
     });
-    let probed = tokio::time::timeout(PROBE_TIMEOUT, probe).await;
-    match probed.unwrap_or_else(|_| Err(unavailable("the matcher does not respond"))) {
+    // The rest of the caller's time is for the response to reach it.
+    let limit = PROBE_TIMEOUT.min(context.remaining() / 5 * 4);
+    let probed = tokio::time::timeout(limit, probe)
+        .await
+        .unwrap_or_else(|_| {
+            let seconds = limit.as_secs_f32();
+            Err(unavailable(format!(
+                "the matcher is slow or down: no response within {seconds:.1} s"
+            )))
+        });
+    match probed {
         Ok(()) => {
             status.ready =
                 required && status.enrolled == status.captures && status.problem.is_empty()

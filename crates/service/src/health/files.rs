@@ -106,7 +106,7 @@ pub(crate) fn matcher_job(service: &Service) -> Option<Job> {
                 };
                 let result = match timeout(MATCHER_PERIOD, client.ping()).await {
                     Ok(result) => result.map_err(|error| error.to_string()),
-                    Err(_) => Err("no response".to_owned()),
+                    Err(_) => Err(format!("no response within {} s", MATCHER_PERIOD.as_secs())),
                 };
                 // One failure is not reported, since it is often a delay.
                 if std::mem::replace(failed, result.is_err()) || result.is_ok() {

@@ -1,6 +1,7 @@
 //! Many files at once, on all voters, with a proxy that holds calls to the real matcher.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use axum::http::StatusCode;
 use banyan_issuance::images::generated_impression as scans;
@@ -17,6 +18,7 @@ use crate::people::register;
 #[derive(Default)]
 struct Traffic {
     is_down: bool,
+    delay: Duration,
     /// Calls whose path contains this wait.
     hold: Option<String>,
     held: usize,
@@ -65,6 +67,8 @@ impl Campaign {
                 };
                 traffic.send_modify(|it| it.held += usize::from(waits(it)));
                 traffic.subscribe().wait_for(|it| !waits(it)).await.unwrap();
+                let delay = traffic.borrow().delay;
+                tokio::time::sleep(delay).await;
                 call.await
             }
         });
@@ -248,4 +252,18 @@ fn the_leader_has_followers_check_and_store_its_uploads() {
     request.images[0].content.truncate(100);
     let refusal = cluster.run(leader.put_card_images(request)).unwrap_err();
     assert!(refusal.message().contains("right-thumb"), "{refusal}");
+}
+
+#[test]
+fn the_status_tells_a_slow_matcher_from_a_silent_one() {
+    let campaign = Campaign::start();
+    let (bureau, traffic) = (&campaign.bureau, &campaign.traffic);
+    campaign.capture([(1, 1)]);
+    bureau.wait(|it| it.ready && it.waiting == 0);
+    traffic.send_modify(|it| it.delay = Duration::from_secs(2));
+    assert!(bureau.wait(|it| it.ready).reachable);
+    traffic.send_modify(|it| it.hold = Some("/".into()));
+    let status = bureau.wait(|it| !it.reachable);
+    assert!(status.problem.contains("no response within"), "{status:?}");
+    campaign.release();
 }
