@@ -70,7 +70,7 @@ pub(crate) async fn list_biometric_reviews(
                 .collect()
         };
         reviews.push(v1::BiometricReview {
-            card: Some(viewer.show(card)),
+            card: Some(viewer.show(card)?),
             findings,
         });
     }

@@ -55,7 +55,7 @@ pub(crate) async fn get_cards(
         if more || !in_area && !viewer.may_see(card)? {
             continue;
         }
-        let mut shown = viewer.show(card);
+        let mut shown = viewer.show(card)?;
         if request.history {
             shown.history = viewer
                 .reading

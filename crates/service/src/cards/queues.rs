@@ -176,10 +176,12 @@ impl Query {
                     return Ok((cards, format!("{day}/{id}")));
                 }
                 skipped += usize::from(!visible);
-                cards.extend(visible.then(|| v1::Card {
-                    capture: None,
-                    ..viewer.show(&card)
-                }));
+                if visible {
+                    cards.push(v1::Card {
+                        capture: None,
+                        ..viewer.show(&card)?
+                    });
+                }
                 self.from = Some((day, CardId(id.0 + 1)));
             }
             if entries.len() <= self.limit {

@@ -68,9 +68,9 @@ impl Viewer {
         denied(&self.actor, Denial::OutsideArea)
     }
 
-    pub(crate) fn show(&self, card: &Card) -> v1::Card {
-        let mode = self.reading.read(|view| view.matching_mode());
-        let required = matches!(mode, Ok(Some(MatchingMode::Required)));
+    pub(crate) fn show(&self, card: &Card) -> Result<v1::Card, ErrorDetail> {
+        let mode = self.reading.read(|view| view.matching_mode())?;
+        let required = mode == Some(MatchingMode::Required);
         let retake = card
             .checks
             .open()
@@ -81,18 +81,18 @@ impl Viewer {
                 Ok(view.card_validity(card, serial, self.today)? == CardValidity::Held)
             }
             _ => view.is_on_hold(card),
-        });
-        let signer_revoked = self.reading.read(|view| has_revoked_signer(view, card));
-        v1::Card {
+        })?;
+        let signer_revoked = self.reading.read(|view| has_revoked_signer(view, card))?;
+        Ok(v1::Card {
             screening: screening(card, required).into(),
             retake: retake.map(|it| it.code()).collect(),
             needs_holder_check: required && card.awaits_holder(self.now),
-            on_hold: matches!(on_hold, Ok(true)),
-            signer_revoked: matches!(signer_revoked, Ok(true)),
+            on_hold,
+            signer_revoked,
             overdue: card.state.is_open() && card.due < self.today,
             expired: card.expires().is_some_and(|last| last < self.today),
             ..card_to_wire(card)
-        }
+        })
     }
 }
 

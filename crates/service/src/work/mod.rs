@@ -179,15 +179,16 @@ impl Walk {
                 return Ok(true);
             }
             let fields = judge(units, &viewer.actor, Action::ReadPerson, &entry.person, day)?;
+            let card = entry.card.map(|it| viewer.show(&it)).transpose()?;
             let mut item = v1::WorkItem {
                 person: Some(
                     viewer
                         .reading
                         .read(|view| for_office(view, &entry.person, fields, viewer.today))?,
                 ),
-                card: entry.card.map(|card| v1::Card {
+                card: card.map(|card| v1::Card {
                     capture: None,
-                    ..viewer.show(&card)
+                    ..card
                 }),
                 ..entry.details
             };
