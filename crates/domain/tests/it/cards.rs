@@ -681,17 +681,32 @@ proptest! {
 
     #[test]
     fn any_sequence_leaves_one_open_file_and_one_valid_card(
-        choices in prop::collection::vec((0..12_usize, 1..12_usize, 0..8_usize), 40),
+        choices in prop::collection::vec((0..12_usize, 1..12_usize, 0..8_usize, 4..16_usize), 40),
     ) {
         use CardStep::*;
         let mut registry = Registry::new();
         registry.steps(&life_cycle(CardGround::FirstIssue));
-        for (ground, length, other) in choices {
+        let (mut revoked, mut signed_by) = (BTreeSet::new(), None);
+        for (round, (ground, length, other, revoke_at)) in (0_u64..).zip(choices) {
+            // A signer serves two rounds. In the third, an older worker names none.
+            let signer = (round % 3 < 2).then_some(1 + round / 3);
             let others = [Return, Withdraw, Reject, Spoil, ReportLost, Hold, Release, Revoke];
             let steps = life_cycle(CardGround::ALL[ground]).into_iter().take(length);
-            for step in steps.chain([others[other].clone()]) {
+            for (at, step) in steps.chain([others[other].clone()]).enumerate() {
                 registry.now.0 += 25_000;
-                let _ = registry.step(step);
+                if let Some(id) = signer.filter(|_| at == revoke_at) {
+                    signers::revoke(&mut registry, id).unwrap();
+                    revoked.insert(id);
+                }
+                let step = signer.filter(|_| step == Lease(60)).map_or(step, signers::lease);
+                match registry.step(step.clone()).map(|()| step) {
+                    Ok(Lease(_) | LeaseFor(..)) => signed_by = signer,
+                    Ok(Deliver) => prop_assert!(
+                        signed_by.is_none_or(|id| !revoked.contains(&id)),
+                        "a revoked signer's card was delivered"
+                    ),
+                    _ => {}
+                }
                 let total = registry.view.card_number(&CardKey::Total).unwrap();
                 let states: Vec<_> = (1..=total).map(|id| registry.card(id).state).collect();
                 prop_assert!(states.iter().filter(|state| state.is_open()).count() <= 1);

@@ -129,6 +129,7 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
     {
         shell(&desk, &format!("{CENTRE} {step} --reason test {pin}"));
     }
+    decide("card revoke-signer 00000000000000ab");
     archived(&desk).await;
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);
@@ -143,6 +144,7 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
         "card file 2: held",
         "card file 1: lost",
         "card file 3: revoked",
+        "card signer 00000000000000ab: revoked",
     ];
     assert_eq!(state["carried_forward"], serde_json::json!(carried));
     assert_eq!(state["discarded"]["RegisterBirth"], 1);

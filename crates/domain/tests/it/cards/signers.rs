@@ -1,10 +1,10 @@
 //! The signers of cards, and their revocation.
 
-use banyan_domain::internal::{SignerId, card_queue_keys};
+use banyan_domain::internal::{SignerId, card_queue_keys, restrictions};
 
 use super::*;
 
-fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejection> {
+pub(super) fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejection> {
     let settings = CardSettings {
         revoked_signers: [SignerId(id)].into(),
         ..Default::default()
@@ -12,7 +12,7 @@ fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejection> {
     registry.send(centre(), Command::ConfigureCards(Box::new(settings)))
 }
 
-fn lease(id: u64) -> CardStep {
+pub(super) fn lease(id: u64) -> CardStep {
     CardStep::LeaseFor(60, SignerId(id))
 }
 
@@ -45,4 +45,24 @@ fn signers_need_level_4() {
     registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
     revoke(&mut registry, 1).unwrap_err();
     registry.step_as(centre(), None, lease(1)).unwrap_err();
+}
+
+#[test]
+fn a_revocation_in_a_discarded_history_is_carried_forward() {
+    let [mut own, mut later] = [Registry::new(), Registry::new()];
+    for registry in [&mut own, &mut later] {
+        registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+        registry.steps(&[lease(1), CardStep::Produce([1; 32])]);
+        revoke(registry, 2).unwrap();
+    }
+    revoke(&mut later, 1).unwrap();
+    let find = |own: &Registry| restrictions(&own.view, &later.view, NOON).unwrap();
+    for restriction in find(&own) {
+        for carried in restriction(&own.view).unwrap() {
+            assert_eq!(carried.line, "card signer 0000000000000001: revoked");
+            own.send(centre(), carried.command).unwrap();
+        }
+    }
+    assert_eq!(own.step(CardStep::Deliver), Err(CardRule::SignatureRevoked));
+    assert!(find(&own).is_empty());
 }
