@@ -78,6 +78,12 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
                     (preview::render(&page, &file))
                 }
                 (facts(&page, card))
+                @if card.serial != 0 && !card.imported {
+                    p.hint {
+                        @if card.signer.is_empty() { (page.t("cards.no_signer")) }
+                        @else { (page.t("cards.signer")) ": " code { (card.signer) } }
+                    }
+                }
                 @if images::are_visible(&page, card) { a href={ (path(id)) "/images" } { (page.t("cards.images")) } }
             }
             section.card {

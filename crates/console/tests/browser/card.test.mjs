@@ -116,6 +116,7 @@ test("a card and its holder", async (t) => {
     await showsSoon(citizen, /ready to collect[^]*Cơ quan đăng ký [^]*Hà Nội/);
     await inspectBoth(citizen, "portal-card-ready");
     await follow(office, "Card file 1");
+    await shows(office, /Signer: [0-9a-f]{16}/);
     await follow(office, "Deliver the card");
     await fill(office, { serial: "102" });
     await follow(office, "Continue");

@@ -17,7 +17,7 @@ use crate::commands::read::Read;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
-use crate::output::{table, text_of};
+use crate::output::{note, table, text_of};
 use crate::session::{Session, Usual};
 
 #[derive(Debug, Args)]
@@ -82,6 +82,9 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
         purpose: arguments.read.here.purpose.clone(),
     };
     let session = Session::open(global, Usual::Nobody)?;
+    if arguments.signer.is_some() {
+        note(super::revocation::NOT_COVERED);
+    }
     let (mut files, mut as_of) = (Vec::new(), None);
     while let Some(wanted) = given(arguments.limit.saturating_sub(files.len() as u32)) {
         request.limit = wanted.min(1_000);

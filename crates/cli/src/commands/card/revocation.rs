@@ -14,6 +14,11 @@ use crate::failure::Failure;
 use crate::global::Global;
 use crate::output::note;
 
+pub(super) const NOT_COVERED: &str = "Cards that record no signer are not covered: imported ones, \
+    and those leased below feature level 4 or by a worker before 0.4.0. They have no `signer` in \
+    `banyan --json card list --state printing,produced,active,held`. See \"Revoke a signer\" in \
+    docs/guides/cards.md.";
+
 #[derive(Debug, Args)]
 pub(crate) struct RevokeSigner {
     /// A signer's certificate, or its id as `card get` shows it
@@ -61,5 +66,6 @@ pub(super) async fn revoke(global: &Global, arguments: &RevokeSigner) -> Result<
     if settings.revoked_signers.is_empty() {
         return Err(Failure::usage("--crl names none of these certificates"));
     }
+    note(NOT_COVERED);
     super::steps::configure(global, &arguments.filing, settings).await
 }
