@@ -108,6 +108,7 @@ async fn a_card_is_issued_verified_held_and_lost() {
     desk.types("grep -a Kinh out/102/EF.DG13 >/dev/null")
         .ends_with(0);
     refuse_unprintable_text(&desk);
+    revoke_listed_signers(&desk);
 
     let stranger = "banyan --json --as registrar@da-nang card";
     step(OFFICE, "hold --document QD-1 --reason custody", 0);
@@ -138,6 +139,50 @@ async fn a_card_is_issued_verified_held_and_lost() {
     desk.types(&format!("grep -l {pin} cluster/nodes/*/banyand.log"))
         .ends_with(1);
     finish(cluster, desk).await;
+}
+
+fn revoke_listed_signers(desk: &Desk) {
+    let write = |name: &str, pem: String| fs::write(desk.folder.join(name), pem).unwrap();
+    let key = || rcgen::KeyPair::generate().unwrap();
+    let mut root = rcgen::CertificateParams::default();
+    root.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Constrained(0));
+    let csca = rcgen::CertifiedIssuer::self_signed(root, key()).unwrap();
+    write("csca.pem", csca.pem());
+    let [kept, listed] = [("kept.pem", 1_u64), ("listed.pem", 2)].map(|(name, serial)| {
+        let mut params = rcgen::CertificateParams::default();
+        params.serial_number = Some(serial.into());
+        let certificate = params.signed_by(&key(), &csca).unwrap();
+        write(name, certificate.pem());
+        let digest = ring::digest::digest(&ring::digest::SHA256, certificate.der());
+        hex::encode(&digest.as_ref()[..8])
+    });
+    let list = rcgen::CertificateRevocationListParams {
+        this_update: rcgen::date_time_ymd(2020, 1, 1),
+        next_update: rcgen::date_time_ymd(2999, 1, 1),
+        crl_number: 1.into(),
+        issuing_distribution_point: None,
+        revoked_certs: vec![rcgen::RevokedCertParams {
+            serial_number: 2.into(),
+            revocation_time: rcgen::date_time_ymd(2020, 1, 1),
+            reason_code: None,
+            invalidity_date: None,
+        }],
+        key_identifier_method: rcgen::KeyIdMethod::Sha256,
+    };
+    write("crl", list.signed_by(&csca).unwrap().pem().unwrap());
+    let revoke = |line: &str, exit| {
+        let line = format!("revoke-signer {line} --crl crl --document QD-9");
+        run(desk, CENTRE, &line, exit)
+    };
+    assert!(
+        revoke("kept.pem --csca csca.pem", 2)
+            .out
+            .contains("names none")
+    );
+    revoke("listed.pem --csca keys/csca.pem", 2);
+    let notes = revoke("kept.pem listed.pem --csca csca.pem", 0).err;
+    assert!(notes.contains(&listed) && !notes.contains(&kept), "{notes}");
+    assert!(notes.contains("no signer are not covered"), "{notes}");
 }
 
 fn refuse_unprintable_text(desk: &Desk) {
@@ -326,6 +371,34 @@ fn look_up(desk: &Desk, pin: &str) {
     let mut provinces = stats["provinces"].as_array().unwrap().iter();
     let stats = provinces.find(|it| it["province"] == "40").unwrap();
     assert_eq!([&stats["holders"], &stats["target"]], [1, 4]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_crop_that_an_officer_previews_is_the_one_stored() {
+    let (cluster, desk) = desk::cluster().await;
+    let pin = resident(&desk, 1);
+    run(&desk, OFFICE, &format!("apply {pin} --document CC01-1"), 0);
+    desk.types("banyan card sample-images scans").ends_with(0);
+    // The right half of the photo is blank.
+    let row = (0..480).flat_map(|x| [if x < 224 && x % 64 < 32 { 60_u8 } else { 200 }; 3]);
+    let (pixels, mut photo) = (Vec::from_iter(row).repeat(320), Vec::new());
+    jpeg_encoder::Encoder::new(&mut photo, 90)
+        .encode(&pixels, 480, 320, jpeg_encoder::ColorType::Rgb)
+        .unwrap();
+    fs::write(desk.folder.join("scans/portrait.jpg"), photo).unwrap();
+    let capture = |options: &str, exit| {
+        let line = format!("capture {pin} --images scans {options}");
+        run(&desk, OFFICE, &line, exit)
+    };
+    capture("--crop 100", 2);
+    let notes = capture("--crop 0 --portrait-out seen.jpg --dry-run", 0).err;
+    assert!(notes.contains("cuts off 50%"), "{notes}");
+    let other = capture("--crop 5 --portrait-out seen.jpg", 2).out;
+    assert!(other.contains("cannot write --portrait-out"), "{other}");
+    capture("--crop 0 --portrait-out seen.jpg", 0);
+    run(&desk, CENTRE, &format!("images {pin} --out copy"), 0);
+    desk.types("cmp seen.jpg copy/portrait.jpg").ends_with(0);
+    finish(cluster, desk).await;
 }
 
 /// Clients of 0.2.0 upload a photo as it is, and name it by that file's hash.
