@@ -150,16 +150,18 @@ bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/int
 	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to docs/internals
 	fi
 
-.PHONY: bench-large bench-nation
-bench-scale: WITHOUT_ETCD := 1
+.PHONY: bench-day bench-large bench-nation
+bench-day bench-scale: WITHOUT_ETCD := 1
+bench-day: RUN := day $(if $(BASELINE),--baseline "$(BASELINE)")
 bench-scale: RUN := scale
 bench-large: RUN := scale --large $(if $(PERSONS),,--persons 20000000)
 bench-nation: RUN := nation
 bench-scale: rocksdb bench-tools ## Measure 200,000 and 2 million persons beside PostgreSQL; updates docs/operate/capacity.md
+bench-day: rocksdb bench-tools ## Find the highest rate of a provincial day; updates the same page
 bench-large: rocksdb ## Measure 20 million persons on one voter and a province; updates the same page
 bench-nation: rocksdb ## Import into 68 real nodes and take the central site down; updates the same page
 # With PERSONS or another PROFILE, the run is a trial and its page goes to target/bench.
-bench-scale bench-large bench-nation:
+bench-day bench-scale bench-large bench-nation:
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
 	bench="$(TARGET)/$(PROFILE:dev=debug)/banyan-bench"

@@ -19,6 +19,15 @@ const JOIN_ROUNDS: f64 = 16.0;
 /// Each figure's name, title and goal. A table shows those that its run measured.
 #[rustfmt::skip]
 const ROWS: &[(&str, &str, Option<Goal>)] = &[
+    ("day_residents", "Residents of the province", None),
+    ("day_registrars", "Registrars", None),
+    ("day_per_s", "Highest rate, requests/s", None),
+    ("day_read_p99_ms", "Read p99 at that rate, ms", None),
+    ("day_document_p99_ms", "Document p99, ms", None),
+    ("day_write_p99_ms", "Write p99, ms", None),
+    ("day_to_baseline", "Highest rate / baseline", Some(AtLeast(3.0))),
+    ("day_look_ups_per_s", "Look-ups alone, per second", None),
+    ("look_ups_to_postgres", "Look-ups / logged PostgreSQL", Some(AtLeast(3.0))),
     ("load_s", "Load time, s", None),
     ("load_time_at_ten_times", "Load time / at a tenth of the rows", Some(AtMost(11.0))),
     ("load_peak_mb", "Peak memory of the load, MB", None),
@@ -47,6 +56,7 @@ const ROWS: &[(&str, &str, Option<Goal>)] = &[
     ("backup_mb", "Backup size, MB", None),
     ("backup_s", "Backup, s", None),
     ("postgres_backup_s", "`pg_basebackup`, s", None),
+    ("backup_to_postgres", "Backup time / PostgreSQL", Some(AtMost(2.0))),
     ("backup_peak_mb", "Peak memory of the node that backs up, MB", None),
     ("restore_s", "Restore, s", None),
     ("restore_to_postgres", "Restore time / PostgreSQL", Some(AtMost(1.5))),
@@ -68,7 +78,7 @@ const ROWS: &[(&str, &str, Option<Goal>)] = &[
 
 #[derive(Args)]
 pub(crate) struct Capacity {
-    /// Results of `banyan-bench scale` or `nation`
+    /// Results of `banyan-bench day`, `scale` or `nation`
     #[arg(long, value_name = "FILE", default_value = "target/bench/scale.json")]
     from: PathBuf,
     /// The page whose tables are replaced

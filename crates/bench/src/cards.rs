@@ -31,6 +31,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::machine::Machine;
+use crate::peers::say;
 use crate::process::{Launch, Running};
 use crate::{cpu, folder, process};
 use scans::Scans;
@@ -198,7 +199,9 @@ impl<'a> Campaign<'a> {
         tokio::time::sleep(IDLE).await;
         let (before, start) = (times(), Instant::now());
 
+        let stage = |name| say(&format!("{name} after {:.1?}", start.elapsed()));
         let files = self.capture(pins, scans).await?;
+        stage("captured");
         let abis = (matcher == Matcher::Real)
             .then(|| self.start_abis())
             .transpose()?;
@@ -211,7 +214,9 @@ impl<'a> Campaign<'a> {
         if matcher != Matcher::None {
             run.enrolled_per_second =
                 Some(cards as f64 / self.drain(|it| it.captures - it.enrolled).await?);
+            stage("enrolled");
             run.screened_per_second = Some(cards as f64 / self.drain(|it| it.waiting).await?);
+            stage("screened");
         }
         self.for_each(&files, async |pin, _| {
             self.clear(pin).await?;
@@ -230,6 +235,7 @@ impl<'a> Campaign<'a> {
         (run.worker_peak_bytes, worker_us) =
             produce(&self.cluster, &program, &signer, &packages).await?;
         run.produce_seconds = start.elapsed().as_secs_f64() - run.enrol_seconds;
+        stage("produced");
         if matcher != Matcher::None {
             self.for_each(&files, async |pin, scans| {
                 self.verify_holder(pin, scans).await

@@ -23,13 +23,18 @@ pub(crate) struct Finished {
 /// Runs a command in `folder`. The arguments are separated by spaces. A partial success is not an
 /// error, so callers must check the effect.
 pub(crate) async fn run(folder: &Path, arguments: &str) -> Result<Finished> {
-    let program = server()?.with_file_name("banyan");
+    run_beside(&server()?, folder, arguments).await
+}
+
+/// As [`run`], with the program beside another server.
+pub(crate) async fn run_beside(server: &Path, folder: &Path, arguments: &str) -> Result<Finished> {
+    let program = server.with_file_name("banyan");
     let started = Instant::now();
     let child = Command::new(&program)
         .arg("--json")
         .args(arguments.split(' '))
         .current_dir(folder)
-        .env("BANYAND_BIN", server()?)
+        .env("BANYAND_BIN", server)
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .kill_on_drop(true)

@@ -89,8 +89,12 @@ impl Cpu {
 /// Waits briefly for background work to end, so that one system's compaction or replay does not
 /// slow the next system's run.
 pub(crate) async fn wait_until_idle() {
+    wait_until_idle_within(IDLE_TIMEOUT).await;
+}
+
+pub(crate) async fn wait_until_idle_within(timeout: Duration) {
     let started = Instant::now();
-    while started.elapsed() < IDLE_TIMEOUT {
+    while started.elapsed() < timeout {
         let before = Cpu::now();
         tokio::time::sleep(IDLE_INTERVAL).await;
         let used = Cpu::now().since(before, 1);

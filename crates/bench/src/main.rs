@@ -9,6 +9,7 @@ mod cards;
 mod cli;
 mod cores;
 mod cpu;
+mod day;
 mod endurance;
 mod figures;
 mod folder;
@@ -54,6 +55,8 @@ struct Line {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Finds the highest rate at which a province's registrars get prompt responses.
+    Day(day::Day),
     /// Measures HTTP look-ups, the cost of shipping access records and their delay.
     Access(access::Access),
     /// Measures webhook deliveries while some subscribers hang.
@@ -80,7 +83,7 @@ enum Command {
     Cards(cards::Cards),
     /// Compares draining a province's outbox with importing the same births.
     Outbox(outbox::Outbox),
-    /// Updates the tables in capacity.md from the results of `scale` or `nation`.
+    /// Updates the tables in capacity.md from the results of `day`, `scale` or `nation`.
     Capacity(capacity::Capacity),
     /// Updates the tables in performance.md from the results of `peers`.
     Report(report::Report),
@@ -95,6 +98,7 @@ fn main() -> anyhow::Result<()> {
     // On the main thread, as the processes that are started need it: they end with the thread that started them.
     runtime.block_on(process::until_told_to_end(async {
         match line.command {
+            Command::Day(arguments) => Box::pin(arguments.run()).await,
             Command::Search(arguments) => Box::pin(search::run(&arguments)).await,
             Command::Ward(arguments) => Box::pin(ward::run(&arguments)).await,
             Command::Webhooks(arguments) => Box::pin(webhooks::run(&arguments)).await,

@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::signal::unix::{SignalKind, signal};
@@ -213,6 +214,12 @@ pub(crate) async fn peak<T>(work: impl Future<Output = T>, sample: impl Fn() -> 
             return (result, most);
         }
     }
+}
+
+/// Lets this process open as many files as the system allows.
+pub(crate) fn raise_open_files() -> io::Result<()> {
+    let (_, max) = getrlimit(Resource::RLIMIT_NOFILE)?;
+    Ok(setrlimit(Resource::RLIMIT_NOFILE, max, max)?)
 }
 
 /// The last lines of a log, for an error.

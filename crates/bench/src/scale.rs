@@ -39,8 +39,6 @@ const LEVEL_WITHIN: Duration = Duration::from_secs(3_600);
 const DISK_PER_PERSON: u64 = 1_000;
 /// The same for PostgreSQL's three servers, their logs, its backup and the restored copy.
 const POSTGRES_DISK_PER_PERSON: u64 = 9_000;
-/// Rows per PostgreSQL transaction. Each commit waits for a standby, which limits its lag.
-const COPIED_AT_ONCE: u64 = 250_000;
 /// Differs from the seed of [`Persons`], who are registered on top of the population.
 const SEED: u64 = 2;
 
@@ -49,7 +47,8 @@ const LARGE_CONFIG: &str = "[storage]\nmemory_budget = \"2GiB\"\nopen_files_max 
 
 /// Each ratio's name, numerator and denominator.
 #[rustfmt::skip]
-const RATIOS: [[&str; 3]; 4] = [
+const RATIOS: [[&str; 3]; 5] = [
+    ["backup_to_postgres", "backup_s", "postgres_backup_s"],
     ["offline_import_to_postgres", "offline_import_per_s", "postgres_copy_per_s"],
     ["disk_to_postgres", "bytes_per_person", "postgres_bytes_per_person"],
     ["restore_to_postgres", "restore_s", "postgres_restore_s"],
@@ -178,10 +177,7 @@ async fn postgres(folder: &Path, count: u64, sheet: &mut Sheet) -> Result<()> {
     let postgres = Postgres::start(&servers, &authority).await?;
     sheet.postgres_version = Some(postgres.version().await?);
     let started = Instant::now();
-    for from in (0..count).step_by(COPIED_AT_ONCE as usize) {
-        let copying = postgres.copy(&persons, from..count.min(from + COPIED_AT_ONCE));
-        tokio::time::timeout(LEVEL_WITHIN, copying).await??;
-    }
+    tokio::time::timeout(LEVEL_WITHIN, postgres.load(&persons, count)).await??;
     sheet.set(
         "postgres_copy_per_s",
         count as f64 / started.elapsed().as_secs_f64(),
@@ -306,7 +302,7 @@ impl<'a> Registry<'a> {
 }
 
 /// Refuses the figures of a run in which a call failed.
-fn checked(figures: Figures) -> Result<Figures> {
+pub(crate) fn checked(figures: Figures) -> Result<Figures> {
     let reason = figures.error.as_deref().unwrap_or_default();
     ensure!(
         figures.errors == 0,

@@ -58,6 +58,8 @@ impl Sheet {
     pub(crate) fn ratio(&mut self, name: &str, top: &str, bottom: &str) -> Result<()> {
         let size = self.sizes.last();
         let ratio = size.and_then(|size| Some(size.get(top)? / size.get(bottom)?));
-        ratio.map_or(Ok(()), |ratio| self.set(name, ratio))
+        ratio
+            .filter(|it| it.is_finite())
+            .map_or(Ok(()), |ratio| self.set(name, ratio))
     }
 }

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode, Uri};
 use bytes::Bytes;
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use serde::Deserialize;
 use tokio::net::TcpSocket;
 use tokio::task::JoinSet;
@@ -38,8 +37,7 @@ impl Vendor {
         address: SocketAddr,
         delay: Duration,
     ) -> std::io::Result<JoinSet<std::io::Result<()>>> {
-        let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
-        setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
+        crate::process::raise_open_files()?;
         let socket = TcpSocket::new_v4()?;
         socket.set_reuseaddr(true)?;
         socket.bind(address)?;

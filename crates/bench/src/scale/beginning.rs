@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use banyan_drill::cluster::{LocalCluster, Options};
+use banyan_drill::cluster::{LocalCluster, Options, find_banyand};
 
 use super::LEVEL_WITHIN;
 use crate::cli::{self, Finished};
@@ -37,6 +37,19 @@ pub(super) async fn load(
     provinces: usize,
     config: &str,
 ) -> Result<(Options, Finished)> {
+    let options = options(folder, voters, provinces, config)?;
+    let import = import(folder, &options).await?;
+    Ok((options, import))
+}
+
+/// Writes the topology, and returns the options of a cluster in `folder`.
+pub(crate) fn options(
+    folder: &Path,
+    voters: usize,
+    provinces: usize,
+    config: &str,
+) -> Result<Options> {
+    fs::create_dir_all(folder)?;
     let topology = folder.join("bench.toml");
     fs::write(
         &topology,
@@ -44,17 +57,22 @@ pub(super) async fn load(
     )?;
     // The daily digest would start five minutes into the measurements.
     let config = format!("[checks]\ndigest_every = \"0s\"\n{config}");
-    let options = banyan::with_config(&config)(Options {
+    Ok(banyan::with_config(&config)(Options {
         ready_within: LEVEL_WITHIN,
         simulated: (0..provinces)
             .map(|number| banyan::learner_site(number) + "-1")
             .collect(),
         ..banyan::local(topology, &folder.join("cluster"))
-    });
-    LocalCluster::prepare(&options)?;
+    }))
+}
+
+/// As [`load`], with the caller's options.
+pub(crate) async fn import(folder: &Path, options: &Options) -> Result<Finished> {
+    LocalCluster::prepare(options)?;
     let command =
         "import forms.csv --offline cluster/nodes/central-1/node.toml --confirm banyan-bench";
-    let import = cli::run(folder, command).await?;
+    let server = find_banyand(options.banyand.as_deref())?;
+    let import = cli::run_beside(&server, folder, command).await?;
     fs::remove_file(folder.join("forms.csv"))?;
-    Ok((options, import))
+    Ok(import)
 }

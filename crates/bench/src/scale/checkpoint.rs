@@ -80,7 +80,7 @@ pub(super) fn copy(checkpoint: &Path, to: &Path) -> anyhow::Result<f64> {
 ///
 /// # Errors
 /// That the folders cannot be read.
-pub(super) async fn quiet(folders: &[PathBuf]) -> anyhow::Result<bool> {
+pub(crate) async fn quiet(folders: &[PathBuf]) -> anyhow::Result<bool> {
     let begun = Instant::now();
     let all = || -> anyhow::Result<Vec<_>> { folders.iter().map(|one| tables(one)).collect() };
     let (mut seen, mut since) = (all()?, Instant::now());

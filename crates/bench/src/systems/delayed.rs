@@ -6,15 +6,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use banyan_drill::cluster::{Options, PortPolicy};
+use banyan_drill::cluster::{LocalCluster, Options, PortPolicy};
 
-use super::banyan::{Banyan, Timing, with_config};
+use super::banyan::{Banyan, Timing, local, with_config};
 use crate::process::free_ports;
 use crate::proxy::{Delay, Proxy};
 
 const GRACE: Duration = Duration::from_secs(10);
 
-/// Three voters whose traffic passes a proxy. Clients are not delayed.
+/// Nodes whose traffic passes a proxy. Clients are not delayed.
 pub(crate) struct Delayed {
     pub(crate) banyan: Banyan,
     _proxy: Proxy,
@@ -34,13 +34,25 @@ impl Delayed {
     ) -> anyhow::Result<Delayed> {
         let mut banyan = Banyan::start_with(folder, timing, 0, with_config(extra)).await?;
         banyan.cluster.stop(GRACE).await?;
+        drop(banyan);
+        Self::restart(
+            local(folder.join("bench.toml"), &folder.join("cluster")),
+            delay,
+        )
+        .await
+    }
+
+    /// Starts a stopped cluster behind a proxy.
+    pub(crate) async fn restart(options: Options, delay: &Delay) -> anyhow::Result<Delayed> {
+        let stopped = LocalCluster::attach(&options.directory)?;
         let mut proxy = Proxy::new(delay.clone());
-        for node in banyan.cluster.topology().nodes() {
+        for node in stopped.topology().nodes() {
             let [port]: [u16; 1] = free_ports()?;
             let to = SocketAddr::from(([127, 0, 0, 1], port));
-            let file = banyan.cluster.layout().node_config(node.name());
+            let file = stopped.layout().node_config(node.name());
             let mut text = std::fs::read_to_string(&file)
                 .with_context(|| format!("cannot read {}", file.display()))?;
+            text.truncate(text.find("\n[listen]").unwrap_or(text.len()));
             let _ = write!(text, "\n[listen]\npeer = \"{to}\"\n");
             std::fs::write(&file, text)?;
             let at = node.peer_endpoint();
@@ -49,15 +61,11 @@ impl Delayed {
                 .await
                 .with_context(|| format!("cannot listen on {at}"))?;
         }
-        drop(banyan);
         // The proxy now listens on the peer ports, so they are not expected to be free.
-        let behind_proxy = |options| Options {
-            ports: PortPolicy::Given,
-            ..options
-        };
-        let banyan = Banyan::start_with(folder, timing, 0, behind_proxy).await?;
+        let ports = PortPolicy::Given;
+        let cluster = LocalCluster::start(Options { ports, ..options }).await?;
         Ok(Delayed {
-            banyan,
+            banyan: Banyan { cluster },
             _proxy: proxy,
         })
     }

@@ -13,8 +13,19 @@ use crate::persons::Persons;
 const PERSONS: &str = "copy person (id, pin, cmnd, form, search_name, birth_date, domicile, version) from stdin binary";
 const VERSIONS: &str =
     "copy person_version (person, version, record, office, recorded_at) from stdin binary";
+/// Rows per transaction. Each commit waits for a standby, which limits its lag.
+const COPIED_AT_ONCE: u64 = 250_000;
 
 impl Postgres {
+    /// Copies the first `count` persons in.
+    pub(crate) async fn load(&self, persons: &Persons, count: u64) -> anyhow::Result<()> {
+        for from in (0..count).step_by(COPIED_AT_ONCE as usize) {
+            self.copy(persons, from..count.min(from + COPIED_AT_ONCE))
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Copies the persons of these numbers with their versions in, two tables at once, and commits; a synchronous standby has them then.
     ///
     /// # Errors
