@@ -20,6 +20,7 @@ use crate::error::{CallError, ConnectError};
 use crate::options::{Options, Stats, SubmitOptions};
 use crate::retry::{End, Journey, Roaming};
 use crate::target::{Target, normal_url};
+use crate::window::Window;
 
 /// A leader that could not be reached is not tried again sooner.
 const FORWARD_TIME: Duration = Duration::from_secs(30);
@@ -80,6 +81,7 @@ pub(crate) struct Shared {
     pub(crate) options: Options,
     pub(crate) channels: Channels,
     pub(crate) budget: RetryBudget,
+    pub(crate) window: Window,
     leader: Mutex<Option<Target>>,
     /// Until then writes are forwarded by the nodes that can be reached, since the leader could not.
     forward_until: Mutex<Option<Instant>>,
@@ -180,6 +182,7 @@ impl Client {
                 options,
                 channels,
                 budget: RetryBudget::new(),
+                window: Window::default(),
                 leader: Mutex::new(None),
                 forward_until: Mutex::new(None),
                 random: Mutex::new(StdRng::from_os_rng()),
@@ -231,7 +234,7 @@ impl Client {
             queue: false,
             sent_before: false,
         };
-        let mut journey = self.write_journey(options)?;
+        let mut journey = self.write_journey(options)?.taking_turns();
         let answer = journey
             .run(|link, time| {
                 let request = request.clone();

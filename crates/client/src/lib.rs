@@ -38,6 +38,7 @@ mod scan;
 mod streams;
 mod target;
 mod token;
+mod window;
 
 pub use batch::{BatchSubmitted, Submission};
 pub use client::{Client, Submitted};

@@ -10,7 +10,7 @@ use std::time::Duration;
 /// before the first two leader hints in a row, nor before an endpoint that the call has not tried yet.
 ///
 /// After a refusal for overload, a retry also waits for the client's retry budget, which successful
-/// calls refill.
+/// calls refill. Single writes then take turns, each for at most half of its remaining time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
     /// Time for a whole call with all its tries. 30 s by default. A try that sends or receives

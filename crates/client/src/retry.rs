@@ -14,6 +14,7 @@ use crate::client::{Shared, distinct};
 use crate::link::Link;
 use crate::options::{Options, Stats};
 use crate::target::{Target, normal_url};
+use crate::window::Window;
 
 /// Leader hints in a row that are followed without a pause. More than two means that nodes disagree.
 const HINTS_AT_ONCE_MAX: u32 = 2;
@@ -71,6 +72,8 @@ pub(crate) struct Journey<'a> {
     reported: Option<Trouble>,
     /// Writes are forwarded by the nodes that are called.
     forwarding: bool,
+    /// Where each attempt waits for its turn, if anywhere.
+    window: Option<&'a Window>,
     stats: Stats,
 }
 
@@ -102,6 +105,7 @@ impl<'a> Journey<'a> {
             referrer: None,
             reported: None,
             forwarding: shared.forwards(),
+            window: None,
             stats: Stats::default(),
         }
     }
@@ -144,6 +148,13 @@ impl<'a> Journey<'a> {
     /// longer than the timeout would otherwise get the same work again and again, and never catch up.
     pub(crate) fn with_growing_try_timeout(mut self) -> Self {
         self.try_timeout_grows = true;
+        self
+    }
+
+    /// Queues each attempt during overload, unless the caller handles refusals itself.
+    pub(crate) fn taking_turns(mut self) -> Self {
+        let shared = self.shared;
+        self.window = shared.options.tries_max.is_none().then_some(&shared.window);
         self
     }
 
@@ -197,7 +208,19 @@ impl<'a> Journey<'a> {
         Fut: Future<Output = Result<T, Status>>,
     {
         loop {
-            match self.attempt_once(&mut attempt).await {
+            let turn = match self.window {
+                Some(window) => Some(window.enter(self.stats.tries > 0, self.left() / 2).await),
+                None => None,
+            };
+            let result = self.attempt_once(&mut attempt).await;
+            match (turn, &result) {
+                (Some(turn), Ok(_)) => turn.served(),
+                (Some(turn), Err(trouble)) if matches!(trouble.next, Next::Wait(_)) => {
+                    turn.refused()
+                }
+                _ => {}
+            }
+            match result {
                 Ok(answer) => {
                     self.hints_in_row = 0;
                     if served(&answer) {
