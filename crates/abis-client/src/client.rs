@@ -10,6 +10,7 @@ use reqwest::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::body::{Body, Image, image};
 use crate::transport::{Reply, Transport, printable};
 use crate::{Candidate, Comparison, Error, Evidence, Ids, Kind, Options, Sample, SetupError};
 
@@ -77,12 +78,12 @@ impl Client {
         samples: &[Sample],
     ) -> Result<(), Error> {
         let path = ["v1", "persons", person, "encounters", encounter];
-        let body = json!({
+        let fields = json!({
             "status": "ACTIVE",
             "encounterType": "enrollment",
             "galleries": [gallery],
-            "biometricData": Value::from_iter(samples.iter().map(Sample::to_osia)),
         });
+        let body = Body::of(fields, samples.iter().map(image).collect());
         let mut reply = self.0.send(Method::POST, &path, &[], Some(&body)).await?;
         if reply.status == StatusCode::CONFLICT {
             reply = self.0.send(Method::PUT, &path, &[], Some(&body)).await?;
@@ -142,7 +143,7 @@ impl Client {
         person: &str,
         probe: &[Sample],
     ) -> Result<Comparison, Error> {
-        let body = |face| Some(json!({"biometricData": modality(probe, face)?}));
+        let body = |face| Some(Body::of(json!({}), modality(probe, face)?));
         self.comparison(&["v1", "verify", gallery, person], body(false), body(true))
             .await
     }
@@ -154,9 +155,10 @@ impl Client {
         reference: &[Sample],
     ) -> Result<Comparison, Error> {
         let body = |face| {
-            Some(
-                json!({"biometricData1": modality(probe, face)?, "biometricData2": modality(reference, face)?}),
-            )
+            Some(Body::pair(
+                modality(probe, face)?,
+                modality(reference, face)?,
+            ))
         };
         self.comparison(&["v1", "verify"], body(false), body(true))
             .await
@@ -166,15 +168,18 @@ impl Client {
     /// Returns [`Error::Refused`] with a reason if the ABIS cannot use a portrait. OSIA has no
     /// quality check, so this compares the portrait with itself.
     pub async fn check_portrait(&self, image: &[u8]) -> Result<(), Error> {
-        let data = [Sample {
-            kind: Kind::Face,
-            image: image.into(),
-        }
-        .to_osia()];
-        let body = json!({"biometricData1": data, "biometricData2": data});
+        let portrait = (Kind::Face, image);
+        self.compare_pair(portrait, portrait).await.map(drop)
+    }
+
+    async fn compare_pair(
+        &self,
+        probe: Image<'_>,
+        reference: Image<'_>,
+    ) -> Result<Option<Evidence>, Error> {
+        let body = Body::pair(vec![probe], vec![reference]);
         self.evidence(&["v1", "verify"], Some(body))
             .await
-            .map(drop)
             .map_err(misconfigured)
     }
 
@@ -247,13 +252,13 @@ impl Client {
     async fn search(
         &self,
         gallery: &str,
-        data: Option<Vec<Value>>,
+        data: Option<Vec<Image<'_>>>,
         max: usize,
     ) -> Result<Vec<Hit>, Error> {
         let Some(data) = data else {
             return Ok(Vec::new());
         };
-        let body = json!({"filter": {}, "biometricData": data});
+        let body = Body::of(json!({"filter": {}}), data);
         let reply = self
             .0
             .send(
@@ -271,8 +276,8 @@ impl Client {
     async fn comparison(
         &self,
         path: &[&str],
-        fingers: Option<Value>,
-        face: Option<Value>,
+        fingers: Option<Body<'_>>,
+        face: Option<Body<'_>>,
     ) -> Result<Comparison, Error> {
         Ok(Comparison {
             fingers: self.evidence(path, fingers).await?,
@@ -283,7 +288,7 @@ impl Client {
     async fn evidence(
         &self,
         path: &[&str],
-        body: Option<Value>,
+        body: Option<Body<'_>>,
     ) -> Result<Option<Evidence>, Error> {
         let Some(body) = body else { return Ok(None) };
         let Verification { decision, scores } = self
@@ -314,9 +319,9 @@ pub fn url_of(client: &Client) -> &str {
 }
 
 /// Returns the portraits or the fingerprints, if there are any.
-fn modality(samples: &[Sample], face: bool) -> Option<Vec<Value>> {
+fn modality(samples: &[Sample], face: bool) -> Option<Vec<Image<'_>>> {
     let samples = samples.iter().filter(|it| (it.kind == Kind::Face) == face);
-    Some(Vec::from_iter(samples.map(Sample::to_osia))).filter(|it| !it.is_empty())
+    Some(Vec::from_iter(samples.map(image))).filter(|it| !it.is_empty())
 }
 
 fn found<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {

@@ -5,6 +5,7 @@
 
 #![deny(missing_docs)]
 
+mod body;
 mod client;
 mod error;
 mod evidence;

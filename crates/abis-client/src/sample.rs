@@ -93,18 +93,24 @@ pub struct Sample {
 impl Sample {
     /// Returns the sample as OSIA's `BiometricData`.
     pub fn to_osia(&self) -> Value {
-        let mut data = self.kind.to_osia();
+        let mut data = describe(self.kind, &self.image);
         data["image"] = BASE64_STANDARD.encode(&self.image).into();
-        let (compression, media_type) = match self.image[..] {
-            [0xff, 0xd8, ..] => ("JPEG", "image/jpeg"),
-            [0xff, 0xa0, ..] => ("WSQ", "image/x-wsq"),
-            [0x89, b'P', ..] => ("PNG", "image/png"),
-            _ => return data,
-        };
-        data["compression"] = compression.into();
-        data["mimeType"] = media_type.into();
         data
     }
+}
+
+/// Returns OSIA's `BiometricData` without the image itself.
+pub(crate) fn describe(kind: Kind, image: &[u8]) -> Value {
+    let mut data = kind.to_osia();
+    let (compression, media_type) = match image {
+        [0xff, 0xd8, ..] => ("JPEG", "image/jpeg"),
+        [0xff, 0xa0, ..] => ("WSQ", "image/x-wsq"),
+        [0x89, b'P', ..] => ("PNG", "image/png"),
+        _ => return data,
+    };
+    data["compression"] = compression.into();
+    data["mimeType"] = media_type.into();
+    data
 }
 
 impl fmt::Debug for Sample {

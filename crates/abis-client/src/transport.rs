@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
+use crate::body::Body;
 use crate::{Error, Options, SetupError, check_id, parse_url};
 
 /// The calls that one client has in flight, each on its own connection. Further calls wait.
@@ -50,7 +51,7 @@ impl Transport {
         method: Method,
         path: &[&str],
         query: &[(&str, usize)],
-        body: Option<&Value>,
+        body: Option<&Body<'_>>,
     ) -> Result<Reply, Error> {
         let _call = self.calls.acquire().await;
         let mut request = self
@@ -60,7 +61,7 @@ impl Transport {
         if let Some(body) = body {
             request = request
                 .header("content-type", "application/json")
-                .body(body.to_string());
+                .body(body.encode());
         }
         let reply = Box::pin(exchange(request)).await;
         // A vendor may forbid paths outside OSIA, which says nothing about the credentials.

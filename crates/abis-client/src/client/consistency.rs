@@ -3,16 +3,14 @@
 //! OSIA has no call for this, so a vendor's system gets one `verifyFromBio` for each pair of images.
 //! `banyan-abis` checks a whole capture in one request.
 
-use std::slice::from_ref;
-
 use banyan_fingerprint::slap_fingers;
 use futures::future::{try_join, try_join_all};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use reqwest::Method;
 use serde::Deserialize;
-use serde_json::json;
 
 use super::{Client, Verification, misconfigured, modality, unless_refused};
+use crate::body::{Body, Image, image};
 use crate::{Error, Kind, Sample};
 
 /// Comparisons between the fingers of one capture that are in flight.
@@ -82,17 +80,14 @@ impl Client {
         from: &Sample,
         earlier: &[Sample],
     ) -> Result<bool, Error> {
-        let relabelled = Sample {
-            kind: from.kind,
-            ..finger.clone()
-        };
+        let relabelled = (from.kind, &finger.image[..]);
         if self.matches(relabelled, from).await? != Some(true) {
             return Ok(false);
         }
         let Some(own) = earlier.iter().find(|it| it.kind == finger.kind) else {
             return Ok(true);
         };
-        Ok(self.matches(finger.clone(), own).await? != Some(true))
+        Ok(self.matches(image(finger), own).await? != Some(true))
     }
 
     /// Returns a probe in which the ABIS counts each finger once, however often it was scanned.
@@ -108,10 +103,8 @@ impl Client {
         rolled: &[Sample],
         slaps: &[Sample],
     ) -> Result<Consistency, Error> {
-        let body = json!({
-            "biometricData1": modality(rolled, false),
-            "biometricData2": modality(slaps, false),
-        });
+        let [rolled, slaps] = [rolled, slaps].map(|it| modality(it, false).unwrap_or_default());
+        let body = Body::pair(rolled, slaps);
         let reply = self
             .0
             .send(Method::POST, &["v1", "verify"], &[], Some(&body))
@@ -159,7 +152,7 @@ impl Client {
         let mut outcomes = Vec::new();
         for &position in slap_fingers(slap) {
             let outcome = match (find(rolled, position), find(slaps, slap)) {
-                (Some(finger), Some(image)) => self.matches(finger.clone(), image).await?,
+                (Some(finger), Some(flat)) => self.matches(image(finger), flat).await?,
                 (Some(_), None) => None,
                 (None, _) => continue,
             };
@@ -172,10 +165,7 @@ impl Client {
         let pairs = (0..fingers.len()).flat_map(|at| (0..at).map(move |other| (at, other)));
         let compare = |pair @ (at, other): (usize, usize)| async move {
             // An ABIS need not compare different positions.
-            let relabelled = Sample {
-                kind: fingers[other].kind,
-                ..fingers[at].clone()
-            };
+            let relabelled = (fingers[other].kind, &fingers[at].image[..]);
             let outcome = self.matches(relabelled, &fingers[other]).await?;
             Ok::<_, Error>((outcome == Some(true)).then_some(pair))
         };
@@ -193,9 +183,12 @@ impl Client {
     }
 
     /// `None` if the ABIS cannot tell.
-    async fn matches(&self, probe: Sample, reference: &Sample) -> Result<Option<bool>, Error> {
-        let comparison = unless_refused(self.compare(&[probe], from_ref(reference)).await)?;
-        Ok(comparison.fingers.map(|it| it.matched))
+    async fn matches(&self, probe: Image<'_>, reference: &Sample) -> Result<Option<bool>, Error> {
+        if probe.0 == Kind::Face || reference.kind == Kind::Face {
+            return Ok(None);
+        }
+        let evidence = unless_refused(self.compare_pair(probe, image(reference)).await)?;
+        Ok(evidence.map(|it| it.matched))
     }
 }
 
