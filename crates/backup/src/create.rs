@@ -9,7 +9,7 @@ use banyan_wire::backup::RestoredState;
 use banyan_wire::json::timestamp;
 use banyan_wire::v1::BackupSummary;
 use bytes::Bytes;
-use futures::stream::{FuturesUnordered, TryStreamExt as _};
+use futures::stream::{FuturesUnordered, StreamExt as _, TryStreamExt as _};
 
 use crate::Replica;
 use crate::error::{BackupError, Result, local};
@@ -168,16 +168,28 @@ impl Upload<'_> {
             Ok::<_, BackupError>(Some((name, data.len() as u64)))
         };
         let (mut uploads, mut uploaded) = (FuturesUnordered::new(), Vec::new());
-        let (mut hasher, mut parity) = (blake3::Hasher::new(), Vec::new());
+        let (mut hasher, mut parity) = (Box::<blake3::Hasher>::default(), Vec::new());
         for (offset, name) in chunks(file) {
-            if uploads.len() >= CONCURRENCY {
-                uploaded.extend(uploads.try_next().await?.flatten());
-            }
-            let data = checkpoint
-                .read(number, offset, CHUNK_BYTES)
-                .map_err(local)?;
-            hasher.update(&data);
-            add_to_parity(&mut parity, &data);
+            let held = checkpoint.clone();
+            // The earlier chunks are encrypted and sent while this one is read.
+            let mut reading = tokio::task::spawn_blocking(move || {
+                let data = held.read(number, offset, CHUNK_BYTES).map_err(local)?;
+                hasher.update(&data);
+                add_to_parity(&mut parity, &data);
+                Ok::<_, BackupError>((data, hasher, parity))
+            });
+            let data;
+            (data, hasher, parity) = loop {
+                let has_room = uploads.len() < CONCURRENCY;
+                tokio::select! {
+                    biased;
+                    Some(done) = uploads.next() => {
+                        let done: Result<Option<(String, u64)>> = done;
+                        uploaded.extend(done?);
+                    }
+                    read = &mut reading, if has_room => break read.map_err(local)??,
+                }
+            };
             uploads.push(ensure(name, data));
         }
         uploaded.extend(uploads.try_collect::<Vec<_>>().await?.into_iter().flatten());

@@ -9,7 +9,7 @@ use nix::errno::Errno;
 use super::checkpoint::{Checkpoint, CheckpointFile};
 use super::digest;
 use super::span::SPAN_BYTES;
-use super::verify::{verify_digest, verify_file, verify_records};
+use super::verify::{VerifyError, verify_digest, verify_file, verify_records};
 use crate::fault::Fault;
 use crate::files;
 use crate::scrub::{Pace, ScrubError};
@@ -69,12 +69,13 @@ pub fn scrub_new_files(checkpoint: &Checkpoint, known: &BTreeSet<[u8; 32]>) -> R
     // Comparing it would read every record.
     manifest.digest = None;
     let check = || {
-        let mut sound = BTreeSet::new();
-        for file in &manifest.files {
+        let results = apart.map(&manifest.files, |file| {
             let is_known = file.name.ends_with(".sst") && known.contains(&file.blake3);
-            if is_known || verify_file(&apart.files, directory, file)? {
-                sound.insert(file.name.as_str());
-            }
+            Ok::<_, VerifyError>(is_known || verify_file(&apart.files, directory, file)?)
+        });
+        let mut sound = BTreeSet::new();
+        for (file, is_sound) in manifest.files.iter().zip(results) {
+            sound.extend(is_sound?.then_some(file.name.as_str()));
         }
         verify_records(directory, &manifest, apart, &sound)
     };
