@@ -81,6 +81,7 @@ impl Face {
 /// A font and the glyphs that one document uses.
 pub(crate) struct Font {
     pub(crate) name: Name<'static>,
+    pub(crate) is_used: bool,
     face: Face,
     subset: GlyphRemapper,
     characters: BTreeMap<u16, char>,
@@ -90,6 +91,7 @@ impl Font {
     pub(crate) fn new(name: &'static str, file: &'static [u8]) -> Self {
         Self {
             name: Name(name.as_bytes()),
+            is_used: false,
             face: Face::parse(file).expect("the built-in fonts are valid"),
             subset: GlyphRemapper::new(),
             characters: BTreeMap::new(),

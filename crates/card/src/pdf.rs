@@ -135,6 +135,7 @@ impl Canvas {
         let ([x, mut y, width, _], Style(typeface, _, [r, g, b])) = (area, style);
         let (glyphs, size) = self.fit(field, text, area, style)?;
         let font = &mut self.fonts[typeface as usize];
+        font.is_used = true;
         self.page
             .set_fill_rgb(r, g, b)
             .begin_text()
@@ -191,7 +192,7 @@ impl Canvas {
                 .filter(Filter::DctDecode);
         }
         let mut fonts = Vec::new();
-        for font in &self.fonts {
+        for font in self.fonts.iter().filter(|it| it.is_used) {
             fonts.push((font.name, font.embed(&mut pdf, &mut next)?));
         }
         let (width, height) = self.size;

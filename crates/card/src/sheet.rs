@@ -1,6 +1,6 @@
 //! The printed form of an issued document: labelled values and a QR code on A4 pages.
 
-use qrcodegen::{QrCode, QrCodeEcc};
+use qrcodegen::{Mask, QrCode, QrCodeEcc, QrSegment, Version};
 
 use crate::ProduceError;
 use crate::layout::{INK, PAPER, TEAL};
@@ -97,8 +97,18 @@ impl Sheet {
 
     fn draw(&self, is_specimen: bool) -> Result<Vec<u8>, ProduceError> {
         // Without an ECI designator, which some hand scanners would type out.
-        let code = QrCode::encode_text(&self.code, QrCodeEcc::Medium)
-            .map_err(|_| ProduceError::TooLong { field: "QR code" })?;
+        let segments = QrSegment::make_segments(&self.code);
+        // Encoded and signed data looks random under every mask, and scoring all eight is slow.
+        let (level, mask) = (QrCodeEcc::Medium, Some(Mask::new(2)));
+        let code = QrCode::encode_segments_advanced(
+            &segments,
+            level,
+            Version::MIN,
+            Version::MAX,
+            mask,
+            true,
+        )
+        .map_err(|_| ProduceError::TooLong { field: "QR code" })?;
         let mut canvas = Canvas::new(210.0, 297.0);
         canvas.keeps_names = true;
         canvas.describe(&self.title.join(" / "), &self.code, CODE);

@@ -1,5 +1,8 @@
 //! The wording of documents, shared by the PDF, the console and the command line.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use banyan_wire::text::{CodeList, ETHNICITIES, RELIGIONS, country_names};
 use banyan_wire::v1::{DocumentFact, IssuedDocument};
 
@@ -14,9 +17,11 @@ pub enum Language {
 
 impl Language {
     pub fn find(self, key: &str) -> Option<&'static str> {
-        let mut lines = include_str!("words.txt").lines();
-        let texts = lines.find_map(|line| line.strip_prefix(key)?.strip_prefix(" | "))?;
-        texts.split(" | ").nth(self as usize)
+        static WORDS: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
+            let lines = include_str!("words.txt").lines();
+            lines.filter_map(|line| line.split_once(" | ")).collect()
+        });
+        WORDS.get(key)?.split(" | ").nth(self as usize)
     }
 
     /// The title of a kind, the label of a fact, or a sentence.
