@@ -119,8 +119,8 @@ pub mod internal {
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
     pub use crate::state::{Likeness, search_names};
     pub use crate::state::{
-        WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, visit_all_tasks,
-        visit_moves_in, work_localities,
+        WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, registers,
+        visit_all_tasks, visit_moves_in, visit_registrations, work_localities,
     };
     pub use crate::state::{guest_localities, quality_counts, resident_counts, unsettled_counts};
     pub use crate::state::{scrub_new_files, serials_used, unreserved};

@@ -9,11 +9,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use banyan_domain::{
-    AreaCode, AuditRecord, CalendarDate, Command, CommandName, Decision, Envelope, IdempotencyKey,
-    Principal, Timestamp, VersionNumber, View as _, ViewFault,
+    AreaCode, AuditRecord, CalendarDate, Command, CommandName, Envelope, IdempotencyKey, Principal,
+    Timestamp, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
-use banyan_storage::internal::{first_index_since, visit_audit};
+use banyan_storage::internal::{first_index_since, registers, visit_registrations};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
@@ -162,15 +162,6 @@ fn has_reserved_pin(view: &ReadView, it: &AuditRecord) -> Result<bool, ViewFault
         .map_or(Ok(false), |pin| view.is_reserved(&pin))
 }
 
-/// Whether a command is about somebody who has no record yet.
-pub(crate) const fn registers(command: CommandName) -> bool {
-    use CommandName::{RecordUnidentifiedDeath, RegisterBirth, RegisterPerson, ReservePin};
-    matches!(
-        command,
-        RegisterPerson | RegisterBirth | RecordUnidentifiedDeath | ReservePin
-    )
-}
-
 impl Service {
     /// Once in each term, counts what registrars have registered today under any leader.
     pub(crate) async fn recount_registrations(&self, within: Duration) -> Result<(), ErrorDetail> {
@@ -196,12 +187,8 @@ impl Service {
             let mut of_provinces = BTreeMap::<_, BTreeMap<_, BTreeSet<_>>>::new();
             service.read_local(|view| {
                 let (units, first) = (view.units()?.on(day), day.midnight_in_viet_nam());
-                visit_audit(view, first_index_since(view, first)?, |it| {
-                    if let Some(area) = it.actor.role.area()
-                        && it.decision == Decision::Accepted
-                        && registers(it.command)
-                        && has_reserved_pin(view, it) != Ok(true)
-                    {
+                visit_registrations(view, first_index_since(view, first)?, |area, it| {
+                    if has_reserved_pin(view, it) != Ok(true) {
                         let areas = of_provinces.entry(units.province_around(area)).or_default();
                         let sent = service.allotments.sent_by(&it.actor.principal, it.key);
                         areas.entry(area).or_default().insert(sent);

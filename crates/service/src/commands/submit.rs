@@ -579,7 +579,7 @@ pub(crate) fn refuses_key(rejection: &Rejection) -> bool {
 
 /// Whether the command is about somebody who has no record yet.
 fn registers(command: &Command) -> bool {
-    super::quota::registers(command.name())
+    banyan_storage::internal::registers(command.name())
 }
 
 /// Whether the command would be given a new number.

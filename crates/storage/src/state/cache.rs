@@ -36,7 +36,8 @@ pub(super) const COUNTS: [u8; 7] = [
     statistics::EVENTS,
 ];
 /// Tags of large indexes in which apply looks up no single keys.
-const UNCACHED: [u8; 8] = [
+const UNCACHED: [u8; 9] = [
+    schema::tags::REGISTRAR_ENTRY,
     schema::tags::WORK,
     schema::tags::AUDIT_BY_OFFICER,
     schema::tags::BY_AREA,

@@ -57,7 +57,7 @@ pub use examine::released::{IntegrityReport, Violation};
 pub use examine::{BREACHES_TOLD_MAX, Invariant};
 pub use guests::{Guest, guest_localities};
 pub use install::{Incoming, InstallError, InstallStep, VerifiedCheckpoint};
-pub use offices::{enrollments_in, imports_in, last_entry_by};
+pub use offices::{enrollments_in, imports_in, last_entry_by, registers, visit_registrations};
 pub use readers::{LONG_READS_MAX, ReadersBusy};
 pub use records::{Records, Snapshot, open};
 pub use reservations::{Reserved, Series, serials_used, unreserved};

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | 0xd2 | principal, a zero byte, inverted log index 8 |
 //! | 0xd3 | the tag of an import or draft 1, locality 6, the rest of its key |
+//! | 0xd4 | the log index 8 of an entry in which a registrar has registered somebody |
 //!
 //! Entries have no value and are never removed. An officer has one for each log entry, however many
 //! commands it holds. Their sources are not ordered by record, so the migration has its own cursor.
@@ -13,14 +14,18 @@ use std::collections::BTreeSet;
 use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::drafts::{DraftKind, DraftVersion};
 use banyan_domain::internal::{Area, office_locality};
-use banyan_domain::{AreaCode, Locality, Mutation, PersonId, VersionNumber, View, ViewFault};
+use banyan_domain::{
+    AreaCode, AuditRecord, CommandName, Decision, Locality, Mutation, PersonId, VersionNumber,
+    View, ViewFault,
+};
 use banyan_wire::record::{decode_audit, decode_draft};
 
 use super::batch::Changes;
+use super::changed::visit_audit;
 use super::records::Records;
-use super::schema::tags::{AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT};
+use super::schema::tags::{AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT, REGISTRAR_ENTRY};
 use super::schema::{self, BACKFILL_KEY, Family, directory, locality_bytes};
-use super::view::{StateView, fault};
+use super::view::{StateView, fault, has_work_index};
 
 const ENROLLMENT: u8 = DraftKind::Enrollment as u8;
 
@@ -45,6 +50,34 @@ fn officer_key(principal: &str, log_index: u64) -> Vec<u8> {
         &(!log_index).to_be_bytes(),
     ]
     .concat()
+}
+
+fn entry_key(log_index: u64) -> Vec<u8> {
+    [&[REGISTRAR_ENTRY][..], &log_index.to_be_bytes()].concat()
+}
+
+/// Whether a command is about somebody who has no record yet.
+#[must_use]
+pub const fn registers(command: CommandName) -> bool {
+    use CommandName::{RecordUnidentifiedDeath, RegisterBirth, RegisterPerson, ReservePin};
+    matches!(
+        command,
+        RegisterPerson | RegisterBirth | RecordUnidentifiedDeath | ReservePin
+    )
+}
+
+/// Returns the registrar's area, if the record is of a registrar's accepted registration.
+fn registering_area(record: &AuditRecord) -> Option<AreaCode> {
+    let is_registration = record.decision == Decision::Accepted && registers(record.command);
+    record.actor.role.area().filter(|_| is_registration)
+}
+
+fn audit_keys(record: &AuditRecord) -> impl Iterator<Item = Vec<u8>> {
+    let index = record.position.index;
+    let entry = registering_area(record).map(|_| entry_key(index));
+    entry
+        .into_iter()
+        .chain([officer_key(record.actor.principal.as_str(), index)])
 }
 
 fn area_key(source: &[u8], locality: Locality) -> Vec<u8> {
@@ -94,10 +127,7 @@ impl OfficeWriter {
     ) -> Result<(), ViewFault> {
         for mutation in mutations {
             match mutation {
-                Mutation::AppendAudit(it) => {
-                    self.0
-                        .insert(officer_key(it.actor.principal.as_str(), it.position.index));
-                }
+                Mutation::AppendAudit(it) => self.0.extend(audit_keys(it)),
                 Mutation::SetDirectory(key @ DirectoryKey::Import(..), Some(_)) => {
                     self.0.extend(import_key(&directory::key(key)))
                 }
@@ -162,8 +192,8 @@ impl<S: Records> StateView<S> {
                 .scan(family, from.max(first), until, |key, value| {
                     let keys = match schema::parse_audit_key(key) {
                         Some((index, ordinal)) => {
-                            let actor = decode_audit(index, ordinal, value).map_err(fault)?.actor;
-                            Keys::from([officer_key(actor.principal.as_str(), index)])
+                            audit_keys(&decode_audit(index, ordinal, value).map_err(fault)?)
+                                .collect()
                         }
                         None if key[0] == DRAFT => {
                             enrollment_keys(self, key, &decode_draft(value).map_err(fault)?)?
@@ -217,6 +247,36 @@ pub fn last_entry_by(
             Ok(false)
         })?;
     Ok(found)
+}
+
+/// Visits registrars' accepted registrations from a log index on. Below feature level 4, this
+/// reads all other audit records too.
+pub fn visit_registrations(
+    view: &StateView<impl Records>,
+    first: u64,
+    mut visit: impl FnMut(AreaCode, &AuditRecord),
+) -> Result<(), ViewFault> {
+    let mut offer = |record: &AuditRecord| {
+        if let Some(area) = registering_area(record) {
+            visit(area, record);
+        }
+    };
+    if !has_work_index(view)? {
+        return visit_audit(view, first, offer);
+    }
+    view.records.scan(
+        Family::Indexes,
+        &entry_key(first),
+        &[REGISTRAR_ENTRY + 1],
+        |key, _| {
+            let index = key.last_chunk().map(|it| u64::from_be_bytes(*it));
+            let index = index.ok_or_else(|| fault("a REGISTRAR_ENTRY key is too short"))?;
+            view.audit_between((index, 0)..(index + 1, 0))?
+                .iter()
+                .for_each(&mut offer);
+            Ok(true)
+        },
+    )
 }
 
 /// Returns up to `limit` of an area's imports, as [`StateView::visit_imports`] gives them.

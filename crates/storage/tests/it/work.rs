@@ -8,7 +8,9 @@ use banyan_domain::{
     AreaCode, Command, FeatureLevel, Numbering, Place, Principal, Role, Units, View as _,
     ViewFault, WardCode,
 };
-use banyan_storage::internal::{WorkRange, has_work_index, last_entry_by, work_localities};
+use banyan_storage::internal::{
+    WorkRange, has_work_index, last_entry_by, visit_registrations, work_localities,
+};
 use banyan_storage::schema::Family;
 use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep};
 
@@ -123,6 +125,50 @@ fn a_ward_reads_no_more_keys_when_the_nation_grows_tenfold() {
         reads.get()
     });
     assert_eq!(small, large);
+}
+
+#[test]
+fn registrars_registrations_are_found_without_reading_the_centres() {
+    let (mut state, mut workload) = (State::default(), Workload::import(1));
+    let area = AreaCode::Ward(WardCode::new("16681").unwrap());
+    let mut register = |state: &mut State| {
+        state.apply(workload.entry(100).0.kind);
+        let mut kind = workload.entry(3).0.kind;
+        if let EntryKind::Commands {
+            envelopes, records, ..
+        } = &mut kind
+        {
+            records.clear();
+            envelopes[1].actor.role = Role::Registrar { area };
+            if let Command::RegisterPerson(it) = &mut envelopes[1].command {
+                Arc::make_mut(&mut it.data).permanent_residence = Place {
+                    ward: WardCode::new(area.as_str()).ok(),
+                    ..Place::default()
+                };
+            }
+        }
+        state.apply(kind);
+        (area, state.1.unwrap().position.index)
+    };
+    let find = |state: &State, from| {
+        let (reads, mut found) = (Cell::new(0), Vec::new());
+        let view = StateView::over(Counted(&state.0, &reads));
+        visit_registrations(&view, from, |area, it| {
+            found.push((area, it.position.index))
+        })
+        .unwrap();
+        (found, reads.get() < 20)
+    };
+    state.upgrade(FeatureLevel::RELEASE_0_3, 0);
+    let old = register(&mut state);
+    assert_eq!(find(&state, 0), (vec![old], false));
+    while !has_work_index(&state.view()).unwrap() {
+        state.upgrade(FeatureLevel::RELEASE_0_4, u32::MAX);
+    }
+    let new = register(&mut state);
+    assert_eq!(find(&state, 0), (vec![old, new], true));
+    assert_eq!(find(&state, old.1 + 1), (vec![new], true));
+    assert_eq!(state.view().examine(1, |_| true).unwrap().breaches, []);
 }
 
 #[test]

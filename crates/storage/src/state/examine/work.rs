@@ -8,7 +8,7 @@ use banyan_domain::{PersonVersion, View, ViewFault};
 use super::expected::Sum;
 use super::{Invariant, Run, Tally};
 use crate::state::records::Records;
-use crate::state::schema::tags::{AUDIT_BY_OFFICER, BY_AREA, WORK, WORK_COUNT};
+use crate::state::schema::tags::{AUDIT_BY_OFFICER, BY_AREA, REGISTRAR_ENTRY, WORK, WORK_COUNT};
 use crate::state::schema::{parse_audit_key, work};
 use crate::state::view::{StateView, has_work_index};
 use crate::state::work::{decode_count, items};
@@ -72,7 +72,7 @@ impl<S: Records> StateView<S> {
             seen.extend(keys);
             run.step()
         })?;
-        for tag in [AUDIT_BY_OFFICER, BY_AREA] {
+        for tag in [AUDIT_BY_OFFICER, BY_AREA, REGISTRAR_ENTRY] {
             self.scan_tag(tag, |key, _| {
                 stored.add(key, &[]);
                 Ok(run.step())

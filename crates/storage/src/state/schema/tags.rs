@@ -184,4 +184,6 @@ tags! {
     pub(crate) AUDIT_BY_OFFICER = 0xd2;
     /// Tag of an import or enrollment by locality.
     pub(crate) BY_AREA = 0xd3;
+    /// Tag of a log entry in which a registrar has registered somebody.
+    pub(crate) REGISTRAR_ENTRY = 0xd4;
 }
