@@ -7,7 +7,7 @@ use banyan_domain::FeatureLevel;
 use banyan_encrypted_fs::FileSystem;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env,
-    LogLevel, LruCacheOptions, Options,
+    LogLevel, LruCacheOptions, Options, SliceTransform,
 };
 
 use crate::disk_faults::DiskFaultInjector;
@@ -30,6 +30,9 @@ pub(crate) const COMPACTION_NICE: i32 = 10;
 pub(crate) const LEVEL_ZERO_TABLES: i32 = 8;
 /// ... and at so many while the node is quiet: a quarter of an hour's flushes. Well below the number at which writes are slowed down.
 pub(crate) const LEVEL_ZERO_TABLES_QUIET: i32 = 32;
+
+/// The tag and id that begin the keys of all versions of one person or household.
+pub(crate) const RECORD_PREFIX_BYTES: usize = 9;
 
 /// Settings of the three stores of a node. Sizes are in bytes.
 ///
@@ -304,11 +307,13 @@ impl StoreOptions {
 
     /// The state: what holds for the database and for all families. WAL off by the writer, atomic flush.
     pub(crate) fn state_database(&self, shared: &Shared) -> Options {
-        // A memtable resumes its search where it last inserted a key with the same tag. The option
-        // has no setter, and parsing must come first because it drops what the options keep alive.
-        let hinted = Options::default()
-            .get_options_from_string("memtable_insert_with_hint_prefix_extractor=fixed:1");
-        let mut options = self.common(hinted.unwrap_or_default(), shared);
+        // A memtable resumes its search where it last inserted a key with the same tag, and an
+        // iterator uses prefix filters only if it asks to. These options have no setters, and
+        // parsing must come first because it drops what the options keep alive.
+        let parsed = Options::default().get_options_from_string(
+            "memtable_insert_with_hint_prefix_extractor=fixed:1;prefix_seek_opt_in_only=true",
+        );
+        let mut options = self.common(parsed.expect("the linked RocksDB has both options"), shared);
         options.set_atomic_flush(true);
         if self.bulk {
             options.set_max_subcompactions(self.background_threads);
@@ -332,8 +337,18 @@ impl StoreOptions {
     pub(crate) fn state_family(&self, family: Family, shared: &Shared) -> Options {
         let mut options = match family {
             Family::Markers | Family::Stays => self.state_rewritten(shared, false),
-            Family::Versions | Family::Events | Family::Audit | Family::Households => {
-                self.state_growing(shared)
+            Family::Events | Family::Audit => self.state_growing(shared),
+            Family::Versions | Family::Households => {
+                // Otherwise, finding a record's newest version reads a block of every recent table.
+                let (mut options, mut table) =
+                    (self.state_growing(shared), Self::table(shared, true));
+                table.set_whole_key_filtering(false);
+                options.set_block_based_table_factory(&table);
+                options
+                    .set_prefix_extractor(SliceTransform::create_fixed_prefix(RECORD_PREFIX_BYTES));
+                options.set_memtable_prefix_bloom_ratio(0.01);
+                options.set_optimize_filters_for_hits(true);
+                options
             }
             Family::Indexes => {
                 let mut options = self.state_rewritten(shared, true);
@@ -427,6 +442,36 @@ mod tests {
     use rocksdb::{DB, statistics::Ticker};
 
     use super::*;
+
+    #[test]
+    fn only_a_seek_within_one_record_skips_tables() {
+        let root = tempfile::tempdir().unwrap();
+        let store = StoreOptions::default();
+        let shared = store
+            .share(Hold::take(root.path()).unwrap(), Default::default())
+            .unwrap();
+        let mut options = store.state_family(Family::Versions, &shared);
+        options.enable_statistics();
+        let db = DB::open(&options, root.path().join("state")).unwrap();
+        for table in [[1, 5], [2, 8], [3, 9]] {
+            for record in table {
+                db.put([record; 13], b"").unwrap();
+            }
+            db.flush().unwrap();
+        }
+        let seek = |record, is_one_record| {
+            let mut read = rocksdb::ReadOptions::default();
+            read.set_prefix_same_as_start(is_one_record);
+            let mut iterator = db.raw_iterator_opt(read);
+            iterator.seek([record; 13]);
+            iterator.key().map(|it| it[0])
+        };
+        assert_eq!([seek(6, false), seek(5, true)], [Some(8), Some(5)]);
+        assert_eq!(
+            options.get_ticker_count(Ticker::NonLastLevelSeekFiltered),
+            2
+        );
+    }
 
     #[test]
     fn tables_stay_open_below_the_limit() {

@@ -71,6 +71,10 @@ pub(crate) async fn list_moves(
         Ok((page, reading))
     };
     let (page, reading) = service.read_apart(context, read).await?;
+    if request.count_only && list.is_some() {
+        let as_of = Some(service.close_reading(reading)?);
+        return Ok(Logged::NOTHING.with(Page { as_of, ..page }));
+    }
     let movers = page.moves.iter().flat_map(|it| &it.movers);
     let mut persons: Vec<_> = movers.map(|it| PersonId(it.person_id)).collect();
     persons.sort_unstable();

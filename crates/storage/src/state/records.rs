@@ -5,12 +5,23 @@
 use std::sync::Arc;
 
 use banyan_domain::{PersonId, PersonVersion, ViewFault};
-use rocksdb::{DBPinnableSlice, ReadOptions};
+use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
 use super::generation::{Generation, OwnedReader, Reader};
 use super::schema::Family;
 use crate::codec::{self, CodecError, Kind};
 use crate::fault::{DatabaseError, Fault};
+use crate::options::RECORD_PREFIX_BYTES;
+
+/// Where a [`Records::skip_scan`] continues.
+#[doc(hidden)]
+#[derive(Debug)]
+pub enum Step {
+    Next,
+    /// At this later key, or the first one after it.
+    Seek(Vec<u8>),
+    Stop,
+}
 
 /// Stored keys and values as of one moment.
 pub trait Records {
@@ -36,6 +47,25 @@ pub trait Records {
         until: &[u8],
         visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault>;
+
+    /// As [`Self::scan`], but `visit` can skip keys.
+    #[doc(hidden)]
+    fn skip_scan(
+        &self,
+        family: Family,
+        from: &[u8],
+        until: &[u8],
+        mut visit: impl FnMut(&[u8], &[u8]) -> Result<Step, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        let mut step = Step::Seek(from.to_vec());
+        while let Step::Seek(from) = std::mem::replace(&mut step, Step::Stop) {
+            self.scan(family, &from, until, |key, plain| {
+                step = visit(key, plain)?;
+                Ok(matches!(step, Step::Next))
+            })?;
+        }
+        Ok(())
+    }
 
     /// The newest version of a person where it has been read already: what a scan would find. None says nothing.
     fn read_ahead(&self, _person: PersonId) -> Option<&PersonVersion> {
@@ -72,6 +102,26 @@ impl Snapshot {
         self.reader.borrow_dependent()
     }
 
+    fn seek(&self, family: Family, from: &[u8], until: &[u8]) -> DBRawIterator<'_> {
+        let reader = self.reader();
+        let mut options = ReadOptions::default();
+        options.set_iterate_upper_bound(until);
+        let record = from.get(..RECORD_PREFIX_BYTES);
+        options.set_prefix_same_as_start(
+            matches!(family, Family::Versions | Family::Households)
+                && record.is_some_and(|it| until.starts_with(it)),
+        );
+        if self.one_pass {
+            options.fill_cache(false);
+            options.set_readahead_size(1 << 20);
+        }
+        let mut iterator = reader
+            .snapshot
+            .raw_iterator_cf_opt(reader.family(family), options);
+        iterator.seek(from);
+        iterator
+    }
+
     /// The value under a key, as it is stored.
     pub(super) fn sealed(
         &self,
@@ -104,22 +154,31 @@ impl Records for Snapshot {
         until: &[u8],
         mut visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
-        let reader = self.reader();
-        let mut options = ReadOptions::default();
-        options.set_iterate_upper_bound(until);
-        if self.one_pass {
-            options.fill_cache(false);
-            options.set_readahead_size(1 << 20);
-        }
-        let mut iterator = reader
-            .snapshot
-            .raw_iterator_cf_opt(reader.family(family), options);
-        iterator.seek(from);
+        let mut iterator = self.seek(family, from, until);
         while let Some((key, value)) = iterator.item() {
             if !visit(key, open(key, value)?)? {
                 return Ok(());
             }
             iterator.next();
+        }
+        iterator.status().map_err(|error| unread(&error))
+    }
+
+    /// Keeps one iterator, whose later seeks mostly stay in the blocks that it holds.
+    fn skip_scan(
+        &self,
+        family: Family,
+        from: &[u8],
+        until: &[u8],
+        mut visit: impl FnMut(&[u8], &[u8]) -> Result<Step, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        let mut iterator = self.seek(family, from, until);
+        while let Some((key, value)) = iterator.item() {
+            match visit(key, open(key, value)?)? {
+                Step::Next => iterator.next(),
+                Step::Seek(key) => iterator.seek(key),
+                Step::Stop => break,
+            }
         }
         iterator.status().map_err(|error| unread(&error))
     }

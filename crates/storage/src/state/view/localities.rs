@@ -8,7 +8,7 @@ use banyan_domain::internal::Area;
 use banyan_domain::{Locality, ViewFault};
 
 use super::{StateView, decode_residents, fault};
-use crate::state::records::Records;
+use crate::state::records::{Records, Step};
 use crate::state::schema::{self, Family, locality_bytes, parse_locality};
 
 impl<S: Records> StateView<S> {
@@ -32,26 +32,24 @@ impl<S: Records> StateView<S> {
     ) -> Result<Vec<(Locality, T)>, ViewFault> {
         // No province is encoded as 0xff.
         let until = [prefix, &[u8::MAX]].concat();
-        let (mut found, mut next) = (Vec::new(), Some(Locality::default()));
-        while let Some(from) = next.take() {
-            let from = [prefix, &locality_bytes(&from)].concat();
-            self.records
-                .scan(Family::Indexes, &from, &until, |key, plain| {
-                    let (locality, rest) = key[prefix.len()..]
-                        .split_first_chunk()
-                        .and_then(|(bytes, rest)| Some((parse_locality(*bytes)?, rest)))
-                        .ok_or_else(|| fault("the locality in a key does not parse"))?;
-                    if wanted(locality) {
-                        found.push((locality, decode(plain)?));
-                        // With one key for each locality, a step is cheaper than a seek.
-                        if rest.is_empty() {
-                            return Ok(true);
-                        }
+        let key_of = |locality: Locality| [prefix, &locality_bytes(&locality)].concat();
+        let (mut found, from) = (Vec::new(), key_of(Locality::default()));
+        self.records
+            .skip_scan(Family::Indexes, &from, &until, |key, plain| {
+                let (locality, rest) = key[prefix.len()..]
+                    .split_first_chunk()
+                    .and_then(|(bytes, rest)| Some((parse_locality(*bytes)?, rest)))
+                    .ok_or_else(|| fault("the locality in a key does not parse"))?;
+                if wanted(locality) {
+                    found.push((locality, decode(plain)?));
+                    // With one key for each locality, a step is cheaper than a seek.
+                    if rest.is_empty() {
+                        return Ok(Step::Next);
                     }
-                    next = area.candidate_after(locality);
-                    Ok(false)
-                })?;
-        }
+                }
+                let next = area.candidate_after(locality).map(key_of);
+                Ok(next.map_or(Step::Stop, Step::Seek))
+            })?;
         Ok(found)
     }
 }
