@@ -59,7 +59,7 @@ pub(super) fn find<V: Tables + 'static>(
     }
     Ok(Some(by_restore::<V>(move |view| {
         let mut all = commands(view, &cards, imports)?;
-        for signer in signers {
+        for signer in &signers - &revoked_signers(view)? {
             let settings = CardSettings {
                 revoked_signers: [signer].into(),
                 ..Default::default()

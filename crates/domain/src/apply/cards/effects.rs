@@ -7,7 +7,7 @@ use super::writer::Writer;
 use crate::apply::registers::Changed;
 use crate::apply::work::Work;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
-use crate::internal::{Feature, card_residence};
+use crate::internal::{Feature, card_residence, has_revoked_signer};
 use crate::{
     CountryCode, Mutation, PersonData, PersonField, PersonId, PersonVersion, VersionNumber, View,
     ViewFault,
@@ -71,8 +71,8 @@ fn displaced_card<V: View>(
             && own.state.is_current()
         {
             let is_usable =
-                other.state.is_current() && !has_expired(work, &other) && !supersedes(&own, &other);
-            if supersedes(&other, &own) || is_usable && has_expired(work, &own) {
+                other.state.is_current() && !has_lapsed(work, &other)? && !supersedes(&own, &other);
+            if supersedes(&other, &own) || is_usable && has_lapsed(work, &own)? {
                 return Ok(Some(own));
             }
         }
@@ -85,8 +85,10 @@ fn supersedes(newer: &Card, card: &Card) -> bool {
     card.imported && newer.state.was_delivered() && card.issued() < newer.issued()
 }
 
-fn has_expired<V: View>(work: &Work<'_, V>, card: &Card) -> bool {
-    card.expires().is_some_and(|last| last < work.today())
+/// Whether a card has expired, or its signer has been revoked.
+fn has_lapsed<V: View>(work: &Work<'_, V>, card: &Card) -> Result<bool, ViewFault> {
+    Ok(card.expires().is_some_and(|last| last < work.today())
+        || has_revoked_signer(work.view, card)?)
 }
 
 fn follow<V: View>(
@@ -209,7 +211,7 @@ fn choose_remaining<V: View>(
             CardValue::Number(card.id.0),
         );
     }
-    if card.cause == Some(CardCause::Merged) && (card.imported || has_expired(work, card)) {
+    if card.cause == Some(CardCause::Merged) && (card.imported || has_lapsed(work, card)?) {
         give_back(work, writer, card, kept)?;
     }
     Ok(())

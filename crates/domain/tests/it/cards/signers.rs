@@ -57,12 +57,38 @@ fn a_revocation_in_a_discarded_history_is_carried_forward() {
     }
     revoke(&mut later, 1).unwrap();
     let find = |own: &Registry| restrictions(&own.view, &later.view, NOON).unwrap();
-    for restriction in find(&own) {
+    let mut lines = Vec::new();
+    // Two discarded histories can hold the same revocation.
+    for restriction in [find(&own), find(&own)].into_iter().flatten() {
         for carried in restriction(&own.view).unwrap() {
-            assert_eq!(carried.line, "card signer 0000000000000001: revoked");
+            lines.push(carried.line);
             own.send(centre(), carried.command).unwrap();
         }
     }
+    assert_eq!(lines, ["card signer 0000000000000001: revoked"]);
     assert_eq!(own.step(CardStep::Deliver), Err(CardRule::SignatureRevoked));
     assert!(find(&own).is_empty());
+}
+
+#[test]
+fn a_merge_keeps_the_card_whose_signer_is_sound_and_parting_returns_both() {
+    for (revoked, sound) in [(1, 2), (2, 1)] {
+        let mut registry = Registry::new();
+        let pins = [registry.pin, registry.register("1990-05-17")];
+        for (signer, pin) in (1..).zip(pins) {
+            registry.pin = pin;
+            let mut steps = life_cycle(CardGround::FirstIssue);
+            steps[4] = lease(signer);
+            registry.steps(&steps);
+        }
+        let closed = PersonRef::Record(registry.record().person);
+        revoke(&mut registry, revoked).unwrap();
+        registry.merge(pins[0], pins[1]).unwrap();
+        let states = |registry: &Registry| [sound, revoked].map(|it| registry.card(it).state);
+        assert_eq!(states(&registry), [CardState::Active, CardState::Revoked]);
+        registry
+            .duplicate(DuplicateStep::Part, pins[0], closed)
+            .unwrap();
+        assert_eq!(states(&registry), [CardState::Active; 2]);
+    }
 }
