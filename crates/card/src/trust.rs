@@ -33,7 +33,7 @@ pub enum TrustError {
     Validity,
     #[error("the certificate chain uses an {0}")]
     Unsupported(Unsupported),
-    #[error("the CSCA has revoked the signer")]
+    #[error("the signer has been revoked")]
     Revoked,
     #[error("none of the revocation lists is from the signer's CSCA")]
     NoCrl,

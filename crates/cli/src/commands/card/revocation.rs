@@ -57,15 +57,21 @@ pub(super) async fn revoke(global: &Global, arguments: &RevokeSigner) -> Result<
             csca => identify_signer(Path::new(signer), csca, &arguments.crl).map_err(unreadable)?,
         };
         if is_revoked {
-            note(&format!(
-                "To see the affected cards: banyan card list --signer {id}"
-            ));
             settings.revoked_signers.push(id);
         }
     }
     if settings.revoked_signers.is_empty() {
         return Err(Failure::usage("--crl names none of these certificates"));
     }
-    note(NOT_COVERED);
-    super::steps::configure(global, &arguments.filing, settings).await
+    let ids = settings.revoked_signers.clone();
+    let exit = super::steps::configure(global, &arguments.filing, settings).await?;
+    if exit == Exit::Done {
+        for id in ids {
+            note(&format!(
+                "To see the affected cards: banyan card list --signer {id}"
+            ));
+        }
+        note(NOT_COVERED);
+    }
+    Ok(exit)
 }

@@ -100,7 +100,7 @@ pub(super) fn signer_failure(error: &SignerError, exit: Exit) -> Failure {
     let (exit, advice) = match error {
         SignerError::Trust(banyan_card::TrustError::Revoked) => (
             exit,
-            "Use another signer. Stop this one's cards with `banyan card revoke-signer`.",
+            "Use another signer. If only a CRL lists this one, also run `banyan card revoke-signer`.",
         ),
         SignerError::WrongPin => (
             Exit::Usage,
