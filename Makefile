@@ -344,6 +344,7 @@ check-topologies: programs
 
 check-scale: build
 	@"$(BIN)/banyan-bench" scale --persons 200000 --window 2 --alone --out target/bench/check
+	"$(BIN)/banyan-bench" day --persons 20000 --window 2 --rate 20 --only rate,look-ups --out target/bench/check
 	"$(BIN)/banyan" synth live --citizens 1000 --report target/proof/live.json
 
 verify: STEPS := lint test

@@ -185,6 +185,7 @@ mod tests {
         for (block, name, value) in [
             ("scale", "restore_to_postgres", 1.6),
             ("large", "state_mb", 12_000.0),
+            ("day", "day_to_baseline", 3.5),
             ("nation", "new_terms", 2.0),
         ] {
             let to = folder.path().to_owned();
@@ -199,6 +200,7 @@ mod tests {
         let text = std::fs::read_to_string(page)?;
         for part in [
             "| Restore time / PostgreSQL | 1.60 | ≤ 1.5, **not met** |",
+            "| Highest rate / baseline | 3.50 | ≥ 3, met |",
             "catch-up | 2 | ≤ 2, met |",
             "| State on each node, GB | 60.0 |",
             "| Digest, minutes | – |",
