@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::{
-    AreaCode, Command, FeatureLevel, Numbering, Place, Principal, Role, Units, View as _,
-    ViewFault, WardCode,
+    AreaCode, Command, FeatureLevel, Numbering, Place, Principal, ProvinceCode, Role, Units,
+    View as _, ViewFault, WardCode,
 };
 use banyan_storage::internal::{
     WorkRange, has_work_index, last_entry_by, visit_registrations, work_localities,
@@ -141,10 +141,14 @@ fn registrars_registrations_are_found_without_reading_the_centres() {
             records.clear();
             envelopes[1].actor.role = Role::Registrar { area };
             if let Command::RegisterPerson(it) = &mut envelopes[1].command {
-                Arc::make_mut(&mut it.data).permanent_residence = Place {
+                it.number = Numbering::Later;
+                let data = Arc::make_mut(&mut it.data);
+                data.permanent_residence = Place {
+                    province: ProvinceCode::new("40").ok(),
                     ward: WardCode::new(area.as_str()).ok(),
                     ..Place::default()
                 };
+                data.birth_registration_place = data.permanent_residence.clone();
             }
         }
         state.apply(kind);

@@ -81,7 +81,7 @@ fn a_merge_keeps_the_card_whose_signer_is_sound_and_parting_returns_both() {
             steps[4] = lease(signer);
             registry.steps(&steps);
         }
-        let closed = PersonRef::Record(registry.record().person);
+        let closed = PersonRef::Record(registry.card(2).person);
         revoke(&mut registry, revoked).unwrap();
         registry.merge(pins[0], pins[1]).unwrap();
         let states = |registry: &Registry| [sound, revoked].map(|it| registry.card(it).state);
