@@ -219,7 +219,7 @@ impl Observer {
     ) {
         let mut inner = self.inner();
         for (entry, result) in entries.iter().zip(results) {
-            inner.apply(node, entry, result);
+            inner.apply(node, entry, result, image);
         }
         if entries.len() > 1 {
             *inner

@@ -12,7 +12,13 @@ use crate::sim::{clock::true_time, disk::Image, invariants::Invariant, runtime::
 const TIME_OFF_MAX_MS: i64 = 6_000;
 
 impl Inner {
-    pub(super) fn apply(&mut self, node: u64, entry: &StateEntry, result: &EntryResult) {
+    pub(super) fn apply(
+        &mut self,
+        node: u64,
+        entry: &StateEntry,
+        result: &EntryResult,
+        image: &Image,
+    ) {
         let Position { term, index } = entry.position;
         self.event("apply", &[node, index, term]);
         let before = self.stands.insert(node, index).unwrap_or(0);
@@ -28,6 +34,9 @@ impl Inner {
                     .applied
                     .insert(index, Entry { term, results });
                 self.first_time(node, entry, result);
+                if adds_unreported_versions(entry) {
+                    self.note_unreported(node, entry.position, image);
+                }
             }
             Some(first) if first.term == term && first.results == results => {}
             Some(first) => {
@@ -132,6 +141,18 @@ impl Inner {
         }
     }
 
+    /// Records the versions that were added at `position` and that no outcome reported.
+    fn note_unreported(&mut self, node: u64, position: Position, image: &Image) {
+        let view = image.view();
+        for (person, versions) in &mut self.history_of(node).versions {
+            let next = versions.last().map_or(1, |(_, last)| last.get() + 1);
+            let added = (next..)
+                .map_while(|number| view.version_at(*person, VersionNumber(number)).ok()?)
+                .filter(|it| it.provenance.position == position);
+            versions.extend(added.map(|it| (position.index, it.version)));
+        }
+    }
+
     fn check_members(&mut self, index: u64, stored: &[u8]) {
         let Some(members) = banyan_consensus::members_of(stored) else {
             let what = format!("the membership of index {index} cannot be read");
@@ -217,5 +238,16 @@ impl Inner {
             let what = format!("node {node} holds another state at index {index}");
             self.violated(Invariant::EqualPositionEqualDigest, what);
         }
+    }
+}
+
+/// A migration adds versions, and so does hiding a person's draft, which is a request to void.
+fn adds_unreported_versions(entry: &StateEntry) -> bool {
+    match &entry.kind {
+        EntryKind::Upgrade(_) => true,
+        EntryKind::Commands { envelopes, .. } => envelopes
+            .iter()
+            .any(|it| matches!(it.command, Command::SaveDraft(_))),
+        _ => false,
     }
 }
