@@ -13,6 +13,9 @@ use crate::output::{table, text_of};
 use crate::progress::CountBar;
 use crate::session::{Session, Usual};
 
+/// Calls in a row whose outcome may be unknown before `finalize` gives up.
+const ATTEMPTS_MAX: u32 = 3;
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Show the cluster's feature level and the release of each member
@@ -120,10 +123,18 @@ async fn finalize(
     let status = session.client.upgrade_status(node).await.map_err(failure)?;
     check_leader(&status.answer)?;
     let advance = async || {
-        let response = session.client.finalize_upgrade(node, &request).await;
-        response
-            .map(|it| Progress::from(it.answer))
-            .map_err(failure)
+        let mut attempts = 1;
+        loop {
+            match session.client.finalize_upgrade(node, &request).await {
+                // A long migration outlasts leaders, and repeating a step is safe.
+                Err(CallError::ChangeUnknown { .. }) if attempts < ATTEMPTS_MAX => attempts += 1,
+                response => {
+                    break response
+                        .map(|it| Progress::from(it.answer))
+                        .map_err(failure);
+                }
+            }
+        }
     };
     let mut progress = advance().await?;
     let mut bar = CountBar::new(progress.records, "records migrated", global.json);

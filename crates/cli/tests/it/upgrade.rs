@@ -68,9 +68,7 @@ async fn a_rolling_upgrade_loses_nothing_and_an_excluded_province_catches_up() {
     );
 
     for _ in 0..2 {
-        // An election leaves the outcome unknown, and the operator is told to repeat the command.
-        let mut attempts = (0..3).map(|_| desk.types(finalize));
-        let said = attempts.find(|it| it.code != Some(6)).unwrap();
+        let said = desk.types(finalize);
         let finalized = said.ends_with(0).answer("upgrade finalize");
         assert_eq!(finalized["level"], finalized["latest_level"]);
     }
