@@ -6,16 +6,13 @@ use banyan_domain::directory::DirectoryRule::{
 use banyan_domain::directory::{
     Approval, ApprovalCommand, Details, DirectoryChange, Entry, Officer, Organisation,
 };
-use banyan_domain::{
-    Actor, Command, Envelope, FeatureLevel, MemoryView, Principal, Rejection, Role, Text,
-    VersionNumber, apply,
-};
+use banyan_domain::{Actor, Command, Principal, Rejection, Role, Text, Timestamp, VersionNumber};
 
-use crate::fixtures::{NOON, actor, centre, context, envelope};
+use crate::fixtures::{NOON, actor, centre};
+use crate::story::Registry;
 
-struct Registry {
-    view: MemoryView,
-    commands: u64,
+struct Directory {
+    registry: Registry,
     elapsed_ms: i64,
 }
 
@@ -31,11 +28,10 @@ fn officer(organisation: &str) -> Details {
     })
 }
 
-impl Registry {
+impl Directory {
     fn new() -> Self {
-        let mut registry = Self {
-            view: MemoryView::at_level(FeatureLevel::LATEST),
-            commands: 0,
+        let mut directory = Self {
+            registry: Registry::default(),
             elapsed_ms: 0,
         };
         for name in ["police", "bank"] {
@@ -43,33 +39,22 @@ impl Registry {
                 title: Text::new(name).unwrap(),
                 purposes: [].into(),
             };
-            registry.enter(name, 0, false, Details::Organisation(organisation));
+            directory.enter(name, 0, false, Details::Organisation(organisation));
         }
         for (name, organisation) in [
             ("chief", "police"),
             ("detective", "police"),
             ("teller", "bank"),
         ] {
-            registry.enter(name, 0, false, officer(organisation));
+            directory.enter(name, 0, false, officer(organisation));
         }
-        registry
+        directory
     }
 
     fn submit(&mut self, actor: Actor, command: Command) -> Option<DirectoryRule> {
-        self.commands += 1;
-        let mut context = context(self.commands, 0);
-        context.time.0 = NOON.0 + self.elapsed_ms;
-        let transition = apply(
-            &self.view,
-            &context,
-            &Envelope {
-                actor,
-                ..envelope(self.commands, 0, command)
-            },
-        )
-        .unwrap();
-        self.view.absorb(transition.mutations);
-        match transition.outcome.result.err()? {
+        let now = Timestamp(NOON.0 + self.elapsed_ms);
+        let result = self.registry.send_with(now, command, |it| it.actor = actor);
+        match result.err()? {
             Rejection::DirectoryRefused { rule } => Some(rule),
             other => panic!("{other}"),
         }
@@ -106,7 +91,7 @@ const DETECTIVE: Option<&str> = Some("detective");
 
 #[test]
 fn an_approval_is_for_one_search_by_one_colleague() {
-    let mut registry = Registry::new();
+    let mut directory = Directory::new();
     for (by, search, officer, refusal) in [
         ("detective", 1, DETECTIVE, Some(SecondOfficer)),
         ("teller", 1, DETECTIVE, Some(SecondOfficer)),
@@ -120,38 +105,37 @@ fn an_approval_is_for_one_search_by_one_colleague() {
         ("detective", 1, None, Some(NotApproved)),
     ] {
         assert_eq!(
-            registry.step(by, search, officer),
+            directory.step(by, search, officer),
             refusal,
-            "command {}",
-            registry.commands
+            "{by}, search {search}, for {officer:?}"
         );
     }
 }
 
 #[test]
 fn approvals_expire_and_are_bounded() {
-    let mut registry = Registry::new();
+    let mut directory = Directory::new();
     for search in 0..=20 {
         assert_eq!(
-            registry.step("chief", search, DETECTIVE),
+            directory.step("chief", search, DETECTIVE),
             (search == 20).then_some(ApprovalsFull)
         );
     }
-    registry.elapsed_ms = Approval::VALID_MS - 1;
-    assert_eq!(registry.step("detective", 0, None), None);
-    registry.elapsed_ms += 1;
-    assert_eq!(registry.step("detective", 1, None), Some(NotApproved));
+    directory.elapsed_ms = Approval::VALID_MS - 1;
+    assert_eq!(directory.step("detective", 0, None), None);
+    directory.elapsed_ms += 1;
+    assert_eq!(directory.step("detective", 1, None), Some(NotApproved));
     for search in 20..40 {
-        assert_eq!(registry.step("chief", search, DETECTIVE), None);
+        assert_eq!(directory.step("chief", search, DETECTIVE), None);
     }
 }
 
 #[test]
 fn an_approval_lapses_when_its_approver_is_suspended_or_moves() {
     for (suspended, organisation) in [(true, "police"), (false, "bank")] {
-        let mut registry = Registry::new();
-        assert_eq!(registry.step("chief", 1, DETECTIVE), None);
-        registry.enter("chief", 1, suspended, officer(organisation));
-        assert_eq!(registry.step("detective", 1, None), Some(NotApproved));
+        let mut directory = Directory::new();
+        assert_eq!(directory.step("chief", 1, DETECTIVE), None);
+        directory.enter("chief", 1, suspended, officer(organisation));
+        assert_eq!(directory.step("detective", 1, None), Some(NotApproved));
     }
 }

@@ -6,21 +6,21 @@ use banyan_domain::attachments::{
 };
 use banyan_domain::policy::Denial;
 use banyan_domain::{
-    Actor, BirthDate, CalendarDate, Command, Death, DeathKind, Duplicate, DuplicateStep, Envelope,
-    FeatureLevel, LinkPersons, MemoryView, PersonId, PersonVersion, Reason, RecordDeath, Rejection,
-    RelationshipKind, Sex, VersionNumber, View as _, apply,
+    Command, Duplicate, DuplicateStep, FeatureLevel, PersonId, Reason, Rejection, RelationshipKind,
+    Sex, VersionNumber,
 };
 
 use crate::fixtures::{
-    NOON, centre, context, envelope, person, province, registrar, registration, usual_actor,
+    NOON, centre, death_of, link_of, person, province, registrar, registration, usual_actor,
 };
+use crate::story::Registry;
 
 /// Records 1 and 2 are of one woman in province 40, and 3 is of a man in province 42.
-struct Registry(MemoryView, u64);
+struct Scans(Registry);
 
-impl Registry {
+impl Scans {
     fn at(level: FeatureLevel) -> Self {
-        let mut registry = Self(MemoryView::at_level(level), 0);
+        let mut registry = Registry::at(level);
         let lan = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
         for data in [
             lan.clone(),
@@ -31,30 +31,12 @@ impl Registry {
                 .send(centre(), registration(0, 0, data).command)
                 .unwrap();
         }
-        registry
-    }
-
-    /// Applies a command and its retry.
-    fn send(&mut self, actor: Actor, command: Command) -> Result<(), Rejection> {
-        self.1 += 1;
-        let envelope = Envelope {
-            actor,
-            ..envelope(self.1, self.1, command)
-        };
-        let first = apply(&self.0, &context(self.1, 0), &envelope).unwrap();
-        self.0.absorb(first.mutations);
-        let retry = apply(&self.0, &context(self.1, 1), &envelope).unwrap();
-        assert_eq!(retry.outcome.result, first.outcome.result);
-        first.outcome.result.map(drop)
-    }
-
-    fn record(&self, id: u64) -> PersonVersion {
-        self.0.version(PersonId(id)).unwrap().unwrap()
+        Self(registry)
     }
 
     fn upload(&self, id: u64, version: u32, content: usize) -> Upload {
         let file = ScanFile::of(ScanFormat::Pdf, &content.to_be_bytes());
-        let scans = self.0.attachments(PersonId(id)).unwrap();
+        let scans = self.0.view.attachments(PersonId(id)).unwrap();
         Upload::new(
             Hour::of(NOON),
             (PersonId(id), VersionNumber(version)),
@@ -64,11 +46,13 @@ impl Registry {
     }
 
     fn step(&mut self, area: &str, id: u64, step: Step) -> Result<(), Rejection> {
-        let (whose, note) = (self.record(id).whose(), Reason::new("note").ok());
-        self.send(
-            registrar(area),
-            Command::Attachment(Box::new(AttachmentCommand { whose, step, note })),
-        )
+        let (whose, note) = (self.0.record(id).whose(), Reason::new("note").ok());
+        self.0
+            .send(
+                registrar(area),
+                Command::Attachment(Box::new(AttachmentCommand { whose, step, note })),
+            )
+            .map(drop)
     }
 
     fn attach(
@@ -91,11 +75,11 @@ const OUTSIDE: Rejection = Rejection::NotAllowed {
 #[test]
 fn a_file_is_attached_once_until_it_is_withdrawn_and_an_event_fills_up() {
     assert!(
-        Registry::at(FeatureLevel::RELEASE_0_2)
+        Scans::at(FeatureLevel::RELEASE_0_2)
             .attach("40", 1, 1, 0)
             .is_err()
     );
-    let mut it = Registry::at(FeatureLevel::LATEST);
+    let mut it = Scans::at(FeatureLevel::LATEST);
     assert_eq!(it.attach("42", 1, 1, 0), Err(OUTSIDE));
     assert_eq!(it.attach("40", 1, 9, 0), Err(Rule::NoEvent.into()));
     let first = it.upload(1, 1, 0);
@@ -116,7 +100,7 @@ fn a_file_is_attached_once_until_it_is_withdrawn_and_an_event_fills_up() {
 
 #[test]
 fn an_upload_serves_only_its_event_and_only_for_a_day() {
-    let mut it = Registry::at(FeatureLevel::LATEST);
+    let mut it = Scans::at(FeatureLevel::LATEST);
     let upload = it.upload(1, 1, 0);
     assert_eq!(Upload::parse(&upload.to_string()), Ok(upload));
     let aged = |hours| {
@@ -140,64 +124,51 @@ fn an_upload_serves_only_its_event_and_only_for_a_day() {
 
 #[test]
 fn spouses_share_a_scan_and_the_office_of_a_death_can_attach_to_it_alone() {
-    let mut it = Registry::at(FeatureLevel::LATEST);
-    let [pin, other] = [1, 3].map(|id| it.record(id).pin.unwrap());
-    let marriage = LinkPersons {
-        bond: RelationshipKind::Marriage,
-        pin,
-        other,
-        date: CalendarDate::parse("2020-02-02").unwrap(),
-        place: province("40"),
-        parents_consent: false,
-        child_consents: false,
-    };
-    it.send(centre(), Command::LinkPersons(Box::new(marriage)))
-        .unwrap();
+    let mut it = Scans::at(FeatureLevel::LATEST);
+    let [pin, other] = [1, 3].map(|id| it.0.record(id).pin.unwrap());
+    let marriage = link_of(
+        RelationshipKind::Marriage,
+        [pin, other],
+        "2020-02-02",
+        province("40"),
+    );
+    it.0.send(centre(), marriage).unwrap();
     let withdraw = it.attach("42", 3, 2, 0).unwrap();
     assert_eq!(
-        it.attach("40", 1, it.record(1).version.0, 0),
+        it.attach("40", 1, it.0.record(1).version.0, 0),
         Err(Rule::AlreadyAttached.into())
     );
     assert_eq!(it.step("40", 1, withdraw), Err(Rule::OtherOffice.into()));
 
-    let death = Death {
-        kind: DeathKind::Deceased,
-        date: BirthDate::parse("2025").unwrap(),
-        place: province("01"),
-    };
-    let death = RecordDeath {
-        whose: other.into(),
-        death,
-    };
-    it.send(registrar("01"), Command::RecordDeath(Box::new(death)))
-        .unwrap();
+    let death = death_of(other, "2025", province("01"));
+    it.0.send(registrar("01"), death).unwrap();
     assert_eq!(it.attach("01", 3, 2, 1), Err(OUTSIDE));
     it.attach("01", 3, 3, 1).unwrap();
-    assert_eq!(it.0.attachments(PersonId(1)).unwrap().len(), 1);
+    assert_eq!(it.0.view.attachments(PersonId(1)).unwrap().len(), 1);
 }
 
 #[test]
 fn scans_follow_a_merge_and_return_when_it_is_undone() {
-    let mut it = Registry::at(FeatureLevel::LATEST);
+    let mut it = Scans::at(FeatureLevel::LATEST);
     let [one, two] = [0, 1].map(|content| it.attach("40", 2, 1, content).unwrap());
-    let duplicate = |it: &Registry, step| {
+    let duplicate = |it: &Scans, step| {
         Command::Duplicate(Box::new(Duplicate {
             step,
-            pin: it.record(1).pin.unwrap(),
-            other: it.record(2).whose(),
-            expected: Some([1, 2].map(|id| it.record(id).version)),
+            pin: it.0.record(1).pin.unwrap(),
+            other: it.0.record(2).whose(),
+            expected: Some([1, 2].map(|id| it.0.record(id).version)),
             reason: Reason::new("compared").unwrap(),
             take: Vec::new(),
             keep: Vec::new(),
         }))
     };
     let reviewer = usual_actor(banyan_domain::CommandName::VoidRecord);
-    it.send(registrar("40"), duplicate(&it, DuplicateStep::Report))
+    it.0.send(registrar("40"), duplicate(&it, DuplicateStep::Report))
         .unwrap();
-    it.send(reviewer, duplicate(&it, DuplicateStep::Merge))
+    it.0.send(reviewer, duplicate(&it, DuplicateStep::Merge))
         .unwrap();
     it.step("40", 1, one).unwrap();
-    it.send(centre(), duplicate(&it, DuplicateStep::Part))
+    it.0.send(centre(), duplicate(&it, DuplicateStep::Part))
         .unwrap();
     assert_eq!(it.step("40", 1, two), Err(Rule::Unknown.into()));
     it.step("40", 2, two).unwrap();

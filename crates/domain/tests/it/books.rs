@@ -1,6 +1,6 @@
 //! A certificate's number is entered once a year.
 
-use banyan_domain::{FeatureLevel, MemoryView};
+use banyan_domain::FeatureLevel;
 
 use crate::reversals::enter;
 use crate::story::Registry;
@@ -20,8 +20,7 @@ fn a_number_is_refused_in_its_own_year_whichever_level_stored_it() {
         .flat_map(|kind| (1..=4).map(move |at| (kind, at)))
     {
         let birth = format!("RegisterBirth; as: registrar 40; document: {kind}");
-        let mut registry = Registry::default();
-        registry.view = MemoryView::at_level(FeatureLevel(level));
+        let mut registry = Registry::at(FeatureLevel(level));
         let first = format!("{birth} 01a; name: Hà Văn Một; born: 2025-07-02; issued: 2025-07-02");
         let next = format!("{birth} 01a; name: Tạ Thị Hai; born: 2026-01-02; issued: 2026-01-02");
         enter(&mut registry, &first);

@@ -15,11 +15,7 @@ use banyan_domain::*;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use crate::fixtures::{self, NOON, actor, centre, envelope, person, province, registrar};
-
-fn day(text: &str) -> CalendarDate {
-    CalendarDate::parse(text).unwrap()
-}
+use crate::fixtures::{self, NOON, actor, centre, day, envelope, person, province, registrar};
 
 fn capture(round: u32) -> Capture {
     let images = ImagePosition::ALL
@@ -93,17 +89,7 @@ impl Registry {
             time: self.now,
             ..fixtures::context(self.sent, 0)
         };
-        let first = apply(&self.view, &context, &envelope).unwrap();
-        self.view.absorb(first.mutations);
-        let retry = apply(&self.view, &context, &envelope).unwrap();
-        assert_eq!(retry.outcome.result, first.outcome.result);
-        assert!(
-            !retry
-                .mutations
-                .iter()
-                .any(|one| matches!(one, Mutation::SetCardEntry(..)))
-        );
-        first.outcome.result
+        fixtures::commit_and_retry(&mut self.view, &context, &envelope).result
     }
 
     /// The card holders of each province in a year, from the statistics.
@@ -215,17 +201,7 @@ impl Registry {
             CardCause::NationalityLost => {
                 return self.correct(|data| data.nationalities = nationality("FR"));
             }
-            CardCause::Death => {
-                let death = Death {
-                    kind: DeathKind::Deceased,
-                    date: day("2026-11-01").into(),
-                    place: Place::default(),
-                };
-                Command::RecordDeath(Box::new(RecordDeath {
-                    whose: pin.into(),
-                    death,
-                }))
-            }
+            CardCause::Death => fixtures::death_of(pin, "2026-11-01", Place::default()),
             CardCause::NewPin => {
                 self.correct(|data| data.sex = Sex::Male);
                 Command::ReestablishPin(Box::new(ReestablishPin {

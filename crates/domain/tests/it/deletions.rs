@@ -4,12 +4,12 @@ use banyan_domain::directory::EntryId;
 use banyan_domain::drafts::{Draft, DraftKind, DraftView as _};
 use banyan_domain::internal::{is_deleted_for, migrate_to};
 use banyan_domain::{
-    Actor, Command, Envelope, FeatureLevel, FindingCode, MemoryView, NameOfficer, PersonId,
-    PersonVersion, Principal, Reason, Role, Sex, VersionNumber, View as _, VoidRecord, VoidStep,
-    apply,
+    Actor, Command, FeatureLevel, FindingCode, NameOfficer, PersonId, Principal, Reason, Role, Sex,
+    VersionNumber, VoidRecord, VoidStep,
 };
 
-use crate::fixtures::{actor, context, envelope, person, province, registrar, registration};
+use crate::fixtures::{actor, context, person, province, registrar, registration};
+use crate::story::Registry;
 
 const LAN: PersonId = PersonId(1);
 const FIRST: usize = 0;
@@ -26,44 +26,32 @@ fn officers() -> [Actor; 3] {
 }
 
 /// A registry with one person.
-struct Registry {
-    view: MemoryView,
-    index: u64,
-}
+struct Office(Registry);
 
-impl Registry {
+impl Office {
     fn at(level: FeatureLevel) -> Self {
-        let mut registry = Self {
-            view: MemoryView::at_level(level),
-            index: 0,
-        };
+        let mut office = Self(Registry::at(level));
         let data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
-        registry
+        office
             .submit(WARD, registration(1, 1, data).command)
             .unwrap();
-        registry
+        office
     }
 
     fn submit(&mut self, officer: usize, command: Command) -> Result<(), &'static str> {
-        self.index += 1;
-        let envelope = Envelope {
-            actor: officers()[officer].clone(),
-            ..envelope(self.index, 0, command)
-        };
-        let transition = apply(&self.view, &context(self.index, 0), &envelope).unwrap();
-        self.view.absorb(transition.mutations);
-        transition.outcome.result.map(drop).map_err(|it| it.name())
+        let result = self.0.send(officers()[officer].clone(), command);
+        result.map(drop).map_err(|it| it.name())
     }
 
     fn save(&mut self, officer: usize, hidden: bool) -> Result<(), &'static str> {
         let (kind, id) = (DraftKind::Person, EntryId::new("a").unwrap());
-        let saved = self.view.draft(kind, &id, None).unwrap();
+        let saved = self.0.view.draft(kind, &id, None).unwrap();
         let version = saved.map_or(VersionNumber(0), |it| it.draft.version);
         let draft = Draft {
             kind,
             id,
             version,
-            pin: self.record().pin,
+            pin: self.0.record(LAN.0).pin,
             hidden,
             content: String::new(),
         };
@@ -72,7 +60,7 @@ impl Registry {
 
     fn void(&mut self, officer: usize, step: VoidStep) -> Result<(), &'static str> {
         let void = VoidRecord {
-            whose: self.record().whose(),
+            whose: self.0.record(LAN.0).whose(),
             step,
             reason: Reason::new("test").unwrap(),
             import: None,
@@ -80,22 +68,17 @@ impl Registry {
         self.submit(officer, Command::VoidRecord(Box::new(void)))
     }
 
-    fn record(&self) -> PersonVersion {
-        self.view.version(LAN).unwrap().unwrap()
-    }
-
     /// Checks that agencies know the person, whether a request is open, and who cannot see them.
     #[track_caller]
     fn expect(&self, is_requested: bool, deleted_for: &[usize]) {
-        assert!(!self.view.has_withdrawn(LAN).unwrap());
-        let requests = self
-            .record()
-            .findings
-            .into_iter()
+        assert!(!self.0.view.has_withdrawn(LAN).unwrap());
+        let findings = self.0.record(LAN.0).findings;
+        let requests = findings
+            .iter()
             .filter(|it| it.code == FindingCode::VoidRequested);
         assert_eq!(requests.count(), usize::from(is_requested));
         for (at, officer) in officers().iter().enumerate() {
-            let is_deleted = is_deleted_for(&self.view, LAN, &officer.principal).unwrap();
+            let is_deleted = is_deleted_for(&self.0.view, LAN, &officer.principal).unwrap();
             assert_eq!(is_deleted, deleted_for.contains(&at), "officer {at}");
         }
     }
@@ -103,7 +86,7 @@ impl Registry {
 
 #[test]
 fn a_deletion_binds_only_its_author_until_a_second_officer_voids() {
-    let mut it = Registry::at(FeatureLevel::LATEST);
+    let mut it = Office::at(FeatureLevel::LATEST);
     assert_eq!(it.save(WARD, true), DENIED);
     // Neither a repeat nor another officer's edit changes it.
     for (officer, hidden) in [(FIRST, true), (FIRST, true), (WARD, false), (SECOND, false)] {
@@ -114,12 +97,12 @@ fn a_deletion_binds_only_its_author_until_a_second_officer_voids() {
     it.expect(true, &[FIRST, SECOND]);
     assert_eq!(it.void(FIRST, VoidStep::Confirm), DENIED);
     it.void(SECOND, VoidStep::Confirm).unwrap();
-    assert!(it.view.has_withdrawn(LAN).unwrap());
+    assert!(it.0.view.has_withdrawn(LAN).unwrap());
 }
 
 #[test]
 fn a_deletion_ends_with_its_request() {
-    let mut it = Registry::at(FeatureLevel::LATEST);
+    let mut it = Office::at(FeatureLevel::LATEST);
     it.save(FIRST, true).unwrap();
     it.save(FIRST, false).unwrap();
     it.expect(false, &[]);
@@ -137,9 +120,9 @@ fn a_deletion_ends_with_its_request() {
 
 #[test]
 fn an_obstacle_refuses_the_decision_but_not_the_deletion() {
-    let mut it = Registry::at(FeatureLevel::LATEST);
+    let mut it = Office::at(FeatureLevel::LATEST);
     let officer = NameOfficer {
-        pin: it.record().pin.unwrap(),
+        pin: it.0.record(LAN.0).pin.unwrap(),
         expected_version: VersionNumber(1),
         principal: Principal::new("lan").ok(),
         reason: Reason::new("test").unwrap(),
@@ -153,16 +136,16 @@ fn an_obstacle_refuses_the_decision_but_not_the_deletion() {
 
 #[test]
 fn the_upgrade_turns_a_deletion_into_its_authors_request() {
-    let mut it = Registry::at(FeatureLevel::RELEASE_0_3);
+    let mut it = Office::at(FeatureLevel::RELEASE_0_3);
     it.save(FIRST, true).unwrap();
-    assert!(it.view.has_withdrawn(LAN).unwrap());
-    assert_eq!(it.record().version, VersionNumber(1));
+    assert!(it.0.view.has_withdrawn(LAN).unwrap());
+    assert_eq!(it.0.record(LAN.0).version, VersionNumber(1));
 
-    it.index += 1;
-    let (level, position) = (FeatureLevel::RELEASE_0_4, context(it.index, 0).position);
-    let mutations = migrate_to(level, &it.view, position, 1..2).unwrap();
-    it.view.absorb(mutations);
-    it.view.set_level(level);
+    let index = it.0.advance();
+    let (level, position) = (FeatureLevel::RELEASE_0_4, context(index, 0).position);
+    let mutations = migrate_to(level, &it.0.view, position, 1..2).unwrap();
+    it.0.view.absorb(mutations);
+    it.0.view.set_level(level);
     it.expect(true, &[FIRST]);
     assert_eq!(it.void(FIRST, VoidStep::Confirm), DENIED);
     it.void(SECOND, VoidStep::Confirm).unwrap();

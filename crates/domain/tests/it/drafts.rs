@@ -7,7 +7,7 @@ use banyan_domain::{
     View as _, apply,
 };
 
-use crate::fixtures::{context, envelope, made, person, province, registrar, registration};
+use crate::fixtures::{commit, context, envelope, made, person, province, registrar, registration};
 
 fn upgraded() -> MemoryView {
     MemoryView::at_level(FeatureLevel::LATEST)
@@ -55,14 +55,8 @@ fn a_reserved_pin_is_not_assigned_even_in_the_same_batch() {
 fn a_draft_stays_in_its_area_and_with_its_person() {
     let mut view = upgraded();
     let [one, two] = [1, 2].map(|number| {
-        let transition = apply(
-            &view,
-            &context(number, 0),
-            &registration(number, number, lan()),
-        )
-        .unwrap();
-        view.absorb(transition.mutations);
-        made(&transition.outcome).pin
+        let form = registration(number, number, lan());
+        made(&commit(&mut view, &context(number, 0), &form)).pin
     });
     let (denied, refused) = (Some("NOT_ALLOWED_AT_DECISION"), Some("DRAFT_REFUSED"));
     let steps = [
@@ -99,12 +93,11 @@ fn a_draft_stays_in_its_area_and_with_its_person() {
             actor: registrar(area),
             ..envelope(number, 0, Command::SaveDraft(Box::new(draft)))
         };
-        let transition = apply(&view, &context(number, 0), &save).unwrap();
+        let outcome = commit(&mut view, &context(number, 0), &save);
         assert_eq!(
-            transition.outcome.result.err().map(|it| it.name()),
+            outcome.result.err().map(|it| it.name()),
             expected,
             "step {number}"
         );
-        view.absorb(transition.mutations);
     }
 }

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use banyan_domain::{
     Actor, ApplyContext, AreaCode, BirthDate, CalendarDate, Command, CommandFamily, CommandHead,
-    CommandName, Contact, CountryCode, DocumentKind, DocumentNumber, Envelope, Fingerprint,
-    IdempotencyKey, LegalBasis, MadeVersion, Mutation, Nationalities, NodeId, Numbering, Office,
-    Outcome, PersonData, PersonId, PersonName, Pin, PinBucket, PinPage, Place, Position, Principal,
-    ProvinceCode, RegisterPerson, Role, Sex, SourceDocument, Timestamp, Units, UnitsOn,
+    CommandName, Contact, CountryCode, Death, DeathKind, DocumentKind, DocumentNumber, Envelope,
+    Fingerprint, IdempotencyKey, LegalBasis, LinkPersons, MadeVersion, MemoryView, Mutation,
+    Nationalities, NodeId, Numbering, Office, Outcome, PersonData, PersonId, PersonName, PersonRef,
+    Pin, PinBucket, PinPage, Place, Position, Principal, ProvinceCode, RecordDeath, RegisterBirth,
+    RegisterPerson, RelatedPerson, RelationshipKind, Role, Sex, SourceDocument, Timestamp, Units,
+    UnitsOn, apply,
 };
 
 /// 2026-11-22 12:00 in Viet Nam.
@@ -15,6 +17,10 @@ pub(crate) const NOON: Timestamp = Timestamp(1_795_323_600_000);
 
 pub(crate) fn today() -> CalendarDate {
     CalendarDate::in_viet_nam(NOON)
+}
+
+pub(crate) fn day(text: &str) -> CalendarDate {
+    CalendarDate::parse(text).unwrap()
 }
 
 pub(crate) fn province(code: &str) -> Place {
@@ -50,6 +56,58 @@ pub(crate) fn person(name: &str, born: &str, sex: Sex, registered: &Place) -> Pe
         birth_place: Place::default(),
         contact: Contact::default(),
     }
+}
+
+pub(crate) fn named(name: &str, pin: Option<Pin>) -> RelatedPerson {
+    RelatedPerson {
+        name: PersonName::parse(name).unwrap(),
+        pin,
+        cmnd: None,
+        nationality: None,
+    }
+}
+
+/// A birth without parents.
+pub(crate) fn birth_of(child: PersonData, birth_date: CalendarDate) -> RegisterBirth {
+    RegisterBirth {
+        name: child.name,
+        birth_date,
+        sex: child.sex,
+        birth_registration_place: child.birth_registration_place,
+        birth_place: child.birth_place,
+        native_place: child.native_place,
+        ethnicity: None,
+        nationalities: child.nationalities,
+        father: None,
+        mother: None,
+        legal_representative: None,
+    }
+}
+
+pub(crate) fn deceased(date: &str, place: Place) -> Death {
+    Death {
+        kind: DeathKind::Deceased,
+        date: BirthDate::parse(date).unwrap(),
+        place,
+    }
+}
+
+pub(crate) fn death_of(whose: impl Into<PersonRef>, date: &str, place: Place) -> Command {
+    let (whose, death) = (whose.into(), deceased(date, place));
+    Command::RecordDeath(Box::new(RecordDeath { whose, death }))
+}
+
+/// A link without consents.
+pub(crate) fn link_of(bond: RelationshipKind, pins: [Pin; 2], date: &str, place: Place) -> Command {
+    Command::LinkPersons(Box::new(LinkPersons {
+        bond,
+        pin: pins[0],
+        other: pins[1],
+        date: day(date),
+        place,
+        parents_consent: false,
+        child_consents: false,
+    }))
 }
 
 pub(crate) fn actor(principal: &str, role: Role) -> Actor {
@@ -213,4 +271,33 @@ pub(crate) fn units() -> UnitsOn<'static> {
 /// The version that an accepted command made.
 pub(crate) fn made(outcome: &Outcome) -> &MadeVersion {
     outcome.result.as_ref().unwrap().version().unwrap()
+}
+
+/// Applies a command and keeps its mutations.
+pub(crate) fn commit(
+    view: &mut MemoryView,
+    context: &ApplyContext,
+    envelope: &Envelope,
+) -> Outcome {
+    let transition = apply(view, context, envelope).unwrap();
+    view.absorb(transition.mutations);
+    transition.outcome
+}
+
+/// Like [`commit`], and checks that a retry gives the same result and changes no card.
+pub(crate) fn commit_and_retry(
+    view: &mut MemoryView,
+    context: &ApplyContext,
+    envelope: &Envelope,
+) -> Outcome {
+    let first = commit(view, context, envelope);
+    let next = ApplyContext {
+        ordinal: context.ordinal + 1,
+        ..*context
+    };
+    let retry = apply(view, &next, envelope).unwrap();
+    assert_eq!(retry.outcome.result, first.result);
+    let mut mutations = retry.mutations.iter();
+    assert!(!mutations.any(|it| matches!(it, Mutation::SetCardEntry(..))));
+    first
 }

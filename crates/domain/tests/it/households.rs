@@ -6,10 +6,11 @@ use banyan_domain::policy::{Action, Denial, Resource, decide};
 use banyan_domain::{
     Actor, CalendarDate, CommandName, HouseholdVersion, MemoryView, PersonData, PersonId,
     PersonVersion, Place, Relation, Residence, ResidenceEnding, Sex, TemporaryStay, View as _,
-    apply,
 };
 
-use crate::fixtures::{centre, context, person, province, registrar, registration, today, units};
+use crate::fixtures::{
+    centre, commit, context, person, province, registrar, registration, today, units,
+};
 
 /// Whoever names a household is a member of it, and lives where it is; nobody else is; and what is to be done follows from the records.
 pub(crate) fn households_agree_with_records(view: &MemoryView) {
@@ -56,8 +57,7 @@ pub(crate) fn households_agree_with_records(view: &MemoryView) {
 /// A record without links, as it stands.
 fn record(data: PersonData) -> PersonVersion {
     let mut view = MemoryView::new();
-    let transition = apply(&view, &context(1, 0), &registration(1, 1, data)).unwrap();
-    view.absorb(transition.mutations);
+    commit(&mut view, &context(1, 0), &registration(1, 1, data));
     view.version(PersonId(1)).unwrap().unwrap()
 }
 

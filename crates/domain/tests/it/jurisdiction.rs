@@ -1,6 +1,6 @@
 //! Which office may enter an event, by the day and the feature level.
 
-use banyan_domain::{FeatureLevel, FindingCode, MemoryView, PersonId, View as _};
+use banyan_domain::{FeatureLevel, FindingCode, PersonId, View as _};
 
 use crate::reversals::enter;
 use crate::story::Registry;
@@ -12,8 +12,7 @@ const ELSEWHERE: &str = "lives-at: 40/412/16666";
 #[track_caller]
 fn from_level_four(lines: &str) -> Registry {
     let lines = lines.replace("$ward", WARD).replace("$away", ELSEWHERE);
-    let mut old = Registry::default();
-    old.view = MemoryView::at_level(FeatureLevel::RELEASE_0_3);
+    let mut old = Registry::at(FeatureLevel::RELEASE_0_3);
     enter(&mut old, &lines.replace(" ~> ", " => "));
     let accepted = lines.lines().filter_map(|it| it.split(" ~> ").next());
     let mut new = Registry::default();

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 
 use banyan_domain::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS, KEYS_DROPPED_BEYOND_COMMANDS};
 use banyan_domain::{
-    ApplyContext, AreaCode, BirthDate, Command, CorrectPerson, Death, DeathKind, Decision,
-    DocumentNumber, Envelope, Fingerprint, IdempotencyKey, KeyValidity, MemoryView, Mutation,
-    Outcome, OverlayView, PersonId, Position, Principal, RecordDeath, Rejection, Role, Sex, Text,
-    Timestamp, VersionNumber, View as _, apply, expire,
+    ApplyContext, Command, CorrectPerson, Decision, DocumentNumber, Envelope, Fingerprint,
+    IdempotencyKey, KeyValidity, MemoryView, Mutation, Outcome, OverlayView, PersonId, Position,
+    Principal, Rejection, Role, Sex, Text, Timestamp, VersionNumber, View as _, apply, expire,
 };
 use proptest::prelude::*;
 
-use crate::fixtures::{NOON, actor, centre, envelope, person, province, registration};
+use crate::fixtures::{
+    NOON, actor, centre, commit, death_of, envelope, person, province, registrar, registration,
+};
 
 const MINUTE: i64 = 60_000;
 const DAY: i64 = 24 * 60 * MINUTE;
@@ -105,14 +106,7 @@ fn body(number: u8, view: &MemoryView) -> Command {
             data: person("Trần Thị Mai", "1975", Sex::Female, &province("40")).into(),
             reason: Text::new("wrongly entered").unwrap(),
         })),
-        4 => Command::RecordDeath(Box::new(RecordDeath {
-            whose: first.whose(),
-            death: Death {
-                kind: DeathKind::Deceased,
-                date: BirthDate::parse("2026-11-01").unwrap(),
-                place: province("40"),
-            },
-        })),
+        4 => death_of(first.whose(), "2026-11-01", province("40")),
         // A date that comes while the sequence runs.
         _ => {
             let data = person("Lê Minh", "2026-12-05", Sex::Male, &province("40"));
@@ -132,13 +126,6 @@ fn request(key: IdempotencyKey, one: &Try, view: &MemoryView) -> Envelope {
         _ => registrar("42"),
     };
     envelope
-}
-
-fn registrar(area: &str) -> banyan_domain::Actor {
-    let role = Role::Registrar {
-        area: AreaCode::parse(area).unwrap(),
-    };
-    actor(&format!("registrar@{area}"), role)
 }
 
 type Whose = (Principal, IdempotencyKey);
@@ -308,8 +295,7 @@ fn one_key_of_many_principals_is_dropped_in_parts() {
         let mut envelope = registration(number, number, data);
         envelope.key = IdempotencyKey::new(NOON, [4; 10]);
         envelope.actor = actor(&format!("centre-{number:03}@central"), Role::Centre);
-        let transition = apply(&view, &context(1, NOON), &envelope).unwrap();
-        view.absorb(transition.mutations);
+        commit(&mut view, &context(1, NOON), &envelope);
     }
     let after = Timestamp(NOON.get() + KEY_WINDOW_MS + 1);
     // Both entries in one batch, over the state before it.
@@ -339,8 +325,7 @@ fn a_late_key_below_those_stored_is_found_when_it_expires() {
     let data = person("Trần Thị Lan", "1975", Sex::Female, &province("40"));
     let mut late = registration(9, 9, data);
     late.key = IdempotencyKey::new(Timestamp(NOON.get() - 20 * DAY), [4; 10]);
-    let transition = apply(&view, &context(2, NOON), &late).unwrap();
-    view.absorb(transition.mutations);
+    commit(&mut view, &context(2, NOON), &late);
     assert_eq!(view.counters().unwrap().first_key, Some(late.key));
     let after = Timestamp(late.key.made().get() + KEY_WINDOW_MS + 1);
     let mutations = expire(&view, after, 1).unwrap();
@@ -362,12 +347,8 @@ fn a_random_key_is_replayed_for_the_window_and_refused_for_ever_after() {
     let results = [0, 1, KEY_WINDOW_MS, KEY_WINDOW_MS + 1, 1_000 * DAY].map(|age| {
         let now = Timestamp(NOON.get() + age);
         view.absorb(expire(&view, now, 1).unwrap());
-        let transition = apply(&view, &context(1 + age as u64, now), &sent).unwrap();
-        view.absorb(transition.mutations);
-        transition
-            .outcome
-            .result
-            .map(|_| transition.outcome.replayed)
+        let outcome = commit(&mut view, &context(1 + age as u64, now), &sent);
+        outcome.result.map(|_| outcome.replayed)
     });
     let expired = || Err(Rejection::KeyExpired);
     assert_eq!(
@@ -395,9 +376,8 @@ fn a_once_only_key_registers_one_person_for_all_principals() {
             key: IdempotencyKey::once([7; 10]),
             ..registration(number, number, data)
         };
-        let transition = apply(&view, &context(number, NOON), &sent).unwrap();
-        view.absorb(transition.mutations);
-        transition.outcome.result.err().map(|it| it.name())
+        let outcome = commit(&mut view, &context(number, NOON), &sent);
+        outcome.result.err().map(|it| it.name())
     });
     assert_eq!(
         results,

@@ -4,7 +4,6 @@ use banyan_domain::internal::{Past, as_entered, entered_by, has_drifted, househo
 use banyan_domain::*;
 
 use crate::story::Registry;
-use crate::words::Given;
 
 const HOME: &str = "lives-at: 40/412/16663/Số 5; issued: 2020-06-01";
 const HEAD: &str = "RegisterPerson; name: Tạ Văn Giáp; born: 1960; sex: MALE; household: HK1 HEAD";
@@ -32,19 +31,12 @@ impl List {
         ));
     }
 
-    fn send(&mut self, words: &str) -> Transition {
-        let block = format!("command: {words}");
-        let fields = Vec::from_iter(block.split("; ").filter_map(|it| it.split_once(": ")));
-        let (time, envelope) = self.0.next(&Given(&fields));
-        self.0.decide(time, &envelope)
-    }
-
     fn enter(&mut self, words: &str) {
-        self.send(words).outcome.result.expect(words);
+        self.0.send_line(words).outcome.result.expect(words);
     }
 
     fn record(&self, id: u64) -> PersonVersion {
-        let record = self.0.view.version(PersonId(id)).unwrap().unwrap();
+        let record = self.0.record(id);
         assert_eq!(has_drifted(&self.0.view, &record), Ok(false));
         record
     }
@@ -137,8 +129,9 @@ fn heads_follow_each_other_by_date() {
         (Relation::Spouse, "Tạ Văn Giáp".into())
     );
     assert_eq!(list.on("2026-06-01"), (Relation::Head, "Lê Thị Ất".into()));
-    let late =
-        list.send("ChangeHead; pin: of person 1; on: 2026-05-01; members: of person 2 SPOUSE");
+    let late = list
+        .0
+        .send_line("ChangeHead; pin: of person 1; on: 2026-05-01; members: of person 2 SPOUSE");
     let rules = vec![law::Rule::EndsAfterBeginning];
     assert_eq!(
         late.outcome.result,
@@ -151,7 +144,9 @@ fn late_entries_reach_a_members_past_the_history_and_the_search() {
     let mut list = List::couple(5);
     list.enter("ChangePerson; pin: of person 1; name: Tạ Văn Sau; on: 2026-06-01");
     list.enter("EndMarriage; pin: of person 1; with: of person 2; on: 2026-02-01");
-    let late = list.send("ChangePerson; pin: of person 1; name: Tạ Văn Giữa; on: 2026-04-01");
+    let late = list
+        .0
+        .send_line("ChangePerson; pin: of person 1; name: Tạ Văn Giữa; on: 2026-04-01");
     assert!(
         late.mutations
             .iter()
@@ -183,7 +178,7 @@ fn a_successor_of_a_split_ward_settles_only_the_same_house() {
     let mut list = List::couple(5);
     list.enter("ReformUnits; since: 2026-01-01; units: 16700 Phường Mới in 412 <- + 16663");
     for (house, is_accepted) in [(99, false), (5, true)] {
-        let sent = list.send(&format!("RegisterHousehold; pin: of person 2; place: 40/412/16700/Số {house}; as: registrar 16700"));
+        let sent = list.0.send_line(&format!("RegisterHousehold; pin: of person 2; place: 40/412/16700/Số {house}; as: registrar 16700"));
         assert_eq!(sent.outcome.result.is_ok(), is_accepted, "{house}");
     }
 }
@@ -205,7 +200,9 @@ fn listed_relatives_are_kin_even_after_they_move() {
             if moves {
                 list.enter("RegisterHousehold; pin: of person 3; place: 40/412/16666/Số 1");
             }
-            let sent = list.send(&format!("{command}; pin: of person 3; with: of person 1"));
+            let sent = list
+                .0
+                .send_line(&format!("{command}; pin: of person 3; with: of person 1"));
             let is_refused = matches!(sent.outcome.result, Err(Rejection::LinkRefused { .. }));
             assert_eq!(
                 is_refused,
@@ -225,7 +222,7 @@ fn the_heads_wife_may_not_decide_about_a_listed_child() {
     let mut list = List::couple(5);
     list.member(1990, "MALE", "CHILD");
     list.enter("NameOfficer; pin: of person 2; acts-as: at@central");
-    let sent = list.send(
+    let sent = list.0.send_line(
         "RecordDeath; pin: of person 3; died: DECEASED 2026-02-01; as: centre named at@central",
     );
     let denial = policy::Denial::OwnAffair;

@@ -2,7 +2,7 @@
 
 use banyan_domain::moves::MoveState::{self, Completed, Lapsed, Open, Refused, Withdrawn};
 use banyan_domain::moves::{MoveView as _, MoverState};
-use banyan_domain::{CalendarDate, PersonId, PersonVersion, View as _};
+use banyan_domain::{CalendarDate, PersonVersion, View as _};
 
 use crate::story::Registry;
 use crate::words::place;
@@ -37,13 +37,7 @@ impl Town {
 
     #[track_caller]
     fn step(&mut self, words: &str, expected: &str) {
-        let words = format!("command: {}", words.replace('#', "of person "));
-        let fields: Vec<_> = words
-            .split("; ")
-            .filter_map(|it| it.split_once(": "))
-            .collect();
-        let told = self.0.tell(&fields);
-        assert!(told.contains(expected), "{words}\n{told}");
+        self.0.step(words, expected);
     }
 
     #[track_caller]
@@ -63,7 +57,7 @@ impl Town {
     }
 
     fn person(&self, person: u64) -> PersonVersion {
-        self.0.view.version(PersonId(person)).unwrap().unwrap()
+        self.0.record(person)
     }
 
     fn records(&self) -> [PersonVersion; 5] {

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use banyan_domain::indexes::{SearchKey, SearchValue};
 use banyan_domain::internal::{NameForm, migrate_to, search_entries};
-use banyan_domain::{FeatureLevel, MemoryView, Mutation, PersonId, Position, Sex, View as _};
+use banyan_domain::{FeatureLevel, Mutation, PersonId, Position, Sex, View as _};
 
 use crate::fixtures::{person, province};
 use crate::story::Registry;
-use crate::words::Given;
 
 #[test]
 fn a_name_is_indexed_without_any_one_of_its_words() {
@@ -48,13 +47,9 @@ fn the_index_is_the_same_wherever_the_upgrade_falls() {
     ];
     let level = FeatureLevel::RELEASE_0_4;
     for upgrade_at in 0..steps.len() {
-        let (mut registry, mut index) = (Registry::default(), BTreeMap::new());
-        registry.view = MemoryView::at_level(FeatureLevel::RELEASE_0_3);
+        let (mut registry, mut index) = (Registry::at(FeatureLevel::RELEASE_0_3), BTreeMap::new());
         for (at, step) in steps.iter().enumerate() {
-            let block = format!("command: {step}");
-            let fields = Vec::from_iter(block.split("; ").filter_map(|it| it.split_once(": ")));
-            let (time, envelope) = registry.next(&Given(&fields));
-            let done = registry.decide(time, &envelope);
+            let done = registry.send_line(step);
             done.outcome.result.expect(step);
             absorb(&mut index, &done.mutations);
             if at == upgrade_at {

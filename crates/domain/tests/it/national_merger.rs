@@ -5,12 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::internal::{NamedPlace, may_be_unsettled_in};
 use banyan_domain::{AreaCode, CalendarDate, Place, Reform, UnitChange, UnitName, Units};
 
-const MERGER: &str = include_str!("../../../../cluster/reforms/2025-07.csv");
+use crate::words::codes;
 
-fn codes(cell: &str) -> Vec<AreaCode> {
-    let codes = cell.split_whitespace();
-    codes.map(|code| AreaCode::parse(code).unwrap()).collect()
-}
+const MERGER: &str = include_str!("../../../../cluster/reforms/2025-07.csv");
 
 pub(crate) fn reforms() -> Vec<Reform> {
     let mut reforms: BTreeMap<&str, Reform> = BTreeMap::new();

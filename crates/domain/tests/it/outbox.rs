@@ -4,52 +4,45 @@ use banyan_domain::limits::KEYS_STORED_MAX;
 use banyan_domain::outbox::{self, Hold, Queued, Receipt, Tracking};
 use banyan_domain::policy::authorise;
 use banyan_domain::{
-    AbsenceCase, AnnulDeath, ApplyContext, Command, Counters, Death, DeathDate, DeathKind,
-    Duplicate, DuplicateStep, Envelope, FeatureLevel, IdempotencyKey, MemoryView, Mutation,
-    NotifyStay, Outcome, PersonId, PersonName, Pin, Place, Reason, RecordDeath, RegisterBirth,
-    RegisterStay, Rejection, RelatedPerson, Sex, Timestamp, VersionNumber, View as _, apply,
-    expire, prefetch_keys,
+    AbsenceCase, AnnulDeath, Command, Counters, Duplicate, DuplicateStep, Envelope, FeatureLevel,
+    IdempotencyKey, Mutation, NotifyStay, Outcome, PersonId, Pin, Reason, RegisterBirth,
+    RegisterStay, Rejection, Sex, Timestamp, VersionNumber, View as _, prefetch_keys,
 };
 use proptest::prelude::*;
 
 use crate::fixtures::{
-    NOON, actor, centre, context, envelope, key, made, person, province, registrar, registration,
-    today, units,
+    NOON, actor, birth_of, centre, death_of, envelope, key, made, named, person, province,
+    registrar, registration, today, units,
 };
+use crate::story::Registry;
 
 const DAY: i64 = 86_400_000;
 
 /// A registry with one resident of province 40.
-struct Registry {
-    view: MemoryView,
+struct Office {
+    registry: Registry,
     now: Timestamp,
     pin: Pin,
 }
 
-impl Registry {
+impl Office {
     fn new() -> Self {
-        let mut view = MemoryView::at_level(FeatureLevel::LATEST);
+        let mut registry = Registry::default();
         let mut data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
         data.permanent_residence = province("40");
-        let first = apply(&view, &context(1, 0), &registration(99, 7, data)).unwrap();
-        view.absorb(first.mutations);
+        registry.advance();
+        let first = registry.decide(NOON, &registration(99, 7, data));
         let pin = made(&first.outcome).pin.unwrap();
         Self {
-            view,
+            registry,
             now: NOON,
             pin,
         }
     }
 
     fn send(&mut self, envelope: &Envelope) -> Outcome {
-        self.view.absorb(expire(&self.view, self.now, 1).unwrap());
-        let context = ApplyContext {
-            time: self.now,
-            ..context(self.view.audit().len() as u64 + 1, 0)
-        };
-        let transition = apply(&self.view, &context, envelope).unwrap();
-        self.view.absorb(transition.mutations);
-        transition.outcome
+        self.registry.advance();
+        self.registry.decide(self.now, envelope).outcome
     }
 
     #[track_caller]
@@ -68,12 +61,12 @@ impl Registry {
     }
 
     fn effects(&self) -> usize {
-        self.view.versions().count() + self.view.short_stays().count() - 1
+        self.registry.view.versions().count() + self.registry.view.short_stays().count() - 1
     }
 
     fn receipt(&self, direct: &Envelope) -> Option<Receipt> {
         outbox::receipt(
-            &self.view,
+            &self.registry.view,
             Tracking::of(&direct.actor.principal, direct.key),
         )
         .unwrap()
@@ -103,17 +96,7 @@ impl Registry {
     }
 
     fn death(&self, number: u64) -> Envelope {
-        let death = Death {
-            kind: DeathKind::Deceased,
-            date: DeathDate::parse("2026").unwrap(),
-            place: province("40"),
-        };
-        let whose = self.pin.into();
-        request(
-            number,
-            "40",
-            Command::RecordDeath(RecordDeath { whose, death }.into()),
-        )
+        request(number, "40", death_of(self.pin, "2026", province("40")))
     }
 
     fn stay(&self, number: u64, to: &str, absence: Option<AbsenceCase>) -> Envelope {
@@ -146,22 +129,8 @@ fn request(number: u64, area: &str, command: Command) -> Envelope {
 fn birth(number: u64, area: &str, name: &str) -> Envelope {
     let child = person(name, "2026", Sex::Female, &province(area));
     let birth = RegisterBirth {
-        name: child.name,
-        birth_date: today(),
-        sex: child.sex,
-        birth_registration_place: province(area),
-        birth_place: Place::default(),
-        native_place: Place::default(),
-        ethnicity: None,
-        nationalities: child.nationalities,
-        father: None,
-        mother: Some(RelatedPerson {
-            name: PersonName::parse("Lê Thị Hoa").unwrap(),
-            pin: None,
-            cmnd: None,
-            nationality: None,
-        }),
-        legal_representative: None,
+        mother: Some(named("Lê Thị Hoa", None)),
+        ..birth_of(child, today())
     };
     request(number, area, Command::RegisterBirth(birth.into()))
 }
@@ -182,7 +151,7 @@ fn held(direct: &Envelope, hold: Hold) -> Envelope {
 
 /// Each queueable command, under a UUIDv7 and under a UUIDv4.
 fn requests() -> Vec<Envelope> {
-    let it = Registry::new();
+    let it = Office::new();
     let dated = [
         birth(1, "40", "Lê Thị Thúy"),
         it.death(1),
@@ -200,7 +169,7 @@ fn requests() -> Vec<Envelope> {
 fn a_lost_reply_is_answered_again_even_after_31_days() {
     for direct in requests() {
         for (first, days) in [(&direct, 0), (&direct, 31), (&queued(&direct), 31)] {
-            let mut it = Registry::new();
+            let mut it = Office::new();
             let expected = Outcome {
                 replayed: true,
                 ..it.accepts(first)
@@ -226,7 +195,7 @@ fn every_order_of_arrival_has_one_final_outcome() {
     });
     for direct in requests() {
         for order in 0..STEPS.pow(4) {
-            let (mut it, mut settled) = (Registry::new(), None);
+            let (mut it, mut settled) = (Office::new(), None);
             for step in (0..4).map(|at| order / STEPS.pow(at) % STEPS) {
                 let next = match step {
                     0 => direct.clone(),
@@ -251,7 +220,11 @@ fn every_order_of_arrival_has_one_final_outcome() {
                 assert!(settled.is_some() || ![2, 3, 5].contains(&step), "{order}");
                 if step != 0 {
                     let receipt = it.receipt(&direct).unwrap();
-                    assert_eq!(receipt.outcome(&it.view).unwrap().result, result, "{order}");
+                    assert_eq!(
+                        receipt.outcome(&it.registry.view).unwrap().result,
+                        result,
+                        "{order}"
+                    );
                     assert!(settled.as_ref().is_none_or(|it| *it == result), "{order}");
                 }
             }
@@ -263,7 +236,7 @@ fn every_order_of_arrival_has_one_final_outcome() {
 fn only_a_retry_lifts_a_hold() {
     let hold = Hold::OfficerSuspended;
     for direct in requests() {
-        let mut it = Registry::new();
+        let mut it = Office::new();
         for sent in [&held(&direct, hold), &queued(&direct), &direct] {
             assert_eq!(it.rejects(sent), Rejection::Held { hold });
         }
@@ -284,12 +257,12 @@ fn only_a_retry_lifts_a_hold() {
 
 #[test]
 fn an_expired_key_needs_a_retry_which_keeps_the_intake_time() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     let direct = it.notice();
     it.now.0 += 31 * DAY;
     assert_eq!(it.rejects(&queued(&direct)), Rejection::KeyExpired);
     it.accepts(&it.retry(&direct, 2, &[]));
-    let stay = it.view.short_stays().next().unwrap();
+    let stay = it.registry.view.short_stays().next().unwrap();
     assert_eq!(
         (stay.late, stay.intake, stay.provenance.time),
         (false, Some(NOON), it.now)
@@ -298,12 +271,12 @@ fn an_expired_key_needs_a_retry_which_keeps_the_intake_time() {
 
 #[test]
 fn dates_are_judged_at_intake_which_is_never_after_the_decision() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     it.now.0 += 3 * DAY;
     it.accepts(&queued_with(&it.notice(), |it| {
         it.intake = Timestamp(i64::MAX)
     }));
-    let stay = it.view.short_stays().next().unwrap();
+    let stay = it.registry.view.short_stays().next().unwrap();
     assert_eq!((stay.late, stay.intake), (true, Some(it.now)));
 
     let unborn = queued_with(&birth(2, "40", "Lê Thị Thúy"), |it| it.intake.0 -= DAY);
@@ -314,19 +287,19 @@ fn dates_are_judged_at_intake_which_is_never_after_the_decision() {
 
     // Only the year of this death is known, so it counts from the day it was reported.
     it.accepts(&queued(&it.death(3)));
-    let version = it.view.version(PersonId(1)).unwrap().unwrap();
+    let version = it.registry.record(1);
     assert_eq!((version.since, version.intake), (Some(today()), Some(NOON)));
 }
 
 #[test]
 fn another_command_under_the_key_never_gets_or_changes_the_outcome() {
-    let notice = Registry::new().notice();
+    let notice = Office::new().notice();
     let other = Envelope {
         key: notice.key,
-        ..Registry::new().death(2)
+        ..Office::new().death(2)
     };
     for first in [queued(&notice), notice] {
-        let mut it = Registry::new();
+        let mut it = Office::new();
         let accepted = it.accepts(&first);
         for sent in [&queued(&other), &other] {
             assert_eq!(it.rejects(sent), Rejection::IdempotencyKeyReused);
@@ -337,20 +310,20 @@ fn another_command_under_the_key_never_gets_or_changes_the_outcome() {
 
 #[test]
 fn a_full_key_table_decides_nothing() {
-    let mut it = Registry::new();
-    let counters = it.view.counters().unwrap();
-    it.view.absorb([Mutation::PutCounters(Counters {
+    let mut it = Office::new();
+    let counters = it.registry.view.counters().unwrap();
+    it.registry.view.absorb([Mutation::PutCounters(Counters {
         keys: KEYS_STORED_MAX,
         ..counters
     })]);
     assert_eq!(it.rejects(&queued(&it.notice())), Rejection::KeysFull);
-    it.view.absorb([Mutation::PutCounters(counters)]);
+    it.registry.view.absorb([Mutation::PutCounters(counters)]);
     it.accepts(&queued(&it.notice()));
 }
 
 #[test]
 fn a_birth_from_two_provinces_gets_one_pin_but_twins_get_two() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     let first = made(&it.accepts(&birth(1, "01", "Lê Thị Thúy"))).clone();
     it.accepts(&queued(&birth(2, "40", "Lê Thị Thủy")));
     it.accepts(&queued(&birth(3, "40", "Lê Thị Mai")));
@@ -368,7 +341,7 @@ fn a_birth_from_two_provinces_gets_one_pin_but_twins_get_two() {
         (5, DuplicateStep::Report, "one"),
         (6, DuplicateStep::Merge, "two"),
     ] {
-        let version = |person| it.view.version(person).unwrap().unwrap().version;
+        let version = |person| it.registry.view.version(person).unwrap().unwrap().version;
         let pair = Duplicate {
             step,
             pin: first.pin.unwrap(),
@@ -384,13 +357,17 @@ fn a_birth_from_two_provinces_gets_one_pin_but_twins_get_two() {
             ..envelope(number, 0, Command::Duplicate(pair.into()))
         });
     }
-    let kept = it.receipt(&again).unwrap().person(&it.view).unwrap();
+    let kept = it
+        .receipt(&again)
+        .unwrap()
+        .person(&it.registry.view)
+        .unwrap();
     assert_eq!(kept.unwrap().pin, first.pin);
 }
 
 #[test]
 fn items_about_one_person_apply_in_order() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     it.now.0 += DAY;
     for (ms, direct) in (0..).zip([it.stay(1, "01", None), it.stay(2, "79", None), it.death(3)]) {
         it.accepts(&queued_with(&direct, |it| it.intake.0 += ms));
@@ -405,7 +382,7 @@ fn items_about_one_person_apply_in_order() {
 fn a_stay_replaces_a_later_one_only_after_review() {
     let absent = Some(AbsenceCase::Measure);
     for (same, other) in [(None, absent), (absent, None)] {
-        let mut it = Registry::new();
+        let mut it = Office::new();
         let direct = it.stay(1, "01", same);
         let conflict = |at| Rejection::VersionConflict {
             current: VersionNumber(at),
@@ -423,7 +400,7 @@ fn a_stay_replaces_a_later_one_only_after_review() {
 
 #[test]
 fn no_retry_repeats_a_short_stay_that_was_entered_from_the_same_paper() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     let notice = it.notice();
     let mut by_hand = notice.clone();
     by_hand.key = IdempotencyKey::new(it.now, [9; 10]);
@@ -435,7 +412,7 @@ fn no_retry_repeats_a_short_stay_that_was_entered_from_the_same_paper() {
 
 #[test]
 fn a_death_that_was_annulled_after_intake_needs_review() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     it.now.0 += DAY;
     it.accepts(&queued(&it.death(1)));
     let annul = AnnulDeath {
@@ -454,7 +431,7 @@ fn a_death_that_was_annulled_after_intake_needs_review() {
 #[test]
 fn a_change_between_the_cut_and_the_intake_needs_review() {
     for (replica_days, is_accepted) in [(0, false), (1, true)] {
-        let mut it = Registry::new();
+        let mut it = Office::new();
         let mut elsewhere = it.stay(2, "79", None);
         elsewhere.actor.admitted_by.0 += 1;
         it.now.0 += DAY;
@@ -474,7 +451,7 @@ fn another_province_cannot_decide_an_item() {
     let mut foreign = birth(1, "01", "Lê Thị Mai");
     foreign.actor.principal = own.actor.principal.clone();
     for first in [&held(&own, Hold::OfficerSuspended), &own] {
-        let mut it = Registry::new();
+        let mut it = Office::new();
         it.send(first);
         let before = it.receipt(&own);
         for sent in [held(&foreign, Hold::Withdrawn), it.retry(&foreign, 2, &[])] {
@@ -487,7 +464,7 @@ fn another_province_cannot_decide_an_item() {
 
 #[test]
 fn a_notice_that_was_also_entered_elsewhere_needs_review() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     let direct = it.notice();
     it.now.0 += DAY;
     it.accepts(&envelope(2, 0, direct.command.clone()));
@@ -500,7 +477,7 @@ fn a_notice_that_was_also_entered_elsewhere_needs_review() {
 
 #[test]
 fn queuing_grants_nothing() {
-    let mut it = Registry::new();
+    let mut it = Office::new();
     let elsewhere = Envelope {
         actor: registrar("01"),
         ..birth(1, "40", "Lê Thị Thúy")
@@ -530,7 +507,7 @@ fn a_province_may_queue_a_test_birth_but_not_send_one_directly() {
             it.birth_registration_place = province("99");
         }
         let sent = if is_queued { queued(&sent) } else { sent };
-        assert_eq!(Registry::new().send(&sent).result.is_ok(), is_allowed);
+        assert_eq!(Office::new().send(&sent).result.is_ok(), is_allowed);
         assert_eq!(authorise([units()], sent).is_ok(), is_allowed);
     }
 }

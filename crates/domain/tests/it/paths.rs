@@ -1,11 +1,12 @@
 //! The field that a rejection names is the path of the command, the same that a fault of the request would name.
 
 use banyan_domain::{
-    Command, CorrectPerson, MemoryView, PlaceProblem, RegisterBirth, Rejection, Sex, Text,
-    VersionNumber, apply,
+    Command, CorrectPerson, MemoryView, PlaceProblem, Rejection, Sex, Text, VersionNumber, apply,
 };
 
-use crate::fixtures::{context, envelope, made, person, province, registration};
+use crate::fixtures::{
+    birth_of, commit, context, day, envelope, made, person, province, registration,
+};
 
 fn refused(view: &MemoryView, number: u64, command: Command) -> Rejection {
     let transition = apply(view, &context(number, 0), &envelope(number, 1, command)).unwrap();
@@ -14,19 +15,7 @@ fn refused(view: &MemoryView, number: u64, command: Command) -> Rejection {
 
 fn birth(born: &str, registered: &str) -> Command {
     let data = person("Trần Thị Lan", born, Sex::Female, &province(registered));
-    Command::RegisterBirth(Box::new(RegisterBirth {
-        name: data.name,
-        birth_date: data.birth_date.day().unwrap(),
-        sex: data.sex,
-        birth_registration_place: data.birth_registration_place,
-        birth_place: banyan_domain::Place::default(),
-        native_place: data.native_place,
-        ethnicity: None,
-        nationalities: data.nationalities,
-        father: None,
-        mother: None,
-        legal_representative: None,
-    }))
+    Command::RegisterBirth(Box::new(birth_of(data, day(born))))
 }
 
 #[test]
@@ -60,9 +49,8 @@ fn a_form_names_fields_under_data_and_a_birth_at_the_top() {
     );
 
     let born = person("Siu", "1975", Sex::Male, &province("40"));
-    let transition = apply(&view, &context(5, 0), &registration(5, 1, born.clone())).unwrap();
-    let pin = made(&transition.outcome).pin.unwrap();
-    view.absorb(transition.mutations);
+    let outcome = commit(&mut view, &context(5, 0), &registration(5, 1, born.clone()));
+    let pin = made(&outcome).pin.unwrap();
     let mut data = born;
     data.birth_date = banyan_domain::BirthDate::parse("2027").unwrap();
     let correction = Command::CorrectPerson(Box::new(CorrectPerson {

@@ -2,7 +2,7 @@
 //! settle a home there. Steps use the words of [`crate::story`], separated by `; `.
 
 use banyan_domain::internal::{NamedPlace, PlaceOf};
-use banyan_domain::{CalendarDate, PersonField, PersonId, View as _};
+use banyan_domain::{CalendarDate, FeatureLevel, PersonField, PersonId, View as _};
 
 use crate::story::Registry;
 
@@ -16,8 +16,7 @@ struct Town(Registry);
 impl Town {
     /// Two persons live in a ward that then gives a part away. Only the first has a household.
     fn at_level(level: u32) -> Self {
-        let mut town = Self(Registry::default());
-        town.0.tell(&[("given", &format!("feature level {level}"))]);
+        let mut town = Self(Registry::at(FeatureLevel(level)));
         let old = "issued: 2021-03-04";
         town.step(
             &format!("RegisterPerson; born: 1970; registered-at: {OLD}; lives-at: {OLD}; {old}"),
@@ -40,10 +39,7 @@ impl Town {
 
     #[track_caller]
     fn step(&mut self, words: &str, expected: &str) {
-        let words = format!("command: {}", words.replace('#', "of person "));
-        let fields = Vec::from_iter(words.split("; ").filter_map(|it| it.split_once(": ")));
-        let told = self.0.tell(&fields);
-        assert!(told.contains(expected), "{words}\n{told}");
+        self.0.step(words, expected);
     }
 
     fn named(&self, person: u64, of: PlaceOf) -> NamedPlace<'_> {

@@ -6,13 +6,13 @@ use banyan_domain::{
     DuplicateStep, EmailAddress, EndLink, EndResidence, EndStay, Envelope, Fingerprint,
     JoinHousehold, LegalBasis, LinkEnding, LinkPersons, MaritalStatus, MemoryView, NewMember,
     NotifyStay, Numbering, PersonData, PersonId, PersonRef, PersonVersion, Pin, Place,
-    ProvinceCode, RecordDeath, ReestablishPin, RegisterBirth, RegisterHousehold, RegisterPerson,
-    RegisterStay, Relation, RelationToHead, RelationshipKind, RelationshipRole, ResidenceEnding,
-    Role, Sex, StayId, Text, VersionNumber, View as _, WardCode,
+    ProvinceCode, RecordDeath, ReestablishPin, RegisterHousehold, RegisterPerson, RegisterStay,
+    Relation, RelationToHead, RelationshipKind, RelationshipRole, ResidenceEnding, Role, Sex,
+    StayId, Text, VersionNumber, View as _, WardCode,
 };
 use proptest::prelude::*;
 
-use crate::fixtures::{NOON, actor, envelope, person, province, registrar, today};
+use crate::fixtures::{NOON, actor, birth_of, day, envelope, person, province, registrar, today};
 
 /// A command before the numbers that it needs are known. Few values each, so that commands meet.
 #[derive(Debug, Clone)]
@@ -142,22 +142,10 @@ impl Plan {
                     death,
                 }))
             }
-            2 | 3 => Command::RegisterBirth(Box::new(RegisterBirth {
-                name: data.name,
-                birth_date: data
-                    .birth_date
-                    .day()
-                    .unwrap_or_else(|| BirthDate::parse("2026-11-01").unwrap().day().unwrap()),
-                sex,
-                birth_registration_place: data.birth_registration_place,
-                birth_place: data.birth_place,
-                native_place: data.native_place,
-                ethnicity: None,
-                nationalities: data.nationalities,
-                father: None,
-                mother: None,
-                legal_representative: None,
-            })),
+            2 | 3 => {
+                let born = data.birth_date.day().unwrap_or_else(|| day("2026-11-01"));
+                Command::RegisterBirth(Box::new(birth_of(data, born)))
+            }
             4 => {
                 let version = known.as_ref().map_or(1, |known| known.version.get());
                 let corrected = match &known {

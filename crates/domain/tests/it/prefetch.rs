@@ -2,11 +2,10 @@
 
 use banyan_domain::{
     AllotPin, AreaCode, BirthDate, Cmnd, Command, Envelope, FeatureLevel, LookUp, MemoryView,
-    Numbering, PersonId, Pin, PinBucket, ProvinceCode, RegisterBirth, Role, Sex, View as _, apply,
-    prefetch_keys,
+    Numbering, PersonId, Pin, PinBucket, ProvinceCode, Role, Sex, View as _, apply, prefetch_keys,
 };
 
-use crate::fixtures::{actor, context, envelope, person, province, registration, today};
+use crate::fixtures::{actor, birth_of, context, envelope, person, province, registration, today};
 use crate::watched::Watched;
 
 /// Both in the order of the look-ups, each named once.
@@ -41,19 +40,7 @@ fn a_first_registration_looks_up_what_was_foreseen_and_nothing_else() {
     register.number = Numbering::Issued(Pin::in_bucket(bucket, 123_456));
 
     let born_today = person("Trần Thị Mai", "2026", Sex::Female, &place);
-    let birth = RegisterBirth {
-        name: born_today.name,
-        birth_date: today(),
-        sex: Sex::Female,
-        birth_registration_place: place,
-        birth_place: banyan_domain::Place::default(),
-        native_place: born_today.native_place,
-        ethnicity: None,
-        nationalities: born_today.nationalities,
-        father: None,
-        mother: None,
-        legal_representative: None,
-    };
+    let birth = birth_of(born_today, today());
     let mut birth = envelope(3, 7, Command::RegisterBirth(Box::new(birth)));
     let area = AreaCode::parse("40").unwrap();
     birth.actor = actor("registrar@nghe-an", Role::Registrar { area });

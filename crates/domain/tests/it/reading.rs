@@ -5,48 +5,35 @@ use std::sync::Arc;
 use banyan_domain::internal::{Reading, card_residence, read, read_for_office};
 use banyan_domain::*;
 
-use crate::fixtures::{context, envelope, made, person, province, registration, today};
+use crate::fixtures::{NOON, day, death_of, link_of, named, person, province, registration, today};
+use crate::story::Registry;
+use crate::words::TODAY;
 
 const LEVELS: [FeatureLevel; 2] = [FeatureLevel::RELEASE_0_3, FeatureLevel::LATEST];
-
-fn day(text: &str) -> CalendarDate {
-    CalendarDate::parse(text).unwrap()
-}
 
 fn man(name: &str, born: &str) -> PersonData {
     person(name, born, Sex::Male, &province("40"))
 }
 
-fn named(name: &str, pin: Option<Pin>) -> RelatedPerson {
-    RelatedPerson {
-        name: PersonName::parse(name).unwrap(),
-        pin,
-        cmnd: None,
-        nationality: None,
-    }
-}
+struct Office(Registry);
 
-struct Registry(MemoryView, u64);
-
-impl Registry {
+impl Office {
     fn at(level: FeatureLevel) -> Self {
-        Self(MemoryView::at_level(level), 0)
+        Self(Registry::at(level))
     }
 
     fn send(&mut self, command: Command, issued: CalendarDate) -> Pin {
-        self.1 += 1;
-        let mut envelope = envelope(self.1, self.1, command);
-        envelope.head.document.issued = Some(issued);
-        match &envelope.command {
-            Command::LinkPersons(it) if it.bond == RelationshipKind::Guardianship => {
-                envelope.head.legal_basis = LegalBasis::CourtDecision;
-                envelope.head.document.kind = DocumentKind::CourtDecision;
+        let result = self.0.send_with(NOON, command, |envelope| {
+            envelope.head.document.issued = Some(issued);
+            match &envelope.command {
+                Command::LinkPersons(it) if it.bond == RelationshipKind::Guardianship => {
+                    envelope.head.legal_basis = LegalBasis::CourtDecision;
+                    envelope.head.document.kind = DocumentKind::CourtDecision;
+                }
+                _ => {}
             }
-            _ => {}
-        }
-        let transition = apply(&self.0, &context(self.1, 0), &envelope).unwrap();
-        self.0.absorb(transition.mutations);
-        made(&transition.outcome).pin.unwrap()
+        });
+        result.unwrap().version().unwrap().pin.unwrap()
     }
 
     fn form(&mut self, data: PersonData) -> Pin {
@@ -54,25 +41,17 @@ impl Registry {
     }
 
     fn link(&mut self, bond: RelationshipKind, pin: Pin, other: Pin, date: &str) {
-        let link = LinkPersons {
-            bond,
-            pin,
-            other,
-            date: day(date),
-            place: Place::default(),
-            parents_consent: false,
-            child_consents: false,
-        };
-        self.send(Command::LinkPersons(link.into()), day(date));
+        let link = link_of(bond, [pin, other], date, Place::default());
+        self.send(link, day(date));
     }
 
     fn stored(&self, pin: Pin) -> PersonVersion {
-        let id = self.0.person_by_pin(&pin).unwrap().unwrap();
-        self.0.version(id).unwrap().unwrap()
+        let id = self.0.view.person_by_pin(&pin).unwrap().unwrap();
+        self.0.view.version(id).unwrap().unwrap()
     }
 
     fn read(&self, pin: Pin, on: CalendarDate) -> Reading {
-        read(&self.0, &self.stored(pin), on).unwrap()
+        read(&self.0.view, &self.stored(pin), on).unwrap()
     }
 
     fn representative(&self, pin: Pin, on: CalendarDate) -> Option<RelatedPerson> {
@@ -82,7 +61,7 @@ impl Registry {
     /// Reads a record as an office does, changes it and sends it back.
     fn correct(&mut self, pin: Pin, since: Option<CalendarDate>, change: fn(&mut PersonData)) {
         let mut record = self.stored(pin);
-        read_for_office(&self.0, &mut record, today()).unwrap();
+        read_for_office(&self.0.view, &mut record, today()).unwrap();
         change(Arc::make_mut(&mut record.data));
         let correction = CorrectPerson {
             whose: pin.into(),
@@ -105,12 +84,12 @@ impl Registry {
 
 #[test]
 fn a_minors_guardianship_ends_on_the_18th_birthday_in_both_records() {
-    for mut registry in LEVELS.map(Registry::at) {
-        let pins = registry.childhood();
+    for mut office in LEVELS.map(Office::at) {
+        let pins = office.childhood();
         for (on, holds) in [(day("2020-01-13"), true), (day("2020-01-14"), false)] {
-            assert_eq!(registry.representative(pins[0], on).is_some(), holds);
+            assert_eq!(office.representative(pins[0], on).is_some(), holds);
             assert_eq!(
-                pins.map(|it| registry.read(it, on).record.links[0].holds()),
+                pins.map(|it| office.read(it, on).record.links[0].holds()),
                 [holds; 2]
             );
         }
@@ -119,24 +98,24 @@ fn a_minors_guardianship_ends_on_the_18th_birthday_in_both_records() {
 
 #[test]
 fn a_courts_guardianship_of_an_adult_goes_on() {
-    let mut registry = Registry::at(FeatureLevel::LATEST);
-    let ward = registry.form(man("Bành Văn Lớn", "2002-01-14"));
-    let guardian = registry.form(man("Lã Văn Hộ", "1971-02-15"));
-    registry.link(RelationshipKind::Guardianship, ward, guardian, "2020-01-14");
-    assert!(registry.representative(ward, today()).is_some());
+    let mut office = Office::at(FeatureLevel::LATEST);
+    let ward = office.form(man("Bành Văn Lớn", "2002-01-14"));
+    let guardian = office.form(man("Lã Văn Hộ", "1971-02-15"));
+    office.link(RelationshipKind::Guardianship, ward, guardian, "2020-01-14");
+    assert!(office.representative(ward, today()).is_some());
 }
 
 #[test]
 fn a_court_can_give_the_adult_the_same_guardian_or_another() {
     for is_same in [true, false] {
-        let mut registry = Registry::at(FeatureLevel::LATEST);
-        let [ward, mut guardian] = registry.childhood();
+        let mut office = Office::at(FeatureLevel::LATEST);
+        let [ward, mut guardian] = office.childhood();
         if !is_same {
-            guardian = registry.form(man("Lã Văn Hộ", "1971-02-15"));
+            guardian = office.form(man("Lã Văn Hộ", "1971-02-15"));
         }
-        registry.link(RelationshipKind::Guardianship, ward, guardian, "2021-05-01");
+        office.link(RelationshipKind::Guardianship, ward, guardian, "2021-05-01");
         assert_eq!(
-            registry.representative(ward, today()).unwrap().pin,
+            office.representative(ward, today()).unwrap().pin,
             Some(guardian)
         );
         let end = EndLink {
@@ -146,73 +125,59 @@ fn a_court_can_give_the_adult_the_same_guardian_or_another() {
             how: LinkEnding::Termination,
             date: day("2022-05-01"),
         };
-        registry.send(Command::EndLink(end.into()), today());
-        assert_eq!(registry.representative(ward, today()), None);
+        office.send(Command::EndLink(end.into()), today());
+        assert_eq!(office.representative(ward, today()), None);
     }
 }
 
 #[test]
 fn a_representative_on_a_form_lapses_only_if_the_form_was_a_minors() {
     for (born, stays) in [("2002-01-14", false), ("2002", false), ("1990-01-14", true)] {
-        let mut registry = Registry::at(FeatureLevel::LATEST);
+        let mut office = Office::at(FeatureLevel::LATEST);
         let legal_representative = Some(named("Lã Văn Hộ", None));
-        let pin = registry.form(PersonData {
+        let pin = office.form(PersonData {
             legal_representative,
             ..man("Lã Văn An", born)
         });
-        registry.correct(pin, None, |it| it.religion = Religion::new("01").ok());
-        assert!(registry.representative(pin, day("2019-12-31")).is_some());
-        assert_eq!(registry.representative(pin, today()).is_some(), stays);
+        office.correct(pin, None, |it| it.religion = Religion::new("01").ok());
+        assert!(office.representative(pin, day("2019-12-31")).is_some());
+        assert_eq!(office.representative(pin, today()).is_some(), stays);
     }
 }
 
 #[test]
 fn what_an_office_reads_can_be_sent_back_in_a_correction() {
-    for mut registry in LEVELS.map(Registry::at) {
-        let [ward, _] = registry.childhood();
-        registry.correct(ward, None, |it| it.religion = Religion::new("01").ok());
-        registry.correct(ward, Some(today()), |it| it.religion = None);
-        assert!(registry.representative(ward, day("2010-01-01")).is_some());
+    for mut office in LEVELS.map(Office::at) {
+        let [ward, _] = office.childhood();
+        office.correct(ward, None, |it| it.religion = Religion::new("01").ok());
+        office.correct(ward, Some(today()), |it| it.religion = None);
+        assert!(office.representative(ward, day("2010-01-01")).is_some());
     }
 }
 
 #[test]
 fn a_spouse_has_the_corrected_name_and_a_widow_is_known_as_one() {
-    for mut registry in LEVELS.map(Registry::at) {
-        let husband = registry.form(man("Cao Văn Bình", "1970-01-14"));
-        let wife = registry.form(person(
+    for mut office in LEVELS.map(Office::at) {
+        let husband = office.form(man("Cao Văn Bình", "1970-01-14"));
+        let wife = office.form(person(
             "Lã Thị Nhàn",
             "1972-04-17",
             Sex::Female,
             &province("40"),
         ));
-        registry.link(RelationshipKind::Marriage, husband, wife, "2001-02-03");
-        registry.correct(husband, None, |it| {
+        office.link(RelationshipKind::Marriage, husband, wife, "2001-02-03");
+        office.correct(husband, None, |it| {
             it.name = PersonName::parse("Cao Văn Bính").unwrap()
         });
-        let reading = registry.read(wife, today());
+        let reading = office.read(wife, today());
         assert_eq!(
             reading.record.data.spouse.as_ref().unwrap().name.full(),
             "Cao Văn Bính"
         );
         assert_eq!((reading.doubts, reading.marriage_end), (vec![], None));
-        let death = Death {
-            kind: DeathKind::Deceased,
-            date: today().into(),
-            place: Place::default(),
-        };
-        registry.send(
-            Command::RecordDeath(
-                RecordDeath {
-                    whose: husband.into(),
-                    death,
-                }
-                .into(),
-            ),
-            today(),
-        );
+        office.send(death_of(husband, TODAY, Place::default()), today());
         assert_eq!(
-            registry.read(wife, today()).marriage_end.unwrap().how,
+            office.read(wife, today()).marriage_end.unwrap().how,
             LinkEnding::Death
         );
     }
@@ -220,19 +185,19 @@ fn a_spouse_has_the_corrected_name_and_a_widow_is_known_as_one() {
 
 #[test]
 fn another_form_puts_only_the_marriage_in_doubt() {
-    for mut registry in LEVELS.map(Registry::at) {
+    for mut office in LEVELS.map(Office::at) {
         let marital_status = Some(MaritalStatus::NeverMarried);
-        let pin = registry.form(PersonData {
+        let pin = office.form(PersonData {
             marital_status,
             ..man("Quản Văn Bảo", "1981-02-15")
         });
-        assert_eq!(registry.read(pin, today()).doubts, []);
-        registry.form(PersonData {
+        assert_eq!(office.read(pin, today()).doubts, []);
+        office.form(PersonData {
             marital_status: Some(MaritalStatus::Married),
             spouse: Some(named("Quản Văn Bảo", Some(pin))),
             ..person("Lã Thị Nhàn", "1984-04-17", Sex::Female, &province("40"))
         });
-        let doubts = registry.read(pin, today()).doubts;
+        let doubts = office.read(pin, today()).doubts;
         assert_eq!(
             Vec::from_iter(doubts.iter().map(|it| it.field)),
             ["marital_status", "spouse"]

@@ -5,7 +5,7 @@ use banyan_domain::{
 };
 
 use crate::story::Registry;
-use crate::words::Given;
+use crate::words::{Given, fields};
 
 const PINS: [(&str, &str); 4] = [
     ("$man", "040060700201"),
@@ -25,9 +25,7 @@ pub(crate) fn enter(registry: &mut Registry, lines: &str) {
     );
     for line in lines.lines().map(str::trim) {
         let (block, refusal) = line.split_once(" => ").unwrap_or((line, "accepted"));
-        let block = format!("command: {block}");
-        let fields = Vec::from_iter(block.split("; ").filter_map(|it| it.split_once(": ")));
-        let (time, envelope) = registry.next(&Given(&fields));
+        let (time, envelope) = registry.next(&Given(&fields(block)));
         // The retry must get the same answer.
         let [first, retry] = [(); 2].map(|()| registry.decide(time, &envelope).outcome.result);
         assert_eq!(first, retry, "{line}");

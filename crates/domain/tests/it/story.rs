@@ -46,6 +46,8 @@
 
 #[path = "story/cards.rs"]
 mod cards;
+#[path = "story/commands.rs"]
+mod commands;
 #[path = "story/residence.rs"]
 mod residence;
 #[path = "story/timeline.rs"]
@@ -66,7 +68,7 @@ use banyan_domain::internal::{EventEffect, Standing, migrate_to};
 use banyan_domain::limits::KEYS_STORED_MAX;
 use banyan_domain::moves::MoveAnswer;
 
-use crate::fixtures::{given_out, person, usual, usual_actor};
+use crate::fixtures::{birth_of, given_out, person, usual, usual_actor};
 use crate::told::{outcome, told};
 use crate::words::{
     Given, TODAY, bond, day, death, key, labelled, moment, noon, place, reason, record, reform, who,
@@ -81,8 +83,7 @@ pub(crate) struct Registry {
 
 impl Default for Registry {
     fn default() -> Self {
-        let view = MemoryView::at_level(FeatureLevel::LATEST);
-        Self { view, blocks: 0 }
+        Self::at(FeatureLevel::LATEST)
     }
 }
 
@@ -369,18 +370,11 @@ impl Registry {
             })),
             CommandName::RegisterBirth => {
                 let data = record(given, somebody);
+                let born = data.birth_date.day().expect("a birth has a day");
                 Command::RegisterBirth(Box::new(RegisterBirth {
-                    name: data.name,
-                    birth_date: data.birth_date.day().expect("a birth has a day"),
-                    sex: data.sex,
-                    birth_registration_place: data.birth_registration_place,
-                    birth_place: data.birth_place,
-                    native_place: data.native_place,
-                    ethnicity: None,
-                    nationalities: data.nationalities,
                     father: given.get("father").map(|words| self.related(words)),
                     mother: given.get("mother").map(|words| self.related(words)),
-                    legal_representative: None,
+                    ..birth_of(data, born)
                 }))
             }
             CommandName::AllotPin => match self.whose(given) {

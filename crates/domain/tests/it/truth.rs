@@ -1,32 +1,30 @@
 //! What was true on a day, held against the story of a life.
 
 use banyan_domain::{
-    AllotPin, AnnulDeath, BirthDate, CalendarDate, Command, CorrectPerson, Death, DeathKind,
-    EndLink, FeatureLevel, LifeStatus, Link, LinkEnding, LinkPersons, MaritalStatus, MemoryView,
-    Numbering, PersonData, PersonId, PersonName, PersonVersion, Pin, Place, RecordDeath,
-    RegisterPerson, RelatedPerson, RelationshipKind, Sex, Text, VersionNumber, View as _, apply,
-    true_on,
+    AllotPin, AnnulDeath, CalendarDate, Command, CorrectPerson, EndLink, FeatureLevel, LifeStatus,
+    Link, LinkEnding, MaritalStatus, Numbering, PersonData, PersonId, PersonName, PersonVersion,
+    Pin, Place, RegisterPerson, RelatedPerson, RelationshipKind, Sex, Text, VersionNumber,
+    View as _, true_on,
 };
 
-use crate::fixtures::{context, envelope, made, person, province};
+use crate::fixtures::{NOON, death_of, deceased, link_of, person, province};
+use crate::story::Registry;
 
 /// A registry to which one thing after another happens.
-#[derive(Default)]
-struct Life {
-    view: MemoryView,
-    commands: u64,
-}
+struct Life(Registry);
 
 impl Life {
+    fn new() -> Self {
+        Self(Registry::at(FeatureLevel::FIRST))
+    }
+
     fn happens(&mut self, command: Command) {
-        self.commands += 1;
-        let mut envelope = envelope(self.commands, self.commands, command);
-        if let Command::LinkPersons(link) = &envelope.command {
-            envelope.head.document.issued = Some(link.date);
-        }
-        let transition = apply(&self.view, &context(self.commands, 0), &envelope).unwrap();
-        made(&transition.outcome);
-        self.view.absorb(transition.mutations);
+        let result = self.0.send_with(NOON, command, |envelope| {
+            if let Command::LinkPersons(link) = &envelope.command {
+                envelope.head.document.issued = Some(link.date);
+            }
+        });
+        result.unwrap().version().unwrap();
     }
 
     /// Someone on a form, who may have died, and of whose marriage the form tells.
@@ -34,22 +32,15 @@ impl Life {
         self.happens(Command::RegisterPerson(Box::new(RegisterPerson {
             data: data.into(),
             number: Numbering::Now,
-            death: died.map(death),
+            death: died.map(|date| deceased(date, Place::default())),
         })));
-        let newest = self.view.counters().unwrap().next_person - 1;
-        self.newest(newest).pin.unwrap()
+        let newest = self.0.view.counters().unwrap().next_person - 1;
+        self.0.record(newest).pin.unwrap()
     }
 
     fn married(&mut self, pin: Pin, other: Pin, day: &str) {
-        self.happens(Command::LinkPersons(Box::new(LinkPersons {
-            bond: RelationshipKind::Marriage,
-            pin,
-            other,
-            date: CalendarDate::parse(day).unwrap(),
-            place: Place::default(),
-            parents_consent: false,
-            child_consents: false,
-        })));
+        let bond = RelationshipKind::Marriage;
+        self.happens(link_of(bond, [pin, other], day, Place::default()));
     }
 
     fn parted(&mut self, pin: Pin, other: Pin, how: LinkEnding, day: &str) {
@@ -63,10 +54,7 @@ impl Life {
     }
 
     fn died(&mut self, pin: Pin, date: &str) {
-        self.happens(Command::RecordDeath(Box::new(RecordDeath {
-            whose: pin.into(),
-            death: death(date),
-        })));
+        self.happens(death_of(pin, date, Place::default()));
     }
 
     /// Status, spouse and whether a marriage is on record, of the first person on a day.
@@ -80,17 +68,13 @@ impl Life {
         )
     }
 
-    fn newest(&self, person: u64) -> PersonVersion {
-        self.view.version(PersonId(person)).unwrap().unwrap()
-    }
-
     fn on(&self, day: &str) -> Option<PersonVersion> {
-        let versions: Vec<_> = self.view.history(PersonId(1)).cloned().collect();
+        let versions: Vec<_> = self.0.view.history(PersonId(1)).cloned().collect();
         true_on(&versions, CalendarDate::parse(day).unwrap())
     }
 
     fn corrected(&mut self, since: Option<&str>, change: impl Fn(&mut PersonData)) {
-        let newest = self.newest(1);
+        let newest = self.0.record(1);
         let mut data = PersonData::clone(&newest.data);
         change(&mut data);
         self.happens(Command::CorrectPerson(Box::new(CorrectPerson {
@@ -105,14 +89,6 @@ impl Life {
 
 fn name(text: &str) -> PersonName {
     PersonName::parse(text).unwrap()
-}
-
-fn death(date: &str) -> Death {
-    Death {
-        kind: DeathKind::Deceased,
-        date: BirthDate::parse(date).unwrap(),
-        place: Place::default(),
-    }
 }
 
 fn wife() -> PersonData {
@@ -146,7 +122,7 @@ fn binh() -> Option<String> {
 
 #[test]
 fn whom_a_form_tells_to_be_dead_lived_until_then() {
-    let mut life = Life::default();
+    let mut life = Life::new();
     life.form(wife(), Some("2001"));
     let status = |day: &str| life.on(day).unwrap().life_status();
     assert_eq!(status("2001-12-30"), LifeStatus::Alive);
@@ -155,7 +131,7 @@ fn whom_a_form_tells_to_be_dead_lived_until_then() {
 
 #[test]
 fn an_annulled_death_takes_back_what_it_changed_and_nothing_before() {
-    let mut life = Life::default();
+    let mut life = Life::new();
     let never = Some(MaritalStatus::NeverMarried);
     let form = PersonData {
         marital_status: never,
@@ -165,7 +141,7 @@ fn an_annulled_death_takes_back_what_it_changed_and_nothing_before() {
     life.married(lan, binh_pin, "2005-06-01");
     life.died(binh_pin, "2015-02-02");
     assert_eq!(life.marriage("2016-01-01"), (OVER, None, false));
-    let expected_version = life.newest(2).version;
+    let expected_version = life.0.record(2).version;
     life.happens(Command::AnnulDeath(Box::new(AnnulDeath {
         whose: binh_pin.into(),
         expected_version,
@@ -179,7 +155,7 @@ fn an_annulled_death_takes_back_what_it_changed_and_nothing_before() {
 
 #[test]
 fn a_marriage_that_a_form_told_of_counts_from_its_day_once_that_is_known() {
-    let mut life = Life::default();
+    let mut life = Life::new();
     let (lan, binh_pin) = (
         life.form(married_on_form(), None),
         life.form(husband(), None),
@@ -199,7 +175,7 @@ fn a_marriage_that_a_form_told_of_counts_from_its_day_once_that_is_known() {
 
 #[test]
 fn a_marriage_entered_after_the_death_of_one_held_until_then() {
-    let mut life = Life::default();
+    let mut life = Life::new();
     let (lan, binh_pin) = (
         life.form(married_on_form(), None),
         life.form(husband(), None),
@@ -212,7 +188,7 @@ fn a_marriage_entered_after_the_death_of_one_held_until_then() {
 
 #[test]
 fn an_event_holds_from_its_day_on_and_a_correction_all_along() {
-    let mut life = Life::default();
+    let mut life = Life::new();
     life.happens(Command::RegisterPerson(Box::new(RegisterPerson {
         data: wife().into(),
         number: Numbering::Later,
@@ -222,7 +198,7 @@ fn an_event_holds_from_its_day_on_and_a_correction_all_along() {
     life.happens(Command::AllotPin(AllotPin {
         person: PersonId(1),
     }));
-    let wife = life.newest(1).pin.unwrap();
+    let wife = life.0.record(1).pin.unwrap();
     life.married(wife, husband, "2005-06-01");
     life.corrected(Some("2010-01-15"), |data| data.name = name("Trần Thị Hoa"));
     life.parted(wife, husband, LinkEnding::Divorce, "2015-02-02");
@@ -266,15 +242,14 @@ fn dated_changes_give_one_timeline_in_any_order_of_entry() {
         ("2004-01-01", "Trần Thị Đào"),
     ];
     for mut order in 0..24 {
-        let view = MemoryView::at_level(FeatureLevel::LATEST);
-        let mut life = Life { view, commands: 0 };
+        let mut life = Life(Registry::default());
         life.form(wife(), None);
         let mut left = changes.to_vec();
         for count in (1..=left.len()).rev() {
             let (day, new) = left.remove(order % count);
             order /= count;
             life.corrected(Some(day), |data| data.name = name(new));
-            assert_eq!(life.newest(1).data, life.on("2010-01-01").unwrap().data);
+            assert_eq!(life.0.record(1).data, life.on("2010-01-01").unwrap().data);
         }
         for (day, expected) in changes.into_iter().chain([("2000-12-31", "Trần Thị Lan")]) {
             assert_eq!(life.on(day).unwrap().data.name.full(), expected);

@@ -38,6 +38,13 @@ impl<'a> Given<'a> {
     }
 }
 
+/// Splits a block written as one line: `COMMAND; word: value; word: value`.
+pub(crate) fn fields(line: &str) -> Vec<(&str, &str)> {
+    let (command, rest) = line.split_once("; ").unwrap_or((line, ""));
+    let rest = rest.split("; ").filter_map(|it| it.split_once(": "));
+    [("command", command)].into_iter().chain(rest).collect()
+}
+
 pub(crate) fn bond(command: CommandName) -> RelationshipKind {
     match command {
         CommandName::RegisterMarriage | CommandName::EndMarriage => RelationshipKind::Marriage,
@@ -240,7 +247,7 @@ fn unit_change(words: &str) -> UnitChange {
     }
 }
 
-fn codes(words: &str) -> Vec<AreaCode> {
+pub(crate) fn codes(words: &str) -> Vec<AreaCode> {
     let codes = words.split_whitespace();
     codes.map(|code| AreaCode::parse(code).unwrap()).collect()
 }

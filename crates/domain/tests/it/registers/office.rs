@@ -22,7 +22,7 @@ use banyan_domain::{
 
 use crate::fixtures::{NOON, actor, envelope, today};
 use crate::story::Registry;
-use crate::words::Given;
+use crate::words::{Given, fields};
 
 pub(super) struct Office {
     pub(super) registry: Registry,
@@ -43,7 +43,7 @@ impl Office {
     }
 
     pub(super) fn record(&self, id: u64) -> PersonVersion {
-        self.registry.view.version(PersonId(id)).unwrap().unwrap()
+        self.registry.record(id)
     }
 
     pub(super) fn now(&self) -> Timestamp {
@@ -56,8 +56,8 @@ impl Office {
             if let Some(command) = self.wordless(line) {
                 return self.send(command, None);
             }
-            let words = format!("command: {}", line.replace('#', "of person "));
-            let mut fields = Vec::from_iter(words.split("; ").filter_map(|it| it.split_once(": ")));
+            let words = line.replace('#', "of person ");
+            let mut fields = fields(&words);
             if !line.contains("pin: ") && !line.starts_with("RegisterPerson") {
                 fields.push(("pin", "of person 1"));
             }
