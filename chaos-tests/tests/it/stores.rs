@@ -11,6 +11,7 @@ mod script;
 mod shown;
 mod side;
 mod simulated;
+#[allow(dead_code, reason = "the storage tests use the rest")]
 #[path = "../../../crates/storage/tests/it/workload.rs"]
 mod workload;
 

@@ -1,11 +1,10 @@
 //! What a node may still do after its first fault: read, and nothing else.
 
 use banyan_consensus::{LogDisk as _, StateDisk as _};
-use banyan_domain::Position;
-use banyan_storage::{EntryKind, StateEntry};
 use bytes::Bytes;
 
 use super::drive::{Answer, Callbacks, records, refused};
+use super::script::blank;
 use super::side::Side;
 
 /// What brings it about.
@@ -28,13 +27,6 @@ impl Fault {
         Self::OutOfOrder,
         Self::OutOfOrderBehindAnother,
     ];
-}
-
-fn blank(index: u64) -> StateEntry {
-    StateEntry {
-        position: Position { term: 1, index },
-        kind: EntryKind::Blank,
-    }
 }
 
 fn said<T>(result: Result<T, std::io::Error>) -> Answer {

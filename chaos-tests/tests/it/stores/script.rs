@@ -158,7 +158,7 @@ impl Script {
     }
 }
 
-fn blank(index: u64) -> StateEntry {
+pub(crate) fn blank(index: u64) -> StateEntry {
     StateEntry {
         position: Position { term: 1, index },
         kind: EntryKind::Blank,

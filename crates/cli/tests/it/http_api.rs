@@ -51,7 +51,7 @@ fn key() -> String {
     uuid::Uuid::from_bytes(*banyan_client::new_key().as_bytes()).to_string()
 }
 
-fn birth(certificate: &str, ward: &str) -> Value {
+pub(crate) fn birth(certificate: &str, ward: &str) -> Value {
     json!({
         "office": "HT.40", "legal_basis": "birth_registration",
         "document": {"kind": "birth_certificate", "number": certificate},

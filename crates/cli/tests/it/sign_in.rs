@@ -298,14 +298,7 @@ async fn interop_a_queued_birth_outlives_its_officers_token() {
 }
 
 fn birth_in(ward: &str) -> Value {
-    json!({"command": {
-        "office": "HT.40", "legal_basis": "birth_registration",
-        "document": {"kind": "birth_certificate", "number": "1"},
-        "register_birth": {
-            "name": {"given": "Siu"}, "birth_date": "2020-01-02", "sex": "male",
-            "nationalities": ["VN"], "birth_registration_place": {"ward": ward},
-        },
-    }})
+    json!({"command": crate::http_api::birth("1", ward)})
 }
 
 /// Returns the PIN of a new citizen.

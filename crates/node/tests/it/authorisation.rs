@@ -10,6 +10,7 @@ use tonic::transport::{Channel, Identity};
 use tonic::{Request, Status};
 use tonic_prost::ProstCodec;
 
+use super::answers::code;
 use super::certificates::{CLUSTER, Leaf, Signer};
 use super::cluster::TestCluster;
 use super::people::{self, HA_NOI, NGHE_AN};
@@ -35,10 +36,6 @@ pub(crate) async fn call(channel: Channel, path: &'static str) -> Result<(), Sta
         .unary(Request::new(()), path, codec)
         .await
         .map(|_: tonic::Response<()>| ())
-}
-
-fn code(status: &Status) -> Option<Code> {
-    errors::from_status(status).and_then(|detail| detail.known_code())
 }
 
 fn is_refusal(status: &Status) -> bool {

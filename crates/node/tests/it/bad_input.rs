@@ -1,21 +1,17 @@
 //! Bad input: each gets a clear error with the place and the reason, and the rest goes on.
 
-use banyan_wire::errors::{self, Code};
+use banyan_wire::errors::Code;
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::outcome::Result as OutcomeResult;
 use banyan_wire::v1::{
-    Command, ErrorDetail, FindPersonsRequest, GetPersonRequest, SubmitBatchRequest, SubmitRequest,
+    Command, FindPersonsRequest, GetPersonRequest, SubmitBatchRequest, SubmitRequest,
     get_person_request,
 };
-use tonic::Status;
 
+use super::answers::detail;
 use super::cluster::TestCluster;
 use super::people::{self, HA_NOI, MARKER};
-
-fn detail(status: &Status) -> ErrorDetail {
-    errors::from_status(status).unwrap_or_else(|| panic!("a status without a detail: {status:?}"))
-}
 
 #[test]
 fn all_field_faults_come_in_one_answer_with_their_places() {

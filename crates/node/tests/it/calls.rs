@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
-use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::registry_client::RegistryClient;
-use banyan_wire::v1::{Call, CallAnswer, FindPersonsRequest, GetPersonRequest};
+use banyan_wire::v1::{Call, CallAnswer, FindPersonsRequest};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
@@ -48,11 +47,7 @@ fn call(id: u64, method: Method) -> Call {
 }
 
 fn by_pin(pin: &str) -> Method {
-    Method::GetPerson(GetPersonRequest {
-        number: Some(Number::Pin(pin.to_owned())),
-        purpose: "counter".to_owned(),
-        ..GetPersonRequest::default()
-    })
+    Method::GetPerson(super::reads::by_pin(pin))
 }
 
 fn code(answer: &Answer) -> Option<Code> {

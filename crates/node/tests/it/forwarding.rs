@@ -9,8 +9,8 @@ use banyan_wire::v1::consistency::Level;
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::outcome::Result as Verdict;
 use banyan_wire::v1::{
-    Accepted, Call, Consistency, ErrorDetail, GetPersonRequest, GetPersonResponse, Linearizable,
-    Local, Outcome, SubmitBatchRequest, SubmitRequest, TransferLeaderRequest,
+    Accepted, Call, Consistency, GetPersonRequest, GetPersonResponse, Linearizable, Local, Outcome,
+    SubmitBatchRequest, SubmitRequest, TransferLeaderRequest,
 };
 use http::uri::PathAndQuery;
 use tonic::client::Grpc;
@@ -18,6 +18,7 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity
 use tonic::{Request, Status};
 use tonic_prost::ProstCodec;
 
+use super::answers::detail;
 use super::certificates::{CLUSTER, Leaf, Signer};
 use super::cluster::{PATIENCE, TestCluster, deadlines, refusal_at_deadline};
 use super::many::{accepted_pins, asking};
@@ -32,10 +33,6 @@ fn accepted(outcome: Option<Outcome>) -> (Accepted, bool) {
         Some(Verdict::Accepted(accepted)) => (accepted, outcome.replayed),
         other => panic!("not accepted: {other:?}"),
     }
-}
-
-fn detail(status: &Status) -> ErrorDetail {
-    errors::from_status(status).expect("a detail")
 }
 
 async fn submit_as(

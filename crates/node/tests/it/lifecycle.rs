@@ -10,6 +10,7 @@ use banyan_wire::v1::outcome::Result as OutcomeResult;
 use banyan_wire::v1::{BootstrapRequest, GetDigestRequest, GetPersonRequest, StartDigestRequest};
 use banyan_wire::v1::{DigestState, TakeSnapshotRequest, TransferLeaderRequest};
 
+use super::answers::outcome_of;
 use super::cluster::{PATIENCE, TestCluster};
 use super::people::{self, HA_NOI};
 
@@ -47,16 +48,7 @@ fn what_was_acknowledged_is_there_after_a_restart() {
             Some(people::name(1))
         );
         let again = people::submission(1, people::birth(1, HA_NOI));
-        assert!(
-            registry
-                .submit(again)
-                .await
-                .unwrap()
-                .into_inner()
-                .outcome
-                .unwrap()
-                .replayed
-        );
+        assert!(outcome_of(&mut registry, again).await.replayed);
     });
 }
 

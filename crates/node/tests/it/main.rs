@@ -3,6 +3,7 @@
 
 mod access_log;
 mod accounts;
+mod answers;
 mod api;
 mod attachments;
 mod authorisation;

@@ -91,17 +91,29 @@ fn household(members: usize) -> Household {
     }
 }
 
-fn command(basis: LegalBasis, kind: DocumentKind, document: String, command: Kind) -> Command {
+/// A command on a document without an issue date.
+pub(crate) fn undated(
+    office: &str,
+    basis: LegalBasis,
+    (kind, number): (DocumentKind, String),
+    command: Kind,
+) -> Command {
     Command {
-        office: "HQ-01".to_owned(),
+        office: office.to_owned(),
         legal_basis: basis as i32,
         document: Some(SourceDocument {
             kind: kind as i32,
-            number: document,
-            issued: Some(date(2021, 3, 1)),
+            number,
+            issued: None,
         }),
         kind: Some(command),
     }
+}
+
+fn command(basis: LegalBasis, kind: DocumentKind, document: String, command: Kind) -> Command {
+    let mut command = undated("HQ-01", basis, (kind, document), command);
+    command.document.as_mut().unwrap().issued = Some(date(2021, 3, 1));
+    command
 }
 
 pub(crate) fn register(number: u64, province: &str) -> Command {

@@ -8,9 +8,9 @@ use banyan_wire::internal_v1::raw_values_client::RawValuesClient;
 use banyan_wire::internal_v1::{
     GetValueRequest, NumberedPut, PutValueRequest, PutValuesRequest, RawValue,
 };
-use tonic::Status;
 use tonic::transport::{Channel, Identity};
 
+use super::answers::code;
 use super::cluster::TestCluster;
 use super::people::{self, HA_NOI, NGHE_AN};
 
@@ -39,10 +39,6 @@ async fn stored(client: &mut RawValuesClient<Channel>, key: &str) -> Option<Vec<
     };
     let answer = client.get(request).await.unwrap().into_inner();
     answer.value.map(Into::into)
-}
-
-fn code(status: &Status) -> Option<Code> {
-    errors::from_status(status).and_then(|detail| detail.known_code())
 }
 
 #[test]

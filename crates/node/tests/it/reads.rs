@@ -31,7 +31,7 @@ async fn accepted_pin(
     }
 }
 
-fn by_pin(pin: &str) -> GetPersonRequest {
+pub(crate) fn by_pin(pin: &str) -> GetPersonRequest {
     GetPersonRequest {
         number: Some(Number::Pin(pin.to_owned())),
         purpose: "counter".to_owned(),

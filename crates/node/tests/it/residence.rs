@@ -4,7 +4,7 @@ use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::{
     Command, DocumentKind, GetResidenceRequest, JoinHousehold, LegalBasis, NamedMember,
-    RegisterHousehold, RegisterStay, Relation, ScanPersonsRequest, SourceDocument, TaskKind,
+    RegisterHousehold, RegisterStay, Relation, ScanPersonsRequest, TaskKind,
 };
 
 use super::cluster::TestCluster;
@@ -12,16 +12,8 @@ use super::many::{accepted_pins, access_records};
 use super::people::{self, HA_NOI, NGHE_AN, date, place};
 
 fn residence(number: u64, kind: Kind) -> Command {
-    Command {
-        office: "CA-40".to_owned(),
-        legal_basis: LegalBasis::Residence.into(),
-        document: Some(SourceDocument {
-            kind: DocumentKind::ResidenceForm.into(),
-            number: format!("CT01-{number}"),
-            issued: None,
-        }),
-        kind: Some(kind),
-    }
+    let document = (DocumentKind::ResidenceForm, format!("CT01-{number}"));
+    people::undated("CA-40", LegalBasis::Residence, document, kind)
 }
 
 fn household(head: &str, other: &str) -> Kind {

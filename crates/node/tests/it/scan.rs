@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use banyan_wire::cursor::Cursor;
-use banyan_wire::errors::{self, Code};
+use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::command::Kind;
@@ -13,9 +13,9 @@ use banyan_wire::v1::{
     BootstrapRequest, Call, Consistency, ErrorDetail, ScanPersonsRequest, ScanPersonsResponse,
 };
 use bytes::Bytes;
-use tonic::Status;
 use tonic::transport::Channel;
 
+use super::answers::detail;
 use super::certificates::{CLUSTER, Leaf, Signer};
 use super::cluster::{PATIENCE, TestCluster};
 use super::http_edge::get_tls;
@@ -50,10 +50,6 @@ async fn refused(
     request: ScanPersonsRequest,
 ) -> ErrorDetail {
     detail(&registry.scan_persons(request).await.unwrap_err())
-}
-
-fn detail(status: &Status) -> ErrorDetail {
-    errors::from_status(status).unwrap()
 }
 
 fn pins(page: &ScanPersonsResponse) -> Vec<String> {

@@ -5,7 +5,7 @@ use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::outcome::Result as Verdict;
 use banyan_wire::v1::{
     Command, CountResidentsRequest, DocumentKind, GetUnitsRequest, LegalBasis, ListReformsRequest,
-    ReformUnits, ScanPersonsRequest, SourceDocument, UnitChange, WrittenPlace,
+    ReformUnits, ScanPersonsRequest, UnitChange, WrittenPlace,
 };
 
 use super::cluster::TestCluster;
@@ -19,16 +19,9 @@ fn reform(change: UnitChange) -> Command {
         ended: Vec::new(),
         countries: Vec::new(),
     };
-    Command {
-        office: "G01.001".to_owned(),
-        legal_basis: LegalBasis::LocalGovernment.into(),
-        document: Some(SourceDocument {
-            kind: DocumentKind::AuthorityDecision.into(),
-            number: "202/2025/QH15".to_owned(),
-            issued: None,
-        }),
-        kind: Some(Kind::ReformUnits(Box::new(reform))),
-    }
+    let document = (DocumentKind::AuthorityDecision, "202/2025/QH15".to_owned());
+    let kind = Kind::ReformUnits(Box::new(reform));
+    people::undated("G01.001", LegalBasis::LocalGovernment, document, kind)
 }
 
 /// Nghệ An becomes a part of Hà Nội.

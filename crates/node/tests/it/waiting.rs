@@ -1,17 +1,17 @@
 //! Persons without a number: who finds them by record, until they have one.
 
 use banyan_wire::v1::command::Kind;
-use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::registry_client::RegistryClient;
 use banyan_wire::v1::{
-    AllotPin, Command, DocumentKind, GetHistoryRequest, GetPersonRequest, GetResidenceRequest,
-    LegalBasis, PersonVersion, ScanPersonsRequest, SourceDocument,
+    AllotPin, Command, DocumentKind, GetHistoryRequest, GetResidenceRequest, LegalBasis,
+    PersonVersion, ScanPersonsRequest,
 };
 use tonic::transport::Channel;
 
 use super::cluster::TestCluster;
 use super::many::{accepted_pins, access_records};
 use super::people::{self, HA_NOI, NGHE_AN};
+use super::reads::by_pin;
 
 fn without_number(number: u64) -> Command {
     let mut form = people::register(number, NGHE_AN);
@@ -22,25 +22,13 @@ fn without_number(number: u64) -> Command {
 }
 
 fn allotment(person_id: u64) -> Command {
-    Command {
-        office: "CA-40".to_owned(),
-        legal_basis: LegalBasis::Collection.into(),
-        document: Some(SourceDocument {
-            kind: DocumentKind::AuthorityDecision.into(),
-            number: "05/KH".to_owned(),
-            issued: None,
-        }),
-        kind: Some(Kind::AllotPin(Box::new(AllotPin { person_id }))),
-    }
+    let document = (DocumentKind::AuthorityDecision, "05/KH".to_owned());
+    let kind = Kind::AllotPin(Box::new(AllotPin { person_id }));
+    people::undated("CA-40", LegalBasis::Collection, document, kind)
 }
 
 async fn get(registry: &mut RegistryClient<Channel>, whose: &str) -> Option<PersonVersion> {
-    let request = GetPersonRequest {
-        number: Some(Number::Pin(whose.to_owned())),
-        purpose: "counter".to_owned(),
-        ..GetPersonRequest::default()
-    };
-    let answer = registry.get_person(request).await.unwrap();
+    let answer = registry.get_person(by_pin(whose)).await.unwrap();
     answer.into_inner().person
 }
 

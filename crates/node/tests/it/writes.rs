@@ -9,6 +9,7 @@ use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::outcome::Result as OutcomeResult;
 use banyan_wire::v1::{Accepted, Outcome, Rejected, SubmitRequest};
 
+use super::answers::outcome_of;
 use super::cluster::{TestCluster, refusal_at_deadline};
 use super::many::access_records;
 use super::people::{self, HA_NOI, NGHE_AN};
@@ -33,22 +34,10 @@ fn retry_with_same_key_returns_first_outcome() {
     cluster.run(async {
         let mut registry = cluster.centre(0).await;
         let request = people::submission(7, people::birth(1, HA_NOI));
-        let first = registry
-            .submit(request.clone())
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let first = outcome_of(&mut registry, request.clone()).await;
         assert!(!first.replayed);
         assert!(first.position > 0 && first.time_ms > 0);
-        let again = registry
-            .submit(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let again = outcome_of(&mut registry, request).await;
         assert!(again.replayed);
         assert_eq!(accepted(&again).pin, accepted(&first).pin);
         assert_eq!(
@@ -57,26 +46,14 @@ fn retry_with_same_key_returns_first_outcome() {
         );
 
         let other = people::submission(7, people::birth(2, HA_NOI));
-        let reused = registry
-            .submit(other)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let reused = outcome_of(&mut registry, other).await;
         assert_eq!(rejected(&reused).name, Code::IdempotencyKeyReused.name());
 
         // Keys belong to their principal: another one's equal key is another key.
         let neighbour = cluster.pki.registrar("registrar@nghe-an", NGHE_AN);
         let mut neighbour = cluster.registry(0, neighbour).await;
         let request = people::submission(7, people::birth(3, NGHE_AN));
-        let outcome = neighbour
-            .submit(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut neighbour, request).await;
         assert!(!outcome.replayed);
         assert_ne!(accepted(&outcome).pin, accepted(&first).pin);
     });
@@ -179,29 +156,11 @@ fn a_refusal_is_an_outcome_with_a_code_and_is_the_same_on_retry() {
     cluster.run(async {
         let mut registry = cluster.centre(0).await;
         let born = people::submission(1, people::birth(1, HA_NOI));
-        let born = registry
-            .submit(born)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let born = outcome_of(&mut registry, born).await;
         let twice = people::submission(2, people::birth(1, HA_NOI));
-        let outcome = registry
-            .submit(twice.clone())
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, twice.clone()).await;
         assert_eq!(rejected(&outcome).name, Code::FormAlreadyRegistered.name());
-        let again = registry
-            .submit(twice)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let again = outcome_of(&mut registry, twice).await;
         assert!(again.replayed);
         assert_eq!(rejected(&again), rejected(&outcome));
 
@@ -210,31 +169,13 @@ fn a_refusal_is_an_outcome_with_a_code_and_is_the_same_on_retry() {
         data.birth_date = Some(people::date(2026, 1, 5));
         data.sex = banyan_wire::v1::Sex::Male as i32;
         let stale = people::correct(1, pin, 9, data.clone());
-        let outcome = registry
-            .submit(people::submission(3, stale))
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, people::submission(3, stale)).await;
         assert_eq!(rejected(&outcome).name, Code::VersionConflict.name());
         let good = people::correct(2, pin, 1, data);
-        let outcome = registry
-            .submit(people::submission(4, good))
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, people::submission(4, good)).await;
         assert_eq!(accepted(&outcome).version, 2);
         let death = people::submission(5, people::death(1, pin));
-        let outcome = registry
-            .submit(death)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, death).await;
         assert_eq!(accepted(&outcome).version, 3);
     });
 }
@@ -249,13 +190,7 @@ fn a_dry_run_says_what_would_happen_and_changes_nothing() {
             dry_run: true,
             ..people::submission(1, people::birth(1, HA_NOI))
         };
-        let outcome = registry
-            .submit(dry)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, dry).await;
         assert_eq!(outcome.position, 0);
         assert_eq!(
             accepted(&outcome).pin,
@@ -268,25 +203,13 @@ fn a_dry_run_says_what_would_happen_and_changes_nothing() {
         // The key was not spent.
         let mut registry = cluster.centre(0).await;
         let real = people::submission(1, people::birth(1, HA_NOI));
-        let outcome = registry
-            .submit(real)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, real).await;
         assert!(!outcome.replayed);
         let dry = SubmitRequest {
             dry_run: true,
             ..people::submission(2, people::birth(1, HA_NOI))
         };
-        let outcome = registry
-            .submit(dry)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, dry).await;
         assert_eq!(rejected(&outcome).name, Code::FormAlreadyRegistered.name());
     });
     // Whoever asks what would happen learns what stands in the registry.
@@ -317,13 +240,7 @@ fn a_node_that_does_not_lead_names_the_one_that_does_to_those_who_ask_for_it() {
         assert_eq!(detail.leader_endpoint, expected);
         assert!(!detail.outcome_unknown);
         let mut registry = cluster.centre(leader).await;
-        let outcome = registry
-            .submit(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .outcome
-            .unwrap();
+        let outcome = outcome_of(&mut registry, request).await;
         accepted(&outcome);
     });
 }

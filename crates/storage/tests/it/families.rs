@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use banyan_storage::{Checkpoint, StoreOptions, Stores};
 use rocksdb::{DB, LiveFile, Options};
 
-use crate::fixture::{open, open_with, options, run};
+use crate::fixture::{open, open_with, options, run, wait_until};
 use crate::workload::Workload;
 
 /// Twice what compaction of level 0 waits for, and some.
@@ -99,11 +99,9 @@ fn a_quiet_node_lets_tables_gather_and_a_busy_one_compacts_them() {
     };
     let stores = open_with(directory.path(), &options).unwrap();
     let mut workload = Workload::import(1);
-    let deadline = Instant::now() + Duration::from_secs(120);
-    while families_with(&state, "file_num_compaction_trigger=32") < 4 {
-        assert!(Instant::now() < deadline, "it never was quiet");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_until(120, "it never was quiet", || {
+        families_with(&state, "file_num_compaction_trigger=32") >= 4
+    });
 
     let mut gathered = Vec::new();
     for count in 1..32 {

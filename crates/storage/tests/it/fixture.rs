@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::mpsc;
+use std::time::{Duration, Instant};
 
 use banyan_storage::{
     EntryResult, FirstStart, Identity, LogRecord, OpenError, StateEntry, StoreOptions, Stores,
@@ -43,6 +44,16 @@ pub(crate) fn open_with(directory: &Path, options: &StoreOptions) -> Result<Stor
 /// Opens a directory as every start but the first does.
 pub(crate) fn open_again(directory: &Path) -> Result<Stores, OpenError> {
     Stores::open(directory, &identity(), FirstStart::Refused, &options())
+}
+
+/// Polls a condition, and panics with `failure` if it does not hold in time.
+#[track_caller]
+pub(crate) fn wait_until(seconds: u64, failure: &str, holds: impl Fn() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(seconds);
+    while !holds() {
+        assert!(Instant::now() < deadline, "{failure}");
+        std::thread::sleep(Duration::from_millis(5));
+    }
 }
 
 /// A callback, and the channel on which it reports.

@@ -4,7 +4,6 @@ use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::time::{Duration, Instant};
 
 use banyan_storage::{
     Applied, Checkpoint, CheckpointManifest, FORMAT_VERSION, FORMAT_VERSION_MIN, Incoming,
@@ -12,7 +11,7 @@ use banyan_storage::{
 };
 
 use crate::crash::spawn;
-use crate::fixture::{open, open_with, options, run};
+use crate::fixture::{open, open_with, options, run, wait_until};
 use crate::workload::Workload;
 
 const STEPS: [(&str, InstallStep); 6] = [
@@ -94,14 +93,9 @@ fn an_installed_checkpoint_is_the_donors_state() {
     assert_eq!(old.digest().unwrap(), old_digest);
     assert!(two.path().join("state/1").exists());
     drop(old);
-    let deadline = Instant::now() + Duration::from_secs(20);
-    while two.path().join("state/1").exists() {
-        assert!(
-            Instant::now() < deadline,
-            "the old generation is still there"
-        );
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_until(20, "the old generation is still there", || {
+        !two.path().join("state/1").exists()
+    });
     // A checkpoint of the new state costs no second hashing, and it verifies.
     let own = stores.state.checkpoint().wait().unwrap();
     own.verify().unwrap();
@@ -378,14 +372,9 @@ pub(crate) fn damage(file: &Path) {
 }
 
 fn until_incoming_is_empty(directory: &Path) {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    while !incoming_names(directory).is_empty() {
-        assert!(
-            Instant::now() < deadline,
-            "what was received is still there"
-        );
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_until(20, "what was received is still there", || {
+        incoming_names(directory).is_empty()
+    });
 }
 
 #[test]

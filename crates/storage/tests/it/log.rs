@@ -7,7 +7,7 @@ use std::time::Duration;
 use banyan_storage::{LogRecord, OpenError, StoreOptions, Stores};
 use bytes::Bytes;
 
-use crate::fixture::{done, open, open_with, options, record, try_open};
+use crate::fixture::{done, open, open_with, options, record, try_open, wait_until};
 
 fn append(stores: &Stores, range: std::ops::RangeInclusive<u64>, term: u64) {
     let (done, finished) = done();
@@ -411,11 +411,9 @@ fn the_queue_is_bounded_in_bytes() {
             }
         }
     });
-    let deadline = std::time::Instant::now() + Duration::from_secs(10);
-    while stores.log.metrics().queued_bytes < 3 * RECORD as u64 {
-        assert!(std::time::Instant::now() < deadline, "nothing is queued");
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    wait_until(10, "nothing is queued", || {
+        stores.log.metrics().queued_bytes >= 3 * RECORD as u64
+    });
     std::thread::sleep(Duration::from_millis(200));
     let metrics = stores.log.metrics();
     assert!(metrics.queued_bytes <= BOUND as u64, "{metrics:?}");

@@ -1,6 +1,6 @@
 //! The state store against the domain's reference model: any grouping, flushing and restarting gives the same.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use banyan_domain::{
     BirthDate, EventSequence, IdempotencyKey, NameKey, PersonId, PersonRef, PersonVersion, Pin,
@@ -11,7 +11,7 @@ use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use crate::fixture::{append, open, open_with, options, run};
+use crate::fixture::{append, open, open_with, options, run, wait_until};
 use crate::workload::{Workload, as_read};
 use crate::{households, residents};
 
@@ -401,12 +401,10 @@ fn two_nodes_agree_at_every_mark_however_they_group_and_flush() {
 }
 
 pub(crate) fn await_digests(stores: &Stores) {
-    let deadline = Instant::now() + Duration::from_secs(20);
     let last = stores.state.applied().unwrap().position.index;
-    while (1..=last).any(|index| stores.state.digest(index) == DigestState::Pending) {
-        assert!(Instant::now() < deadline, "digests are not done in time");
-        std::thread::sleep(Duration::from_millis(1));
-    }
+    wait_until(20, "digests are not done in time", || {
+        !(1..=last).any(|index| stores.state.digest(index) == DigestState::Pending)
+    });
 }
 
 #[test]
@@ -554,10 +552,8 @@ fn the_state_is_flushed_after_so_many_commands_or_so_much_time_without_being_ask
             kind: EntryKind::Blank,
         };
         run(&stores, &[three.clone(), blank(1), blank(2)]);
-        let deadline = Instant::now() + Duration::from_secs(30);
-        while stores.state.durable_applied() != stores.state.applied() {
-            assert!(Instant::now() < deadline, "{commands} commands, {every:?}");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        wait_until(30, &format!("{commands} commands, {every:?}"), || {
+            stores.state.durable_applied() == stores.state.applied()
+        });
     }
 }

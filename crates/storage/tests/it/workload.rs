@@ -63,7 +63,6 @@ impl Workload {
     }
 
     /// Registrations only, and no model: for measuring.
-    #[allow(dead_code, reason = "used by the example that measures")]
     pub(crate) fn import(seed: u64) -> Self {
         Self {
             imports_only: true,
@@ -77,14 +76,12 @@ impl Workload {
     }
 
     /// An entry of the commands that are rare otherwise: deaths, annulments, merges and moves.
-    #[allow(dead_code, reason = "not used by the example that measures")]
     pub(crate) fn entry_of_life_events(&mut self) -> StateEntry {
         let kinds = [Self::death, Self::duplicate, Self::residence_of_somebody];
         self.entry_with(12, |it, at| kinds[at % kinds.len()](it)).0
     }
 
     /// An entry with this reform, which takes effect after all earlier ones.
-    #[allow(dead_code, reason = "not used by the example that measures")]
     pub(crate) fn entry_of_reform(
         &mut self,
         reform: impl Fn(CalendarDate) -> Reform,
@@ -166,7 +163,6 @@ impl Workload {
     }
 
     /// An entry of forms with these numbers, of people born in that year.
-    #[allow(dead_code, reason = "not used by the example that measures")]
     pub(crate) fn forms_with_numbers(
         &mut self,
         born: BirthDate,
@@ -451,7 +447,6 @@ fn of_commands(time: Timestamp, envelopes: Vec<Envelope>) -> EntryKind {
 }
 
 /// The same entries as a node reads them out of its log: with the data of those who are registered, encoded.
-#[allow(dead_code, reason = "not used by all that share this file")]
 pub(crate) fn as_read(mut entries: Vec<StateEntry>) -> Vec<StateEntry> {
     for entry in &mut entries {
         if let EntryKind::Commands {
