@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use banyan_operator::cluster::access::status_of_all;
 use banyan_wire::v1::VerificationStatus;
 use clap::Args;
 use serde::Serialize;
@@ -40,7 +41,7 @@ struct Breach {
 
 pub(crate) async fn run(global: &Global, _: &Verify) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
-    let node = session.any_node()?;
+    let node = choose_node(&session).await?;
     let mut status = session.client.start_verification(node).await?.answer;
     let mut bar = CountBar::new(status.persons, "persons", global.output().json);
     while status.running {
@@ -63,6 +64,19 @@ pub(crate) async fn run(global: &Global, _: &Verify) -> Result<Exit, Failure> {
     } else {
         Exit::Fault
     })
+}
+
+/// The node of `--node`, or the context's first that responds. If none does, the call to the first
+/// one reports the cause.
+async fn choose_node(session: &Session) -> Result<&str, Failure> {
+    if session.node.is_none() {
+        let statuses = status_of_all(&session.client, &session.nodes).await;
+        let responds = |node: &&String| statuses.get(*node).is_some_and(Result::is_ok);
+        if let Some(node) = session.nodes.iter().find(responds) {
+            return Ok(node.as_str());
+        }
+    }
+    session.any_node()
 }
 
 impl Shape {

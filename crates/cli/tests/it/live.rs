@@ -416,6 +416,10 @@ fn an_operator_goes_on_without_a_node(desk: &Desk) {
     assert_eq!((states("ready"), states("unknown")), (3, 1), "{digest}");
     let status = desk.types("banyan cluster status --json").ends_with(8);
     assert_ne!(status.answer("cluster status")["leader"], "central-1");
+
+    let verified = desk.types("banyan verify --json");
+    assert_ne!(verified.ends_with(0).answer("verify")["node"], "central-1");
+    desk.types("banyan verify --node central-1").ends_with(5);
 }
 
 /// Somebody in the file whose form is in order.
