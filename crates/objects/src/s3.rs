@@ -121,9 +121,9 @@ impl CredentialProvider for Credentials {
 fn read_credentials(path: &Path) -> Result<Arc<AwsCredential>, String> {
     let file = path.display();
     let text = fs::read_to_string(path).map_err(|error| format!("cannot read {file}: {error}"))?;
-    let text = text.trim_start_matches('\u{feff}');
+    let text = text.trim_start_matches('\u{feff}').replace('\r', "\n");
     let required = |key| {
-        let found = value(text, key).map(String::from);
+        let found = value(&text, key).map(String::from);
         found.ok_or_else(|| format!("{file} needs exactly one line `{key} = VALUE`"))
     };
     let is_token = |line: &str| line.trim_start().starts_with("aws_session_token");

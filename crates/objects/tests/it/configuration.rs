@@ -33,6 +33,11 @@ fn s3_needs_a_secure_endpoint_and_credentials() {
     assert_refused(&fixture, "must not contain credentials");
     fixture.use_s3(0, "https://objects.invalid");
     assert!(!format!("{:?}", fixture.open("a")).contains("test-"));
+    for end in ["\r", "\r\n"] {
+        let text = format!("aws_access_key_id = id{end}aws_secret_access_key = secret{end}");
+        fs::write(fixture.path("credentials"), text).unwrap();
+        fixture.open("a");
+    }
     fixture.set_secret("");
     assert_refused(&fixture, "aws_secret_access_key");
 }
