@@ -26,8 +26,8 @@ pub struct Created {
 pub struct Participants {
     /// The node that uploads the state.
     pub source: String,
-    /// Each member, and whether it is reachable.
-    members: BTreeMap<String, bool>,
+    /// Each member, and why it cannot take part.
+    members: BTreeMap<String, Option<&'static str>>,
 }
 
 impl Participants {
@@ -42,10 +42,10 @@ impl Participants {
             .filter(|status| matches!(&*status.role, "follower" | "leader"));
         let source =
             voters.max_by_key(|status| (status.term, status.role == "follower", status.node_id))?;
-        let members = newest.members.iter().map(|member| {
-            let reachable = answers.iter().any(|status| status.node == member.node);
-            (member.node.clone(), reachable)
-        });
+        let members = newest
+            .members
+            .iter()
+            .map(|member| (member.node.clone(), absence(&member.node, nodes, &answers)));
         Some(Self {
             source: source.node.clone(),
             members: members.collect(),
@@ -89,9 +89,9 @@ impl Participants {
             .members
             .iter()
             .filter(|(node, _)| **node != self.source);
-        let jobs = others.map(|(node, reachable)| async move {
-            if !reachable {
-                return Some(format!("{node}: unreachable, or not in the contexts file"));
+        let jobs = others.map(|(node, absence)| async move {
+            if let Some(cause) = absence {
+                return Some(format!("{node}: {cause}"));
             }
             let result = run_job(operator, node, request.clone()).await;
             result.err().map(|error| error.to_string())
@@ -103,6 +103,16 @@ impl Participants {
             warnings,
         };
         Ok((created, response.report))
+    }
+}
+
+fn absence(member: &str, listed: &[String], answers: &[StatusResponse]) -> Option<&'static str> {
+    if answers.iter().any(|status| status.node == member) {
+        None
+    } else if listed.iter().any(|node| node == member) {
+        Some("unreachable")
+    } else {
+        Some("not named in the contexts file")
     }
 }
 
@@ -158,4 +168,26 @@ pub async fn execute<T: DeserializeOwned>(
 /// Wraps an error of this machine.
 pub fn local(error: impl Error) -> BackupError {
     BackupError::Local(access::reason(&error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_that_was_not_asked_is_not_called_unreachable() {
+        let listed = ["up", "down"].map(String::from);
+        let answers = [StatusResponse {
+            node: "up".into(),
+            ..Default::default()
+        }];
+        assert_eq!(
+            ["up", "down", "new"].map(|it| absence(it, &listed, &answers)),
+            [
+                None,
+                Some("unreachable"),
+                Some("not named in the contexts file")
+            ]
+        );
+    }
 }
