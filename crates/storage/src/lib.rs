@@ -124,4 +124,5 @@ pub mod internal {
     };
     pub use crate::state::{guest_localities, quality_counts, resident_counts, unsettled_counts};
     pub use crate::state::{scrub_new_files, serials_used, unreserved};
+    pub use crate::stores::check_directory;
 }

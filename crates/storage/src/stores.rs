@@ -1,5 +1,6 @@
 //! The three stores of a data directory, opened and tied together.
 
+use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,6 +26,14 @@ use crate::outbox::OutboxStore;
 use crate::rolled_back;
 use crate::state::StateStore;
 use crate::taken_out;
+
+/// Besides its identity, a formed directory does not open without these.
+const REQUIRED_FILES: [&str; 4] = [
+    "log/CURRENT",
+    "log.watermark",
+    "journal/CURRENT",
+    "state/CURRENT",
+];
 
 /// Why a data directory could not be opened.
 #[derive(Debug, thiserror::Error)]
@@ -426,4 +435,21 @@ fn first_group(log: &LogStore) -> io::Result<()> {
     receiver
         .recv()
         .unwrap_or_else(|_| Err(Fault::stopped("log").into()))
+}
+
+/// Checks that a directory in use still has the files to be opened again.
+///
+/// A running node keeps its open files after they are deleted, and reads its identity only once.
+pub fn check_directory(directory: &Path, expected: &Identity) -> Result<(), String> {
+    let cause =
+        |file: &str, cause: &dyn Display| format!("{}: {cause}", directory.join(file).display());
+    for file in REQUIRED_FILES {
+        std::fs::metadata(directory.join(file)).map_err(|it| cause(file, &it))?;
+    }
+    let stored =
+        std::fs::read(directory.join(identity::FILE)).map_err(|it| cause(identity::FILE, &it))?;
+    match serde_json::from_slice::<Identity>(&stored) {
+        Ok(stored) if stored == *expected => Ok(()),
+        _ => Err(cause(identity::FILE, &"does not name this node")),
+    }
 }

@@ -1,8 +1,6 @@
 //! Checks that the configuration, keys and certificates now on disk would start this node again.
 
-use std::fmt::Display;
 use std::net::{IpAddr, ToSocketAddrs as _};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +10,8 @@ use banyan_service::Service;
 use banyan_service::clock::SharedClock;
 use banyan_service::internal::{Files, RESTART_CHECK, observe_files};
 use banyan_service::jobs::{Job, Outcome, Placement};
-use banyan_storage::{Identity, check_master_key};
+use banyan_storage::check_master_key;
+use banyan_storage::internal::check_directory;
 
 use super::opening::{Prerequisites, identity};
 use crate::certificates::{Credentials, PemFiles};
@@ -22,13 +21,6 @@ use crate::logging::chain;
 use crate::master_key::Source;
 
 const PERIOD: Duration = Duration::from_secs(10);
-const IDENTITY: &str = "identity.json";
-const REQUIRED_FILES: [&str; 4] = [
-    "log/CURRENT",
-    "log.watermark",
-    "journal/CURRENT",
-    "state/CURRENT",
-];
 
 pub(super) fn job(running: &NodeConfig) -> Job {
     let running = Arc::new(running.clone());
@@ -123,20 +115,6 @@ fn would_start(
         }
     }
     Prerequisites::load(next, clock).map_err(|error| chain(&error))
-}
-
-/// A running node keeps its open files after they are deleted, and reads its identity only once.
-fn check_directory(directory: &Path, expected: &Identity) -> Result<(), String> {
-    let cause =
-        |file: &str, cause: &dyn Display| format!("{}: {cause}", directory.join(file).display());
-    for file in REQUIRED_FILES {
-        std::fs::metadata(directory.join(file)).map_err(|it| cause(file, &it))?;
-    }
-    let stored = std::fs::read(directory.join(IDENTITY)).map_err(|it| cause(IDENTITY, &it))?;
-    match serde_json::from_slice::<Identity>(&stored) {
-        Ok(stored) if stored == *expected => Ok(()),
-        _ => Err(cause(IDENTITY, &"does not name this node")),
-    }
 }
 
 /// Whether an endpoint's host is an address of this machine.
