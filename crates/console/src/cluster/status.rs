@@ -206,6 +206,8 @@ fn member(page: &Page, view: &View, member: &MemberStatus) -> Markup {
             @match view.responds(page, member) {
                 _ if leads => span.tag.leader { (page.t("cluster.leader")) },
                 Some(true) => span.tag.good { (page.t("cluster.up")) },
+                // A province that the leader does not hear may still write through another voter.
+                Some(false) if member.membership == "learner" => span.tag.bad { (page.t("cluster.not_replicating")) },
                 Some(false) => span.tag.bad { (page.t("cluster.down")) },
                 None => span.tag { (page.t("cluster.unknown")) },
             }
