@@ -171,6 +171,7 @@ restart() {
   systemctl restart "banyand@$1"
 }
 enable_unit() { systemctl enable --quiet "banyand@$1"; }
+disable_unit() { systemctl disable --quiet "banyand@$1"; }
 runs() { systemctl is-active --quiet "banyand@$1"; }
 # NODE LINES
 logs() { journalctl --quiet --no-pager --output cat --lines "$2" --unit "banyand@$1"; }

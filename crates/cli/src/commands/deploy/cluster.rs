@@ -53,21 +53,36 @@ impl Members {
             let Some(member) = self.list().iter().find(|it| it.node_id == node.id().get()) else {
                 continue;
             };
-            let (host, port) = member
-                .client_endpoint
-                .trim_start_matches("https://")
-                .rsplit_once(':')?;
-            hosts.insert(node.id(), host.trim_matches(['[', ']']).to_owned());
+            let (host, port) = client_address(member)?;
+            hosts.insert(node.id(), host.to_owned());
             ports.insert(
                 node.id(),
                 banyan_topology::Ports {
-                    client: port.parse().ok()?,
+                    client: port,
                     ..node.ports()
                 },
             );
         }
         topology.with_hosts(&hosts).ok()?.with_ports(&ports).ok()
     }
+
+    /// The host on which to disable a removed member's unit. `None` if a successor has its name:
+    /// that may be the same unit, even at another address.
+    pub(super) fn vacated_host(&self, id: u64, topology: &Topology) -> Option<&str> {
+        let member = self.list().iter().find(|it| it.node_id == id)?;
+        let (host, _) = client_address(member)?;
+        topology
+            .nodes()
+            .iter()
+            .all(|it| it.name() != member.node)
+            .then_some(host)
+    }
+}
+
+fn client_address(member: &MemberStatus) -> Option<(&str, u16)> {
+    let endpoint = member.client_endpoint.trim_start_matches("https://");
+    let (host, port) = endpoint.rsplit_once(':')?;
+    Some((host.trim_matches(['[', ']']), port.parse().ok()?))
 }
 
 pub(super) struct Cluster<'a> {

@@ -601,6 +601,19 @@ impl Run<'_> {
         }
     }
 
+    /// A failure is only a warning, because a removed member's machine is often gone.
+    async fn disable_unit(&self, index: usize, id: u64) {
+        let topology = &self.rollout.settings.topology;
+        let Some(host) = self.rollout.before.vacated_host(id, topology) else {
+            return;
+        };
+        let name = self.plan.borrow().unlisted[index].node.clone();
+        if let Err(error) = ask_host(host, &["disable_unit", name.as_str()], None, LIMIT).await {
+            let warning = format!("banyand@{name} was not disabled on {host}: {error}");
+            self.plan.borrow_mut().warnings.push(warning);
+        }
+    }
+
     async fn remove(&self, select: impl Fn(&Unlisted) -> bool) {
         let unlisted = self.plan.borrow().unlisted.len();
         for index in 0..unlisted {
@@ -615,6 +628,9 @@ impl Run<'_> {
                 .rollout
                 .change_members(Change::RemoveNodeId(id), false)
                 .await;
+            if removed.is_ok() {
+                self.disable_unit(index, id).await;
+            }
             let old = &mut self.plan.borrow_mut().unlisted[index];
             old.outcome = if removed.is_ok() {
                 Outcome::Done

@@ -288,3 +288,23 @@ fn a_member_is_removed_only_when_named() {
     assert_eq!(world.plan().unlisted[0].outcome, Outcome::Pending);
     assert!(world.lines()[3].ends_with("add as a member"));
 }
+
+#[test]
+fn a_removed_members_unit_is_disabled_unless_a_successor_has_its_name() {
+    let settings = settings("").unwrap();
+    let member = |node_id: u64, node: &str| MemberStatus {
+        node_id,
+        node: node.into(),
+        client_endpoint: "https://[::1]:7000".into(),
+        ..Default::default()
+    };
+    let members = Members {
+        leader: Some(StatusResponse {
+            members: vec![member(8, "gone"), member(9, "n4")],
+            ..Default::default()
+        }),
+        ..Default::default()
+    };
+    assert_eq!(members.vacated_host(8, &settings.topology), Some("::1"));
+    assert_eq!(members.vacated_host(9, &settings.topology), None);
+}
