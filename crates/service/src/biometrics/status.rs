@@ -47,6 +47,12 @@ pub(crate) async fn get_matching_status(
     let progress = service.read_local(|view| view.enrolment_progress())?;
     let mut status = known(service)?;
     let required = status.mode() == v1::MatchingMode::Required;
+    // The `matcher` job waits longer than this call can. Its result stands if the ping is cut short.
+    let evidence = service.evidence();
+    status.reachable = evidence
+        .matcher
+        .as_ref()
+        .is_some_and(|it| it.state() == v1::ProbeState::Works);
     let probe = Box::pin(async {
         let gallery = Gallery::configured(service)?;
         let ping = async {

@@ -20,6 +20,8 @@ use crate::jobs::{Job, Outcome, Placement};
 pub const RESTART_CHECK: &str = "restart-check";
 
 const MATCHER_PERIOD: Duration = Duration::from_secs(5);
+/// A period, a retry and two of these report a matcher that hangs within 30 s.
+const MATCHER_TIMEOUT: Duration = Duration::from_secs(12);
 const MATCHER_RETRY: Duration = Duration::from_secs(1);
 
 /// What a node found when it read its configuration again.
@@ -104,9 +106,12 @@ pub(crate) fn matcher_job(service: &Service) -> Option<Job> {
                 let Some(client) = &run.service.matcher.client else {
                     return Ok(Outcome::Idle);
                 };
-                let result = match timeout(MATCHER_PERIOD, client.ping()).await {
+                let result = match timeout(MATCHER_TIMEOUT, client.ping()).await {
                     Ok(result) => result.map_err(|error| error.to_string()),
-                    Err(_) => Err(format!("no response within {} s", MATCHER_PERIOD.as_secs())),
+                    Err(_) => Err(format!(
+                        "no response within {} s",
+                        MATCHER_TIMEOUT.as_secs()
+                    )),
                 };
                 // One failure is not reported, since it is often a delay.
                 if std::mem::replace(failed, result.is_err()) || result.is_ok() {

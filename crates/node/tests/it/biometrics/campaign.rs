@@ -262,6 +262,8 @@ fn the_status_tells_a_slow_matcher_from_a_silent_one() {
     bureau.wait(|it| it.ready && it.waiting == 0);
     traffic.send_modify(|it| it.delay = Duration::from_secs(2));
     assert!(bureau.wait(|it| it.ready).reachable);
+    traffic.send_modify(|it| it.delay = Duration::from_secs(6));
+    assert!(bureau.wait(|it| !it.ready).reachable);
     traffic.send_modify(|it| it.hold = Some("/".into()));
     let status = bureau.wait(|it| !it.reachable);
     assert!(status.problem.contains("no response within"), "{status:?}");
