@@ -28,6 +28,8 @@ use crate::{
 
 /// How long anything may take before a test fails. Far above what it takes: two cores may be shared with a build.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// The limit of a call that is repeated.
+const ATTEMPT: Duration = Duration::from_secs(10);
 
 /// One node, running or not.
 pub(crate) struct Node {
@@ -342,6 +344,22 @@ impl Cluster {
         }
     }
 
+    /// Repeats a call at the leader until it succeeds. A busy machine can cause an election.
+    pub(crate) async fn at_leader<T, E: std::fmt::Display>(
+        &self,
+        call: impl AsyncFn(Consensus) -> Result<T, E>,
+    ) -> T {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let leader = self.leader().await;
+            match Box::pin(call(self.consensus(leader))).await {
+                Ok(value) => return value,
+                Err(error) => assert!(Instant::now() < deadline, "node {leader}: {error}"),
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+
     /// Proposes at whoever leads, with the same keys until there is an outcome.
     pub(crate) async fn propose(&self, numbers: std::ops::Range<u64>) -> Vec<Outcome> {
         let deadline = Instant::now() + PATIENCE;
@@ -370,9 +388,8 @@ impl Cluster {
 
     /// Waits until a node has applied all that was acknowledged before. A status tells that too late: it follows the outcomes.
     pub(crate) async fn caught_up(&self, id: u64) -> Status {
-        let leader = self.leader().await;
-        let barrier = self.consensus(leader).barrier(PATIENCE).await;
-        let target = barrier.expect("the leader is confirmed").position;
+        let barrier = self.at_leader(async |it| it.barrier(ATTEMPT).await).await;
+        let target = barrier.position;
         let result = self
             .consensus(id)
             .wait_for(PATIENCE, |status| {
@@ -414,12 +431,9 @@ impl Cluster {
 
     /// Marks a digest and returns it from each running node; they must all take part.
     pub(crate) async fn digests(&self) -> BTreeMap<u64, ([u8; 32], u64)> {
-        let leader = self.leader().await;
         let mark = self
-            .consensus(leader)
-            .start_digest(PATIENCE)
-            .await
-            .expect("a mark");
+            .at_leader(async |it| it.start_digest(ATTEMPT).await)
+            .await;
         let mut digests = BTreeMap::new();
         for id in self.running() {
             let deadline = Instant::now() + PATIENCE;

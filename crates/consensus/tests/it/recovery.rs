@@ -90,20 +90,24 @@ async fn a_node_that_missed_purged_entries_gets_a_snapshot() {
     for round in 1..60 {
         cluster.propose(round * 10..round * 10 + 10).await;
     }
-    let leader = cluster.leader().await;
-    let purged = cluster.snapshot_of_everything(leader).await;
-    assert!(
-        purged.snapshot >= purged.purged,
-        "only what a snapshot covers is purged: {purged:?}"
-    );
+    // Either voter may lead when the others return.
+    for id in cluster.running() {
+        cluster.caught_up(id).await;
+        let purged = cluster.snapshot_of_everything(id).await;
+        assert!(
+            purged.snapshot >= purged.purged,
+            "only what a snapshot covers is purged: {purged:?}"
+        );
+    }
 
     for id in [follower, 4] {
         cluster.start(id).await;
-        let status = cluster.caught_up(id).await;
-        assert!(
-            status.snapshot.is_some(),
-            "node {id} was brought up by a snapshot: {status:?}"
-        );
+        cluster.caught_up(id).await;
+        cluster
+            .consensus(id)
+            .wait_for(PATIENCE, |status| status.snapshot.is_some())
+            .await
+            .expect("a snapshot brought it up");
     }
     cluster.propose(1_000..1_010).await;
     cluster.assert_equal().await;
@@ -115,22 +119,17 @@ async fn a_node_that_missed_purged_entries_gets_a_snapshot() {
     cluster.assert_equal().await;
 
     // It answers with the first outcomes, which it knows from the snapshot alone.
-    let leader = cluster.leader().await;
     cluster
-        .consensus(leader)
-        .transfer_leader(NodeId(follower), PATIENCE)
-        .await
-        .expect("the transfer succeeds");
+        .at_leader(async |it| it.transfer_leader(NodeId(follower), PATIENCE).await)
+        .await;
     let again = cluster.propose(0..5).await;
     assert!(again.iter().all(|outcome| outcome.replayed));
-    let again: Vec<_> = again
-        .into_iter()
-        .map(|outcome| Outcome {
-            replayed: false,
-            ..outcome
-        })
-        .collect();
-    assert_eq!(again, first);
+    // The first ones are replays too if their proposal was repeated.
+    let first = first.into_iter().map(|outcome| Outcome {
+        replayed: true,
+        ..outcome
+    });
+    assert_eq!(again, Vec::from_iter(first));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

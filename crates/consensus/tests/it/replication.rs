@@ -1,15 +1,21 @@
 //! Writes through the log: outcomes, batches, learners, and what a restarted node still knows.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use banyan_consensus::{LogPolicy, ProposeError, Role};
+use banyan_consensus::{LogPolicy, ProposeError, Role, Timing};
 use banyan_domain::NodeId;
 
-use crate::{cluster::Cluster, fixtures};
+use crate::{
+    cluster::{Cluster, PATIENCE},
+    fixtures,
+};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_caller_gets_its_own_outcomes_and_every_node_the_same_state() {
-    let cluster = Cluster::started(3, 1, LogPolicy::default()).await;
+    let mut cluster = Cluster::new(3, 1, LogPolicy::default());
+    // The callers stay with the first leader, so it must outlast any stall.
+    cluster.timing = Timing::millis(100, 15_000, 30_000);
+    cluster.start_all().await;
     let leader = cluster.leader().await;
     let consensus = cluster.consensus(leader);
     let callers = (0..40_u64).map(|caller| {
@@ -17,10 +23,16 @@ async fn every_caller_gets_its_own_outcomes_and_every_node_the_same_state() {
         tokio::spawn(async move {
             let numbers = caller * 10..caller * 10 + 1 + caller % 5;
             let expected = numbers.end - numbers.start;
-            let outcomes = consensus
-                .propose(fixtures::envelopes(numbers), Duration::from_secs(20))
-                .await;
-            (expected, outcomes)
+            let deadline = Instant::now() + PATIENCE;
+            loop {
+                let envelopes = fixtures::envelopes(numbers.clone());
+                match consensus.propose(envelopes, PATIENCE).await {
+                    Err(ProposeError::Overloaded { retry_after }) if Instant::now() < deadline => {
+                        tokio::time::sleep(retry_after).await;
+                    }
+                    outcomes => break (expected, outcomes),
+                }
+            }
         })
     });
     let mut positions = Vec::new();
