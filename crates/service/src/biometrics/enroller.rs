@@ -133,7 +133,7 @@ impl Enroller {
         last: u64,
     ) -> Result<EnrolmentProgress> {
         let numbers = before.enrolled + 1..=last;
-        let mut missing = gallery.missing(numbers.clone().collect()).await?;
+        let mut missing = gallery.missing(gallery.kept(numbers.clone())?).await?;
         let newest = gallery.with_prints(missing.clone())?.pop();
         missing.retain(|it| Some(*it) != newest);
         self.enrol(gallery, missing).await?;
@@ -181,16 +181,20 @@ impl Enroller {
         Ok(())
     }
 
-    /// Fills the gaps among the next `count` captures behind the anchor. Returns whether the audit
-    /// has reached the last one.
+    /// Fills the gaps among the next `count` captures behind the anchor, and deletes those that have
+    /// expired. Returns whether the audit has reached the last one.
     pub(super) async fn audit(&self, gallery: Gallery<'_>, count: u64) -> Result<bool> {
-        let enrolled = self.state().progress.enrolled;
+        let EnrolmentProgress {
+            enrolled, anchor, ..
+        } = self.state().progress;
         let after = Some(self.state().audited)
             .filter(|it| *it < enrolled)
             .unwrap_or(0);
         let last = enrolled.min(after + count);
         self.fill_gaps(gallery, self.expected(gallery, after + 1..=last)?)
             .await?;
+        // A matcher that refuses a deletion must not keep the audit from later gaps.
+        let deleted = Box::pin(self.delete_expired(gallery, after + 1..=last, anchor)).await;
         let mut state = self.state();
         state.audited = last;
         state.has_audited_all |= last == enrolled;
@@ -198,7 +202,24 @@ impl Enroller {
         if state.sweep == 0 && state.gaps.len() <= GAPS_MAX {
             state.gaps.clear();
         }
-        Ok(last == enrolled)
+        deleted.map(|()| last == enrolled)
+    }
+
+    /// The anchor stays until a later capture replaces it, because it vouches for the others.
+    async fn delete_expired(
+        &self,
+        gallery: Gallery<'_>,
+        numbers: RangeInclusive<u64>,
+        anchor: u64,
+    ) -> Result<()> {
+        for number in numbers {
+            if number != anchor && gallery.has_expired(number)? {
+                let id = gallery.id(number)?;
+                gallery.client.delete(&id, &id).await.map_err(unavailable)?;
+                self.state().skipped.remove(&number);
+            }
+        }
+        Ok(())
     }
 
     /// Enrols those of the captures that the matcher has lost. They must have prints.

@@ -6,6 +6,7 @@ use banyan_domain::cards::{
     Capture, CaptureRef, Card, CardId, CardKey, CardView as _, EnrolmentProgress, ImagePosition,
     MatchingMode, SubjectId,
 };
+use banyan_domain::internal::have_images_expired;
 use banyan_domain::{PersonId, PersonVersion, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::cards::{given, object_name};
@@ -139,10 +140,27 @@ impl<'a> Gallery<'a> {
         Ok(missing.into_iter().flatten().collect())
     }
 
-    /// Returns those of the captures that have prints.
-    pub(super) fn with_prints(self, numbers: impl IntoIterator<Item = u64>) -> Result<Vec<u64>> {
+    /// Whether a capture's retention period has ended.
+    pub(super) fn has_expired(self, number: u64) -> Result<bool> {
+        self.service.read_local(|view| {
+            let card = view.referenced_card(view.enrolment(number)?.capture.card)?;
+            have_images_expired(view, &card)
+        })
+    }
+
+    /// Returns those of the captures that have not expired.
+    pub(super) fn kept(self, numbers: impl IntoIterator<Item = u64>) -> Result<Vec<u64>> {
         let mut found = Vec::new();
         for number in numbers {
+            found.extend((!self.has_expired(number)?).then_some(number));
+        }
+        Ok(found)
+    }
+
+    /// Returns those of the captures that still have prints.
+    pub(super) fn with_prints(self, numbers: impl IntoIterator<Item = u64>) -> Result<Vec<u64>> {
+        let mut found = Vec::new();
+        for number in self.kept(numbers)? {
             found.extend((self.capture(number)?.1.finger_count() > 0).then_some(number));
         }
         Ok(found)

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use banyan_domain::Timestamp;
 use banyan_issuance::images::generated_impression as scans;
+use banyan_storage::TimeChange;
 use banyan_wire::v1::CardGround::FirstIssue;
 use banyan_wire::v1::FindingKind::Duplicate;
 use banyan_wire::v1::cards_client::CardsClient;
@@ -268,4 +270,50 @@ fn the_status_tells_a_slow_matcher_from_a_silent_one() {
     let status = bureau.wait(|it| !it.reachable);
     assert!(status.problem.contains("no response within"), "{status:?}");
     campaign.release();
+}
+
+#[test]
+fn the_matcher_loses_a_capture_when_its_retention_ends() {
+    let mut campaign = Campaign::start();
+    let (bureau, cluster) = (&campaign.bureau, &campaign.bureau.cluster);
+    let [rejected] = campaign.capture([(1, 1)]);
+    assert_eq!(bureau.findings(&rejected), []);
+    let expired = campaign.enrolled().pop_first().unwrap();
+    bureau.step(&rejected, CardStep::Reject).unwrap();
+    let [open] = campaign.capture([(2, 1)]);
+    assert_eq!(bureau.findings(&open), []);
+    let settings = v1::ConfigureCards {
+        image_retention_days: Some(1),
+        ..Default::default()
+    };
+    let mut configure = v1::Command {
+        kind: Some(v1::command::Kind::ConfigureCards(settings.into())),
+        ..banyan_issuance::requests::command("C06", "1", Default::default())
+    };
+    configure.document.as_mut().unwrap().kind = v1::DocumentKind::AuthorityDecision.into();
+    bureau.submit(cluster.pki.centre(), configure).unwrap();
+    let mut kept = campaign.enrolled();
+    assert!(kept.remove(&expired));
+
+    cluster.lead(1);
+    let leader = cluster.nodes[0].as_ref().unwrap().service().unwrap();
+    let change = TimeChange {
+        time: Timestamp(leader.clock.now_ms() + 2 * 86_400_000),
+        incarnation: leader.consensus.incarnation(),
+        rewind: None,
+    };
+    cluster
+        .run(leader.consensus.set_time(change, Duration::from_secs(60)))
+        .unwrap();
+    let matcher = bureau.matcher();
+    bureau.until(async || match matcher.contains(&expired, &expired).await {
+        Ok(false) => Ok(()),
+        other => Err(format!("{other:?}")),
+    });
+    assert_eq!(campaign.enrolled(), kept);
+
+    // A refill neither brings it back nor counts it as lost.
+    campaign.bureau.start_matcher("empty");
+    assert_eq!(campaign.bureau.wait(|it| it.ready).skipped, 0);
+    assert_eq!(campaign.enrolled(), kept);
 }
