@@ -47,12 +47,10 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
         key.sides()
             .any(|side| side.1.product() == Product::Baseline)
     };
-    let ratios = |with_goal: bool| {
-        let keys = KEYS
-            .iter()
-            .filter(move |key| key.goal.is_some() == with_goal && !of_baseline(key));
-        keys.map(|key| ratio(key, &results))
-    };
+    let goals = KEYS
+        .iter()
+        .filter(|key| key.goal.is_some())
+        .map(|key| ratio(key, &results));
     let province = results
         .settings
         .get("province")
@@ -62,11 +60,7 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
         ("province", province.unwrap_or_default()),
         (
             "goals",
-            table("Measure | Result | Range | Runs | Goal", ratios(true)),
-        ),
-        (
-            "ratios",
-            table("Measure | Result | Range | Runs", ratios(false)),
+            table("Measure | Result | Range | Runs | Goal", goals),
         ),
     ];
     if let Some(version) = results.versions.get("baseline") {
@@ -127,7 +121,9 @@ fn ratio(key: &Key, results: &Results) -> String {
 /// Returns the tables of absolute figures, as medians over the alternations.
 fn figures(results: &Results) -> [(&'static str, String); 3] {
     let mut groups: BTreeMap<(Row, System), Vec<&Figures>> = BTreeMap::new();
-    for run in &results.runs {
+    // The baseline has its own table, of ratios.
+    let runs = results.runs.iter();
+    for run in runs.filter(|run| run.system.product() != Product::Baseline) {
         groups
             .entry((run.row, run.system))
             .or_default()
