@@ -1,7 +1,7 @@
 //! The nodes' disks: for each node a file system of the run's own, which can fill up, hang, and lose what was not synced.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -66,14 +66,17 @@ impl Disks {
     }
 
     /// What a node's full disk has refused that the node cannot do without, by the file's name. RocksDB writes its own protocol (`LOG`) where
-    /// there is space for it, and asks nobody.
+    /// there is space for it, and asks nobody. The jobs that save the event history and the voters'
+    /// addresses try again later.
     pub(super) fn refused(&self, node: &str) -> BTreeMap<OsString, u64> {
         let mut refused = self
             .mounted
             .get(node)
             .map(LossyFs::refused)
             .unwrap_or_default();
-        refused.retain(|name, _| name != "LOG");
+        for name in ["LOG", "history.json.new", "voters.json.new"] {
+            refused.remove(OsStr::new(name));
+        }
         refused
     }
 
