@@ -4,8 +4,11 @@
 //! puts load on them, and goes from round to round: faults are drawn (`plan`), done and healed (`faults`). Between the rounds it judges what the
 //! clients of registers saw (`windows`), at the end everything (`oracles`, `outcome`). All that a run makes bears its `name`, so
 //! that the next run finds what a killed one left (`leftovers`).
+//!
+//! Beside the faults, nodes run scheduled `jobs` and make `repairs`, and `provinces` queue births.
 
 pub mod arguments;
+mod backups;
 mod clocks;
 mod corruption;
 mod damage;
@@ -13,6 +16,7 @@ mod disks;
 mod faults;
 mod final_checks;
 mod findings;
+mod jobs;
 mod leaders;
 mod leftovers;
 mod members;
@@ -24,8 +28,10 @@ mod oracles;
 mod outcome;
 mod plan;
 mod preload;
+mod provinces;
 mod proxies;
 mod relay;
+mod repairs;
 pub mod run;
 mod start;
 mod tools;

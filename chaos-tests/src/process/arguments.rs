@@ -37,6 +37,13 @@ pub struct Arguments {
     pub(super) dir: PathBuf,
 }
 
+impl Arguments {
+    /// Whether the run must include every scheduled job, a repair and a queued birth.
+    pub(super) fn is_full_run(&self) -> bool {
+        self.minutes >= 10.0 && self.faults.is_empty()
+    }
+}
+
 fn minutes(text: &str) -> Result<f64, String> {
     const MOST: f64 = 7.0 * 24.0 * 60.0;
     match text.parse::<f64>() {

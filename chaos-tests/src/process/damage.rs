@@ -11,7 +11,7 @@ use rand_chacha::ChaCha8Rng;
 /// Which files of a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Files {
-    /// Table files of any store.
+    /// Table files of any store, except those that a repair has set aside.
     Tables,
     /// The write-ahead log of the store that holds the Raft log.
     Log,
@@ -63,7 +63,7 @@ pub(super) fn flip(data: &Path, files: Files, rng: &mut ChaCha8Rng) -> Result<Op
 fn is_one_of(path: &Path, files: Files) -> bool {
     let ends = path.extension().and_then(|end| end.to_str());
     match files {
-        Files::Tables => ends == Some("sst"),
+        Files::Tables => ends == Some("sst") && !path.starts_with("damaged-state"),
         Files::Log => ends == Some("log") && path.starts_with("log"),
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 use banyan_drill::cluster::ClusterError;
 use banyan_topology::Node;
+use futures::future::{join, join_all};
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
@@ -14,10 +15,12 @@ use strum::VariantArray as _;
 use super::corruption;
 use super::damage::Files;
 use super::findings::Findings;
+use super::jobs::Jobs;
 use super::leaders;
 use super::members::Demotion;
 use super::network::{Trouble, Weather, all_but};
 use super::plan::{self, Counts, Kind, Needs, Round};
+use super::provinces::Province;
 use super::start::Arena;
 use crate::harness;
 use crate::lossy_fs::disk::PowerCut;
@@ -35,6 +38,9 @@ const SLOW_KILOBITS: [u32; 3] = [500, 2_000, 8_000];
 const STEPS_SECONDS: [i64; 6] = [2, 4, 8, 90, 3_600, 6 * 3_600];
 /// Beyond any clock that works, so that some seconds show: 0.2 % to double its pace.
 const SKEWS_PER_MILLION: [i64; 4] = [2_000, 50_000, 200_000, 1_000_000];
+/// Births that a cut-off province queues before anything else happens to it.
+const QUEUED_FIRST: u64 = 5;
+
 /// A cluster, and what is being done to it.
 pub(super) struct Storm {
     pub(super) arena: Arena,
@@ -48,11 +54,18 @@ pub(super) struct Storm {
     pub(super) demotion: Option<Demotion>,
     /// The highest id that any node has had: none is used twice.
     pub(super) highest_id: u64,
+    pub(super) jobs: Jobs,
+    pub(super) provinces: Vec<Province>,
+    /// The times of the repairs that the run has caused, by node.
+    pub(super) repairs: BTreeMap<String, Vec<i64>>,
 }
 
 impl Storm {
-    pub(super) fn new(arena: Arena, history: History) -> Storm {
-        Storm {
+    pub(super) fn new(arena: Arena, history: History, seed: u64) -> Result<Storm> {
+        Ok(Storm {
+            jobs: Jobs::of(&arena.cluster)?,
+            provinces: Province::all(&arena.cluster, &history, seed)?,
+            repairs: BTreeMap::new(),
             arena,
             history,
             counts: Counts::new(),
@@ -61,7 +74,7 @@ impl Storm {
             full: BTreeMap::new(),
             demotion: None,
             highest_id: 0,
-        }
+        })
     }
 
     /// The kinds that can be done here.
@@ -79,13 +92,14 @@ impl Storm {
     /// # Errors
     /// What stood in the way of the run itself. What a node did wrong is a finding.
     pub(super) async fn round(&mut self, round: &Round, rng: &mut ChaCha8Rng) -> Result<()> {
-        tokio::time::sleep(round.before).await;
+        let observed = self.jobs.observe(round.before);
+        join(tokio::time::sleep(round.before), observed).await;
         let mut lasts = false;
         for kind in &round.kinds {
             let begun = self.history.now();
             // Each has a generator of its own, too: the second fault must not depend on how often the first one drew.
             let mut own = plan::apart(rng);
-            let done = self.begin(*kind, &mut own).await?;
+            let done = Box::pin(self.begin(*kind, &mut own)).await?;
             if done.is_some() {
                 *self.counts.entry(*kind).or_default() += 1;
                 lasts |= !kind.ends_itself();
@@ -99,7 +113,7 @@ impl Storm {
             ));
         }
         if lasts {
-            tokio::time::sleep(round.lasts).await;
+            join_all(self.provinces.iter_mut().map(|it| it.work(round.lasts))).await;
         }
         self.heal().await?;
         if round.settles {
@@ -120,6 +134,7 @@ impl Storm {
         self.arena.network.set(&self.weather)?;
         self.arena.disks.heal();
         self.arena.clocks.right()?;
+        self.check_repairs();
         for node in self.arena.cluster.node_names() {
             if_it_runs(self.arena.cluster.resume_node(&node))?;
             self.find_ended(std::slice::from_ref(&node));
@@ -141,6 +156,16 @@ impl Storm {
                 Ok(false)
             }
             Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Waits until every birth that a province has entered is decided. The nodes must be level.
+    pub(super) async fn settle_births(&mut self) {
+        for province in &mut self.provinces {
+            if let Err(elapsed) = Box::pin(province.settle()).await {
+                let what = format!("{}: {elapsed}", province.site);
+                self.findings.add("not_delivered", &what);
+            }
         }
     }
 
@@ -178,6 +203,7 @@ impl Storm {
                 let out = rng.random_bool(0.5);
                 self.cut_site(&pick(&voting, rng), [!out, out]).map(Some)
             }
+            Kind::CutProvince => Box::pin(self.cut_province(rng)).await,
             Kind::BridgePartition => self.bridge(voting, rng).map(Some),
             Kind::LossyLink => {
                 let percent = *LOST_PERCENT.choose(rng).unwrap_or(&1);
@@ -224,6 +250,7 @@ impl Storm {
             }
             Kind::CorruptTable => corruption::strike(self, Files::Tables, rng).await,
             Kind::CorruptLog => corruption::strike(self, Files::Log, rng).await,
+            Kind::BitRot => Box::pin(self.rot(rng)).await,
             Kind::RollingRestart => self.rolling_restart().await.map(Some),
             Kind::TransferLeadership => self.transfer(rng).await,
             Kind::DemoteVoter => self.demote(rng).await,
@@ -274,6 +301,31 @@ impl Storm {
             (true, false) => format!("nothing gets into {site}"),
             _ => format!("nothing gets out of {site}"),
         })
+    }
+
+    async fn cut_province(&mut self, rng: &mut ChaCha8Rng) -> Result<Option<String>> {
+        // A new machine cannot queue before it has its copy of the registry.
+        if !self.wait_level().await? {
+            return Ok(None);
+        }
+        let index = rng.random_range(0..self.provinces.len());
+        let site = self.provinces[index].site.clone();
+        self.cut_site(&site, [true, true])?;
+        let queued = Box::pin(self.provinces[index].queue(QUEUED_FIRST)).await;
+        if let Err(elapsed) = queued {
+            self.findings
+                .add("not_queued", &format!("{site}: {elapsed}"));
+        }
+        if rng.random_bool(0.5) {
+            return Ok(Some(site));
+        }
+        let nodes = self.arena.cluster.nodes_at(&site)?;
+        if self.arena.disks.missing().is_none() {
+            self.lose_power(&nodes, rng).await?;
+        } else {
+            self.kill(&nodes).await?;
+        }
+        Ok(Some(format!("{site}, which crashed with queued births")))
     }
 
     fn bridge(&mut self, mut voting: Vec<String>, rng: &mut ChaCha8Rng) -> Result<String> {

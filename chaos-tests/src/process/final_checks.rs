@@ -10,11 +10,14 @@ use banyan_drill::{
     checks::checker::{Headcount, Verdict},
     checks::digest::Comparison,
 };
+use banyan_wire::v1::StatusResponse;
 
 use super::arguments::Arguments;
+use super::backups;
 use super::faults::{LEVEL_WITHIN, Storm};
+use super::jobs::Jobs;
 use super::oracles;
-use super::outcome::{self, Report};
+use super::outcome::{self, Background, Report};
 use super::plan::Kind;
 use super::run::Running;
 use super::wall::Wall;
@@ -36,6 +39,7 @@ impl Running {
         arguments: &Arguments,
     ) -> Report {
         harness::say("healed; comparing");
+        let jobs = self.storm.jobs.until_now().await;
         if self.level {
             let stopped = load.stop().await;
             self.keep(stopped.map_err(Into::into));
@@ -46,7 +50,7 @@ impl Running {
         let storm = &mut self.storm;
         // Nodes that are not level have broken their promise already. To settle every open write with them would take for ever.
         let compared = if self.level {
-            compare(storm, self.judged.persons).await
+            Box::pin(compare(storm, self.judged.persons)).await
         } else {
             None
         };
@@ -72,11 +76,19 @@ impl Running {
             let what = format!("no node has purged its log in {minutes:.1} minutes");
             storm.findings.add("never_purged", &what);
         }
-        let stopped = storm.stop(&all).await;
+        let mut background = Box::pin(self.check_background(&jobs)).await;
+        let stopped = self.storm.stop(&all).await;
         self.keep(stopped);
+        if self.is_sound() {
+            let storm = &mut self.storm;
+            storm.check_repairs();
+            let verified = Box::pin(backups::verify(storm.arena.cluster.layout())).await;
+            background.backups_verified = storm.findings.check("backup_damaged", verified);
+        }
         let looked = self.read_logs();
         let received = self.keep(looked).unwrap_or(0);
         let mut report = Report {
+            background,
             nodes_purged: purged,
             snapshots_received: received,
             clock_set: wall.steps().to_vec(),
@@ -86,6 +98,37 @@ impl Running {
             report.failed.get_or_insert(format!("{error:#}"));
         }
         report
+    }
+
+    /// Counts what ran beside the faults, and checks that it still works. `jobs` is from the end
+    /// of the faults.
+    async fn check_background(&mut self, jobs: &Jobs) -> Background {
+        let storm = &self.storm;
+        let mut background = Background {
+            nodes_encrypted: encrypted(storm).await,
+            jobs: jobs.counts(),
+            repairs: storm.counts.get(&Kind::BitRot).copied().unwrap_or(0),
+            births_queued: storm.provinces.iter().map(|it| it.queued).sum(),
+            births_delivered: storm.provinces.iter().map(|it| it.delivered).sum(),
+            ..Background::default()
+        };
+        if !self.is_sound() {
+            return background;
+        }
+        harness::say("waiting for each scheduled job, then restoring the newest backup");
+        self.wait_for_jobs(Some(jobs)).await;
+        let (cluster, findings) = (&self.storm.arena.cluster, &mut self.storm.findings);
+        let restored = backups::restore(cluster).await;
+        background.restored = Some(findings.check("not_restored", restored).is_some());
+        if background.nodes_encrypted < cluster.node_names().len() as u64 {
+            findings.add("not_encrypted", "not every node reports encrypted data");
+        }
+        for (what, count) in background.counts() {
+            if self.is_full && count == 0 {
+                findings.add("never_happened", &what);
+            }
+        }
+        background
     }
 
     /// Counts the snapshots that nodes received. A panic of any thread is a broken promise, whatever became of it.
@@ -170,6 +213,7 @@ impl Running {
                 .collect(),
             findings: findings.lines().to_vec(),
             failed: failed.map(|error| format!("{error:#}")),
+            background: Background::default(),
             nodes_purged: 0,
             snapshots_received: 0,
             clock_set: Vec::new(),
@@ -220,13 +264,28 @@ fn add_comparison(compared: Option<&(Verdict, Comparison, Settled)>, storm: &mut
     }
 }
 
+/// How many nodes answer without the condition `not_encrypted`.
+async fn encrypted(storm: &Storm) -> u64 {
+    count_nodes(storm, |status| {
+        status
+            .conditions
+            .iter()
+            .all(|it| it.name != "not_encrypted")
+    })
+    .await
+}
+
 /// How many nodes have purged their log at all; those that do not answer count as not.
 async fn purged(storm: &Storm) -> u64 {
+    count_nodes(storm, |status| status.purged_index > 0).await
+}
+
+async fn count_nodes(storm: &Storm, holds: fn(&StatusResponse) -> bool) -> u64 {
     let cluster = &storm.arena.cluster;
     let Ok(operator) = cluster.operator() else {
         return 0;
     };
     let statuses = access::status_of_all(&operator, &cluster.node_names()).await;
-    let purged = statuses.values().flatten();
-    purged.filter(|status| status.purged_index > 0).count() as u64
+    let answered = statuses.values().flatten();
+    answered.filter(|status| holds(status)).count() as u64
 }

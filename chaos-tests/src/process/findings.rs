@@ -26,6 +26,14 @@ impl Findings {
         }
     }
 
+    /// Returns the value of a check, or adds its error.
+    pub(super) fn check<T>(&mut self, kind: &'static str, result: anyhow::Result<T>) -> Option<T> {
+        if let Err(error) = &result {
+            self.add(kind, &format!("{error:#}"));
+        }
+        result.ok()
+    }
+
     pub(super) fn none(&self) -> bool {
         self.counts.is_empty()
     }

@@ -135,6 +135,8 @@ impl Storm {
         if !self.wait_level().await? {
             return Ok(None);
         }
+        // An outbox has no other copy, and would be lost with the machine.
+        self.settle_births().await;
         let node = self.victim(rng).await?;
         let (halfway, one) = (rng.random_bool(0.5), [node.clone()]);
         let old = self.id_of(&node)?;
@@ -158,6 +160,8 @@ impl Storm {
         if !self.change(Change::RemoveNodeId(old), &one).await? {
             return Ok(None);
         }
+        self.check_repairs();
+        self.repairs.remove(&node);
         damage::empty(&self.arena.disks.data_of(&node))?;
         let id = NodeId::new(new).context("an id is more than nought")?;
         match self.arena.cluster.start_in_place(&node, id).await {

@@ -47,6 +47,8 @@ pub(super) struct Report {
     pub(super) nodes_purged: u64,
     /// Snapshots that nodes received, begun anew ones included.
     pub(super) snapshots_received: u64,
+    #[serde(flatten)]
+    pub(super) background: Background,
     /// When and how far this machine's own clock was set: stamps were held against what it showed.
     pub(super) clock_set: Vec<String>,
     /// Broken promises by kind.
@@ -55,6 +57,38 @@ pub(super) struct Report {
     pub(super) findings: Vec<String>,
     /// What stood in the way of the run itself. What it saw until then was judged.
     pub(super) failed: Option<String>,
+}
+
+/// What ran beside the faults.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Background {
+    pub(super) nodes_encrypted: u64,
+    /// Successful runs by job, until the end of the faults. These are lower bounds.
+    pub(super) jobs: BTreeMap<&'static str, u64>,
+    /// Damaged states that their nodes refilled.
+    pub(super) repairs: u64,
+    pub(super) births_queued: u64,
+    pub(super) births_delivered: u64,
+    /// The backups in the repository; `None` unless it was verified.
+    pub(super) backups_verified: Option<u64>,
+    /// Whether a restore gave the live digest; `None` if none was tried.
+    pub(super) restored: Option<bool>,
+}
+
+impl Background {
+    /// The labelled counts that must not be zero after a full run.
+    pub(super) fn counts(&self) -> Vec<(String, u64)> {
+        let others = [
+            ("nodes encrypted", self.nodes_encrypted),
+            ("states repaired", self.repairs),
+            ("births queued", self.births_queued),
+            ("queued births delivered", self.births_delivered),
+        ];
+        let jobs = self.jobs.iter();
+        jobs.map(|(job, count)| (format!("runs of {job}"), *count))
+            .chain(others.map(|(name, count)| (name.to_owned(), count)))
+            .collect()
+    }
 }
 
 /// Exit code: a promise did not hold.
@@ -118,6 +152,20 @@ impl Report {
             ("snapshots received", self.snapshots_received),
         ];
         rows.extend(counts.map(|(name, count)| (name.to_owned(), count.to_string())));
+        let background = &self.background;
+        for (name, count) in background.counts() {
+            rows.push((name, count.to_string()));
+        }
+        rows.push((
+            "backups verified".to_owned(),
+            told(background.backups_verified),
+        ));
+        let restored = match background.restored {
+            Some(true) => "equal to the live state",
+            Some(false) => "FAILED",
+            None => "not tried",
+        };
+        rows.push(("restore".to_owned(), restored.to_owned()));
         let equal = match self.digests_equal {
             Some(true) => "equal",
             Some(false) => "NOT EQUAL",

@@ -35,6 +35,8 @@ pub(super) enum Kind {
     CutSite,
     /// No packet from a site, or none to it.
     CutSiteOneWay,
+    /// A province is cut off and queues births; in half of the cases its node then crashes.
+    CutProvince,
     /// Two halves that do not reach each other, and a site that reaches both.
     BridgePartition,
     /// A share of the packets of a site is lost.
@@ -57,6 +59,8 @@ pub(super) enum Kind {
     CorruptTable,
     /// A bit of the write-ahead log of a stopped node's Raft log is flipped.
     CorruptLog,
+    /// A bit of the state of a running node is flipped, and the node repairs itself.
+    BitRot,
     /// All nodes are stopped and started again in turn.
     RollingRestart,
     /// Leadership is handed to another voter.
@@ -89,6 +93,7 @@ impl Kind {
             self,
             Kind::CorruptTable
                 | Kind::CorruptLog
+                | Kind::BitRot
                 | Kind::RollingRestart
                 | Kind::TransferLeadership
                 | Kind::ReplaceMachine
@@ -118,10 +123,14 @@ const TWO_AT_ONCE: f64 = 0.35;
 /// Share of the rounds after which everything is level before the next.
 const SETTLES: f64 = 0.6;
 
+/// The kinds that a run begins with, so that it includes them however slow the machine is.
+const FIRST: [Kind; 2] = [Kind::CutProvince, Kind::BitRot];
+
 /// Draws rounds without end: every kind once, in any order, then every kind again.
 pub(super) struct Deck {
     possible: Vec<Kind>,
     left: Vec<Kind>,
+    is_new: bool,
 }
 
 impl Deck {
@@ -129,6 +138,7 @@ impl Deck {
         Deck {
             possible,
             left: Vec::new(),
+            is_new: true,
         }
     }
 
@@ -147,6 +157,8 @@ impl Deck {
             let found = self.left.iter().rposition(|kind| kind.goes_with_others());
             kinds.extend(found.map(|index| self.left.remove(index)));
         }
+        // It needs a healthy cluster to begin with.
+        kinds.sort_by_key(|kind| *kind != Kind::CutProvince);
         Round {
             kinds,
             lasts: Duration::from_millis(rng.random_range(1500..7000)),
@@ -159,6 +171,9 @@ impl Deck {
         if self.left.is_empty() {
             self.left.clone_from(&self.possible);
             self.left.shuffle(rng);
+            if std::mem::take(&mut self.is_new) {
+                self.left.sort_by_key(|kind| FIRST.contains(kind));
+            }
         }
         self.left.pop()
     }
@@ -196,6 +211,22 @@ mod tests {
         let rounds = draw(7, &|_| 0);
         assert_eq!(rounds, draw(7, &|index| index * 31 % 7));
         assert_ne!(rounds, draw(8, &|_| 0));
+    }
+
+    #[test]
+    fn every_seed_begins_with_a_repair_and_a_cut_off_province() {
+        for seed in 0..100 {
+            let mut rng = ChaCha8Rng::seed_from_u64(seed);
+            let mut deck = Deck::new(Kind::VARIANTS.to_vec());
+            let rounds = Vec::from_iter((0..60).map(|_| deck.draw(&mut rng).0.kinds));
+            let begun = [rounds[0][0], rounds[1][0]];
+            assert!(FIRST.iter().all(|kind| begun.contains(kind)), "{begun:?}");
+            assert!(
+                rounds
+                    .iter()
+                    .all(|it| it.get(1) != Some(&Kind::CutProvince))
+            );
+        }
     }
 
     #[test]

@@ -14,6 +14,7 @@ use strum::VariantArray as _;
 
 use super::arguments::Arguments;
 use super::faults::{LEVEL_WITHIN, Storm};
+use super::jobs::Jobs;
 use super::leftovers;
 use super::oracles::Kept;
 use super::outcome::{self, Report};
@@ -156,7 +157,7 @@ async fn run(
     folder: &Path,
 ) -> Result<Report> {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
-    let arena = Arena::start(prepared, folder, &mut rng).await?;
+    let arena = Box::pin(Arena::start(prepared, folder, arguments.minutes, &mut rng)).await?;
     if arguments.lying_disks {
         ensure!(
             arena.disks.missing().is_none(),
@@ -168,11 +169,12 @@ async fn run(
     let wall = Wall::watch(&history);
     let load = harness::start_load(&arena.cluster, &history, seed, arguments.clients, PAUSE)?;
     let mut run = Running {
-        storm: Storm::new(arena, history.clone()),
+        storm: Storm::new(arena, history.clone(), seed)?,
         kept: Kept::default(),
         judged: Judged::default(),
         rounds: 0,
         level: true,
+        is_full: arguments.is_full_run(),
         folder: folder.to_owned(),
         seed,
         failed: None,
@@ -187,9 +189,9 @@ async fn run(
     };
     ensure!(!drawn.is_empty(), "none of the faults is possible here");
     let until = Duration::from_secs_f64(arguments.minutes * 60.0);
-    run.faults(drawn.clone(), until, &mut rng).await;
+    Box::pin(run.faults(drawn.clone(), until, &mut rng)).await;
     let minutes = history.now().as_secs_f64() / 60.0;
-    Ok(run.finish(load, drawn, minutes, wall, arguments).await)
+    Ok(Box::pin(run.finish(load, drawn, minutes, wall, arguments)).await)
 }
 
 /// The first kind of operation of which fewer than [`SERVED`] were answered in between; `None`: there is none.
@@ -216,6 +218,8 @@ pub(super) struct Running {
     pub(super) rounds: u64,
     /// Whether all nodes were level when they were last expected to be.
     pub(super) level: bool,
+    /// See [`Arguments::is_full_run`].
+    pub(super) is_full: bool,
     folder: PathBuf,
     pub(super) seed: u64,
     /// What first stood in the way of the run itself. What was seen until then is judged all the same.
@@ -254,6 +258,28 @@ impl Running {
                 .end(folder, *level, kept, judged, &mut storm.findings)
                 .await;
             self.keep(ended);
+            if self.level {
+                self.storm.settle_births().await;
+            }
+            // Faults could interrupt a job every time. Only the first window has to wait here.
+            if self.is_full && self.is_sound() {
+                self.wait_for_jobs(None).await;
+            }
+        }
+    }
+
+    /// Whether nothing has gone wrong so far.
+    pub(super) fn is_sound(&self) -> bool {
+        self.failed.is_none() && self.storm.findings.none()
+    }
+
+    /// Adds a finding unless [`Jobs::wait_for_each`] succeeds.
+    pub(super) async fn wait_for_jobs(&mut self, earlier: Option<&Jobs>) {
+        let waited = Box::pin(self.storm.jobs.wait_for_each(earlier)).await;
+        if let Err(elapsed) = waited {
+            self.storm
+                .findings
+                .add("job_not_done", &elapsed.to_string());
         }
     }
 

@@ -17,15 +17,17 @@ use rand_chacha::ChaCha8Rng;
 
 use super::clocks::Clocks;
 use super::disks::Disks;
+use super::jobs;
 use super::name::RunName;
 use super::namespaces::{self, Namespaces};
 use super::network::Network;
 use super::preload::{self, Preloaded};
 use super::proxies::Proxies;
-use crate::harness;
 
 /// The folder of the cluster in that of the run.
 pub(super) const CLUSTER: &str = "cluster";
+/// Built in, so that the program runs without the source tree.
+const TOPOLOGY: &str = include_str!("../../../cluster/local.toml");
 const READY_WITHIN: Duration = Duration::from_secs(90);
 /// A process that was started has become its node after this time.
 const PRELOADED_WITHIN: Duration = Duration::from_secs(20);
@@ -61,8 +63,7 @@ pub(super) struct Prepared {
 /// Namespaces were asked for and cannot be made.
 pub(super) fn prepare(wanted: Wanted) -> Result<Prepared> {
     let run = RunName::own().context("cannot read /proc")?;
-    let text = fs::read_to_string(harness::local_topology()).context("cannot read the topology")?;
-    let topology = Topology::parse(&text)?.topology;
+    let topology = Topology::parse(TOPOLOGY)?.topology;
     let made = match wanted {
         Wanted::Proxies => Err("proxies were asked for".to_owned()),
         Wanted::Auto | Wanted::Namespaces => {
@@ -94,13 +95,14 @@ pub(super) struct Arena {
 }
 
 impl Arena {
-    /// Starts the nodes in a folder.
+    /// Starts the nodes in a folder, for a run of so many minutes.
     ///
     /// # Errors
     /// What stood in the way; what was made is removed again.
     pub(super) async fn start(
         prepared: Prepared,
         folder: &Path,
+        minutes: f64,
         rng: &mut ChaCha8Rng,
     ) -> Result<Arena> {
         let clocks = Clocks::prepare(folder, &prepared.topology, rng)?;
@@ -135,15 +137,16 @@ impl Arena {
         }
         let file = folder.join("topology.toml");
         fs::write(&file, topology.to_toml()).context("cannot write the topology")?;
-        let cluster = Box::pin(LocalCluster::start(cluster::Options {
+        let options = cluster::Options {
             ports: PortPolicy::Given,
             extra_config: CONFIG.to_owned(),
             particular,
             data_root: Some(disks.root().to_owned()),
             ready_within: READY_WITHIN,
             ..cluster::Options::new(file, folder.join(CLUSTER))
-        }))
-        .await?;
+        };
+        jobs::schedule(LocalCluster::prepare(&options)?.layout(), &nodes, minutes)?;
+        let cluster = Box::pin(LocalCluster::start(options)).await?;
         let mut arena = Arena {
             cluster,
             clocks,

@@ -37,6 +37,9 @@ fn short_run_keeps_every_promise_and_reports_it() {
     assert_eq!(report["duplicated"], 0);
     assert_eq!(report["checker"], "ok");
     assert_eq!(report["digests_equal"], true);
+    assert_eq!(report["nodes_encrypted"], 7);
+    assert_eq!(report["restored"], true);
+    assert!(report["backups_verified"].as_u64() > Some(0), "{report}");
     assert!(report["acknowledged"].as_u64() > Some(50), "{report}");
     let done = report["faults"].as_object().expect("faults by kind");
     assert!(
@@ -45,6 +48,29 @@ fn short_run_keeps_every_promise_and_reports_it() {
     );
     let left = std::fs::read_dir(folder.path().join("runs")).unwrap();
     assert_eq!(left.count(), 0, "a run that passed leaves no folder");
+    folder.remove().unwrap();
+}
+
+#[test]
+#[ignore = "needs FUSE"]
+fn damaged_node_repairs_itself() {
+    let folder = Folder::new("chaos-repair").unwrap();
+    let ended = run(folder.path(), "0.1", "bit_rot", &[]);
+    assert_eq!(ended.status.code(), Some(0));
+    let report = report(folder.path());
+    assert!(report["repairs"].as_u64() > Some(0), "{report}");
+    folder.remove().unwrap();
+}
+
+#[test]
+#[ignore = "needs FUSE"]
+fn cut_off_province_delivers_what_it_queued() {
+    let folder = Folder::new("chaos-outbox").unwrap();
+    let ended = run(folder.path(), "0.1", "cut_province", &[]);
+    assert_eq!(ended.status.code(), Some(0));
+    let report = report(folder.path());
+    assert!(report["births_queued"].as_u64() > Some(0), "{report}");
+    assert_eq!(report["births_delivered"], report["births_queued"]);
     folder.remove().unwrap();
 }
 
