@@ -64,7 +64,7 @@ pub(crate) struct TestCluster {
     pub(crate) client_ports: Vec<u16>,
     pub(crate) http_ports: Vec<u16>,
     pub(crate) health_ports: Vec<u16>,
-    configs: Vec<PathBuf>,
+    pub(crate) configs: Vec<PathBuf>,
     raw_values: RawValues,
     // Last, so that it goes after the nodes that use it.
     pub(crate) folder: TempDir,

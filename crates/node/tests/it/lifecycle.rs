@@ -5,12 +5,13 @@ use std::time::Instant;
 use banyan_node::config::NodeConfig;
 use banyan_node::node::{Listeners, Node, StartError};
 use banyan_storage::FirstStart;
+use banyan_wire::errors::Code;
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::outcome::Result as OutcomeResult;
 use banyan_wire::v1::{BootstrapRequest, GetDigestRequest, GetPersonRequest, StartDigestRequest};
 use banyan_wire::v1::{DigestState, TakeSnapshotRequest, TransferLeaderRequest};
 
-use super::answers::outcome_of;
+use super::answers::{code, outcome_of};
 use super::cluster::{PATIENCE, TestCluster};
 use super::people::{self, HA_NOI};
 
@@ -65,6 +66,35 @@ fn a_stopping_leader_hands_leadership_away_first() {
     });
     let leader = usize::try_from(status.leader_id).unwrap() - 1;
     cluster.run(born(&cluster, leader, 2));
+}
+
+#[test]
+fn a_follower_does_not_report_an_unfinished_bootstrap_as_done() {
+    // The cap leaves the cluster as an election before its first upgrade step would.
+    const CAP: &str = "feature_level_max = 1\n";
+    let mut cluster = TestCluster::start_unformed(3, &format!("[node]\n{CAP}")).formed();
+    for index in 0..3 {
+        cluster.stop(index);
+        let config = std::fs::read_to_string(&cluster.configs[index]).unwrap();
+        std::fs::write(&cluster.configs[index], config.replace(CAP, "")).unwrap();
+        cluster.restart(index);
+    }
+    cluster.lead(2);
+    cluster.run(async {
+        let bootstrap = async |index| {
+            cluster
+                .admin(index)
+                .await
+                .bootstrap(BootstrapRequest {})
+                .await
+        };
+        assert_eq!(
+            code(&bootstrap(2).await.unwrap_err()),
+            Some(Code::NotLeader)
+        );
+        bootstrap(1).await.unwrap();
+        bootstrap(2).await.unwrap();
+    });
 }
 
 #[test]

@@ -101,37 +101,26 @@ pub(crate) async fn upgrade_new_cluster(
     context: &CallContext,
 ) -> Result<(), ErrorDetail> {
     let state = &service.stores.state;
-    let unused = || {
-        state
-            .applied()
-            .is_none_or(|applied| applied.time.get() == 0)
+    let is_due = || -> Result<bool, ErrorDetail> {
+        let unused = state.applied().is_none_or(|it| it.time.get() == 0);
+        Ok(unused && local_progress(service)?.level < state.feature_level_max().0)
     };
-    if !unused() || local_progress(service)?.level >= state.feature_level_max().0 {
+    if !is_due()? {
         return Ok(());
     }
-    if !service.consensus.leads() {
-        let first = service
-            .facts
-            .topology
-            .voters()
-            .map(|node| node.id().get())
-            .min();
-        if first == Some(service.facts.id.get()) {
-            let text = "leadership moved before the cluster was fully formed".to_owned();
-            return Err(not_leader(service.consensus.leader().as_ref(), text));
-        }
-        tracing::info!("not the leader: check the feature level with `banyan upgrade status`");
-        return Ok(());
-    }
-    // After a restart the commands may be in the log and not yet in the state.
+    // On a follower or after a restart, entries may be committed and not yet applied.
     catch_up(service, context).await?;
-    if !unused() {
+    if !is_due()? {
         return Ok(());
     }
     let members = member_versions(service).await;
     let levels = members.iter().map(|member| member.feature_level_max);
     let common = levels.filter(|level| *level > 0).min().unwrap_or(0);
     while local_progress(service)?.level < common {
+        if !service.consensus.leads() {
+            let text = "leadership moved before the cluster was fully formed".to_owned();
+            return Err(not_leader(service.consensus.leader().as_ref(), text));
+        }
         upgrade_step(service, context, FeatureLevel(common)).await?;
     }
     Ok(())
