@@ -10,7 +10,7 @@ use serde_json::json;
 use toml::Value;
 
 use super::checks::PERIOD_MAX;
-use super::read::Reader;
+use super::read::{Reader, duration_text};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
@@ -89,7 +89,7 @@ pub(super) fn to_json(settings: &Settings, schedule: Schedule) -> serde_json::Va
         ("verify_every", schedule.verify_every),
         ("max_age", schedule.max_age),
     ] {
-        values[key] = humantime::format_duration(time).to_string().into();
+        values[key] = duration_text(time).into();
     }
     values["keep"] = schedule.keep.into();
     values

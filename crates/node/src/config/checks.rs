@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::json;
 use toml::Value;
 
-use super::read::{ByteCount, Reader};
+use super::read::{ByteCount, Reader, duration_text as time};
 
 const DAY: Duration = Duration::from_secs(86_400);
 pub(super) const PERIOD_MAX: Duration = Duration::from_secs(366 * 86_400);
@@ -58,7 +58,6 @@ impl RawChecks {
 
 impl Checks {
     pub(super) fn to_json(self) -> serde_json::Value {
-        let time = |duration| humantime::format_duration(duration).to_string();
         json!({
             "digest_every": time(self.digest_every),
             "scrub_every": time(self.scrub_every),

@@ -10,6 +10,16 @@ use toml::Value;
 
 use super::fault::ConfigFault;
 
+/// Formats a duration in units up to days, because a month is not a whole number of them.
+pub(super) fn duration_text(duration: Duration) -> String {
+    let days = duration.as_secs() / 86_400;
+    match duration - Duration::from_secs(days * 86_400) {
+        _ if days < 2 => humantime::format_duration(duration).to_string(),
+        Duration::ZERO => format!("{days}days"),
+        rest => format!("{days}days {}", humantime::format_duration(rest)),
+    }
+}
+
 /// A number of bytes. Written in a file as `"64 MiB"`, or as a bare integer of bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ByteCount(pub u64);
@@ -133,8 +143,8 @@ impl Reader<'_> {
             Some(_) => {
                 let rule = format!(
                     "must be from {} to {}",
-                    humantime::format_duration(*bounds.start()),
-                    humantime::format_duration(*bounds.end())
+                    duration_text(*bounds.start()),
+                    duration_text(*bounds.end())
                 );
                 self.fault(key, Some(value), rule);
                 default
@@ -222,6 +232,16 @@ impl Reader<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn durations_are_shown_in_units_up_to_days() {
+        for text in ["0s", "150ms", "1day 2h", "90days", "400days 1m"] {
+            assert_eq!(
+                duration_text(humantime::parse_duration(text).unwrap()),
+                text
+            );
+        }
+    }
 
     #[test]
     fn byte_counts_are_read_and_written_in_binary_units() {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::node_config::NodeConfig;
-use super::read::ByteCount;
+use super::read::{ByteCount, duration_text as time};
 use super::sections::LogFormat;
 
 impl NodeConfig {
@@ -12,7 +12,6 @@ impl NodeConfig {
     pub fn to_json(&self) -> Value {
         let node = self.node();
         let path = |path: &std::path::Path| path.display().to_string();
-        let time = |duration| humantime::format_duration(duration).to_string();
         json!({
             "node": {
                 "name": node.name(),

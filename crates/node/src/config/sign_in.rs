@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::json;
 use toml::Value;
 
-use super::read::Reader;
+use super::read::{Reader, duration_text};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
@@ -164,7 +164,7 @@ pub(super) fn to_json(providers: &[(Settings, TokenRules)]) -> serde_json::Value
             "request_resource": rules.request_resource,
             "clients": rules.clients,
             "ca_file": it.ca_file.as_ref().map(|path| path.to_string_lossy()),
-            "key_refresh": humantime::format_duration(it.key_refresh).to_string(),
+            "key_refresh": duration_text(it.key_refresh),
         });
         (it.realm.name(), values)
     };
