@@ -39,13 +39,22 @@ tests:
     alert_rule_test:
       - { eval_time: 12m, alertname: BanyanBackupStale }
 
-  - name: no backup is restorable
+  - name: a weekly backup is within its max_age, and then past it
     interval: 1m
     input_series:
-      - { series: 'banyan_backup_age_seconds{job="banyan",node="voter"}', values: "172900+60x12" }
+      - { series: 'banyan_backup_age_seconds{job="banyan",node="voter"}', values: "600000+60x30" }
+      - { series: 'banyan_health_condition{job="banyan",node="voter",condition="backup_stale"}', values: "0x12 1x17" }
     alert_rule_test:
-      - eval_time: 12m
+      - { eval_time: 12m, alertname: BanyanBackupStale }
+      - &stale
+        eval_time: 24m
         alertname: BanyanBackupStale
         exp_alerts:
           - exp_labels: { severity: critical, job: banyan }
-            exp_annotations: { summary: there is no restorable backup from the last two days, runbook: docs/backup.md }
+            exp_annotations: { summary: there is no recent restorable backup, runbook: docs/backup.md }
+
+  - name: no backup is restorable
+    interval: 4m
+    input_series:
+      - { series: 'banyan_backup_age_seconds{job="banyan",node="voter"}', values: "+Inf +Inf +Inf +Inf +Inf +Inf +Inf" }
+    alert_rule_test: [*stale]

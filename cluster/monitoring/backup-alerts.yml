@@ -19,11 +19,13 @@ groups:
           summary: "{{ $labels.node }} does not archive its access records"
           runbook: docs/backup.md
 
-      # The voter that knows the newest backup counts. +Inf means that none is restorable.
+      # The nodes compare the age with backup.max_age. +Inf means that no backup is restorable.
       - alert: BanyanBackupStale
-        expr: min by (job) (banyan_backup_age_seconds) > 2 * 86400
+        expr: |
+          max by (job) (banyan_health_condition{condition="backup_stale"}) == 1
+            or min by (job) (banyan_backup_age_seconds) == +Inf
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "there is no restorable backup from the last two days"
+          summary: "there is no recent restorable backup"
           runbook: docs/backup.md
