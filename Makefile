@@ -302,22 +302,27 @@ sim-long: rocksdb ## Run SEEDS simulation seeds, starting at FROM, on a release 
 	cargo build --locked --workspace --release --bin banyan-sim
 	"$(SHIPPED)/banyan-sim" long --seeds $(SEEDS) --from $(FROM)
 
-# A build of its own beside the other one: seeded bugs are not in any program that is shipped, tested or demonstrated.
-mutations: build ## Check that the simulation finds each seeded bug within 50 seeds; writes target/proof/mutations.json
+# The gates use the development profile, unless PROFILE is given on the command line.
+mutations chaos: PROFILE := dev
+
+# Seeded bugs are in no program that is shipped, tested or demonstrated, so this one is moved away.
+mutations: rocksdb ## Check that the simulation finds each seeded bug within 50 seeds; writes target/proof/mutations.json
 	@$(build_env)
-	cargo build --locked --workspace --bin banyan-sim --features banyan-chaos-tests/seeded-bugs
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan-sim --features banyan-chaos-tests/seeded-bugs
 	mkdir -p target/proof
-	cp "$(BIN)/banyan-sim" target/proof/banyan-sim-with-bugs
-	cargo build --locked --workspace --bins
+	rm -f target/proof/banyan-sim-with-bugs
+	mv "$(TARGET)/$(PROFILE:dev=debug)/banyan-sim" target/proof/banyan-sim-with-bugs
 	target/proof/banyan-sim-with-bugs bugs --seeds 50 --out target/proof/mutations.json
 
 chaos-tools:
 	@$(SCRIPTS)/chaos-tools.sh
 
-chaos: build chaos-tools ## Seven real nodes, 10 minutes of faults under load; writes target/proof/chaos.json
-chaos-long: build chaos-tools ## The same for as long as MINUTES says; writes target/proof/chaos-long.json
+chaos: rocksdb chaos-tools ## Seven real nodes, 10 minutes of faults under load; writes target/proof/chaos.json
+chaos-long: rocksdb chaos-tools ## The same on a release build, for MINUTES; writes target/proof/chaos-long.json
 chaos chaos-long:
-	@"$(BIN)/banyan-chaos" --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) --report target/proof/$@.json --dir target/chaos
+	@$(build_env)
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-chaos
+	"$(TARGET)/$(PROFILE:dev=debug)/banyan-chaos" --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) --report target/proof/$@.json --dir target/chaos
 
 endurance: rocksdb ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
 	@$(build_env)
