@@ -1,4 +1,4 @@
-//! Adds command groups and examples to the help that clap derives.
+//! Adds a first step, command groups, lists of verbs and examples to the help that clap derives.
 
 use std::sync::LazyLock;
 
@@ -39,9 +39,35 @@ pub(crate) const WIDTH_MAX: usize = 100;
 /// The start of clap's default help template.
 const INTRODUCTION: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n";
 
-/// Adds the groups to the root command and the examples to its subcommands.
+/// What a new user types first. A template is not wrapped, so the lines are short.
+const FIRST_STEPS: &str = concat!(
+    "  banyan demo --keep                  Start a local cluster with sample data\n",
+    "  banyan --as centre@central console  Browse it in the web console\n",
+    "  banyan cluster down                 Stop it\n",
+);
+
+/// Adds the groups to the root command, and the verbs and examples to its subcommands.
 pub(crate) fn attach(root: Command) -> Command {
-    with_groups(root).mut_subcommands(|command| with_examples(command, ""))
+    with_groups(root.mut_subcommands(with_verbs))
+        .mut_subcommands(|command| with_examples(command, ""))
+}
+
+/// Ends the summary of each command that requires a subcommand with their names.
+fn with_verbs(command: Command) -> Command {
+    if !command.is_subcommand_required_set() {
+        return command;
+    }
+    let verbs = Vec::from_iter(visible(&command).map(Command::get_name)).join(", ");
+    let about = command.get_about().cloned().unwrap_or_default();
+    command
+        .about(format!("{about}: {verbs}"))
+        .mut_subcommands(with_verbs)
+}
+
+fn visible(command: &Command) -> impl Iterator<Item = &Command> {
+    command
+        .get_subcommands()
+        .filter(|child| !child.is_hide_set())
 }
 
 /// Groups the commands in `--help`. `-h` keeps a single `Commands:` list, which scripts can parse.
@@ -52,8 +78,10 @@ fn with_groups(root: Command) -> Command {
         .map(|&(title, names)| command_list(&root, title, names.split(' ')))
         .collect();
     let options = heading(&root, "Options");
+    let start = heading(&root, "Get started") + FIRST_STEPS;
     // clap cannot group subcommands, so the lists go in a slot that has a short and a long form.
-    let template = format!("{INTRODUCTION}{{before-help}}{options}{{options}}{{after-help}}");
+    let template =
+        format!("{INTRODUCTION}{start}\n{{before-help}}{options}{{options}}{{after-help}}");
     root.before_help(flat)
         .before_long_help(groups.join("\n"))
         .help_template(template)
@@ -122,12 +150,6 @@ mod tests {
     use super::*;
     use crate::Cli;
 
-    fn visible(command: &Command) -> impl Iterator<Item = &Command> {
-        command
-            .get_subcommands()
-            .filter(|child| !child.is_hide_set())
-    }
-
     /// Splits a command into arguments. Supports single quotes around whole arguments.
     fn words(line: &str) -> Vec<&str> {
         let mut words = Vec::new();
@@ -184,6 +206,39 @@ mod tests {
         let mut grouped: Vec<&str> = grouped_names().collect();
         grouped.sort_unstable();
         assert_eq!(grouped, commands);
+    }
+
+    #[test]
+    fn the_help_starts_with_steps_that_parse() {
+        let mut root = attach(Cli::command());
+        for help in [root.render_help(), root.render_long_help()] {
+            let help = help.to_string();
+            let (start, _) = help.split_once("\n  person").unwrap();
+            assert!(start.contains(FIRST_STEPS), "{help}");
+            // `cargo install` installs no manual.
+            assert!(!help.contains("docs/"), "{help}");
+        }
+        for step in FIRST_STEPS.lines() {
+            let (line, _) = step.trim_start().split_once("  ").unwrap();
+            Cli::command().try_get_matches_from(words(line)).unwrap();
+        }
+    }
+
+    #[test]
+    fn summaries_list_exactly_the_verbs_at_every_level() {
+        fn check(parent: &Command) {
+            for command in visible(parent).filter(|it| it.is_subcommand_required_set()) {
+                let about = command.get_about().unwrap().to_string();
+                let (_, listed) = about.split_once(": ").unwrap();
+                let verbs = visible(command).map(Command::get_name);
+                assert!(listed.split(", ").eq(verbs), "{about}");
+                check(command);
+            }
+        }
+        let mut root = attach(Cli::command());
+        check(&root);
+        let help = root.render_long_help().to_string();
+        assert!(help.contains("Deaths: register, unidentified"), "{help}");
     }
 
     #[test]

@@ -58,90 +58,90 @@ const ENDINGS: &str = "\
 Exit codes: 0 success, 1 failure, 2 invalid request, 3 rejected by the registry, 4 not found, 5 \
 unavailable (retry), 6 outcome unknown (retry with the same key), 7 permission denied, 8 partial \
 success, 9 encryption key missing or wrong, 10 queued but not yet registered.
-See docs/cli.md for the --json output formats.";
+`banyan explain CODE` describes an error, and `banyan schema COMMAND` the output of --json.";
 
 #[derive(Debug, Subcommand)]
 enum Noun {
-    /// Persons: get, find, history, correct, scan
+    /// Persons
     #[command(subcommand)]
     Person(person::Command),
-    /// Births: register
+    /// Births
     #[command(subcommand)]
     Birth(birth::Command),
-    /// Deaths: register, annul
+    /// Deaths
     #[command(subcommand)]
     Death(death::Command),
     #[command(flatten)]
     Link(link::Noun),
-    /// Residence: get, end, due
+    /// Residence
     #[command(subcommand)]
     Residence(residence::Command),
-    /// Households: register, join, head
+    /// Households
     #[command(subcommand)]
     Household(household::Command),
-    /// Moves between wards: request, confirm, refuse, withdraw, list, show
+    /// Moves between wards
     #[command(subcommand)]
     Move(commands::moves::Command),
-    /// Temporary residences and short stays: register, end, notify, amend, withdraw
+    /// Temporary residences and short stays
     #[command(subcommand)]
     Stay(stay::Stay),
-    /// Declared absences: declare, end
+    /// Declared absences
     #[command(subcommand)]
     Absence(stay::Absence),
-    /// ID cards: applications, production and management
+    /// ID cards
     #[command(subcommand)]
     Card(card::Command),
-    /// Fingerprint checks: reviews, verification and identification
+    /// Fingerprint checks
     #[command(subcommand)]
     Biometric(biometric::Command),
-    /// Personal identification numbers (PINs): explain, allot, campaign, reestablish
+    /// Personal identification numbers (PINs)
     #[command(subcommand)]
     Pin(pin::Command),
-    /// Duplicate records: scan, report, merge, dismiss, part
+    /// Duplicate records
     #[command(subcommand)]
     Duplicate(duplicate::Command),
-    /// Officers' own records: name, end
+    /// Officers' own records
     #[command(subcommand)]
     Officer(officer::Command),
-    /// Organisations and their officers: add, update, list, suspend, resume, officer
+    /// Organisations and their officers
     #[command(subcommand)]
     Org(directory::organisation::Command),
-    /// What agencies may read and why: add, update, list, suspend, resume
+    /// What agencies may read and why
     #[command(subcommand)]
     Purpose(directory::purpose::Command),
-    /// Citizens' correction requests: request, list, uphold, decline
+    /// Citizens' correction requests
     #[command(subcommand)]
     Correction(correction::Command),
-    /// Scans of supporting documents: add, list, get, withdraw
+    /// Scans of supporting documents
     #[command(subcommand)]
     Attachment(attachment::Command),
-    /// Commands queued while a node was cut off: list, show, slip, retry, withdraw
+    /// Commands queued while a node was cut off
     #[command(subcommand)]
     Outbox(commands::outbox::Command),
-    /// The change feed: watch
+    /// The change feed
     #[command(subcommand)]
     Events(events::Command),
-    /// Webhooks: add, list, pause, resume, rotate, retry, skip, remove
+    /// Webhooks
     #[command(subcommand)]
     Subscription(subscription::Command),
-    /// Persons whom your change feed follows: add, remove, list
+    /// Persons whom your change feed follows
     #[command(subcommand)]
     Customer(customer::Command),
-    /// Signed extracts, notices and confirmations: issue, verify, keys
+    /// Signed extracts, notices and confirmations
     #[command(subcommand)]
     Document(commands::document::Command),
     /// Show your role, organisation and purposes
     Whoami,
-    /// Administrative units: get, list, count, reforms, merge, split, rename, move, country, reform
+    /// Administrative units
     #[command(subcommand)]
     Unit(unit::Command),
-    /// Who read the registry: list, verify
+    /// Who read the registry
     #[command(subcommand)]
     Access(access::Access),
-    /// Who changed the registry: list
+    /// Who changed the registry
     #[command(subcommand)]
     Audit(access::Audit),
-    /// Data quality: report
+    /// Data quality
     #[command(subcommand)]
     Quality(quality::Command),
     /// Show population statistics, from the country down to wards
@@ -150,28 +150,28 @@ enum Noun {
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),
-    /// Hosts that match a topology file: plan, apply, targets
+    /// Hosts that match a topology file
     #[command(subcommand)]
     Deploy(commands::deploy::Command),
-    /// Clusters: init, status, check, report, set-time; local clusters: prepare, up, down
+    /// Real and local clusters
     #[command(subcommand)]
     Cluster(cluster::Command),
-    /// Leadership: transfer
+    /// Leadership
     #[command(subcommand)]
     Leader(leader::Command),
-    /// Members: add, promote, demote, update, replace, remove
+    /// Members
     #[command(subcommand)]
     Member(member::Command),
-    /// Upgrades: status, finalize
+    /// Upgrades
     #[command(subcommand)]
     Upgrade(upgrade::Command),
-    /// Backups: create, list, verify, restore, prune, rekey
+    /// Backups
     #[command(subcommand)]
     Backup(backup::Command),
-    /// Background jobs: list, run
+    /// Background jobs
     #[command(subcommand)]
     Job(job::Command),
-    /// Encryption at rest: status, rotate
+    /// Encryption at rest
     #[command(subcommand)]
     Key(key::Command),
     /// Recover from permanent quorum loss (last resort)
@@ -180,10 +180,10 @@ enum Noun {
     Digest(digest::Digest),
     /// Check the integrity of a node's data
     Verify(verify::Verify),
-    /// Failure drills: list, plan, run, all, recover, report, verify
+    /// Failure drills
     #[command(subcommand)]
     Drill(drill::Command),
-    /// Certificates: init, add, issue, renew, revoke, document-key
+    /// Certificates
     #[command(subcommand)]
     Pki(pki::Command),
     /// Run an end-to-end demo and check the system's guarantees

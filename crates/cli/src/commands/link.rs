@@ -23,16 +23,16 @@ const NUMBERS: &str = "PINs given as `-` are read from standard input, one per l
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Noun {
-    /// Marriages: register, end
+    /// Marriages
     #[command(subcommand)]
     Marriage(Marriage),
-    /// Parentage recognised after birth registration: register, end
+    /// Parentage recognised after birth registration
     #[command(subcommand)]
     Parentage(Parentage),
-    /// Adoptions: register, end
+    /// Adoptions
     #[command(subcommand)]
     Adoption(Adoption),
-    /// Guardianships: register, end
+    /// Guardianships
     #[command(subcommand)]
     Guardianship(Guardianship),
 }
