@@ -159,7 +159,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".banyan.v1.QueryPersonRequest.claimed")
         .boxed(".banyan.internal.v1.FeedUpdate.change.put_subscription")
         .type_attribute(".banyan.v1.BackupTarget", SERDE)
-        .type_attribute(".banyan.v1.BackupSummary", SERDE)
+        .type_attribute(".banyan.v1.BackupSummary", format!("#[derive(schemars::JsonSchema)] {SERDE}"))
         .type_attribute(".banyan.internal.v1.ClusterFacts", SERDE)
         .type_attribute(".banyan.internal.v1.MemberSite", SERDE)
         .boxed(".banyan.internal.v1.FeedUpdate.succession")

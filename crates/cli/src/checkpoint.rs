@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use banyan_domain::Timestamp;
 use banyan_import::pipeline::{Progress, still_good};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Bytes at either end of the input by which it is known again.
@@ -43,7 +44,7 @@ pub(crate) struct State {
 }
 
 /// The number of rows in each class, as the registry found them.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Classes {
     pub(crate) new: u64,
     pub(crate) same: u64,

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use banyan_client::CallError;
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -12,7 +13,7 @@ use crate::next::{self, Typed};
 use crate::output::{Output, note};
 
 /// One thing that is wrong with one field.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub(crate) struct Fault {
     /// Dotted path of the field, or an argument's name.
     pub(crate) field: String,
@@ -21,10 +22,11 @@ pub(crate) struct Fault {
 }
 
 /// Why a command did not do what was asked, and what to do next. Holds no personal data.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Failure {
     /// The exit code.
     #[serde(serialize_with = "exit_number")]
+    #[schemars(with = "u8")]
     pub(crate) exit: Exit,
     /// `BNY-nnnn`, where the registry gave one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -56,9 +58,9 @@ fn exit_number<S: serde::Serializer>(exit: &Exit, serializer: S) -> Result<S::Ok
     serializer.serialize_u8(*exit as u8)
 }
 
-/// Where a failure stands in a JSON answer.
-#[derive(Serialize)]
-struct Envelope<'a> {
+/// The output of a command that failed.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Envelope<'a> {
     error: &'a Failure,
 }
 

@@ -27,7 +27,10 @@ const GROUPS: &[(&str, &str)] = &[
         "deploy cluster leader member upgrade backup key job recover digest verify drill pki",
     ),
     ("For developers", "demo synth"),
-    ("For everyone", "console whoami explain completions help"),
+    (
+        "For everyone",
+        "console whoami explain schema completions help",
+    ),
 ];
 
 /// One paragraph per command: its path in brackets, then one or more shell commands.

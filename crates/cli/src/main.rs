@@ -1,7 +1,7 @@
 //! banyan: the one command for operators, registrars at a terminal, importers and drills.
 //!
-//! Each noun has a file under `commands`; what they share is how they fail (`failure`), how they answer (`output`,
-//! `shapes`) and how they end (`exit`). Shapes and exit codes are documented in `docs/cli.md`.
+//! Each noun has a file under `commands`; what they share is how they fail (`failure`), how they answer (`output`)
+//! and how they end (`exit`). `commands::schema` lists the shape of each answer.
 
 mod as_of;
 mod checkpoint;
@@ -192,6 +192,8 @@ enum Noun {
     Console(commands::console::Console),
     /// Explain an error code
     Explain(explain::Explain),
+    /// Print the JSON Schema of a command's --json output
+    Schema(commands::schema::Schema),
     /// Print a completion script for a shell
     Completions(completions::Completions),
     /// Write the man pages into a directory
@@ -316,6 +318,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Demo(command) => demo::run(global, command).await,
         Noun::Console(command) => Box::pin(commands::console::run(global, &command)).await,
         Noun::Explain(command) => explain::run(global, &command),
+        Noun::Schema(command) => commands::schema::run(global, &command),
         Noun::Completions(command) => completions::run(global, &command),
         Noun::Manual { directory } => completions::manual(&directory),
     }

@@ -8,6 +8,7 @@ mod revision;
 use banyan_domain::{CalendarDate, FIELDS, PersonField, Section, Timestamp};
 use banyan_wire::person::{Entry, Slot, date_to_wire, slot};
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::moment;
@@ -60,7 +61,7 @@ pub(crate) fn released(
 }
 
 /// An item that two versions do not have alike, as a card shows it. What only one of them has is empty in the other.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct Change {
     item: String,
     before: String,

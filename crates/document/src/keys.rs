@@ -8,6 +8,7 @@ use ring::signature::{
     ECDSA_P256_SHA256_FIXED, ECDSA_P256_SHA256_FIXED_SIGNING as SIGNING, EcdsaKeyPair,
     KeyPair as _, UnparsedPublicKey,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The private key, in a PKI directory and in each node's `tls.dir`.
@@ -68,7 +69,7 @@ impl SigningKey {
     }
 }
 
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct PublicKey {
     kid: String,
     kty: String,
@@ -93,7 +94,7 @@ impl PublicKey {
 }
 
 /// A JSON Web Key Set. Revoked keys have a list of their own, which other libraries do not read.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct KeySet {
     keys: Vec<PublicKey>,
     #[serde(default)]

@@ -19,6 +19,7 @@ use banyan_domain::CalendarDate;
 use banyan_wire::v1;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use hdrhistogram::Histogram;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::checks::digest;
@@ -53,7 +54,7 @@ pub struct Options {
 }
 
 /// What came of it. Figures carry the names under which they are asked for.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Report {
     pub citizens: usize,
     pub years: u16,
@@ -69,7 +70,7 @@ pub struct Report {
     pub live_repeated: u64,
     /// Answers that are not what the country knows.
     pub live_mismatches: u64,
-    /// The first of them.
+    /// The first 20.
     pub mismatches: Vec<String>,
     /// The site that was lost for a year.
     pub site_lost: String,

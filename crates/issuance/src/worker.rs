@@ -14,6 +14,7 @@ use banyan_client::{CallError, Client, Submission, new_key};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardState, CardStep};
 use futures::future::{BoxFuture, join_all};
+use schemars::JsonSchema;
 use serde::Serialize;
 use time::OffsetDateTime;
 use tokio::task::JoinSet;
@@ -44,7 +45,7 @@ pub struct Options {
 }
 
 /// The result of one pass over the queue.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Report {
     /// Packages published.
     pub produced: u64,
@@ -59,7 +60,7 @@ pub struct Report {
 }
 
 /// Why one file was not produced.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Problem {
     /// The file number.
     pub card: u64,

@@ -7,13 +7,14 @@ use banyan_client::Client;
 use banyan_wire::backup::{Action, BackupError, Source};
 use banyan_wire::v1::{BackupSummary, RunBackupRequest, RunBackupResponse, StatusResponse};
 use futures::future::join_all;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::cluster::{access, find_banyand};
 
 /// A new backup.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Created {
     #[serde(flatten)]
     pub backup: BackupSummary,

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::v1::{BackupSummary, BackupTarget};
@@ -118,7 +119,7 @@ pub struct RestoreOptions {
 }
 
 /// The content of a repository.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Catalogue {
     /// Oldest first.
     pub backups: Vec<BackupSummary>,
@@ -131,7 +132,7 @@ pub struct Catalogue {
 }
 
 /// The result of a restore.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Restored {
     /// Whether the restored data was discarded.
     pub dry_run: bool,
@@ -170,7 +171,7 @@ pub struct Restored {
 
 /// The start of a new history by a restore, a quorum recovery or a take-over: what it continues
 /// from, and what became of the rest.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct RestoredState {
     /// The last replayed log index.
     pub position: u64,
@@ -183,7 +184,7 @@ pub struct RestoredState {
     pub reserved_pins: u64,
     /// The number of later card serials that will not be used.
     pub reserved_serials: u64,
-    /// See [`Until::Position`].
+    /// The digest of the state, after a restore to a log position.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub digest: Option<String>,
     /// The number of later commands that the replaced registry had, by name.
@@ -222,7 +223,7 @@ pub struct RestoredState {
 }
 
 /// The result of retiring keys.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Rekeyed {
     /// Whether nothing was written.
@@ -234,7 +235,7 @@ pub struct Rekeyed {
 }
 
 /// The result of pruning.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Pruned {
     /// Whether nothing was deleted.
     pub dry_run: bool,

@@ -1,5 +1,8 @@
 //! The JSON form of responses, shared by all front ends. The shapes only ever grow.
-#![expect(missing_docs, reason = "docs/cli.md documents the shapes")]
+#![expect(
+    missing_docs,
+    reason = "comments appear in the schemas, so obvious fields have none"
+)]
 
 mod accepted;
 pub mod access;
@@ -44,6 +47,8 @@ pub struct AsOf {
     node_id: u64,
     node: String,
     site: String,
+    /// The response reflects every write acknowledged more than this long before it was sent.
+    /// Absent if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     staleness_ms: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,27 +81,32 @@ pub struct Person {
     /// Since when that is so which this version changes. Left out: all along.
     #[serde(skip_serializing_if = "Option::is_none")]
     since: Option<String>,
+    /// `alive`, `deceased`, `missing` or `voided`.
     life_status: String,
+    /// Omits empty fields and those in `withheld`. A date may be a year alone.
     data: Data,
     /// In a history, the data with the form's own words, if the derived family differs.
     #[serde(skip_serializing_if = "Option::is_none")]
     entered: Option<Data>,
     #[serde(skip_serializing_if = "Option::is_none")]
     death: Option<Death>,
+    /// Present once an office or forms have put the person in a household.
     #[serde(skip_serializing_if = "Option::is_none")]
     residence: Option<Registered>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     links: Vec<Link>,
-    /// How the last marriage of a divorced or widowed person ended, if known.
+    /// How the last marriage of a divorced or widowed person ended, if known: `death`, `divorce` or
+    /// `remarriage`. Not in histories.
     #[serde(skip_serializing_if = "Option::is_none")]
     marriage_ended: Option<String>,
-    /// Under which name the person acts in the registry.
+    /// The principal that this person acts as.
     #[serde(skip_serializing_if = "String::is_empty")]
     officer: String,
     findings: Vec<Finding>,
     withheld: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     provenance: Option<Provenance>,
+    /// Absent if it is empty or anything is withheld.
     #[serde(skip_serializing_if = "Option::is_none")]
     revision: Option<Revision>,
     /// In a history, what later versions have made of this version's event.
@@ -111,6 +121,7 @@ struct Death {
     date: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
+    /// The record version whose provenance names the officer and document.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u32>,
 }
@@ -118,6 +129,8 @@ struct Death {
 /// One person's half of a marriage, a parentage, an adoption or a guardianship.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Link {
+    /// Duplicates are linked by `may_be_same`, `kept_record` and `closed_record`. Look up a closed
+    /// record as `R` plus its `person_id`.
     tie: String,
     person_id: u64,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -126,6 +139,7 @@ struct Link {
     since: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
+    /// The record version whose provenance names the officer and document.
     version: u32,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     findings: Vec<String>,
@@ -138,6 +152,9 @@ struct Link {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct LinkEnd {
+    /// `moved`: the link is now in the other record of a merge. `corrected`: it rested on a
+    /// corrected form or a voided record. `remarriage`: one spouse married again while the other
+    /// was wrongly recorded as dead.
     how: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     date: Option<String>,

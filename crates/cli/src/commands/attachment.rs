@@ -10,7 +10,8 @@ use banyan_wire::json::Accepted;
 use banyan_wire::json::attachments::{Attachment, Attachments};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use clap::{Args, Subcommand};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::read::Read;
 use super::write::{Filing, check, decide, report, uuid_of};
@@ -92,6 +93,14 @@ pub(crate) struct Withdraw {
     filing: Filing,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Attached<'a> {
+    #[serde(flatten)]
+    accepted: Accepted,
+    /// The id of the scan.
+    attachment: &'a str,
+}
+
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     match command {
         Command::Add(arguments) => add(global, arguments).await,
@@ -157,8 +166,10 @@ async fn add(global: &Global, add: Add) -> Result<Exit, Failure> {
     let (_, key, outcome) = decide(global, &write, command).await?;
     match &outcome.result {
         Some(v1::outcome::Result::Accepted(accepted)) if !write.dry_run => {
-            let mut shape = json!(Accepted::of(&outcome, accepted, uuid_of(&key), false));
-            shape["attachment"] = json!(id);
+            let shape = Attached {
+                accepted: Accepted::of(&outcome, accepted, uuid_of(&key), false),
+                attachment: &id,
+            };
             global.output().answer(&shape, || {
                 format!("Scan {id} is attached to version {version} of the record.")
             });

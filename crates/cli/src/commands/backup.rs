@@ -1,6 +1,6 @@
 //! `banyan backup`: creates, lists, verifies, restores and prunes backups.
 
-mod create;
+pub(super) mod create;
 mod restore;
 
 use std::path::{Path, PathBuf};

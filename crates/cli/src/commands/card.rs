@@ -2,11 +2,11 @@
 
 mod delivery;
 pub(super) mod images;
-mod lookup;
+pub(super) mod lookup;
 mod production;
-mod queues;
+pub(super) mod queues;
 mod revocation;
-mod signers;
+pub(super) mod signers;
 pub(super) mod steps;
 
 use banyan_wire::v1::CardStep;

@@ -1,10 +1,10 @@
 //! `banyan cluster`: forms and inspects clusters, and runs one on this machine.
 
-mod check;
-mod init;
-mod report;
-mod set_time;
-mod status;
+pub(super) mod check;
+pub(super) mod init;
+pub(super) mod report;
+pub(super) mod set_time;
+pub(super) mod status;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -12,6 +12,7 @@ use std::time::Duration;
 use banyan_operator::cluster::{ClusterError, Lifetime, LocalCluster, Options, default_topology};
 use banyan_pki::ABIS;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::drill;
@@ -106,8 +107,8 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     }
 }
 
-#[derive(Serialize)]
-struct Prepared {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Prepared {
     directory: String,
     contexts: String,
     nodes: Vec<String>,
@@ -153,8 +154,8 @@ fn prepare(global: &Global, arguments: Prepare) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-#[derive(Serialize)]
-struct Started {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Started {
     dry_run: bool,
     directory: String,
     contexts: String,
@@ -309,8 +310,8 @@ async fn complete(global: &Global, up: &Up, cluster: &mut LocalCluster) -> Resul
     Ok(Exit::Done)
 }
 
-#[derive(Serialize)]
-struct Stopped {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Stopped {
     dry_run: bool,
     directory: String,
     stopped: Vec<String>,

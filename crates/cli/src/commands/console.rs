@@ -16,6 +16,8 @@ use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use clap::Args;
+use schemars::JsonSchema;
+use serde::Serialize;
 use tokio::net::TcpListener;
 
 use crate::exit::Exit;
@@ -53,6 +55,12 @@ struct Proxy {
     link: Mutex<OneTimeLink>,
     upstream: Upstream,
     output: Output,
+}
+
+/// One line for each link.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Link {
+    url: String,
 }
 
 pub(crate) async fn run(global: &Global, arguments: &Console) -> Result<Exit, Failure> {
@@ -179,7 +187,7 @@ impl Proxy {
     fn print_new_link(&self, link: &mut OneTimeLink) {
         let url = format!("http://{}/?{}", self.host, link.reset());
         if self.output.json {
-            self.output.json_line(&serde_json::json!({ "url": url }));
+            self.output.json_line(&Link { url });
         } else {
             note("Open this link on this machine. It works once. Press Ctrl-C to stop.");
             put(&url);

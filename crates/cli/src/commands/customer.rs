@@ -4,6 +4,8 @@ use banyan_wire::json::date;
 use banyan_wire::json::feed::{Followers, Listing};
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -135,6 +137,12 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     Ok(Exit::Done)
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Customers {
+    pins: Vec<String>,
+    listings: Vec<Listing>,
+}
+
 async fn list(global: &Global, purpose: String, organisation: String) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Nobody)?;
     let (mut pins, mut listings) = (Vec::new(), Vec::new());
@@ -155,8 +163,8 @@ async fn list(global: &Global, purpose: String, organisation: String) -> Result<
             break;
         }
     }
-    let all = serde_json::json!({ "pins": pins, "listings": listings });
-    global.output().answer(&all, || pins.join("\n"));
+    let all = Customers { pins, listings };
+    global.output().answer(&all, || all.pins.join("\n"));
     Ok(Exit::Done)
 }
 

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use banyan_client::CallError;
 use banyan_drill::demo::{self, DemoError, Finished, RunError};
-use banyan_drill::reports::demo_report::Extras;
+use banyan_drill::reports::demo_report::{Extras, Report};
 use banyan_import::pipeline::ImportError;
 use banyan_operator::cluster::{LocalCluster, default_topology};
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::cluster::cluster_failure;
@@ -55,12 +56,21 @@ pub(crate) struct Demo {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Plan {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Plan {
     dry_run: bool,
     directory: String,
     citizens: u64,
     births: u64,
+}
+
+/// The contents of `report.json`.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape<'a> {
+    #[serde(flatten)]
+    report: &'a Report,
+    #[serde(flatten)]
+    extras: &'a Extras,
 }
 
 pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failure> {
@@ -97,7 +107,10 @@ pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failur
             RunError::Demo(error) => demo_failure(error),
             error => Failure::because(Exit::Fault, &error),
         })?;
-    let report = finished.report.with(&extras);
+    let report = Shape {
+        report: &finished.report,
+        extras: &extras,
+    };
     global
         .output()
         .answer(&report, || words(&finished, &extras));

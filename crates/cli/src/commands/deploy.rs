@@ -3,7 +3,7 @@
 mod cluster;
 mod directory;
 mod hosts;
-mod plan;
+pub(super) mod plan;
 mod rollout;
 mod settings;
 
@@ -13,7 +13,8 @@ use std::time::Duration;
 use banyan_drill::rehearsal::lock::{Custody, CustodyError};
 use banyan_operator::cluster::Layout;
 use clap::{Args, Subcommand};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use self::cluster::Cluster;
 use self::directory::{Directory, Record};
@@ -180,12 +181,33 @@ fn lock(directory: &Path) -> Result<Custody, Failure> {
     })
 }
 
+/// A scrape target for Prometheus, printed with or without `--json`.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Target<'a> {
+    targets: Vec<String>,
+    labels: Labels<'a>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Labels<'a> {
+    node: &'a str,
+    site: &'a str,
+    site_role: Option<&'a str>,
+}
+
 fn targets(global: &Global, directory: &Path) -> Result<Exit, Failure> {
     let topology = read_topology(&directory.join(settings::TOPOLOGY))?;
     let targets = topology.nodes().iter().map(|node| {
         let role = topology.site(node.site()).map(|it| it.role().as_str());
-        let labels = json!({ "node": node.name(), "site": node.site(), "site_role": role });
-        json!({ "targets": [node.http_endpoint()], "labels": labels })
+        let labels = Labels {
+            node: node.name(),
+            site: node.site(),
+            site_role: role,
+        };
+        Target {
+            targets: vec![node.http_endpoint()],
+            labels,
+        }
     });
     global.output().json(&Vec::from_iter(targets));
     Ok(Exit::Done)

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use banyan_operator::cluster::access;
 use banyan_operator::digest::{self, NodeDigest};
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -23,8 +24,9 @@ pub(crate) struct Digest {
     wait: Option<u64>,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
+    /// False if any node's state is `unknown`.
     equal: bool,
     complete: bool,
     position: u64,
@@ -34,9 +36,10 @@ struct Shape {
     left_out: Vec<String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Node {
     node: String,
+    /// `ready` or `unknown`.
     state: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     digest: Option<String>,

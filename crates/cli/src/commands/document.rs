@@ -1,7 +1,7 @@
 //! `banyan document`: signed extracts, notices and confirmations.
 
-mod bars;
-mod verify;
+pub(super) mod bars;
+pub(super) mod verify;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,8 @@ use banyan_document::words::Language::English;
 use banyan_wire::v1::{self, command::Kind};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -67,6 +68,13 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     }
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Issued<'a> {
+    file: &'a str,
+    document: &'a v1::IssuedDocument,
+    code: String,
+}
+
 async fn issue(
     global: &Global,
     Issue {
@@ -90,7 +98,11 @@ async fn issue(
         .answer;
     let name = file.publish(&issued.pdf)?;
     let document = issued.document.unwrap_or_default();
-    let shape = json!({"file": name, "document": document, "code": issued.code});
+    let shape = Issued {
+        file: &name,
+        document: &document,
+        code: issued.code,
+    };
     global.output().answer(&shape, || {
         format!(
             "{}{}\nWrote {name}.",

@@ -1,12 +1,12 @@
 //! `banyan drill`: rehearsed losses on a local cluster, planned, run, measured and filed.
 
-mod all;
-mod filed;
+pub(super) mod all;
+pub(super) mod filed;
 mod forecast;
 mod guard;
-mod recover;
-mod restore;
-mod run;
+pub(super) mod recover;
+pub(super) mod restore;
+pub(super) mod run;
 
 use std::path::{Path, PathBuf};
 
@@ -17,6 +17,7 @@ use banyan_drill::rehearsal::scenario::{Kind, Scenario};
 use banyan_operator::cluster::{ClusterError, LocalCluster};
 use banyan_wire::errors::Code;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 pub(super) use run::custody;
@@ -247,8 +248,8 @@ impl Drill {
     }
 }
 
-#[derive(Serialize)]
-struct Listed {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Listed {
     scenario: &'static str,
     rehearses: &'static str,
 }

@@ -1,6 +1,6 @@
 //! `banyan duplicate`: two records of one person, which one officer reports and another one decides on.
 
-mod results;
+pub(super) mod results;
 mod scan;
 
 use std::io::BufRead;

@@ -3,7 +3,8 @@
 use banyan_import::values::{CodeList, ETHNICITIES, RELIGIONS};
 use banyan_wire::errors::Code;
 use clap::Args;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -21,10 +22,37 @@ pub(crate) struct Explain {
     code: Option<String>,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Codes<T> {
+    codes: Vec<T>,
+}
+
+/// An error code.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Summary {
+    code: &'static str,
+    name: &'static str,
+    title: &'static str,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Page {
+    #[serde(flatten)]
+    summary: Summary,
+    text: &'static str,
+}
+
+/// An ethnicity or a religion.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Entry {
+    code: String,
+    name: &'static str,
+}
+
 pub(crate) fn run(global: &Global, explain: &Explain) -> Result<Exit, Failure> {
     let Some(typed) = &explain.code else {
-        let codes: Vec<Value> = Code::ALL.iter().copied().map(summary).collect();
-        global.output().answer(&json!({ "codes": codes }), || {
+        let codes: Vec<Summary> = Code::ALL.iter().copied().map(summary).collect();
+        global.output().answer(&Codes { codes }, || {
             let mut table = table(["code", "name", "meaning"]);
             for code in Code::ALL {
                 table.add_row([code.label(), code.name(), code.row().title]);
@@ -45,8 +73,10 @@ pub(crate) fn run(global: &Global, explain: &Explain) -> Result<Exit, Failure> {
         )
         .with_next("banyan explain")
     })?;
-    let mut shape = summary(code);
-    shape["text"] = page.into();
+    let shape = Page {
+        summary: summary(code),
+        text: page,
+    };
     global.output().answer(&shape, || page.to_owned());
     Ok(Exit::Done)
 }
@@ -55,16 +85,18 @@ fn list(global: &Global, list: &CodeList) -> Exit {
     let (mut codes, mut table) = (Vec::new(), table(["code", "name"]));
     for (code, name) in list.entries() {
         table.add_row([code.as_str(), name]);
-        codes.push(json!({ "code": code, "name": name }));
+        codes.push(Entry { code, name });
     }
-    global
-        .output()
-        .answer(&json!({ "codes": codes }), || text_of(&table));
+    global.output().answer(&Codes { codes }, || text_of(&table));
     Exit::Done
 }
 
-fn summary(code: Code) -> Value {
-    json!({ "code": code.label(), "name": code.name(), "title": code.row().title })
+fn summary(code: Code) -> Summary {
+    Summary {
+        code: code.label(),
+        name: code.name(),
+        title: code.row().title,
+    }
 }
 
 fn find(typed: &str) -> Option<(Code, &'static str)> {

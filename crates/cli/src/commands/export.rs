@@ -7,6 +7,8 @@ use banyan_reports as reports;
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
 use clap::{Args, ValueEnum};
+use schemars::JsonSchema;
+use serde::Serialize;
 use tempfile::NamedTempFile;
 
 use super::read::ReadHere;
@@ -47,6 +49,14 @@ impl Format {
         let extension = path.extension().and_then(|it| it.to_str());
         Self::from_str(extension.unwrap_or_default(), true).unwrap_or(Self::Xml)
     }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape<'a> {
+    file: &'a str,
+    exported: u64,
+    omitted: u64,
+    as_of: Option<AsOf>,
 }
 
 pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure> {
@@ -94,7 +104,12 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
     let time_ms = as_of.as_ref().map_or(0, |it| it.commit_time_ms);
     let file = out.finish(time_ms).map_err(cannot)?;
     banyan_io::durable::publish_new(file, &export.file).map_err(cannot)?;
-    let shape = serde_json::json!({"file": name, "exported": exported, "omitted": omitted, "as_of": as_of.as_ref().map(AsOf::of)});
+    let shape = Shape {
+        file: &name,
+        exported,
+        omitted,
+        as_of: as_of.as_ref().map(AsOf::of),
+    };
     global.output().answer(&shape, || {
         let reasons = match format {
             Format::Xml => "deceased, missing, merged or withheld",

@@ -4,6 +4,7 @@ use banyan_import::values::compact;
 use banyan_wire::json::{AsOf, Person, differences};
 use banyan_wire::v1;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::read::Read;
@@ -38,9 +39,10 @@ pub(crate) struct Find {
     read: Read,
 }
 
-#[derive(Serialize)]
-struct Many {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Many {
     persons: Vec<Person>,
+    /// How each person differs from the query.
     matches: Vec<Vec<&'static str>>,
     more: bool,
     as_of: Option<AsOf>,

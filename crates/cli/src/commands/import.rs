@@ -4,12 +4,12 @@ pub(super) mod cards;
 mod destination;
 mod dry_run;
 mod ledger;
-mod list;
+pub(super) mod list;
 mod misissued;
 mod rows;
-mod undo;
-mod update;
-mod workbooks;
+pub(super) mod undo;
+pub(super) mod update;
+pub(super) mod workbooks;
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
@@ -24,6 +24,7 @@ use banyan_import::table;
 use banyan_wire::json::AsOf;
 use banyan_wire::v1::command::Kind;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::synth::FormatArgument;
@@ -210,14 +211,17 @@ impl TableFlags {
     }
 }
 
-#[derive(Serialize)]
-struct Shape {
+/// Counts cover the whole file, including interrupted runs. `seconds` and `per_second` cover this
+/// run. A dry run has no `import_id`, and 0 for `imported` and `replayed`.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     dry_run: bool,
     file: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     import_id: Option<String>,
     rows: u64,
     imported: u64,
+    /// Includes the `same` and `stale` rows.
     replayed: u64,
     rejected: u64,
     /// Absent if the registry was not asked.
@@ -230,6 +234,7 @@ struct Shape {
     per_second: f64,
     #[serde(skip_serializing_if = "Option::is_none")]
     rejected_file: Option<String>,
+    /// In a dry run, the first 20.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     rejects: Vec<Listed>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -241,14 +246,14 @@ struct Shape {
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct ColumnReading {
     name: String,
     read_as: String,
 }
 
 /// A refused row, as the file of refused rows has it.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 struct Listed {
     line: u64,
     form_number: String,

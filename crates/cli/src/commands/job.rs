@@ -9,6 +9,7 @@ use banyan_wire::json::timestamp;
 use banyan_wire::v1;
 use clap::Subcommand;
 use futures::future::join_all;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -35,14 +36,14 @@ pub(crate) enum Command {
     },
 }
 
-#[derive(Default, Serialize)]
-struct Shape {
+#[derive(Default, Serialize, JsonSchema)]
+pub(super) struct Shape {
     jobs: Vec<Job>,
     /// The cause for each node that did not answer.
     unreachable: BTreeMap<String, String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Job {
     name: String,
     node: String,

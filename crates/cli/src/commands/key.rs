@@ -10,6 +10,7 @@ use banyan_wire::v1;
 use clap::Subcommand;
 use futures::future::join_all;
 use indicatif::HumanBytes;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -44,14 +45,14 @@ pub(crate) enum Command {
     },
 }
 
-#[derive(Default, Serialize)]
-struct Shape {
+#[derive(Default, Serialize, JsonSchema)]
+pub(super) struct Shape {
     nodes: Vec<Node>,
     /// The cause for each node that did not answer, or refused.
     failed: BTreeMap<String, String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Node {
     node: String,
     encrypted: bool,
@@ -65,7 +66,7 @@ struct Node {
     warnings: Vec<String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Key {
     directory: String,
     key: String,

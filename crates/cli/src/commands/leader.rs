@@ -5,6 +5,7 @@ use std::time::Duration;
 use banyan_operator::cluster::access::status_of_all;
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -33,8 +34,8 @@ pub(crate) struct Transfer {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     dry_run: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     leader_before: Option<String>,

@@ -9,6 +9,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::leader::first_status;
@@ -124,14 +125,16 @@ struct Planned {
     change: Change,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     dry_run: bool,
     steps: Vec<Step>,
 }
 
-#[derive(Serialize)]
+/// `before`, `during` and `after` are `held`, or the reason why the survival goal is not met.
+#[derive(Serialize, JsonSchema)]
 struct Step {
+    /// `add`, `update`, `promote`, `demote`, `exchange` or `remove`.
     step: &'static str,
     nodes: Vec<String>,
     survival_goal: String,

@@ -45,6 +45,7 @@ pub(crate) mod read;
 pub(crate) mod recover;
 pub(crate) mod residence;
 mod revert;
+pub(crate) mod schema;
 mod source;
 pub(crate) mod stats;
 pub(crate) mod stay;

@@ -6,6 +6,7 @@ use banyan_wire::json::moves::{Move, MovePage};
 use banyan_wire::moves::answer_kind;
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand, ValueEnum};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::household::{since, to_head};
@@ -102,8 +103,8 @@ pub(crate) struct Answer {
     filing: Filing,
 }
 
-#[derive(Serialize)]
-struct Saved {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Saved {
     #[serde(flatten)]
     accepted: Accepted,
     number: u32,

@@ -11,7 +11,8 @@ use banyan_wire::errors::Code;
 use banyan_wire::json::outbox::{OutboxItem, OutboxPage};
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
 use clap::{Args, Subcommand, ValueEnum};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::document::PdfFile;
 use crate::exit::Exit;
@@ -102,6 +103,32 @@ fn tracking(typed: &str) -> Result<String, String> {
     Ok(number.to_string())
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shown {
+    item: OutboxItem,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Printed<'a> {
+    file: &'a str,
+    tracking: &'a str,
+    code: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Retried<'a> {
+    dry_run: bool,
+    items: Vec<OutboxItem>,
+    /// The reason for each refused tracking number.
+    failed: &'a BTreeMap<String, String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Withdrawn {
+    dry_run: bool,
+    item: OutboxItem,
+}
+
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let usual = match command {
         Command::List { .. } | Command::Show(_) => Usual::Operator,
@@ -118,7 +145,9 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Show(which) => {
             let item = get(session, &which.tracking).await?;
             let units = Named::of_command(session, item.command.clone()).await;
-            let shape = json!({"item": OutboxItem::of(&item)});
+            let shape = Shown {
+                item: OutboxItem::of(&item),
+            };
             global.output().answer(&shape, || text::card(&item, &units));
         }
         Command::Slip { which, out } => slip(global, session, &which.tracking, &out).await?,
@@ -208,7 +237,11 @@ async fn slip(
     let file = PdfFile::create(out)?;
     let slip = fetch(session, tracking, true).await?;
     let name = file.publish(&slip.slip_pdf)?;
-    let shape = json!({"file": name, "tracking": tracking, "code": slip.slip_code});
+    let shape = Printed {
+        file: &name,
+        tracking,
+        code: slip.slip_code,
+    };
     global.output().answer(&shape, || format!("Wrote {name}."));
     Ok(())
 }
@@ -259,7 +292,11 @@ impl Retry {
             }
         }
         let shapes = Vec::from_iter(items.iter().map(OutboxItem::of));
-        let shape = json!({"dry_run": self.dry_run, "items": shapes, "failed": failed});
+        let shape = Retried {
+            dry_run: self.dry_run,
+            items: shapes,
+            failed: &failed,
+        };
         global.output().answer(&shape, || {
             let verb = if self.dry_run {
                 "Would queue"
@@ -336,7 +373,10 @@ impl Withdraw {
                 .withdraw_outbox_item(session.node.as_deref(), request);
             call.await?.answer.item.unwrap_or_default()
         };
-        let shape = json!({"dry_run": self.dry_run, "item": OutboxItem::of(&item)});
+        let shape = Withdrawn {
+            dry_run: self.dry_run,
+            item: OutboxItem::of(&item),
+        };
         let verb = if self.dry_run {
             "Would withdraw"
         } else {

@@ -3,6 +3,7 @@
 use banyan_import::values::compact;
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::birth::PLACES;
@@ -108,8 +109,8 @@ pub(crate) struct Scan {
     read: ReadHere,
 }
 
-#[derive(Serialize)]
-struct One {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct One {
     person: Person,
     /// The number that was typed is a former one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -117,22 +118,24 @@ struct One {
     as_of: Option<AsOf>,
 }
 
-/// An answer for each number asked for, in their order; none where nobody has it.
-#[derive(Serialize)]
-struct Asked {
+/// For several PINs: the persons in request order, with null for an unknown PIN.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Asked {
     persons: Vec<Option<Person>>,
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
-struct Page {
+/// One line for each page, all at one log position.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Page {
     persons: Vec<Person>,
     more: bool,
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
-struct Compared {
+/// With `--compare`.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Compared {
     versions: [u32; 2],
     changes: Vec<record::Change>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -140,8 +143,9 @@ struct Compared {
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
-struct Versions {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Versions {
+    /// Oldest first. All are fetched, and `as_of` is from the last page.
     versions: Vec<Person>,
     as_of: Option<AsOf>,
 }

@@ -1,10 +1,11 @@
 //! `banyan pin`: what the digits of a number say, and giving one to whoever has none, or needs another one.
 
-mod campaign;
+pub(super) mod campaign;
 
 use banyan_domain::{PersonRef, Pin, Sex};
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::decision::Decision;
@@ -44,8 +45,8 @@ pub(crate) struct Explain {
     pin: String,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     place_code: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     province: Option<&'static str>,

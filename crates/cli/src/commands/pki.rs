@@ -1,7 +1,7 @@
 //! `banyan pki`: file-based certificate authorities for a topology.
 
-mod document_key;
-mod lifecycle;
+pub(super) mod document_key;
+pub(super) mod lifecycle;
 
 use std::path::{Path, PathBuf};
 
@@ -9,6 +9,7 @@ use banyan_operator::cluster::{default_topology, topology_text};
 use banyan_pki::{self as pki, PkiError};
 use banyan_topology::{Node, Topology};
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -68,8 +69,8 @@ pub(crate) struct Init {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     dry_run: bool,
     directory: String,
     contexts: String,
@@ -77,8 +78,8 @@ struct Shape {
     principals: Vec<String>,
 }
 
-#[derive(Serialize)]
-struct AddShape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct AddShape {
     dry_run: bool,
     node: String,
     directory: String,

@@ -5,6 +5,7 @@ use banyan_wire::json::units::Quality;
 use banyan_wire::v1;
 use clap::Subcommand;
 use comfy_table::CellAlignment;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::as_of;
@@ -27,8 +28,8 @@ pub(crate) enum Command {
     },
 }
 
-#[derive(Serialize)]
-struct Report {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Report {
     total: Quality,
     parts: Vec<Quality>,
     as_of: Option<AsOf>,

@@ -12,6 +12,7 @@ use banyan_wire::internal::succession::describe;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 use time::OffsetDateTime;
 use time::macros::format_description;
@@ -45,8 +46,8 @@ pub(crate) struct Recover {
     confirm: Option<String>,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     cluster: String,
     /// What each node holds that answers.
     holds: Vec<Holds>,
@@ -67,7 +68,7 @@ struct Shape {
     state: Option<RestoredState>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Holds {
     node: String,
     site: String,

@@ -3,6 +3,7 @@
 use banyan_domain::ResidenceEnding;
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::household::since;
@@ -74,14 +75,15 @@ pub(crate) struct Due {
     read: ReadHere,
 }
 
-#[derive(Serialize)]
-struct One {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct One {
     residence: Residence,
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
-struct Page {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Page {
+    /// One for each of `persons`.
     tasks: Vec<Task>,
     persons: Vec<Person>,
     more: bool,

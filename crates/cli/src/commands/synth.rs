@@ -1,6 +1,6 @@
 //! `banyan synth`: a deterministic synthetic population as a file of forms, or one that lives.
 
-mod live;
+pub(super) mod live;
 
 use std::fs::File;
 use std::io::{self, BufWriter};
@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use banyan_import::forms::Format;
 use banyan_synth::{Population, PopulationSpec, Summary};
 use clap::{Args, Subcommand, ValueEnum};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -72,8 +73,8 @@ struct Forms {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     dry_run: bool,
     out: String,
     rows: u64,

@@ -5,6 +5,7 @@ mod reform;
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
 use comfy_table::CellAlignment;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::as_of;
@@ -93,26 +94,29 @@ pub(crate) struct Count {
     forward: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     #[serde(skip_serializing_if = "Option::is_none")]
     unit: Option<String>,
+    /// The dead and emigrants are not counted.
     residents: u64,
     parts: Vec<Part>,
+    /// Records with no subunit or an unknown one.
     in_no_part: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     rounded_to: Option<u32>,
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
-struct Units {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Units {
     units: Vec<Unit>,
     as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
-struct Decided {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Decided {
+    /// Oldest first.
     reforms: Vec<Reform>,
     as_of: Option<AsOf>,
 }

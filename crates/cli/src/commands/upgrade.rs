@@ -4,6 +4,7 @@ use banyan_client::CallError;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -37,16 +38,17 @@ pub(crate) struct Finalize {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Progress {
     level: u32,
     latest_level: u32,
     records: u64,
+    /// Present during a migration.
     #[serde(skip_serializing_if = "Option::is_none")]
     records_migrated: Option<u64>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Member {
     node: String,
     site: String,
@@ -55,7 +57,7 @@ struct Member {
     reply: Reply,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
 enum Reply {
     Version {
@@ -67,16 +69,17 @@ enum Reply {
     },
 }
 
-#[derive(Serialize)]
-struct Status {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Status {
     #[serde(flatten)]
     progress: Progress,
+    /// Every member supports the latest level.
     ready: bool,
     members: Vec<Member>,
 }
 
-#[derive(Serialize)]
-struct Finalized {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Finalized {
     dry_run: bool,
     #[serde(flatten)]
     progress: Progress,

@@ -5,6 +5,7 @@ use std::time::Duration;
 use banyan_operator::cluster::access::status_of_all;
 use banyan_wire::v1::VerificationStatus;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -20,18 +21,19 @@ const ASKED_EVERY: Duration = Duration::from_millis(500);
 #[derive(Debug, Args)]
 pub(crate) struct Verify {}
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Shape {
     node: String,
     position: u64,
     persons: u64,
     versions: u64,
     seconds: f64,
+    /// The first 100 violations.
     breaches: Vec<Breach>,
     breaches_total: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Breach {
     promise: String,
     #[serde(skip_serializing_if = "Option::is_none")]

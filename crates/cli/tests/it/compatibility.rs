@@ -1,6 +1,7 @@
 //! A node serves the data of earlier releases, and scripts written for them still work.
 
 mod cut_off;
+mod json;
 mod openapi;
 #[path = "../../../../chaos-tests/compatibility/pin.rs"]
 mod pin;

@@ -1,6 +1,5 @@
-//! A desk where commands are typed, and answers that are held against the page that promises them.
+//! A desk where commands are typed, and answers that are held against their schemas.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -9,7 +8,7 @@ use banyan_drill::cluster::wait_for;
 use banyan_drill::cluster::{LocalCluster, Options, PortPolicy};
 use serde_json::Value;
 
-const PROMISED: &str = include_str!("../../../../docs/cli.md");
+use crate::schema::Schema;
 
 /// No command of a test takes longer, whatever else the machine does.
 const COMMAND_SECONDS: &str = "420";
@@ -126,25 +125,17 @@ impl Said {
         self
     }
 
-    /// One JSON document, with the members that the page gives to the answer of this command, and no others.
+    /// One JSON document, with the members that `banyan schema` gives this command, and no others.
     pub(crate) fn answer(&self, command: &str) -> Value {
         let answer: Value = serde_json::from_str(&self.out).unwrap();
-        let promised = promised(command);
-        for (member, may_lack) in &promised {
-            let there = answer.get(member).is_some();
-            assert!(there || *may_lack, "`{member}` is missing: {self:#?}");
-        }
-        for member in answer.as_object().unwrap().keys() {
-            let known = promised.contains_key(member);
-            assert!(known, "`{member}` is not documented: {self:#?}");
-        }
+        let faults = Schema::of(command).faults(&answer);
+        assert!(faults.is_empty(), "{faults:?}: {self:#?}");
         answer
     }
 
     /// The failure in the one JSON document.
     pub(crate) fn failure(&self) -> Value {
-        let answer: Value = serde_json::from_str(&self.out).unwrap();
-        let failure = answer["error"].clone();
+        let failure = self.answer("error")["error"].clone();
         assert_eq!(
             failure["exit"].as_i64(),
             self.code.map(i64::from),
@@ -164,29 +155,4 @@ impl Said {
         assert!(root.join(behind("page: ")).is_file(), "{self:#?}");
         behind("next: ")
     }
-}
-
-/// The members of a command's answer as the page has them, and whether they may be left out: those marked with `?`.
-fn promised(command: &str) -> BTreeMap<String, bool> {
-    let lead = format!("`{command}`: `{{");
-    let (_, shape) = PROMISED.split_once(&lead).expect(&lead);
-    let mut members = BTreeMap::new();
-    let (mut depth, mut name_comes) = (1, true);
-    let mut rest = shape.chars().peekable();
-    while depth > 0 {
-        match rest.next().expect("a shape ends") {
-            '{' | '[' => depth += 1,
-            '}' | ']' => depth -= 1,
-            ',' => name_comes = true,
-            ':' => name_comes = false,
-            '"' => {
-                let word: String = rest.by_ref().take_while(|letter| *letter != '"').collect();
-                if depth == 1 && name_comes {
-                    members.insert(word, rest.peek() == Some(&'?'));
-                }
-            }
-            _ => {}
-        }
-    }
-    members
 }

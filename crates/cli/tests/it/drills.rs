@@ -67,7 +67,7 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
 async fn a_cut_off_province_queues_test_births_if_the_drill_has_its_registrars_key() {
     let (cluster, desk) = desk::cluster().await;
     let drill = "banyan drill run province-cut-off --down 1 --clients 2 --dir cluster --json";
-    let run = |line| desk.types(line).ends_with(0).answer("drill run …");
+    let run = |line| desk.types(line).ends_with(0).answer("drill run");
     let ran = run(drill);
     assert_eq!(ran["outbox"]["accepted"], 20, "{ran}");
     assert_eq!(run("banyan drill report --dir cluster --json"), ran);
@@ -90,7 +90,7 @@ fn a_drill_that_would_stop_writes_is_refused(desk: &Desk) {
     let wrong = desk.types(&format!("{two_of_three} --override banyan"));
     wrong.ends_with(2).failure();
     let insisted = desk.types(&format!("{two_of_three} --override banyan-typed"));
-    let plan = insisted.ends_with(0).answer("drill plan …");
+    let plan = insisted.ends_with(0).answer("drill plan");
     assert_eq!(
         (&plan["stops_writes"], &plan["covered"]),
         (&true.into(), &false.into())
@@ -103,7 +103,7 @@ fn a_drill_is_measured_and_filed(desk: &Desk) {
     let drill =
         format!("banyan drill run node-down {LOST} --down {DOWN} --clients 4 --dir cluster");
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
-    let ran = ran.answer("drill run …");
+    let ran = ran.answer("drill run");
     assert_eq!(
         (&ran["passed"], &ran["goal_held"]),
         (&true.into(), &true.into()),
@@ -113,7 +113,7 @@ fn a_drill_is_measured_and_filed(desk: &Desk) {
     let page = std::fs::read_to_string(ran["report"].as_str().unwrap()).unwrap();
     assert!(page.contains("<svg") && page.contains(LOST));
     let shown = desk.types("banyan drill report --dir cluster --json");
-    assert_eq!(shown.ends_with(0).answer("drill run …"), ran);
+    assert_eq!(shown.ends_with(0).answer("drill run"), ran);
     let verify = "banyan drill verify --dir cluster --json";
     let verified = desk.types(verify).ends_with(0).answer("drill verify");
     assert_eq!(verified["signed_by"], "operator@central", "{verified}");
@@ -175,7 +175,7 @@ async fn an_offline_province_is_listed_as_absent(desk: &Desk) {
     let mut cluster = LocalCluster::attach(&desk.folder.join("cluster")).unwrap();
     cluster.kill_node("nghe-an-1").await.unwrap();
     let run = "banyan drill run leader-transfer --clients 1 --dir cluster --json";
-    let ran = desk.types(run).ends_with(0).answer("drill run …");
+    let ran = desk.types(run).ends_with(0).answer("drill run");
     assert_eq!(ran["absent"], serde_json::json!(["nghe-an-1"]));
     let page = std::fs::read_to_string(ran["report"].as_str().unwrap()).unwrap();
     assert!(page.contains("absent, and not checked"));
@@ -233,7 +233,7 @@ fn nodes_on_other_machines_are_reached_by_commands(desk: &Desk) {
 
     let drill = format!("banyan drill run node-down {LOST} --down {DOWN} --clients 4 --dir sites");
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
-    let ran = ran.answer("drill run …");
+    let ran = ran.answer("drill run");
     assert_eq!(ran["passed"], true, "{ran}");
     desk.types("banyan cluster status").ends_with(0);
     // `cluster` does not know the process that runs now.

@@ -394,16 +394,16 @@ fn an_operator_looks_after_the_cluster(desk: &Desk) {
         .ends_with(2)
         .next_after("BNY-0116 MEMBERSHIP_MISMATCH");
     let insisted = desk.types(&format!("{demote} --override banyan-typed --json"));
-    let insisted = insisted.ends_with(0).answer("member …");
+    let insisted = insisted.ends_with(0).answer("member");
     assert_eq!(insisted["steps"][0]["step"], "demote", "{insisted}");
     let promote = desk.types("banyan member promote da-nang-1 --dry-run --json");
-    let promote = promote.ends_with(0).answer("member …");
+    let promote = promote.ends_with(0).answer("member");
     assert_eq!(promote["steps"][0]["after"], "held", "{promote}");
 }
 
 fn an_operator_goes_on_without_a_node(desk: &Desk) {
     let promote = desk.types("banyan member promote da-nang-1 --dry-run --json");
-    promote.ends_with(0).answer("member …");
+    promote.ends_with(0).answer("member");
     let moved = desk.types("banyan leader transfer --json").ends_with(0);
     let moved = moved.answer("leader transfer");
     assert_ne!(moved["leader"], "central-1", "{moved}");

@@ -37,6 +37,7 @@ mod pki;
 mod qcvn;
 mod quality;
 mod recovery;
+mod schema;
 mod sharing;
 mod sign_in;
 mod statistics;

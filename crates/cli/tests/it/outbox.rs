@@ -27,7 +27,7 @@ fn birth(name: &str, day: u8, certificate: u8) -> String {
 
 /// Returns the tracking number.
 fn queue(desk: &Desk, line: &str) -> String {
-    let queued = office(desk, &format!("{line} --queue --json"), 10).answer("--queue");
+    let queued = office(desk, &format!("{line} --queue --json"), 10).answer("birth register");
     assert_eq!(queued["outcome"], "queued");
     assert_eq!(queued["item"]["accepted"], Value::Null);
     queued["item"]["tracking"].as_str().unwrap().to_owned()
@@ -209,7 +209,7 @@ fn keys_are_reused(desk: &Desk, failed: &str) {
     office(desk, &format!("outbox withdraw {tracking} --reason x"), 2);
 
     let line = birth("Mai Thị Thu", 7, 7) + " --queue";
-    let queued = office(desk, &format!("{line} --json"), 10).answer("--queue");
+    let queued = office(desk, &format!("{line} --json"), 10).answer("birth register");
     let tracking = queued["item"]["tracking"].as_str().unwrap();
     assert!(
         office(desk, &line, 2)

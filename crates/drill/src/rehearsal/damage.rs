@@ -3,6 +3,7 @@
 //! [`Strike`] is closed, so such a [`Plan`] holds the loss of that node, and its scenario names the
 //! damage. In JSON, the strike names the damage too.
 
+use schemars::JsonSchema;
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -11,7 +12,7 @@ use super::scenario::Scenario;
 use crate::cluster::LocalCluster;
 
 /// What is done to the data.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Damage {
@@ -93,9 +94,9 @@ impl Plan {
     }
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "the strike of the plan is not valid")]
-enum JsonStrike {
+pub(super) enum JsonStrike {
     Damage { does: Damage, to: String },
     Other(Strike),
 }

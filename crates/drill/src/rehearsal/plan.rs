@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 use banyan_topology::SurvivalGoal;
 use banyan_topology::survival::majority;
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{ClusterError, LocalCluster, NodeState};
 use crate::rehearsal::scenario::Scenario;
 
 /// What is done to which nodes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "does", content = "to", rename_all = "snake_case")]
 pub enum Strike {
     /// SIGKILL to all of them at one moment.
@@ -42,14 +43,16 @@ impl Strike {
 }
 
 /// A scenario for one cluster as it stands.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
 pub struct Plan {
     /// Name of the scenario, for instance `site-down`.
     pub scenario: String,
     /// The site that is lost or cut off, if it is a site.
+    #[schemars(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
     /// [`Plan::damage`] takes its place where there is one.
     #[serde(deserialize_with = "super::damage::read_strike")]
+    #[schemars(with = "super::damage::JsonStrike", description = "The fault.")]
     pub strike: Strike,
     pub voters: usize,
     /// Voters that stay, or stay together, at the worst moment.

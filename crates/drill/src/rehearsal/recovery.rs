@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use banyan_client::new_key;
 use banyan_domain::{CalendarDate, ProvinceCode};
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::checks::checker::Headcount;
@@ -19,7 +20,7 @@ const LEVEL_WITHIN: Duration = Duration::from_secs(120);
 const STOPPED_WITHIN: Duration = Duration::from_secs(20);
 
 /// What came of it.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Rehearsed {
     /// Whose data it was.
     pub node: String,

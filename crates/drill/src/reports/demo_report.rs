@@ -1,5 +1,6 @@
 //! The demo's report, as JSON and as a table.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::load::history::Pin;
@@ -10,7 +11,7 @@ use crate::reports::outbox::QueuedBirths;
 use crate::reports::timeline::milliseconds;
 
 /// `report.json`. Keys are stable: later versions add, none is renamed.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Report {
     /// Persons that came in through the importer.
     pub imported: u64,
@@ -38,7 +39,7 @@ pub struct Report {
 }
 
 /// The keys of `report.json` that [`Report`] cannot gain, because it is closed.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Extras {
     pub families: Families,
@@ -46,7 +47,7 @@ pub struct Extras {
 }
 
 /// Events recorded in families that only imported forms had linked.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Families {
     pub deaths: u64,
@@ -65,7 +66,7 @@ impl Families {
 }
 
 /// Cards issued during the drill.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Cards {
     pub approved: u64,
     pub issued: u64,
@@ -87,7 +88,7 @@ impl Cards {
 }
 
 /// Births registered at the centre by several clients at once.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Births {
     pub acknowledged: u64,
     pub distinct_pins: u64,
@@ -104,7 +105,7 @@ pub struct Births {
 }
 
 /// Reads by number at a provincial node.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct LocalRead {
     pub p50_us: u64,
     pub p99_us: u64,
@@ -139,7 +140,7 @@ impl LocalRead {
 }
 
 /// What a drill measured.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Drill {
     /// For instance `site-down`.
     pub scenario: String,

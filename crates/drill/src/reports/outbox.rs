@@ -1,9 +1,10 @@
 //! The part of a report about births that a cut-off province queued.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// What became of the births entered during a cut.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct QueuedBirths {
     pub entered: u64,

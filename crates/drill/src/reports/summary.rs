@@ -1,11 +1,12 @@
 //! A summary of several drills, one line each.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::reports::drill_report::DrillReport;
 
 /// One drill in `summary.json`. Keys are stable: later versions add, none is renamed.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Line {
     pub scenario: String,
     /// Until writes went on; absent: they did not.

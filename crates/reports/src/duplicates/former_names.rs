@@ -8,6 +8,7 @@ use std::collections::HashSet;
 use banyan_matching::{Duplicates, Level, find_duplicates, person};
 use banyan_wire::json::full_name;
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::records::Records;
@@ -17,7 +18,7 @@ use crate::Source;
 /// threshold that the command accepts.
 const PROBABILITY_MIN: f64 = 1e-4;
 
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
 pub struct Histories {
     read: usize,
     /// Beyond the limit, or not permitted to the caller.

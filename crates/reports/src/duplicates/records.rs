@@ -7,10 +7,11 @@ use banyan_domain::FindingCode;
 use banyan_matching::{Table, person};
 use banyan_wire::json::{date, full_name, word};
 use banyan_wire::v1::{self, LinkEnding, Tie};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// What `duplicate report` and `duplicate merge` need to name a record.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct Identity {
     pub person_id: u64,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -29,7 +30,7 @@ impl Identity {
 }
 
 /// How far the review of a pair has progressed.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
     New,

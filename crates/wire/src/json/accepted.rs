@@ -12,14 +12,17 @@ use crate::v1;
 pub struct Accepted {
     outcome: &'static str,
     dry_run: bool,
+    /// This is the stored outcome of an earlier attempt with the same key.
     replayed: bool,
     key: String,
+    /// For a relationship, the person who was named first.
     #[serde(skip_serializing_if = "Option::is_none")]
     person_id: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pin: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u32>,
+    /// The number of a change of units, which has no person or version.
     #[serde(skip_serializing_if = "Option::is_none")]
     reform: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -31,6 +34,7 @@ pub struct Accepted {
     /// The directory change waits for a second officer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pending: Option<bool>,
+    /// Stored warnings. A merge reports its conflicts as `MERGE_CONFLICT`.
     findings: Vec<Finding>,
     /// For a registration: the records that are probably of the same person.
     #[serde(skip_serializing_if = "Vec::is_empty")]

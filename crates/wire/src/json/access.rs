@@ -24,6 +24,7 @@ struct AccessRecord {
     organisation: Option<String>,
     operation: String,
     purpose: Option<String>,
+    /// `answered`, or an error code.
     outcome: String,
     site: Option<String>,
     pins: Vec<String>,

@@ -27,6 +27,7 @@ pub struct BiometricFinding {
     pub round: u32,
     pub officer: String,
     pub decision: Option<String>,
+    /// Null in the queue; present only in the review of one PIN.
     pub other: Option<OtherCapture>,
 }
 

@@ -25,6 +25,7 @@ pub struct Card {
     pub province: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
+    /// Only an imported card lacks `applied` and `due`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub applied: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -13,6 +13,7 @@ pub struct ImportSummary {
     time: Option<String>,
     principal: String,
     area: Option<String>,
+    /// The count stops at 10,000. `void_requested` and `voided` describe the first 50 records.
     records: u32,
     more_records: bool,
     void_requested: bool,

@@ -33,6 +33,7 @@ pub struct OutboxPage {
 #[derive(Serialize, JsonSchema)]
 pub struct OutboxItem {
     tracking: String,
+    /// `waiting`, `accepted`, `needs_review` or `withdrawn`.
     state: String,
     /// Why the item needs review or is delayed.
     reason: Option<String>,

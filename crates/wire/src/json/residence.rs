@@ -14,6 +14,7 @@ pub(super) struct Registered {
     household_id: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     since: Option<String>,
+    /// Replaces `household_id` when the membership has ended, and for an emigrant.
     #[serde(skip_serializing_if = "String::is_empty")]
     ended_by: String,
 }
@@ -34,6 +35,7 @@ pub struct Residence {
     current: Option<Place>,
     #[serde(skip_serializing_if = "Option::is_none")]
     household: Option<Together>,
+    /// The household given on a form, if no office has registered one.
     #[serde(skip_serializing_if = "Option::is_none")]
     on_form: Option<Household>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,6 +54,7 @@ struct Stay {
     until: Option<String>,
     #[serde(skip_serializing_if = "String::is_empty")]
     absence: String,
+    /// From the version that recorded this item.
     #[serde(skip_serializing_if = "Option::is_none")]
     provenance: Option<Provenance>,
 }
@@ -105,9 +108,14 @@ struct Ended {
 /// What an office has to look at.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Task {
+    /// `stay_ends`, `absence_ends`, `head_missing`, `may_be_duplicate`, `death_recorded_elsewhere`,
+    /// `forms_disagree`, `void_requested`, `card_stays_revoked`, `pin_replaced`,
+    /// `fingerprint_duplicate`, `move_unanswered`, `events_to_assign` or `revert_requested`.
     kind: String,
+    /// Absent if the task is due now.
     #[serde(skip_serializing_if = "Option::is_none")]
     by: Option<String>,
+    /// The other record of a duplicate.
     #[serde(skip_serializing_if = "String::is_empty")]
     other: String,
 }

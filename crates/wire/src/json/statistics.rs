@@ -14,6 +14,7 @@ pub struct Statistics {
     /// Counts are rounded down to a multiple of this; null if they are exact.
     pub rounded_to: Option<u32>,
     pub total: Figures,
+    /// A suppressed count is null.
     pub parts: Vec<Figures>,
     pub ages: Vec<AgeGroup>,
     pub flows: Vec<Flow>,

@@ -23,6 +23,7 @@ pub struct Unit {
     pub name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub above: Option<String>,
+    /// The unit that covers the area on the requested day. Absent if the unit does not exist yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub today: Option<String>,
 }
@@ -33,6 +34,7 @@ pub struct Reform {
     pub since: String,
     pub units: usize,
     pub ended: usize,
+    /// PIN prefixes, such as `FR 150`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub countries: Vec<String>,
     pub document: String,

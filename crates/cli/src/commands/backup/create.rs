@@ -1,12 +1,13 @@
 //! `banyan backup create`.
 
-use banyan_operator::backup::{Participants, run_job};
+use banyan_operator::backup::{Created, Participants, run_job};
 use banyan_wire::backup::RestoredState;
 use banyan_wire::internal::succession::describe;
 use banyan_wire::v1::RunBackupRequest;
 use clap::Args;
 use indicatif::HumanBytes;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::S3;
 use crate::exit::Exit;
@@ -38,6 +39,22 @@ pub(crate) struct Create {
     dry_run: bool,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Planned<'a> {
+    dry_run: bool,
+    node: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    state: Option<&'a RestoredState>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape<'a> {
+    #[serde(flatten)]
+    created: &'a Created,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    state: Option<&'a RestoredState>,
+}
+
 pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
     let Some(mut nodes) = Participants::find(&session.client, &session.nodes).await else {
@@ -61,13 +78,15 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
                     .report,
             );
         }
-        let plan = json!({ "dry_run": true, "node": nodes.source });
-        global
-            .output()
-            .answer(&with_state(plan, state.as_ref()), || {
-                let first = format!("Would back up from {}.", nodes.source);
-                text_of([first].into_iter().chain(state.iter().flat_map(describe)))
-            });
+        let plan = Planned {
+            dry_run: true,
+            node: &nodes.source,
+            state: state.as_ref(),
+        };
+        global.output().answer(&plan, || {
+            let first = format!("Would back up from {}.", nodes.source);
+            text_of([first].into_iter().chain(state.iter().flat_map(describe)))
+        });
         return Ok(Exit::Done);
     }
     let request = RunBackupRequest {
@@ -84,31 +103,32 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         created.backup.images_missing,
         parse(&report),
     );
-    global
-        .output()
-        .answer(&with_state(json!(created), state.as_ref()), || {
-            let mut lines = Vec::from_iter(state.iter().flat_map(describe));
-            let report = format!(
-                "Report: take-over-report.json in the data directory of {}.",
-                backup.node
-            );
-            lines.extend(state.as_ref().map(|_| report));
-            lines.push(format!(
-                "Created backup {} in {} from {}: {} persons, {} images, {} uploaded.",
-                backup.id,
-                created.repository,
-                backup.node,
-                backup.persons,
-                backup.image_count,
-                HumanBytes(backup.uploaded_bytes)
-            ));
-            let lost =
-                format!("The image store has lost {missing} images; see `banyan card collect`.");
-            lines.extend((missing > 0).then_some(lost));
-            let warnings = created.warnings.iter();
-            lines.extend(warnings.map(|it| format!("Access records not archived: {it}")));
-            text_of(lines.into_iter())
-        });
+    let shape = Shape {
+        created: &created,
+        state: state.as_ref(),
+    };
+    global.output().answer(&shape, || {
+        let mut lines = Vec::from_iter(state.iter().flat_map(describe));
+        let report = format!(
+            "Report: take-over-report.json in the data directory of {}.",
+            backup.node
+        );
+        lines.extend(state.as_ref().map(|_| report));
+        lines.push(format!(
+            "Created backup {} in {} from {}: {} persons, {} images, {} uploaded.",
+            backup.id,
+            created.repository,
+            backup.node,
+            backup.persons,
+            backup.image_count,
+            HumanBytes(backup.uploaded_bytes)
+        ));
+        let lost = format!("The image store has lost {missing} images; see `banyan card collect`.");
+        lines.extend((missing > 0).then_some(lost));
+        let warnings = created.warnings.iter();
+        lines.extend(warnings.map(|it| format!("Access records not archived: {it}")));
+        text_of(lines.into_iter())
+    });
     let complete = (missing == 0 || arguments.accept_lost_images) && created.warnings.is_empty();
     Ok(if complete { Exit::Done } else { Exit::Partial })
 }
@@ -116,13 +136,6 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
 /// The report of a new history; `None` if none began.
 fn parse(report: &str) -> Option<RestoredState> {
     serde_json::from_str(report).ok()
-}
-
-fn with_state(mut answer: Value, state: Option<&RestoredState>) -> Value {
-    if let Some(state) = state {
-        answer["state"] = json!(state);
-    }
-    answer
 }
 
 fn text_of(lines: impl Iterator<Item = String>) -> String {

@@ -13,8 +13,8 @@ use banyan_issuance::{images, requests};
 use banyan_wire::v1::{self, CardStep};
 use clap::Args;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::json;
 
 use super::find;
 use super::steps::Entry;
@@ -370,6 +370,11 @@ pub(super) fn sample(global: &Global, arguments: &Sample) -> Result<Exit, Failur
     save(global, &arguments.out, &images)
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Saved<'a> {
+    files: &'a [String],
+}
+
 fn save(global: &Global, directory: &Path, images: &[v1::CardImage]) -> Result<Exit, Failure> {
     let mut files = Vec::new();
     for image in images {
@@ -386,14 +391,14 @@ fn save(global: &Global, directory: &Path, images: &[v1::CardImage]) -> Result<E
             .map_err(|error| Failure::usage(format!("cannot write {name}: {error}")))?;
         files.push(name);
     }
-    global.output().answer(&json!({ "files": files }), || {
+    global.output().answer(&Saved { files: &files }, || {
         format!("Wrote {} images.", files.len())
     });
     Ok(Exit::Done)
 }
 
-#[derive(Default, Serialize)]
-struct Collected {
+#[derive(Default, Serialize, JsonSchema)]
+pub(crate) struct Collected {
     dry_run: bool,
     orphans: u64,
     repaired: u64,

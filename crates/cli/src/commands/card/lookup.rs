@@ -8,7 +8,8 @@ use banyan_wire::cards::given;
 use banyan_wire::json::{self, AsOf, cards};
 use banyan_wire::v1::{self, CardValidity};
 use clap::{Args, value_parser};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::commands::read::Read;
 use crate::exit::Exit;
@@ -120,6 +121,13 @@ fn garbled() -> Failure {
     )
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Files {
+    cards: Vec<cards::Card>,
+    more: bool,
+    as_of: Option<AsOf>,
+}
+
 pub(super) async fn get(global: &Global, arguments: &Get) -> Result<Exit, Failure> {
     let (pin, serial, _) = arguments.card.identify(false)?;
     let read = &arguments.card.read;
@@ -145,8 +153,11 @@ pub(super) async fn get(global: &Global, arguments: &Get) -> Result<Exit, Failur
         ));
     }
     let files: Vec<_> = found.cards.iter().map(cards::Card::of).collect();
-    let shape =
-        json!({ "cards": files, "more": found.more, "as_of": found.as_of.as_ref().map(AsOf::of) });
+    let shape = Files {
+        cards: files,
+        more: found.more,
+        as_of: found.as_of.as_ref().map(AsOf::of),
+    };
     global.output().answer(&shape, || {
         let mut parts: Vec<String> = found.cards.iter().map(describe).collect();
         if serial != 0 && found.cards[0].serial != serial {
@@ -297,7 +308,7 @@ async fn read_status(
 }
 
 /// A status as JSON, as text and as an exit code.
-fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
+fn render(status: &v1::GetCardStatusResponse) -> (cards::Status, String, Exit) {
     let validity = json::word(status.validity().as_str_name(), "CARD_VALIDITY_");
     let (serial, expires) = (status.serial, status.expires.as_ref().map(json::date));
     let (mut text, exit) = match status.validity() {
@@ -328,7 +339,7 @@ fn render(status: &v1::GetCardStatusResponse) -> (Value, String, Exit) {
     if status.outdated {
         text.push_str("\nIts name, birth date or sex no longer matches the record.");
     }
-    let shape = json!(cards::Status::of(status));
+    let shape = cards::Status::of(status);
     (
         shape,
         format!("{text}\n{}", as_of::sentence(status.as_of.as_ref())),
@@ -355,6 +366,15 @@ pub(super) async fn status(global: &Global, arguments: &Status) -> Result<Exit, 
     Ok(exit)
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Verified<'a> {
+    serial: u64,
+    signer: &'a str,
+    specimen: bool,
+    /// Null with `--offline`.
+    status: Option<cards::Status>,
+}
+
 pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failure> {
     let csca = std::fs::read(&arguments.csca)
         .map_err(|error| Failure::usage(format!("cannot read --csca: {error}")))?;
@@ -370,7 +390,7 @@ pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, 
     })?;
     let (status, text, exit) = if arguments.offline {
         (
-            Value::Null,
+            None,
             "The card's current status was not checked.".to_owned(),
             Exit::Done,
         )
@@ -387,14 +407,14 @@ pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, 
         let (shape, text, exit) = render(&status);
         let awaited =
             arguments.undelivered && recorded && status.validity() == CardValidity::NotDelivered;
-        (shape, text, if awaited { Exit::Done } else { exit })
+        (Some(shape), text, if awaited { Exit::Done } else { exit })
     };
-    let shape = json!({
-        "serial": package.serial,
-        "signer": package.signer,
-        "specimen": package.specimen,
-        "status": status,
-    });
+    let shape = Verified {
+        serial: package.serial,
+        signer: &package.signer,
+        specimen: package.specimen,
+        status,
+    };
     let specimen = if package.specimen { ", SPECIMEN" } else { "" };
     global.output().answer(&shape, || {
         format!(

@@ -7,7 +7,8 @@ use banyan_wire::json::{AsOf, cards};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 use clap::{Args, value_parser};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 use time::OffsetDateTime;
 
 use super::lookup::flagged_state;
@@ -50,6 +51,14 @@ pub(crate) struct List {
     cursor: Option<String>,
     #[command(flatten)]
     read: Read,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Page {
+    cards: Vec<cards::Card>,
+    /// Null at the end.
+    cursor: Option<String>,
+    as_of: Option<AsOf>,
 }
 
 pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Failure> {
@@ -104,20 +113,24 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
         }
     }
     let cursor = given(request.cursor);
-    let shape = json!({ "cards": files, "cursor": cursor, "as_of": as_of.as_ref().map(AsOf::of) });
+    let shape = Page {
+        cards: files,
+        cursor: cursor.clone(),
+        as_of: as_of.as_ref().map(AsOf::of),
+    };
     global.output().answer(&shape, || {
         let mut rows = table(["file", "state", "PIN", "office", "due", "serial", "expires"]);
-        for card in files {
+        for card in &shape.cards {
             rows.add_row([
                 card.card.to_string(),
-                flagged_state(&card),
-                card.pin,
-                card.office,
-                card.due.unwrap_or_default(),
+                flagged_state(card),
+                card.pin.clone(),
+                card.office.clone(),
+                card.due.clone().unwrap_or_default(),
                 card.serial
                     .map(|serial| serial.to_string())
                     .unwrap_or_default(),
-                card.expires.unwrap_or_default(),
+                card.expires.clone().unwrap_or_default(),
             ]);
         }
         let mut lines = vec![if rows.is_empty() {

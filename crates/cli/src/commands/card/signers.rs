@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use banyan_card::authority::{self, AuthorityError, KEY_ALGORITHMS};
 use banyan_card::{Pkcs11, SignerError};
 use clap::{Args, builder::PossibleValuesParser};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -141,6 +142,12 @@ pub(crate) struct NewSigner {
     token: Token,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Issued<'a> {
+    csca: &'a str,
+    signer: &'a str,
+}
+
 pub(super) fn new_signer(global: &Global, arguments: &NewSigner) -> Result<Exit, Failure> {
     let NewSigner { name, dir, token } = arguments;
     let token = token.read(name)?;
@@ -155,11 +162,13 @@ pub(super) fn new_signer(global: &Global, arguments: &NewSigner) -> Result<Exit,
     }
     let [csca, signer] =
         [csca, dir.join(format!("{name}.pem"))].map(|path| path.display().to_string());
-    global
-        .output()
-        .answer(&json!({ "csca": csca, "signer": signer }), || {
-            format!("Issued {signer:?} under {csca:?}. Its cards are marked SPECIMEN.")
-        });
+    let shape = Issued {
+        csca: &csca,
+        signer: &signer,
+    };
+    global.output().answer(&shape, || {
+        format!("Issued {signer:?} under {csca:?}. Its cards are marked SPECIMEN.")
+    });
     Ok(Exit::Done)
 }
 
@@ -181,6 +190,11 @@ pub(crate) struct RequestSigner {
     token: Token,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Requested<'a> {
+    request: &'a str,
+}
+
 pub(super) fn request_signer(global: &Global, arguments: &RequestSigner) -> Result<Exit, Failure> {
     let RequestSigner {
         name,
@@ -195,7 +209,8 @@ pub(super) fn request_signer(global: &Global, arguments: &RequestSigner) -> Resu
     authority::request_signer(dir, name, organisation, &token, algorithm.as_deref())
         .map_err(authority_failure)?;
     let request = dir.join(format!("{name}.csr")).display().to_string();
-    global.output().answer(&json!({ "request": request }), || {
+    let shape = Requested { request: &request };
+    global.output().answer(&shape, || {
         format!("Wrote {request:?}. Send it to the CSCA, and save the certificate as {name}.pem.")
     });
     Ok(Exit::Done)

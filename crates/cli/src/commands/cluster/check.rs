@@ -9,6 +9,7 @@ use banyan_operator::cluster::access;
 use banyan_wire::internal::conditions::{Area, area, severity_of};
 use banyan_wire::internal::forecast::{forecast_json, word};
 use banyan_wire::v1::{HealthCondition, Severity, StatusResponse, Verdict};
+use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
@@ -24,15 +25,16 @@ const POLL: Duration = Duration::from_millis(250);
 
 type Answers = BTreeMap<String, Result<StatusResponse, String>>;
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     healthy: bool,
     checks: Vec<Check>,
+    /// As in `cluster status`.
     #[serde(skip_serializing_if = "Option::is_none")]
     forecast: Option<serde_json::Value>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Check {
     name: &'static str,
     passed: bool,
@@ -40,7 +42,7 @@ struct Check {
     findings: Vec<Finding>,
 }
 
-#[derive(Clone, Serialize)]
+#[derive(Clone, Serialize, JsonSchema)]
 struct Finding {
     node: String,
     condition: String,

@@ -6,6 +6,7 @@ use banyan_domain::limits::KEY_AHEAD_MAX_MS;
 use banyan_operator::cluster::{access, wait_for};
 use banyan_wire::v1::StatusResponse;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -23,8 +24,8 @@ pub(crate) struct Init {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     cluster: String,
     already_formed: bool,

@@ -16,6 +16,7 @@ use banyan_operator::internal::{HostError, ask_host};
 use banyan_pki::identities;
 use banyan_topology::Node;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
@@ -39,14 +40,14 @@ pub(crate) struct Report {
     lines: u32,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     file: String,
     nodes: usize,
     missing: Vec<Missing>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Missing {
     node: String,
     file: &'static str,

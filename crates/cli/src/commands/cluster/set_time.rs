@@ -3,6 +3,7 @@
 use banyan_wire::json::timestamp;
 use banyan_wire::v1::SetTimeRequest;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -20,8 +21,8 @@ pub(crate) struct SetTime {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<String>,

@@ -7,6 +7,7 @@ use banyan_operator::cluster::access;
 use banyan_wire::internal::conditions::severity_of;
 use banyan_wire::internal::forecast::{effect, evidence_json, forecast_json, word};
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -15,20 +16,25 @@ use crate::global::Global;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     cluster: String,
+    /// A node that itself confirms that it leads with a quorum.
     #[serde(skip_serializing_if = "Option::is_none")]
     leader: Option<String>,
     /// The node that up-to-date followers name, if it could not be asked.
     #[serde(skip_serializing_if = "Option::is_none")]
     unconfirmed_leader: Option<String>,
+    /// When the newest restorable backup began.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_backup: Option<String>,
     #[serde(skip)]
     backup_line: Option<String>,
     survival_goal: String,
     survival_now: String,
+    /// `verdict` (`held`, `not_held` or `unknown`), the stops in force `now`, and `losses`, each
+    /// with `lost`, `covered` and `stops`. A stop has `service`, `certainty`, `node`, `cause` and
+    /// `by_design`.
     #[serde(skip_serializing_if = "Option::is_none")]
     forecast: Option<serde_json::Value>,
     #[serde(skip)]
@@ -36,7 +42,7 @@ struct Shape {
     nodes: Vec<Node>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Node {
     node: String,
     answers: bool,
@@ -54,7 +60,7 @@ struct Node {
     status: Option<NodeStatus>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct NodeStatus {
     node_id: u64,
     role: String,
@@ -78,7 +84,7 @@ struct NodeStatus {
     evidence: Option<serde_json::Value>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Condition {
     name: String,
     blocks: String,

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use banyan_topology::{Node, Topology};
 use banyan_wire::v1::MemberStatus;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Scope;
@@ -37,8 +38,8 @@ pub(super) struct Survey<'a> {
 }
 
 /// What is to be done and, after a rollout, what came of it. This is the JSON result.
-#[derive(Debug, Default, Serialize)]
-pub(super) struct Plan {
+#[derive(Debug, Default, Serialize, JsonSchema)]
+pub(crate) struct Plan {
     pub(super) dry_run: bool,
     /// New files in the workstation's directory.
     pub(super) created: Vec<String>,
@@ -54,7 +55,7 @@ pub(super) struct Plan {
     pub(super) never_started: BTreeSet<u64>,
 }
 
-#[derive(Debug, Clone, Default, Serialize)]
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 pub(super) struct Step {
     pub(super) node: String,
     /// The version to install.
@@ -77,7 +78,7 @@ pub(super) struct Step {
     pub(super) is_indicative: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Action {
     FirstStart,
@@ -90,7 +91,7 @@ pub(super) enum Action {
     Promote,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Outcome {
     #[default]
@@ -103,7 +104,7 @@ pub(super) enum Outcome {
     Failed,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Unlisted {
     pub(super) node: String,
     pub(super) id: u64,

@@ -4,7 +4,8 @@ use banyan_wire::json::parent_bars::ParentBar;
 use banyan_wire::json::{AsOf, full_name, timestamp};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use clap::Args;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::commands::write::Filing;
 use crate::exit::Exit;
@@ -62,6 +63,12 @@ pub(super) async fn send(
         .await
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
+    bars: Vec<ParentBar>,
+    as_of: Option<AsOf>,
+}
+
 pub(super) async fn list(global: &Global, Bars { child, purpose }: Bars) -> Result<Exit, Failure> {
     let request = v1::ListParentBarsRequest {
         pin: whose(&child)?,
@@ -73,7 +80,10 @@ pub(super) async fn list(global: &Global, Bars { child, purpose }: Bars) -> Resu
         .await?
         .answer;
     let bars = Vec::from_iter(found.bars.iter().map(ParentBar::of));
-    let shape = json!({"bars": bars, "as_of": found.as_of.as_ref().map(AsOf::of)});
+    let shape = Shape {
+        bars,
+        as_of: found.as_of.as_ref().map(AsOf::of),
+    };
     global.output().answer(&shape, || {
         if found.bars.is_empty() {
             return "No parent has been barred.".into();

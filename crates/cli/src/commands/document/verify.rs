@@ -11,7 +11,8 @@ use banyan_wire::cards::given;
 use banyan_wire::json::{AsOf, word};
 use banyan_wire::v1::{self, DocumentValidity as Validity};
 use clap::Args;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 use time::OffsetDateTime;
 
 use crate::exit::Exit;
@@ -36,6 +37,15 @@ pub(crate) struct Verify {
     purpose: String,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape<'a> {
+    validity: String,
+    outbox_state: Option<String>,
+    reason: Option<&'a str>,
+    document: Option<&'a v1::IssuedDocument>,
+    as_of: Option<AsOf>,
+}
+
 pub(super) async fn run(global: &Global, arguments: Verify) -> Result<Exit, Failure> {
     let code = bare_code(&scanned(&arguments.source)?);
     let is_online = arguments.keys.is_none() && global.principal.is_some();
@@ -58,13 +68,15 @@ pub(super) async fn run(global: &Global, arguments: Verify) -> Result<Exit, Fail
         offline(&key_set(global, arguments.keys)?, &code)
     };
     let (verdict, exit) = verdict(&response, is_online);
-    let shape = json!({
-        "validity": word(response.validity().as_str_name(), "DOCUMENT_VALIDITY_"),
-        "outbox_state": response.outbox_state.map(|_| word(response.outbox_state().as_str_name(), "OUTBOX_STATE_")),
-        "reason": given(response.reason.as_str()),
-        "document": response.document,
-        "as_of": response.as_of.as_ref().map(AsOf::of),
-    });
+    let shape = Shape {
+        validity: word(response.validity().as_str_name(), "DOCUMENT_VALIDITY_"),
+        outbox_state: response
+            .outbox_state
+            .map(|_| word(response.outbox_state().as_str_name(), "OUTBOX_STATE_")),
+        reason: given(response.reason.as_str()),
+        document: response.document.as_ref(),
+        as_of: response.as_of.as_ref().map(AsOf::of),
+    };
     global.output().answer(&shape, || match &response.document {
         Some(document) => format!(
             "{}{verdict}\n\n{}",

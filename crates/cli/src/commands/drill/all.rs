@@ -10,6 +10,7 @@ use banyan_drill::rehearsal::scenario::{Kind, Scenario};
 use banyan_drill::reports::drill_report::DrillReport;
 use banyan_drill::reports::summary::Line;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Away, Fault, Load, attach, filed, run};
@@ -41,8 +42,8 @@ pub(crate) struct All {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     drills: Vec<Line>,
     /// The file that holds them, too.
     summary: String,

@@ -8,6 +8,7 @@ use banyan_drill::reports::drill_report::{DrillReport, ReportError};
 use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_drill::reports::restore_report::RestoreReport;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attach;
@@ -59,8 +60,8 @@ impl Filed {
     }
 }
 
-#[derive(Serialize)]
-struct Shape<'a> {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape<'a> {
     passed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     goal_held: Option<bool>,
@@ -71,12 +72,12 @@ struct Shape<'a> {
     absent: &'a [String],
     state_digest_equal: bool,
     broken: &'a [String],
-    /// The page for people; the report for programs lies beside it.
+    /// The path of the readable report. `report.json` beside it adds the plan and timeline.
     report: String,
 }
 
-#[derive(Serialize)]
-struct Verified {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Verified {
     signed_by: String,
     cluster: String,
     scenario: String,

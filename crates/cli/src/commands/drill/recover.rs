@@ -7,6 +7,7 @@ use banyan_drill::rehearsal::plan::Plan;
 use banyan_drill::rehearsal::recovery::{self, Rehearsed};
 use banyan_drill::rehearsal::scenario::Scenario;
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::guard::Guard;
@@ -32,8 +33,8 @@ pub(crate) struct Recover {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     node: String,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use banyan_drill::rehearsal::restore;
 use banyan_drill::reports::restore_report::RestoreReport;
 use clap::Args;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::{Listed, attach, filed, run};
 use crate::commands::backup::Repository;
@@ -31,6 +32,20 @@ pub(crate) struct Restore {
     dry_run: bool,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Planned {
+    dry_run: bool,
+    scenario: &'static str,
+    stops_writes: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape<'a> {
+    #[serde(flatten)]
+    result: &'a RestoreReport,
+    report: &'a str,
+}
+
 pub(super) async fn rehearse(
     global: &Global,
     arguments: &Restore,
@@ -38,7 +53,11 @@ pub(super) async fn rehearse(
 ) -> Result<Exit, Failure> {
     let cluster = attach(&arguments.dir)?;
     if only_plan || arguments.dry_run {
-        let plan = json!({ "dry_run": true, "scenario": LISTED.scenario, "stops_writes": false });
+        let plan = Planned {
+            dry_run: true,
+            scenario: LISTED.scenario,
+            stops_writes: false,
+        };
         global.output().answer(&plan, || {
             format!("Would {}. No live node is stopped.", LISTED.rehearses)
         });
@@ -63,8 +82,10 @@ pub(super) async fn rehearse(
 
 pub(super) fn show(global: &Global, report: &RestoreReport, folder: &Path) -> Exit {
     let path = folder.join(RestoreReport::FILE).display().to_string();
-    let mut shape = json!(report);
-    shape["report"] = json!(path);
+    let shape = Shape {
+        result: report,
+        report: &path,
+    };
     global.output().answer(&shape, || {
         let mut lines = Vec::from_iter(report.broken.iter().map(|it| format!("BROKEN: {it}")));
         if let (true, Some(seconds)) = (report.passed, report.ready_seconds) {

@@ -12,6 +12,7 @@ use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_operator::cluster::LocalCluster;
 use banyan_wire::internal::forecast::{effect, loss_json};
 use banyan_wire::v1::{Certainty, ClusterService, Loss, Stop};
+use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -28,8 +29,8 @@ use crate::progress::Narrator;
 /// Time for all nodes to come back after a drill that did not end as planned.
 pub(super) const RESTORED_WITHIN: Duration = Duration::from_secs(120);
 
-#[derive(Serialize)]
-struct Planned {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Planned {
     dry_run: bool,
     #[serde(flatten)]
     plan: Plan,
@@ -37,6 +38,7 @@ struct Planned {
     #[serde(skip_serializing_if = "Option::is_none")]
     down_seconds: Option<u64>,
     clients: u16,
+    /// As in the forecast of `cluster status`.
     losses: Vec<serde_json::Value>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     absent: Vec<String>,

@@ -2,25 +2,28 @@
 
 use banyan_reports::duplicates::{Duplicates, Histories, Identity, Level, Pair, Records, Status};
 use banyan_wire::json::AsOf;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::output::{table, text_of};
 
-#[derive(Serialize)]
-pub(super) struct Results<'a> {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Results<'a> {
     records: u32,
     compared: usize,
     pairs: Vec<ExplainedPair<'a>>,
     /// The number of dismissed pairs left out of `pairs`.
     dismissed: usize,
     skipped: Vec<SkippedBlocks<'a>>,
+    /// Counts the records whose former names were wanted.
     pub(super) histories: Histories,
     pub(super) as_of: Option<AsOf>,
+    /// Applies to the persons who await a PIN.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) due_as_of: Option<AsOf>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct ExplainedPair<'a> {
     persons: [&'a Identity; 2],
     status: Status,
@@ -32,7 +35,7 @@ struct ExplainedPair<'a> {
     alternative_weight: f64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct FieldWeight<'a> {
     field: &'static str,
     values: [&'a str; 2],
@@ -42,7 +45,7 @@ struct FieldWeight<'a> {
     weight: f64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct SkippedBlocks<'a> {
     key: &'a [&'static str],
     blocks: usize,

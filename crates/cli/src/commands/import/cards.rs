@@ -20,6 +20,7 @@ use banyan_issuance::requests;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardStep};
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::ledger::beside;
@@ -138,8 +139,8 @@ impl Import {
     }
 }
 
-#[derive(Default, Serialize)]
-struct Shape {
+#[derive(Default, Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     file: String,
     rows: u64,
@@ -150,7 +151,7 @@ struct Shape {
     blank: u64,
     notes: Vec<String>,
     columns: Vec<ColumnReading>,
-    /// The first faults.
+    /// The first 20 faults.
     rejects: Vec<super::Listed>,
     #[serde(skip_serializing_if = "Option::is_none")]
     rejected_file: Option<String>,

@@ -2,7 +2,8 @@
 
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::v1;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -10,6 +11,12 @@ use crate::global::Global;
 use crate::moment;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
+
+/// With `--list`.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
+    imports: Vec<ImportSummary>,
+}
 
 pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Nobody)?;
@@ -26,7 +33,9 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
             break;
         }
     }
-    let shape = json!({ "imports": Vec::from_iter(all.iter().map(ImportSummary::of)) });
+    let shape = Shape {
+        imports: all.iter().map(ImportSummary::of).collect(),
+    };
     global.output().answer(&shape, || {
         let mut rows = table(["id", "started", "by", "records", "voiding"]);
         for it in &all {

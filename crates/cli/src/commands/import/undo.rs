@@ -4,6 +4,7 @@ use banyan_client::{CallError, Submission, SubmitOptions, new_key};
 use banyan_domain::ImportId;
 use banyan_import::internal::{UndoState, UndoStep};
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Import;
@@ -14,10 +15,12 @@ use crate::global::Global;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
 
-#[derive(Default, Serialize)]
-struct Shape {
+/// With `--undo`.
+#[derive(Default, Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     import_id: String,
+    /// `requested`, `voided` or `withdrawn`.
     step: &'static str,
     records: usize,
     /// Records for which this run, or an earlier one, has taken the step.
@@ -25,7 +28,7 @@ struct Shape {
     kept: Vec<Kept>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Kept {
     pin: String,
     reason: String,

@@ -8,6 +8,7 @@ use banyan_import::pipeline::{Options, importable};
 use banyan_import::reasons;
 use banyan_wire::json::{AsOf, Effects};
 use banyan_wire::v1;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::destination::Destination;
@@ -21,8 +22,9 @@ use crate::record::effects::{self, compared};
 use crate::record::{Change, difference};
 use crate::units::Named;
 
-#[derive(Default, Serialize)]
-struct Shape {
+/// With `--update`.
+#[derive(Default, Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     rows: u64,
     unchanged: u64,
@@ -35,17 +37,18 @@ struct Shape {
 }
 
 /// A value that is skipped, because the registry has replaced it since.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Outdated {
     line: u64,
     field: String,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Updated {
     line: u64,
     pin: String,
     changes: Vec<Change>,
+    /// In a dry run, if the row changes findings, other records, households or cards.
     #[serde(skip_serializing_if = "Option::is_none")]
     effects: Option<Effects>,
     #[serde(skip)]

@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{anyhow, bail, ensure};
 use banyan_import::forms::COLUMNS;
 use banyan_import::table::write_workbook;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::ledger::beside;
 use super::{Import, Listed, open};
@@ -17,6 +19,12 @@ use crate::global::Global;
 
 /// Bounds the workbook, which is built in memory.
 const CORRECTION_ROWS_MAX: usize = 10_000;
+
+/// With `--template`.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Template<'a> {
+    file: &'a str,
+}
 
 pub(super) fn write_template(global: &Global, path: &Path) -> Result<Exit, Failure> {
     if !path
@@ -35,9 +43,7 @@ pub(super) fn write_template(global: &Global, path: &Path) -> Result<Exit, Failu
         .map_err(|error| Failure::usage(format!("cannot create {file}: {error}")))?;
     global
         .output()
-        .answer(&serde_json::json!({ "file": file }), || {
-            format!("wrote {file}")
-        });
+        .answer(&Template { file: &file }, || format!("wrote {file}"));
     Ok(Exit::Done)
 }
 

@@ -6,7 +6,8 @@ use banyan_client::{SubmitOptions, SubmittedOrQueued, new_key};
 use banyan_wire::json::outbox::Queued;
 use banyan_wire::v1;
 use clap::Args;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::commands::document::PdfFile;
 use crate::commands::write::{self, Write, uuid_of};
@@ -122,6 +123,17 @@ impl Queue {
     }
 }
 
+/// A write that `--queue` stored. It is not registered, and may still be rejected.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
+    #[serde(flatten)]
+    queued: Queued,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    slip: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    slip_error: Option<String>,
+}
+
 async fn report(
     global: &Global,
     session: &Session,
@@ -139,19 +151,23 @@ async fn report(
         "Queued at {node}. {headline}.\n\
          tracking  {tracking}\nstate     {state}\nkey       {key}"
     );
-    let mut shape = json!(Queued::of(item, key).map_err(|it| Failure::refused(&it))?);
+    let mut shape = Shape {
+        queued: Queued::of(item, key).map_err(|it| Failure::refused(&it))?,
+        slip: None,
+        slip_error: None,
+    };
     if let Some(file) = slip {
         let slip = super::fetch(session, tracking, true).await;
         match slip.and_then(|it| file.publish(&it.slip_pdf)) {
             Ok(name) => {
                 text += &format!("\nslip      {name}");
-                shape["slip"] = name.into();
+                shape.slip = Some(name);
             }
             // The item is stored, so a failure here must not hide its tracking number.
             Err(failure) => {
                 let cause = failure.message;
                 text += &format!("\nNo slip was written: {cause}. Use `banyan outbox slip`.");
-                shape["slip_error"] = cause.into();
+                shape.slip_error = Some(cause);
             }
         }
     }

@@ -11,6 +11,7 @@ use banyan_import::pipeline::{self as import, Options, Reject, Row};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, consistency::Level};
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::allotment;
@@ -43,8 +44,8 @@ pub(crate) struct Campaign {
     dry_run: bool,
 }
 
-#[derive(Default, Serialize)]
-struct Shape {
+#[derive(Default, Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     /// Who could have a number, by what the records say.
     ready: u64,
@@ -54,11 +55,12 @@ struct Shape {
     waiting: BTreeMap<String, u64>,
     seconds: f64,
     per_second: f64,
+    /// The first 20.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     refusals: Vec<Refusal>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Refusal {
     record: String,
     code: String,

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use banyan_document::{KEY_FILE, KEY_SET_FILE};
 use banyan_pki::Directory;
 use clap::Args;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -27,6 +28,15 @@ pub(crate) struct DocumentKey {
     dry_run: bool,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape<'a> {
+    dry_run: bool,
+    new: bool,
+    current: &'a str,
+    trusted: &'a [&'a str],
+    revoked: &'a [&'a str],
+}
+
 impl DocumentKey {
     pub(super) fn run(&self, global: &Global) -> Result<Exit, Failure> {
         let keys =
@@ -38,10 +48,13 @@ impl DocumentKey {
             );
         }
         let [trusted, revoked] = keys.set.ids();
-        let shape = json!({
-            "dry_run": self.dry_run, "new": keys.is_new, "current": keys.current,
-            "trusted": trusted, "revoked": revoked,
-        });
+        let shape = Shape {
+            dry_run: self.dry_run,
+            new: keys.is_new,
+            current: &keys.current,
+            trusted: &trusted,
+            revoked: &revoked,
+        };
         global.output().answer(&shape, || {
             let signs = if keys.is_new { "signs (new)" } else { "signs" };
             let earlier = trusted.iter().filter(|id| **id != keys.current);

@@ -8,6 +8,7 @@ use banyan_pki::identities::{self, Principal, PrincipalRole};
 use banyan_pki::{Certificate, Directory, VALID_DAYS, contexts_file};
 use banyan_topology::Topology;
 use clap::{Args, ValueEnum};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::read_topology;
@@ -102,13 +103,13 @@ struct Target {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Shape {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
     dry_run: bool,
     certificates: Vec<CertificateShape>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct CertificateShape {
     file: String,
     #[serde(skip_serializing_if = "Option::is_none")]

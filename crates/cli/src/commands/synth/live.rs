@@ -7,6 +7,7 @@ use banyan_drill::demo::{clear, days_ago};
 use banyan_drill::live::{self, LiveError, Report};
 use banyan_operator::cluster::{self, LocalCluster, PortPolicy, default_topology};
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::super::cluster::cluster_failure;
@@ -47,8 +48,8 @@ pub(crate) struct Live {
     dry_run: bool,
 }
 
-#[derive(Serialize)]
-struct Plan {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Plan {
     dry_run: bool,
     directory: String,
     citizens: u64,
