@@ -41,6 +41,7 @@ mod schema;
 mod sharing;
 mod sign_in;
 mod statistics;
+mod tutorial;
 mod units;
 mod upgrade;
 mod workbooks;

@@ -13,7 +13,7 @@ use crate::qcvn::{centre, provincial_api, python};
 const ONBOARDING: &str = include_str!("../../../../docs/integrate/onboarding.md");
 const SOAP: &str = include_str!("../../../../docs/integrate/qcvn.md");
 
-fn blocks(page: &str, language: &str) -> String {
+pub(crate) fn blocks(page: &str, language: &str) -> String {
     page.split("```")
         .filter_map(|it| it.strip_prefix(language))
         .collect()
