@@ -432,7 +432,7 @@ codes! {
         => "Use another node; ask an operator to check this node's disk and free space.";
     DataCorrupt 503 "BNY-0503" "DATA_CORRUPT" Fault DataLoss 500
         "stored data cannot be decoded or fails its checksum"
-        => "Use another node; ask an operator to replace this node.";
+        => "Use another node; ask an operator to replace this node unless it repairs itself.";
     CommandVersionUnknown 504 "BNY-0504" "COMMAND_VERSION_UNKNOWN" Fault Internal 500
         "the log holds a command of a version that this node does not know" => "An operator upgrades the node; it continues where it stopped.";
     EncryptionKey 505 "BNY-0505" "ENCRYPTION_KEY" Fault Internal 500

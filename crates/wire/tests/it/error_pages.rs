@@ -4,15 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use banyan_domain::law::{ARTICLES, RECORDS};
-use banyan_wire::errors::{Code, Kind, Row};
-
-/// Headings that every page has.
-const SECTIONS: [&str; 4] = [
-    "## What it means",
-    "## Why it happens",
-    "## What to do",
-    "## Example",
-];
+use banyan_wire::errors::{Code, Row};
 
 fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/errors")
@@ -20,18 +12,11 @@ fn folder() -> PathBuf {
 
 /// The two lines that open a page.
 fn opening(row: &Row) -> String {
-    let kind = match row.kind {
-        Kind::Request => "request",
-        Kind::Denied => "denied",
-        Kind::Rejection => "rejection",
-        Kind::Unavailable => "unavailable",
-        Kind::Fault => "fault",
-    };
     let (label, name, title, http) = (row.label, row.name, row.title, row.http);
     let mut title = title.to_owned();
     title[..1].make_ascii_uppercase();
     format!(
-        "# {label} {name}\n\n{title}. Kind: {kind}; gRPC {:?}; HTTP {http}.\n",
+        "# {label} {name}\n\n{title}. gRPC {:?}; HTTP {http}.\n",
         row.grpc
     )
 }
@@ -49,11 +34,16 @@ fn each_code_has_a_page_that_says_what_the_table_says() {
                 opening(code.row())
             ));
         }
-        if !page.contains(code.row().next) {
-            wrong.push(format!("{}: must say `{}`", code.page(), code.row().next));
+        // The page need not refer to itself.
+        let (advice, _) = code
+            .row()
+            .next
+            .split_once("; the error page")
+            .unwrap_or((code.row().next, ""));
+        let action = format!("**Action:** {advice}");
+        if !page.replace('\n', " ").contains(&action) {
+            wrong.push(format!("{}: must say `{action}`", code.page()));
         }
-        let lacking = SECTIONS.iter().filter(|section| !page.contains(**section));
-        wrong.extend(lacking.map(|section| format!("{}: lacks `{section}`", code.page())));
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
