@@ -22,9 +22,9 @@ const CMND: usize = 3;
 const FATHER: usize = 4;
 const MOTHER: usize = 5;
 const SPOUSE: usize = 6;
-const BIRTH_WARD: usize = 7;
-const NATIVE_WARD: usize = 8;
-const HOME_WARD: usize = 9;
+pub(crate) const BIRTH_WARD: usize = 7;
+pub(crate) const NATIVE_WARD: usize = 8;
+pub(crate) const HOME_WARD: usize = 9;
 const ADDRESS: usize = 10;
 const HOUSEHOLD_NUMBER: usize = 11;
 /// The index of the field of [`LINKED_MODEL`] that takes the key of each linked parent.

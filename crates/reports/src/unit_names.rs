@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use banyan_domain::AreaCode;
 use banyan_wire::v1;
 
 use crate::Source;
@@ -25,10 +26,19 @@ impl UnitNames {
         source: &S,
         persons: &[v1::PersonVersion],
     ) -> Result<(), S::Error> {
+        let places = Vec::from_iter(persons.iter().flat_map(row::places));
+        self.learn_places(source, &places).await
+    }
+
+    pub(crate) async fn learn_places<S: Source>(
+        &mut self,
+        source: &S,
+        places: &[Dated],
+    ) -> Result<(), S::Error> {
         if self.0.len() > KEPT_MAX {
             self.0.clear();
         }
-        for chunk in self.unknown(persons).chunks(PLACES_MAX) {
+        for chunk in self.unknown(places).chunks(PLACES_MAX) {
             let places = chunk
                 .iter()
                 .cloned()
@@ -51,12 +61,22 @@ impl UnitNames {
         Ok(())
     }
 
-    fn unknown(&self, persons: &[v1::PersonVersion]) -> Vec<Key> {
-        let places = persons.iter().flat_map(row::places);
-        let unknown = places
-            .map(|it| key(&it))
-            .filter(|it| !self.0.contains_key(it));
+    fn unknown(&self, places: &[Dated]) -> Vec<Key> {
+        let unknown = places.iter().map(key).filter(|it| !self.0.contains_key(it));
         Vec::from_iter(BTreeSet::from_iter(unknown))
+    }
+
+    /// Returns the wards that may contain a place after all reforms, the main successor first. If
+    /// none is known, returns the code as written.
+    pub(crate) fn wards<'a>(&'a self, place: &'a Dated) -> Vec<&'a str> {
+        let named = self.0.get(&key(place)).into_iter();
+        let units = named.flat_map(|it| it.today.iter().chain(&it.or_in));
+        let mut wards = Vec::from_iter(units.map(|it| it.unit.as_str()));
+        wards.retain(|it| matches!(AreaCode::parse(it), Ok(AreaCode::Ward(_))));
+        if wards.is_empty() {
+            wards.push(&place.0.ward);
+        }
+        wards
     }
 
     /// Returns the recorded name of one of a place's codes; empty if no list has it.

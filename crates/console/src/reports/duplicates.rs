@@ -1,6 +1,7 @@
 //! Compares the residents of a unit with each other, and lists probable duplicates.
 
 use banyan_reports::duplicates::{self, Level, Pair, Records, Status};
+use banyan_reports::internal::add_page;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
@@ -79,7 +80,7 @@ async fn load(page: &Page, input: &Input) -> Result<Records, ErrorDetail> {
         };
         let mut scan = Scan::new(page, &request);
         while let Some(found) = scan.next().await? {
-            records.add_born_in(&years, &found.persons);
+            add_page(page, &mut records, &years, &found.persons).await?;
             download::check_size(page, records.table().records() as usize)?;
         }
     }

@@ -1,7 +1,7 @@
 //! Finds probable duplicates among scanned records.
 
 mod former_names;
-mod records;
+pub(crate) mod records;
 
 pub use banyan_matching::{Duplicates, Level, Pair};
 pub use former_names::{Histories, search};

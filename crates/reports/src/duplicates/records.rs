@@ -4,11 +4,16 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
 use banyan_domain::FindingCode;
+use banyan_matching::internal::WARDS;
 use banyan_matching::{Table, person};
 use banyan_wire::json::{date, full_name, word};
 use banyan_wire::v1::{self, LinkEnding, Tie};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use crate::Source;
+use crate::row::Dated;
+use crate::unit_names::UnitNames;
 
 /// What `duplicate report` and `duplicate merge` need to name a record.
 #[derive(Serialize, JsonSchema)]
@@ -44,6 +49,7 @@ pub struct Records {
     identities: Vec<Identity>,
     record_by_person: HashMap<u64, u32>,
     statuses: HashMap<[u64; 2], Status>,
+    units: UnitNames,
 }
 
 impl Default for Records {
@@ -53,6 +59,7 @@ impl Default for Records {
             identities: Vec::new(),
             record_by_person: HashMap::new(),
             statuses: HashMap::new(),
+            units: UnitNames::default(),
         }
     }
 }
@@ -99,10 +106,8 @@ impl Records {
             self.statuses
                 .insert([person.person_id, link.person_id], status);
         }
-        let home = data
-            .permanent_residence
-            .as_ref()
-            .or(data.current_residence.as_ref());
+        let places = places(data);
+        let [.., (home, _)] = &places;
         let sex = match data.sex() {
             v1::Sex::Unknown => String::new(),
             sex => word(sex.as_str_name(), "SEX_"),
@@ -116,14 +121,19 @@ impl Records {
             &relative_name(data.father.as_ref()),
             &relative_name(data.mother.as_ref()),
             &relative_name(data.spouse.as_ref()),
-            ward(data.birth_registration_place.as_ref()),
-            ward(data.native_place.as_ref()),
-            ward(home),
-            home.map_or("", |place| &place.detail),
+            "",
+            "",
+            "",
+            &home.detail,
             data.household.as_ref().map_or("", |it| &it.number),
             "",
             "",
         ]);
+        for (field, place) in WARDS.into_iter().zip(&places) {
+            for ward in self.units.wards(place) {
+                self.table.add_value(record, field, ward);
+            }
+        }
         self.add_name(record, &person::other_name(&name, &data.other_name));
         for link in &person.links {
             self.add_link(record, link);
@@ -178,18 +188,112 @@ impl Records {
     }
 }
 
+/// As [`Records::add_born_in`], with each ward replaced by its successors after all reforms.
+pub async fn add_page<S: Source>(
+    source: &S,
+    records: &mut Records,
+    years: &RangeInclusive<u32>,
+    persons: &[v1::PersonVersion],
+) -> Result<(), S::Error> {
+    let mut wanted = Vec::from_iter(persons.iter().flat_map(|it| &it.data).flat_map(places));
+    wanted.retain(|it| !it.0.ward.is_empty());
+    Box::pin(records.units.learn_places(source, &wanted)).await?;
+    records.add_born_in(years, persons);
+    Ok(())
+}
+
 fn relative_name(relative: Option<&v1::RelatedPerson>) -> String {
     let name = relative.and_then(|relative| relative.name.as_ref());
     name.map(full_name).unwrap_or_default()
 }
 
-fn ward(place: Option<&v1::Place>) -> &str {
-    place.map_or("", |place| &place.ward)
+/// The places of [`WARDS`]. They have no dates, which would take a read of every history.
+fn places(data: &v1::PersonData) -> [Dated; 3] {
+    let home = data.permanent_residence.as_ref();
+    [
+        data.birth_registration_place.as_ref(),
+        data.native_place.as_ref(),
+        home.or(data.current_residence.as_ref()),
+    ]
+    .map(|place| (place.cloned().unwrap_or_default(), None))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Ward 16663 has merged into 16666, and 16669 was split between 16672 and 16666.
+    struct Reformed;
+
+    impl Source for Reformed {
+        type Error = ();
+
+        async fn units(&self, request: v1::GetUnitsRequest) -> Result<v1::GetUnitsResponse, ()> {
+            let unit = |code: &str| v1::Unit {
+                unit: code.to_owned(),
+                ..Default::default()
+            };
+            let mut response = v1::GetUnitsResponse::default();
+            for written in request.places {
+                let (today, or_in) = match written.place.unwrap().ward.as_str() {
+                    "16663" | "16666" => (vec![unit("40"), unit("16666")], Vec::new()),
+                    "16669" => (vec![unit("40"), unit("16672")], vec![unit("16666")]),
+                    _ => (vec![unit("40")], Vec::new()),
+                };
+                response.places.push(v1::PlaceUnits {
+                    today,
+                    or_in,
+                    ..Default::default()
+                });
+            }
+            Ok(response)
+        }
+
+        async fn residence(
+            &self,
+            _: v1::GetResidenceRequest,
+        ) -> Result<v1::GetResidenceResponse, ()> {
+            Err(())
+        }
+
+        async fn history(
+            &self,
+            _: v1::GetHistoryRequest,
+        ) -> Result<Option<v1::GetHistoryResponse>, ()> {
+            Err(())
+        }
+    }
+
+    #[tokio::test]
+    async fn wards_agree_across_a_reform() {
+        use banyan_matching::Level::{Different, Exact};
+        for (old, level) in [("16663", Exact), ("16669", Exact), ("99999", Different)] {
+            let persons = [(1, old), (2, "16666")].map(|(person_id, ward)| {
+                let place = v1::Place {
+                    ward: ward.to_owned(),
+                    ..Default::default()
+                };
+                let data = v1::PersonData {
+                    name: banyan_wire::text::split_name("Kha Văn Lực"),
+                    birth_date: banyan_wire::text::iso_date("1970-02-03"),
+                    permanent_residence: Some(place),
+                    ..Default::default()
+                };
+                v1::PersonVersion {
+                    person_id,
+                    data: Some(data),
+                    ..Default::default()
+                }
+            });
+            let mut records = Records::default();
+            add_page(&Reformed, &mut records, &(1900..=2000), &persons)
+                .await
+                .unwrap();
+            let found = banyan_matching::find_duplicates(records.table(), 0.0);
+            let levels = WARDS.map(|field| found.pairs[0].score.evidence[field].level);
+            assert_eq!(levels, [None, None, Some(level)], "{old}");
+        }
+    }
 
     #[test]
     fn only_a_family_link_makes_equal_records_two_persons() {

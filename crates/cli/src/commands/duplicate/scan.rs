@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use banyan_reports::duplicates::{self, Records};
+use banyan_reports::internal::add_page;
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
 use clap::Args;
@@ -118,7 +119,7 @@ impl Scan {
         let mut as_of = None;
         while let Some(page) = scan.next().await? {
             as_of = page.answer.as_of;
-            records.add_born_in(&self.birth_years(), &page.answer.persons);
+            add_page(session, records, &self.birth_years(), &page.answer.persons).await?;
             if records.table().records() > self.max_records {
                 let message = format!(
                     "the scan exceeds the maximum of {} records",
