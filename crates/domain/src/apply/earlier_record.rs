@@ -1,14 +1,16 @@
 //! Finds an earlier record made from the same document, or probably of the same person.
 
+use std::collections::BTreeSet;
+
 use super::form_key;
-use super::work::Work;
+use super::work::{Work, history};
 use crate::indexes::Term;
 use crate::indexes::book::{book_year_of, in_book};
-use crate::internal::{Feature, book_year};
+use crate::internal::{Area, Feature, book_year};
 use crate::policy::is_at_home;
 use crate::{
-    AreaCode, FormKey, PersonData, PersonId, PersonName, PersonVersion, RelatedPerson,
-    VersionNumber, View, ViewFault, fold,
+    AreaCode, FormKey, Locality, PersonData, PersonId, PersonName, PersonVersion, Place,
+    RelatedPerson, VersionNumber, View, ViewFault, fold,
 };
 
 /// Records read for one document number, which every province may have used.
@@ -96,7 +98,8 @@ pub(super) fn matching<V: View>(
     } else {
         1
     };
-    for term in Term::of_identity(new) {
+    let own = Term::of_identity(new);
+    for term in own.iter().copied().chain(terms_across_reforms(work, new)) {
         for person in work.by_term(&term, NAMESAKES_MAX)? {
             let other = work.record(person)?;
             // A former name or address is withheld from other areas.
@@ -104,6 +107,7 @@ pub(super) fn matching<V: View>(
                 work.may_see_all(&other) || Term::of_identity(&other.data).contains(&term);
             let person = other.merged_into().unwrap_or(person);
             if is_known
+                && (own.contains(&term) || has_shared_ward(work, &other, new)?)
                 && !other.is_voided()
                 && !are_distinct(&other.data, new)
                 && !except.contains(&person)
@@ -117,6 +121,39 @@ pub(super) fn matching<V: View>(
         }
     }
     Ok(found)
+}
+
+/// The identity terms of `data` under the other codes that its ward has, or had before a reform.
+pub(super) fn terms_across_reforms<V: View>(work: &Work<'_, V>, data: &PersonData) -> Vec<Term> {
+    if !work.has(Feature::DuplicatesAcrossReforms) || work.units.last_reform().is_none() {
+        return Vec::new();
+    }
+    let (home, mut codes) = (home(data), BTreeSet::new());
+    for ward in work.units.possible_wards(&home) {
+        codes.extend(Area::new(work.units, Some(ward)).source_wards());
+    }
+    let others = codes.into_iter().filter(|it| Some(*it) != home.ward);
+    others.map(|it| Term::of_resident(data, it)).collect()
+}
+
+/// Whether `other` may have lived in the ward of `new`. A term does not show that, because a reform
+/// can give a code to another area.
+fn has_shared_ward<V: View>(
+    work: &Work<'_, V>,
+    other: &PersonVersion,
+    new: &PersonData,
+) -> Result<bool, ViewFault> {
+    let wards = work.units.possible_wards(&home(new));
+    let shares = |version: &PersonVersion| {
+        let theirs = work.units.possible_wards(&home(&version.data));
+        theirs.iter().any(|it| wards.contains(it))
+    };
+    Ok(shares(other)
+        || work.may_see_all(other) && history(work.view, other.person)?.iter().any(shares))
+}
+
+fn home(data: &PersonData) -> Place {
+    Locality::of(&data.permanent_residence, &data.birth_registration_place).place()
 }
 
 /// Whether `holder` is a record of the same person from an import that was undone.

@@ -4,7 +4,7 @@ use super::change::Change;
 use super::households::Households;
 use super::reciprocal_links::{Others, half_of};
 use super::work::{Decided, Work, history};
-use super::{findings, legacy, registers, two_officers};
+use super::{earlier_record, findings, legacy, registers, two_officers};
 use crate::indexes::Term;
 use crate::internal::{Feature, has_request_outside_undo};
 use crate::limits::NAMED_BY_MAX;
@@ -148,6 +148,9 @@ fn void<V: View>(
         .iter()
         .flat_map(|it| Term::of_identity(&it.data))
         .collect();
+    for it in &versions {
+        terms.extend(earlier_record::terms_across_reforms(work, &it.data));
+    }
     terms.sort_unstable();
     terms.dedup();
     for term in terms {

@@ -99,6 +99,8 @@ features! {
     PartialNames: RELEASE_0_4, Enabled;
     /// The record of a list's row is indexed by parts of its name and birth date.
     RowTerms: RELEASE_0_4, Enabled;
+    /// A registration is compared with the records under its ward's other codes.
+    DuplicatesAcrossReforms: RELEASE_0_4, Enabled;
     /// Under a decision, the centre enters a PIN that was issued with a wrong year or sex.
     MisissuedPins: RELEASE_0_4, Enabled;
     /// A newborn joins a parent's household through any member's PIN.

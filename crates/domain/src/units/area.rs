@@ -80,8 +80,8 @@ impl<'a> Area<'a> {
 
     /// The present and former wards whose land may be in the area.
     pub(crate) fn source_wards(&self) -> impl Iterator<Item = WardCode> {
-        self.codes().sources.keys().filter_map(|unit| match unit {
-            AreaCode::Ward(ward) => Some(*ward),
+        self.sources().into_keys().filter_map(|unit| match unit {
+            AreaCode::Ward(ward) => Some(ward),
             AreaCode::Province(_) | AreaCode::District(_) => None,
         })
     }

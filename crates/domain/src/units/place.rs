@@ -207,6 +207,12 @@ impl<'a> UnitsOn<'a> {
             .collect()
     }
 
+    /// The wards that may contain a place today, whenever it was written.
+    pub(crate) fn possible_wards(self, place: &Place) -> Vec<AreaCode> {
+        let units = self.of(place).chain(self.parts_ever(place));
+        units.filter(|it| matches!(it, AreaCode::Ward(_))).collect()
+    }
+
     pub(super) fn parts_since(self, place: &Place, written: Edition) -> Vec<AreaCode> {
         let mut others = Vec::new();
         let Some(Reading { unit, edition, .. }) = self.read(place) else {
