@@ -157,7 +157,7 @@ pub struct CardSettings {
     pub working_days: BTreeMap<u16, BTreeSet<CalendarDate>>,
     /// The room for a card's files on its chip, within [`CHIP_BYTES`].
     pub chip_bytes: Option<u32>,
-    /// The days for which a rejected or withdrawn application keeps its images; 0 for ever.
+    /// The days for which a rejected, withdrawn or cancelled file keeps its images; 0 for ever.
     pub image_retention_days: Option<u32>,
     /// Signers to add to the revoked ones. Not part of the stable API.
     #[doc(hidden)]

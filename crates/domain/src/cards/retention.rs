@@ -9,9 +9,13 @@ const DAY_MS: i64 = 86_400_000;
 pub const RETENTION_DAYS_MAX: u32 = 36_500;
 
 /// The states in which an application loses its images.
-pub const EXPIRING_STATES: [CardState; 2] = [CardState::Rejected, CardState::Withdrawn];
+pub const EXPIRING_STATES: [CardState; 3] = [
+    CardState::Rejected,
+    CardState::Withdrawn,
+    CardState::Cancelled,
+];
 
-/// Applications that were rejected or withdrawn before the returned time have lost their images.
+/// Applications that were abandoned before the returned time have lost their images.
 /// A longer period does not move it back.
 pub fn image_cutoff(view: &impl CardView) -> Result<Timestamp, ViewFault> {
     let earlier = view.card_number(&CardKey::ImagesExpired)?.cast_signed();
@@ -23,7 +27,7 @@ pub fn image_cutoff(view: &impl CardView) -> Result<Timestamp, ViewFault> {
     ))
 }
 
-/// When an application was rejected or withdrawn; `None` in any other state.
+/// When an application was rejected, withdrawn or cancelled; `None` in any other state.
 pub fn abandoned_at(view: &impl CardView, card: &Card) -> Result<Option<Timestamp>, ViewFault> {
     let mut time = None;
     if EXPIRING_STATES.contains(&card.state) {

@@ -61,7 +61,7 @@ pub enum CardKey {
     WorkingDays(u16),
     /// The room for a card's files on its chip.
     ChipBytes,
-    /// The days for which a rejected or withdrawn application keeps its images.
+    /// The days for which a rejected, withdrawn or cancelled file keeps its images.
     ImageRetention,
     /// The time before which such applications had lost their images when that period last changed.
     ImagesExpired,

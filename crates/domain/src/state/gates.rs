@@ -131,7 +131,7 @@ features! {
     ClusterFacts: RELEASE_0_4, Enabled;
     /// The log can start a new history: reserve its predecessor's numbers and rewind webhooks.
     Succession: RELEASE_0_4, Enabled;
-    /// Rejected and withdrawn card applications lose their images after a period.
+    /// Rejected, withdrawn and cancelled card applications lose their images after a period.
     ImageRetention: RELEASE_0_4, Enabled;
     /// Listings of customers are dated, and can end with an event.
     ListingsEnd: RELEASE_0_4, Enabled;

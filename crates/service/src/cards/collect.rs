@@ -1,7 +1,7 @@
 //! Deletes orphaned card images and scans, and restores missing copies.
 //!
 //! An upload is an orphan once its round is over, or its file is closed, and no capture names it.
-//! The images of a rejected or withdrawn application become orphans when their retention ends.
+//! The images of a rejected, withdrawn or cancelled file become orphans when their retention ends.
 //! These conditions are permanent, so collection needs no grace period and cannot race a capture.
 //! A scan's upload is an orphan once it has expired by the replicated time.
 

@@ -202,7 +202,7 @@ pub struct Stats {
     /// The room for a card's files on its chip.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chip_bytes: Option<u32>,
-    /// The days for which a rejected or withdrawn application keeps its images, unless for ever.
+    /// The days for which a rejected, withdrawn or cancelled file keeps its images, unless for ever.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image_retention_days: Option<u32>,
     as_of: Option<AsOf>,

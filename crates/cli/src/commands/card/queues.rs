@@ -191,7 +191,7 @@ pub(super) async fn stats(global: &Global, arguments: &Read) -> Result<Exit, Fai
             .chip_bytes
             .map_or(String::new(), |bytes| format!("Chip size: {bytes} bytes\n"));
         let retention = shape.image_retention_days.map_or(String::new(), |days| {
-            format!("Images of rejected and withdrawn applications are kept for {days} days\n")
+            format!("Images of rejected, withdrawn and cancelled files are kept for {days} days\n")
         });
         format!(
             "{}{}\nHolidays: {holidays}\n{worked}{chip}{retention}{}",

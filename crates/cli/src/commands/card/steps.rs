@@ -122,7 +122,7 @@ pub(crate) struct Configure {
     /// Room for a card's files on its chip, from 32KiB to 1024KiB; in bytes, kB or KiB
     #[arg(long, value_name = "SIZE", value_parser = read_chip_size, group = "settings")]
     chip_size: Option<u32>,
-    /// Delete the images of rejected and withdrawn applications after so many days; 0 keeps them
+    /// Delete the images of rejected, withdrawn and cancelled files after so many days; 0 keeps them
     #[arg(long, value_name = "DAYS", group = "settings")]
     image_retention_days: Option<u32>,
     #[command(flatten)]

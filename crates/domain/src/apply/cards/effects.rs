@@ -7,7 +7,7 @@ use super::writer::Writer;
 use crate::apply::registers::Changed;
 use crate::apply::work::Work;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
-use crate::internal::{Feature, card_residence, has_revoked_signer};
+use crate::internal::{Feature, card_residence, has_revoked_signer, have_images_expired};
 use crate::{
     CountryCode, Mutation, PersonData, PersonField, PersonId, PersonVersion, VersionNumber, View,
     ViewFault,
@@ -229,6 +229,8 @@ fn give_back<V: View>(
         CardState::Revoked if revocation(card, &record, holder).is_none() => {
             work.view.last_current_state(card)?.unwrap_or(card.state)
         }
+        // An open file must have its images, so the person applies again.
+        CardState::Cancelled if have_images_expired(work.view, card)? => return Ok(()),
         CardState::Cancelled if card.capture.is_some() => CardState::Captured,
         CardState::Cancelled => CardState::Received,
         _ => return Ok(()),
