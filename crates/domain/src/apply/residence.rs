@@ -210,7 +210,10 @@ pub(super) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
     }
     let before = work.household(household)?;
     let mut held = Held::on(work.today());
-    held.to(Rule::EndsAfterBeginning, is_newest(&current, command.date));
+    held.to(
+        Rule::EndsAfterBeginning,
+        is_newest(&current, command.date) && is_founded_by(work, household, command.date)?,
+    );
     held.to(Rule::ResidentsLive, current.death.is_none());
     // An office may confirm a member whom only a form names.
     let member = before.living().find(|one| one.person == current.person);
@@ -427,6 +430,24 @@ pub(super) fn is_newest(person: &PersonVersion, day: CalendarDate) -> bool {
         | None => true,
         Some(residence) => residence.since() <= day,
     }
+}
+
+/// Whether a household existed on a day. One that forms made has no known beginning.
+pub(super) fn is_founded_by<V: View>(
+    work: &Work<'_, V>,
+    household: HouseholdId,
+    day: CalendarDate,
+) -> Result<bool, ViewFault> {
+    if work.has(Feature::JoinsAfterFounding)
+        && let Some(first) = work.view.first_household(household)?
+    {
+        let founder = work.version_at(first.made_by.0, first.made_by.1)?;
+        if founder.official_residence().is_some() && founder.household() == Some(household) {
+            let versions = history(work.view, founder.person)?;
+            return Ok(Standing::of(&founder, &versions).date() <= Some(day));
+        }
+    }
+    Ok(true)
 }
 
 fn is_child(person: &PersonVersion, day: CalendarDate) -> bool {

@@ -143,6 +143,8 @@ features! {
     Grantors: RELEASE_0_4, Enabled;
     /// A birth can take a PIN that was reserved for it.
     BirthWithPin: RELEASE_0_4, Enabled;
+    /// Nobody joins a household before the day on which an office founded it.
+    JoinsAfterFounding: RELEASE_0_4, Enabled;
 }
 
 impl Feature {

@@ -100,6 +100,10 @@ fn broken<V: View>(
     } else {
         held.to(Rule::HeadIsThere, request.joins.is_some());
     }
+    if let Some((household, _)) = request.joins {
+        let exists = residence::is_founded_by(work, household, request.request.date)?;
+        held.to(Rule::EndsAfterBeginning, exists);
+    }
     let others = residents
         .iter()
         .filter(|it| persons.iter().all(|new| new.person != it.person));

@@ -6,7 +6,7 @@ use super::event::{Event, HouseholdPast, Party, standing};
 use super::{Stop, blocked_by};
 use crate::apply::change::Change;
 use crate::apply::households::Households;
-use crate::apply::residence::is_newest;
+use crate::apply::residence::{is_founded_by, is_newest};
 use crate::apply::work::{Work, history};
 use crate::internal::{EventEffect, Standing};
 use crate::law::Rule;
@@ -275,6 +275,9 @@ pub(super) fn redate<V: View>(
         }
         if let Some(id) = party.made.household() {
             let past = HouseholdPast::read(work, id, &party.made)?;
+            if past.before.is_some() && !is_founded_by(work, id, day)? {
+                return Err(refused(Rule::EndsAfterBeginning));
+            }
             for (_, later) in past
                 .later
                 .iter()
