@@ -73,7 +73,18 @@ fn blocked_by(later: Option<&PersonVersion>) -> Result<(), Stop> {
 }
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Decided {
-    separate(take_step(work, command))
+    let mut decided = separate(take_step(work, command))?;
+    // The later event may be in a history that the actor cannot read.
+    if let Err(Rejection::RevertRefused {
+        rule: RevertRule::HasDependent,
+        entry,
+    }) = &mut decided
+        && let Some(EntryRef::Event { person, .. }) = *entry
+        && !work.may_see_all(&work.record(person)?)
+    {
+        *entry = None;
+    }
+    Ok(decided)
 }
 
 /// Authorises a retry against the record as the first try found it.
