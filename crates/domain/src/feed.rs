@@ -87,7 +87,14 @@ impl<V: EventLog> Subscriber<'_, V> {
     pub fn hear(&self, step: &Step) -> Read<Option<Notice>> {
         let (person, sequence) = (step.event.person, step.event.sequence.get());
         let past = || Ok(self.replay(person, sequence - 1)?.0);
-        self.judge(step, past)
+        let mut notice = self.judge(step, past)?;
+        if let Some(notice) = &mut notice
+            && self.may_release(step)
+            && self.standing_after(step, past()?.standing)?.0.is_empty()
+        {
+            notice.coverage = Some(Coverage::Left);
+        }
+        Ok(notice)
     }
 
     /// Returns what the subscriber must be told of a record when the units change from `earlier` to
@@ -141,6 +148,15 @@ impl<V: EventLog> Subscriber<'_, V> {
         records.try_fold(false, |found, it| Ok(found || is_listed(it, sequence)?))
     }
 
+    /// Whether a step annuls a granted death. Unless another granted event counts, the person then
+    /// leaves the copy: a feed of deaths does not follow the living. A customer stays listed.
+    fn may_release(&self, step: &Step) -> bool {
+        self.customers.is_none()
+            && self.kinds.contains(&EventKind::DeathRecorded)
+            && step.before.iter().any(|it| it.death.is_some())
+            && step.after.death.is_none()
+    }
+
     fn shows_death(&self) -> bool {
         self.kinds.contains(&EventKind::DeathRecorded)
             || self.released.contains(&SharedField::LifeStatus)
@@ -171,8 +187,9 @@ impl<V: EventLog> Subscriber<'_, V> {
                 .is_some_and(|it| it.has_data);
             let is_covered =
                 self.is_inside(&step.after) && self.follows(&step.after, event.sequence.get())?;
-            let is_held = is_covered && (past.is_held || is_told);
             let standing = self.standing_after(&step, past.standing)?.0;
+            let is_released = self.may_release(&step) && standing.is_empty();
+            let is_held = is_covered && !is_released && (past.is_held || is_told);
             (past, last) = (Past { is_held, standing }, Some(step));
         }
         Ok((past, last))
