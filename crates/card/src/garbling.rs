@@ -46,6 +46,13 @@ pub fn may_have_lost_letters(name: &str) -> bool {
 #[must_use]
 pub fn is_garbled_qr(text: &str) -> bool {
     let fields = Vec::from_iter(text.split('|'));
+    // Read as GBK, letters become Chinese characters, which can swallow the next separator.
+    let has_han = |field: &&str| field.contains(|it: char| matches!(it, '\u{4e00}'..='\u{9fff}'));
+    if fields.iter().skip(2).take(3).any(has_han)
+        || fields.iter().skip(2).any(has_han) && crate::scan::parse(text).is_err()
+    {
+        return true;
+    }
     let [_, _, name, _, sex, residence, ..] = fields[..] else {
         return false;
     };
@@ -63,6 +70,20 @@ mod tests {
     use unicode_normalization::UnicodeNormalization as _;
 
     use super::*;
+
+    #[test]
+    fn a_code_that_was_read_as_gbk_is_garbled() {
+        for fields in [
+            "L锚 H脿|01011990|Nam|Long An|",
+            "Phan Lan|01011990|N峄瘄Long An|",
+            "Phan An|01011990|Nam|Hu岷縷",
+        ] {
+            for rest in ["", "||||"] {
+                let text = format!("001090123456||{fields}29022024{rest}");
+                assert!(is_garbled_qr(&text), "{text}");
+            }
+        }
+    }
 
     #[test]
     fn damaged_codes_are_garbled_and_intact_ones_never_are() {

@@ -28,7 +28,12 @@ pub(crate) fn pin(text: &str) -> Option<String> {
 pub(crate) async fn verdict(page: &Page, text: &str) -> Option<Markup> {
     let unchecked = |why: &str| banner(page, "warn", "verdict.unchecked", html! { p { (why) } });
     let Ok(scan) = scan::parse(text) else {
-        return is_scan(text).then(|| unchecked(page.t("verdict.unreadable")));
+        let why = if is_garbled_qr(text) {
+            "verdict.garbled"
+        } else {
+            "verdict.unreadable"
+        };
+        return is_scan(text).then(|| unchecked(page.t(why)));
     };
     let (verdict, file) = match request(&scan, page.purpose()) {
         _ if is_garbled_qr(text) => (unchecked(page.t("verdict.garbled")), 0),

@@ -87,10 +87,11 @@ impl Status {
                 None,
             ));
         }
-        let scan = scan::parse(text).map_err(|error| invalid(&error.to_string()))?;
-        if checks_card && banyan_card::internal::is_garbled_qr(text) {
+        let scan = scan::parse(text);
+        if (checks_card || scan.is_err()) && banyan_card::internal::is_garbled_qr(text) {
             return Err(garbled());
         }
+        let scan = scan.map_err(|error| invalid(&error.to_string()))?;
         match (scan.serial.and_then(given), self.serial) {
             (Some(scanned), Some(typed)) if scanned != typed => {
                 Err(invalid("has a serial other than --serial"))
