@@ -145,7 +145,9 @@ pub mod internal {
     pub use crate::persons::reading::{
         Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
     };
-    pub use crate::persons::revision::{Amendment, EventEffect, Revision, Standing};
+    pub use crate::persons::revision::{
+        Amendment, EventEffect, Revision, Standing, is_move_taken_back,
+    };
     pub use crate::persons::timeline::all_data;
     pub use crate::persons::valid_time::past::Past;
     pub use crate::persons::void_request::{has_request_outside_undo, requesting_version};

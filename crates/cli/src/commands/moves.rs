@@ -290,14 +290,19 @@ fn describe(request: &v1::Move, units: &Named) -> String {
         ("closed by", closer),
         ("reason", it.reason),
     ];
-    for one in it.movers {
+    for (one, mover) in it.movers.into_iter().zip(&request.movers) {
+        let state = if mover.taken_back {
+            "taken back"
+        } else {
+            one.state.as_str()
+        };
         let relation = one
             .relation
             .map(|it| format!(" ({it})"))
             .unwrap_or_default();
         rows.push((
             "person",
-            Some(format!("{} {}{relation}: {}", one.pin, one.name, one.state)),
+            Some(format!("{} {}{relation}: {state}", one.pin, one.name)),
         ));
     }
     let mut table = card_table();

@@ -1,7 +1,9 @@
 //! What a version says about mistakes in a history, and which of its events still count.
 
+use crate::moves::{Move, MoveState};
 use crate::{
-    CalendarDate, CommandName, DeathDate, Link, LinkEnding, PersonVersion, Pin, VersionNumber,
+    CalendarDate, CommandName, DeathDate, Link, LinkEnding, PersonId, PersonVersion, Pin,
+    VersionNumber, View, ViewFault,
 };
 
 /// The facts that reversals need. They are empty below feature level 4.
@@ -71,6 +73,29 @@ impl Standing {
             Self::Reverted => None,
         }
     }
+}
+
+/// Whether a person's part in a completed move request was taken back or annulled.
+///
+/// # Errors
+/// The history cannot be read.
+pub fn is_move_taken_back(
+    view: &impl View,
+    request: &Move,
+    person: PersonId,
+) -> Result<bool, ViewFault> {
+    let (MoveState::Completed, Some(closed)) = (request.state, &request.closed) else {
+        return Ok(false);
+    };
+    let versions = crate::apply::history(view, person)?;
+    Ok(versions.iter().any(|it| {
+        it.provenance.time == closed.time
+            && matches!(
+                it.provenance.command,
+                CommandName::RequestMove | CommandName::ConfirmMove
+            )
+            && Standing::of(it, &versions) == Standing::Reverted
+    }))
 }
 
 /// What an event entered into a record. This decides how it is taken back.

@@ -1,6 +1,6 @@
 //! Lists move requests for the wards that take part in them.
 
-use banyan_domain::internal::Area;
+use banyan_domain::internal::{Area, is_move_taken_back};
 use banyan_domain::moves::{Move, MoveList, MoveState, MoveView as _, MoverState};
 use banyan_domain::policy::{Action, Fields};
 use banyan_domain::{Actor, CalendarDate, PersonId, Pin, Place, View as _};
@@ -142,6 +142,7 @@ fn show(
         let is_home = is_ours(&mover.home.place());
         shown.may_confirm |= is_open && is_home && mover.state == MoverState::Waiting;
         shown.may_refuse |= is_open && is_home && mover.state != MoverState::Exempt;
+        row.taken_back = reading.read(|view| is_move_taken_back(view, request, mover.person))?;
         let home = row.home.take();
         if let Some(person) = reading.read(|view| view.version(mover.person))? {
             let fields = judge(units, actor, Action::ReadPerson, &person, reading.day())?;

@@ -46,6 +46,9 @@ pub struct Mover {
     pub state: String,
     /// The units of the old home. They are withheld from other areas.
     home: Option<Place>,
+    /// Present if the request was completed, and this person's move was later undone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    taken_back: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -78,6 +81,7 @@ impl Move {
             relation: given(word(named.relation().as_str_name(), "RELATION_")),
             relation_text: given(named.relation_text),
             home: it.home.as_ref().map(Place::of),
+            taken_back: it.taken_back.then_some(true),
         };
         let stamp = |it: v1::MoveStamp| MoveStamp {
             time: timestamp(it.time_ms),

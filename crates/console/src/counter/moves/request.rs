@@ -16,6 +16,9 @@ pub(in crate::counter) async fn show(page: Page, input: Input) -> Reply {
     let (tone, outcome) = match request.state() {
         MoveState::Open if request.may_confirm => ("warn", "moves.is_yours"),
         MoveState::Open => ("warn", "moves.is_open"),
+        MoveState::Completed if request.movers.iter().any(|it| it.taken_back) => {
+            ("warn", "moves.is_taken_back")
+        }
         MoveState::Completed => ("good", "moves.is_completed"),
         MoveState::Lapsed => ("bad", "moves.is_lapsed"),
         _ => ("bad", "moves.is_closed"),
@@ -27,7 +30,8 @@ pub(in crate::counter) async fn show(page: Page, input: Input) -> Reply {
     let step = |name| format!("/console/counter/moves/{name}?number={}", request.number);
     let first = request
         .movers
-        .first()
+        .iter()
+        .find(|it| !it.taken_back)
         .filter(|_| is_incoming && request.state() == MoveState::Completed);
     let body = html! {
         .notice.(tone) role="status" {
@@ -163,7 +167,13 @@ fn mover_cells(page: &Page, mover: &v1::Mover, relation: String) -> Markup {
         .service()
         .person_reference(page.actor(), PersonId(mover.person_id));
     let name = ui::name(mover.name.as_ref());
+    let state = if mover.taken_back {
+        "mistake.taken_back"
+    } else {
+        mover.state().as_str_name()
+    };
     let tone = match mover.state() {
+        _ if mover.taken_back => "bad",
         MoverState::Confirmed | MoverState::Exempt => "good",
         MoverState::Waiting => "warn",
         _ => "bad",
@@ -176,6 +186,6 @@ fn mover_cells(page: &Page, mover: &v1::Mover, relation: String) -> Markup {
         } }
         td { (mover.pin) }
         td { @if mover.home.is_some() { (page.place(mover.home.as_ref())) } @else { span.muted { (page.t("moves.elsewhere")) } } }
-        td { span.tag.(tone) { (page.t(mover.state().as_str_name())) } }
+        td { span.tag.(tone) { (page.t(state)) } }
     }
 }
